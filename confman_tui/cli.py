@@ -13,9 +13,9 @@ from confman_tui.core import errors
 from confman_tui.core.local_limits import check_can_start_threads, exit_reason_of
 from confman_tui.core.paths import config_file, ensure_home
 from confman_tui.core.streams import check_terminal_supports_tui, open_missing_streams, try_print, write_result
-from confman_tui.settings import ResolvedSettings, Settings, check_keys, resolve, themes
+from confman_tui.settings import ResolvedSettings, Settings, check_key_bindings, resolve, themes
 from confman_tui.settings.command_line import parse
-from confman_tui.settings.fault_means import FaultMeans
+from confman_tui.settings.fault_injection import FaultInjectionMethods
 from confman_tui.settings.options.cluster import AUTO
 from confman_tui.settings.setting import (
     BENCH,
@@ -55,9 +55,9 @@ def main(argv: Sequence[str] | None = None) -> int:
     try:
         parsed = parse(sys.argv[1:] if argv is None else argv)
         if parsed.help_keys:
-            from confman_tui.tui.keys.listing import listing
+            from confman_tui.tui.keys.listing import key_help_text
 
-            write_result(listing())
+            write_result(key_help_text())
             return errors.EXIT_OK
         if parsed.help_thresholds:
             from confman_tui.results.thresholds.listing import help_text as thresholds_listing
@@ -117,7 +117,9 @@ def check_settings(resolved: ResolvedSettings) -> None:
     _check_thresholds(resolved)
     if settings.system != AUTO and settings.command in NEEDS_CLUSTER:
         SYSTEMS[reference(settings.system, dict(settings.system_options))]  # loads a plug-in
-    if settings.faults is not None or (settings.command in (BENCH, DRILL) and FaultMeans.of(vars(settings)).commands):
+    if settings.faults is not None or (
+        settings.command in (BENCH, DRILL) and FaultInjectionMethods.from_settings(vars(settings)).commands
+    ):
         from confman_tui.session.running.fault_plan import check_faults
 
         check_faults(settings)
@@ -210,15 +212,15 @@ def _check_key_bindings(resolved: ResolvedSettings) -> None:
         from confman_tui.tui.keys.keymap import check_keymap
         from confman_tui.tui.keys.table import binding_ids
 
-        check_keys(resolved, binding_ids())
+        check_key_bindings(resolved, binding_ids())
         check_keymap(resolved.settings.keys)
 
 
 def _check_thresholds(resolved: ResolvedSettings) -> None:
     if resolved.settings.thresholds and resolved.settings.command in LOAD_OR_WATCH:
-        from confman_tui.results.thresholds.selection import check
+        from confman_tui.results.thresholds.selection import validate_thresholds
 
-        check(resolved)
+        validate_thresholds(resolved)
 
 
 def _run_demo(settings: Settings) -> int:

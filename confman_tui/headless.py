@@ -26,7 +26,7 @@ from confman_tui.results.files.summary import json_document
 from confman_tui.results.printed_summary import CommandOutput, drill_summary, runs_summary
 from confman_tui.session.cluster_access.connection import MakeDemo
 from confman_tui.session.cluster_access.leftovers import nothing_to_remove_text, tiers_in_use_lines
-from confman_tui.session.event_text import EventLine, Topic, line_of
+from confman_tui.session.event_text import EventLine, Topic, log_line_of
 from confman_tui.session.events import (
     DrillEnded,
     ElectionMeasured,
@@ -44,15 +44,15 @@ from confman_tui.session.events import (
 )
 from confman_tui.session.exit_reasons import ExitReasons
 from confman_tui.session.running import changes
-from confman_tui.session.running.capacity_search import run_capacity as search_capacity
+from confman_tui.session.running.capacity_search import run_capacity_search as search_capacity
 from confman_tui.session.running.drill import run_drill as run_session_drill
-from confman_tui.session.running.series import run_series
+from confman_tui.session.running.series import run_scenarios_in_turn
 from confman_tui.session.running.series import run_sweep as run_session_sweep
-from confman_tui.session.saving.run_recorder import INTERRUPTED
+from confman_tui.session.saving.run_recorder import INTERRUPTED_EXIT_REASON
 from confman_tui.session.session import Session
 from confman_tui.session.watch.status import print_status
-from confman_tui.session.watch.watch_lines import last_line
-from confman_tui.session.watch.watch_lines import lines_of as watch_lines_of
+from confman_tui.session.watch.watch_lines import json_lines_of as watch_lines_of
+from confman_tui.session.watch.watch_lines import summary_json_line
 from confman_tui.session.watch.watching import WatchSession, session_for
 from confman_tui.settings import Settings
 
@@ -92,24 +92,24 @@ class Printer:
         self._current_scenario: ScenarioStarted | None = None
         self._printed_election_start_times: set[float] = set()
 
-    def say(self, text: str) -> None:
+    def print_line(self, text: str) -> None:
         """Print one line. A closed stream (terminal closed, pipe without a reader) is ignored."""
         self._write(("\r\x1b[K" if self._bar_shown else "") + text + "\n")
         self._bar_shown = False
 
-    def end(self) -> None:
+    def end_progress_bar(self) -> None:
         """End the line of a progress bar, so that the shell's prompt gets its own line."""
         if self._bar_shown:
             self._write("\n")
             self._bar_shown = False
 
-    def result(self, output: CommandOutput, *, as_json: bool) -> None:
+    def print_result(self, output: CommandOutput, *, as_json: bool) -> None:
         if text := json.dumps(output.document(), indent=2) if as_json else output.summary():
             write_result(text)
 
-    def exit_reasons(self, reasons: ExitReasons) -> None:
+    def print_exit_reasons(self, reasons: ExitReasons) -> None:
         for line in reasons.lines():
-            self.say(f"confman-tui: {line}")
+            self.print_line(f"confman-tui: {line}")
 
     def _write(self, text: str) -> None:
         with contextlib.suppress(OSError, ValueError):
@@ -121,7 +121,7 @@ class Printer:
             case PhaseChanged(phase=phase, detail=detail):
                 if phase not in QUIET_PHASES:
                     self._printed_at.pop(str(phase), None)
-                    self.say(f"{phase}{': ' + detail if detail else ''}")
+                    self.print_line(f"{phase}{': ' + detail if detail else ''}")
                 return
             case ProgressMade():
                 self._print_phase_progress(event)
@@ -138,7 +138,7 @@ class Printer:
         line = self._log_line_for(event)
         if line is not None:
             before = f"{line.level}: " if _is_problem(event, line) else TOPIC_PREFIXES[line.topic]
-            self.say(before + line.text)
+            self.print_line(before + line.text)
 
     def _log_line_for(self, event: Event) -> EventLine | None:
         match event:
@@ -146,7 +146,7 @@ class Printer:
                 return None  # the table or JSON on stdout shows it
             case FactObserved(fact=fact) if fact.kind is FactKind.ALL_AGREE:
                 return None  # the lines around it already say the same
-        line = line_of(event, lambda node: node or "?", self._printed_election_start_times, now())
+        line = log_line_of(event, lambda node: node or "?", self._printed_election_start_times, now())
         if isinstance(event, ElectionMeasured):
             self._printed_election_start_times.add(event.election.origin)
         if line is not None and isinstance(event, LeftoversFound):
@@ -184,7 +184,7 @@ class Printer:
             self._bar_shown = True
         elif at - self._printed_at.get(label, -PLAIN_PROGRESS_INTERVAL_S) >= PLAIN_PROGRESS_INTERVAL_S:
             self._printed_at[label] = at
-            self.say(f"{label}: {share:.0%}, {suffix}")
+            self.print_line(f"{label}: {share:.0%}, {suffix}")
 
 
 def _is_problem(event: Event, line: EventLine) -> bool:
@@ -200,13 +200,13 @@ def _handling_signals(session: Session, printer: Printer) -> Iterator[asyncio.Ev
     def stop(name: str) -> None:
         interrupted.set()
         session.interrupt()
-        printer.say(f"{name}: stopping, saving and cleaning up (repeat to quit immediately)")
+        printer.print_line(f"{name}: stopping, saving and cleaning up (repeat to quit immediately)")
 
     def leave(name: str) -> None:
         # printed in the handler itself, since the loop may be busy
         left = session.leftover_data_text()
         with contextlib.suppress(RuntimeError):  # it may have interrupted the writing of a line
-            printer.say(f"{name} again: quitting immediately" + (f"; {left}" if left else ""))
+            printer.print_line(f"{name} again: quitting immediately" + (f"; {left}" if left else ""))
         session.abandon()
         os._exit(errors.EXIT_INTERRUPTED)
 
@@ -214,15 +214,15 @@ def _handling_signals(session: Session, printer: Printer) -> Iterator[asyncio.Ev
         yield interrupted
 
 
-Work = Callable[[Session, asyncio.Event], Awaitable[None]]
+SessionTask = Callable[[Session, asyncio.Event], Awaitable[None]]
 """An async function that runs a command on a session; its `asyncio.Event` is set by an exit signal."""
 
 
-def _run(settings: Settings, make_demo: MakeDemo, task: Work, printer: Printer | None = None) -> int:
+def _run(settings: Settings, make_demo: MakeDemo, task: SessionTask, printer: Printer | None = None) -> int:
     return event_loop.run(_run_in_session(settings, make_demo, task, printer or Printer(sys.stderr)))
 
 
-async def _run_in_session(settings: Settings, make_demo: MakeDemo, task: Work, printer: Printer) -> int:
+async def _run_in_session(settings: Settings, make_demo: MakeDemo, task: SessionTask, printer: Printer) -> int:
     session = session_for(settings, printer, make_demo)
     reasons = session.exit_reasons
     began = session.clock()
@@ -233,16 +233,16 @@ async def _run_in_session(settings: Settings, make_demo: MakeDemo, task: Work, p
             pass
         except errors.ConfmanTuiError as error:
             if not interrupted.is_set():
-                printer.say(f"confman-tui: {error}")
+                printer.print_line(f"confman-tui: {error}")
                 reasons.add(error.exit_code, str(error), printed=True)
         finally:
             await session.close()
-            printer.end()
+            printer.end_progress_bar()
             _write_reports(settings, began, session.exit_reasons, printer)
         if interrupted.is_set():
             reasons.add(errors.EXIT_INTERRUPTED, "interrupted", printed=True)
-        printer.exit_reasons(reasons)
-    return reasons.code
+        printer.print_exit_reasons(reasons)
+    return reasons.exit_code
 
 
 def _write_reports(settings: Settings, started_at: float, reasons: ExitReasons, printer: Printer) -> None:
@@ -253,10 +253,10 @@ def _write_reports(settings: Settings, started_at: float, reasons: ExitReasons, 
 
     try:
         for line in write_reports_for_own_runs(settings.output_dir, settings.reports, started_at, os.environ):
-            printer.say(line)
+            printer.print_line(line)
     except errors.ConfmanTuiError as error:
-        printer.say(f"confman-tui: {error}")
-        reasons.add(errors.EXIT_UNWRITTEN, str(error), printed=True)
+        printer.print_line(f"confman-tui: {error}")
+        reasons.add(errors.EXIT_SAVE_FAILED, str(error), printed=True)
 
 
 def _run_measurement(
@@ -283,7 +283,7 @@ async def _measure_and_print(
         raise
     finally:
         results, series = session.results, session.series
-        others = [*aborted, *session.exit_reasons, *[INTERRUPTED] * session.interrupted]
+        others = [*aborted, *session.exit_reasons, *[INTERRUPTED_EXIT_REASON] * session.interrupted]
         output = CommandOutput(
             lambda: json_document(
                 session.cluster_summary(), settings.tier, results, series=[series_document(one) for one in series]
@@ -291,13 +291,15 @@ async def _measure_and_print(
             lambda: runs_summary(results, series, others, verbose=settings.verbose) if results or series else "",
             [*results, *(run for one in series for point in one.points for run in point.results)],
         )
-        printer.result(output, as_json=settings.json)
+        printer.print_result(output, as_json=settings.json)
     if not (session.results or session.series):
         session.exit_reasons.add(errors.EXIT_NO_SUCCESS, "nothing was run")
 
 
 def run_headless(settings: Settings, make_demo: MakeDemo, printer: Printer | None = None) -> int:
-    return _run_measurement(settings, make_demo, lambda session: run_series(session, settings.scenario_names), printer)
+    return _run_measurement(
+        settings, make_demo, lambda session: run_scenarios_in_turn(session, settings.scenario_names), printer
+    )
 
 
 def run_sweep(settings: Settings, make_demo: MakeDemo) -> int:
@@ -325,12 +327,12 @@ def run_drill(settings: Settings, make_demo: MakeDemo, printer: Printer | None =
             lambda: drill_summary(ended, load, verbose=settings.verbose),
             [load] if load is not None else [],
         )
-        output.result(result, as_json=settings.json)
+        output.print_result(result, as_json=settings.json)
 
     return _run(settings, make_demo, work, output)
 
 
-class JsonLines(Printer):
+class JsonLinesPrinter(Printer):
     """Prints the events of the ``watch`` command on stdout, one JSON object per line."""
 
     def __init__(self) -> None:
@@ -354,7 +356,7 @@ class JsonLines(Printer):
 
 def run_watch(settings: Settings, make_demo: MakeDemo) -> int:
     """Monitor the cluster until ``--for`` elapses, a signal arrives or stdout is closed. Return the exit code."""
-    lines = JsonLines() if settings.json else None
+    lines = JsonLinesPrinter() if settings.json else None
 
     async def work(session: Session, interrupted: asyncio.Event) -> None:
         assert isinstance(session, WatchSession)
@@ -364,24 +366,24 @@ def run_watch(settings: Settings, make_demo: MakeDemo) -> int:
         for end in ends:
             end.cancel()
         if lines is not None:
-            lines.write(last_line(session))
+            lines.write(summary_json_line(session))
             if lines.error is not None:
                 raise errors.UsageError(f"standard output can't be written: {lines.error.strerror}")
         else:
-            write_result(session.headline())
+            write_result(session.summary_line())
 
     return _run(settings, make_demo, work, lines)
 
 
-class WarningsOnly(Printer):
+class WarningsOnlyPrinter(Printer):
     def __call__(self, event: Event) -> None:
         if isinstance(event, NoticeGiven) and event.level is not Level.INFO:
             super().__call__(event)
 
 
 def run_status(settings: Settings, make_demo: MakeDemo, printer: Printer | None = None) -> int:
-    output = printer or WarningsOnly(sys.stderr)
-    show = partial(output.result, as_json=settings.json)
+    output = printer or WarningsOnlyPrinter(sys.stderr)
+    show = partial(output.print_result, as_json=settings.json)
     return _run(settings, make_demo, lambda session, _: print_status(session, show), output)
 
 
@@ -390,8 +392,8 @@ def run_clean(settings: Settings, make_demo: MakeDemo) -> int:
 
     async def work(session: Session, interrupted: asyncio.Event) -> None:
         cluster = await session.connect()
-        survey = await unless_stopped(cluster.dataset.survey(), session.stop_requested)
-        namespaces = survey.free
+        survey = await unless_stopped(cluster.dataset.find_benchmark_data(), session.stop_requested)
+        namespaces = survey.unclaimed_namespaces
         for line in tiers_in_use_lines(survey):
             write_result(line)
         if not namespaces:

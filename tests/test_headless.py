@@ -33,9 +33,9 @@ async def test_a_log_gets_lines_and_a_terminal_a_bar_on_a_line_of_its_own():
     for stream in (log, terminal):
         printer = Printer(stream)
         printer(made)
-        printer.say("a line")
+        printer.print_line("a line")
         printer(made)
-        printer.end()
+        printer.end_progress_bar()
     assert log.getvalue() == "seeding: 50%, 50/100 keys, 25/s, 2 s left\na line\n", "the second within five seconds"
     bar = f"\r\x1b[Kseeding            {'━' * 12}{'─' * 12}  50%  50/100 keys, 25/s, 2 s left"
     assert terminal.getvalue() == f"{bar}\r\x1b[Ka line\n{bar}\n"

@@ -118,10 +118,10 @@ class Cluster:
                 # A descriptor of its own stays valid if another thread closes the cluster meanwhile.
                 with io.FileIO(os.dup(self._process.stdout.fileno())) as replies:
                     self._process.send(request)
-                    reply: CommandReply = next(pipes.incoming(replies.fileno(), CommandReply))
+                    reply: CommandReply = next(pipes.receive_all(replies.fileno(), CommandReply))
             except (StopIteration, BrokenPipeError):
                 self.close()
-                text = f"the process that runs the commands has ended: {self._process.exit_text()}"
+                text = f"the process that runs the commands has ended: {self._process.exit_status_text()}"
                 reply = CommandReply(errors.EXIT_CRASH, text)
             except BaseException:
                 self.close()

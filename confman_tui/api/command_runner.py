@@ -115,7 +115,7 @@ def _parse(command: str, flags: FlagValues, variables: dict[str, str]) -> Flags:
         if name in _FLAGS_THAT_RUN_NOTHING:
             raise errors.UsageError(f"--{name} runs nothing, so it is for the command line only")
         if setting is not None and setting.env_only:
-            variables[setting.env or ""] = str(value)
+            variables[setting.env_variable or ""] = str(value)
         elif isinstance(value, bool):
             if value or setting is None or setting.switch:
                 words.append(f"--{name}" if value else f"--{name}=no")
@@ -150,18 +150,18 @@ class _Collector(headless.Printer):
         super().__init__(io.StringIO())
         self.reply = CommandReply()
 
-    def say(self, text: str) -> None:
+    def print_line(self, text: str) -> None:
         self.reply.log.append(text)
 
-    def result(self, output: CommandOutput, *, as_json: bool) -> None:
+    def print_result(self, output: CommandOutput, *, as_json: bool) -> None:
         self.reply.document, self.reply.summary = output.document(), output.summary()
         self.reply.runs = [scenario_document(run) for run in output.runs]
 
-    def exit_reasons(self, reasons: ExitReasons) -> None:
+    def print_exit_reasons(self, reasons: ExitReasons) -> None:
         reply = self.reply
-        texts = [reason.text for reason in sorted(reasons, key=lambda one: one.code != reasons.code)]
-        reply.exit_code = reasons.code
-        if not reply.summary or (not reply.runs and reasons.code in (errors.EXIT_USAGE, errors.EXIT_NO_CLUSTER)):
+        texts = [reason.text for reason in sorted(reasons, key=lambda one: one.code != reasons.exit_code)]
+        reply.exit_code = reasons.exit_code
+        if not reply.summary or (not reply.runs and reasons.exit_code in (errors.EXIT_USAGE, errors.EXIT_NO_CLUSTER)):
             reply.error = "\n".join(texts) or "nothing was run"
         elif unsaid := [text for text in texts if text not in reply.summary]:
-            reply.summary += f"\n\nexit code {reasons.code}: " + "\n".join(unsaid)
+            reply.summary += f"\n\nexit code {reasons.exit_code}: " + "\n".join(unsaid)

@@ -19,10 +19,10 @@ class ClientStall(NamedTuple):
     """How many users had a failed request or waited for at least a second."""
 
     def __str__(self) -> str:
-        return f"{CHECK} {self.amount}"
+        return f"{CHECK} {self.value_text}"
 
     @property
-    def amount(self) -> str:
+    def value_text(self) -> str:
         """The stall as text, such as ``7.02 s (10 users)``."""
         users = f" ({self.users:,} user{'s' * (self.users != 1)})" if self.users else ""
         return f"{self.seconds:.2f} s{users}"
@@ -39,11 +39,13 @@ class HasStall(Protocol):
     def stalled_users(self) -> int: ...
 
 
-def worst_stall(parts: Iterable[HasStall]) -> ClientStall | None:
-    stalls = (ClientStall(part.client_stall_s, part.stalled_users) for part in parts if part.client_stall_s is not None)
+def worst_stall(results: Iterable[HasStall]) -> ClientStall | None:
+    stalls = (
+        ClientStall(part.client_stall_s, part.stalled_users) for part in results if part.client_stall_s is not None
+    )
     return max(stalls, default=None)
 
 
 def stall_finding(stall: ClientStall) -> Finding:
     status = FindingStatus.WARNING if stall.users else FindingStatus.PASSED
-    return Finding(CHECK, status, stall.amount, metrics={"max_s": stall.seconds, "users": stall.users})
+    return Finding(CHECK, status, stall.value_text, metrics={"max_s": stall.seconds, "users": stall.users})

@@ -14,7 +14,7 @@ from contextlib import aclosing, suppress
 from heapq import nsmallest
 from itertools import count
 
-from confman_tui.checks.fault_context import after_fault_text, fault_bars, host
+from confman_tui.checks.fault_context import after_fault_text, fault_bars, without_scheme
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.leader_requests import LeaderRequests, StoppedError
@@ -89,7 +89,7 @@ class _UpdateCounts:
         self.first_violation: tuple[str, int, str] | None = None
         """The first violation's counter key, count and description."""
         won, explained, unexplained = _CountSet(), _CountSet(), Counter(finals or {})
-        for swap in history.log.of(Kind.CAS):
+        for swap in history.log.of_kinds(Kind.CAS):
             self.outcomes[swap.outcome] += 1
             final = swap.value if finals is None else finals.get(swap.key, 0)
             if swap.ok and not won.add(swap.key, swap.value):
@@ -111,9 +111,9 @@ class _UpdateCounts:
 
 def check_counters(history: RunHistory) -> Finding | None:
     """Fail for a lost or doubled update. The check is inconclusive without final counts or a successful swap."""
-    if (any_swap := next(history.log.of(Kind.CAS), None)) is None:
+    if (any_swap := next(history.log.of_kinds(Kind.CAS), None)) is None:
         return None
-    reads = list(history.log.of(Kind.GET, Kind.LIST, namespace=any_swap.namespace))
+    reads = list(history.log.of_kinds(Kind.GET, Kind.LIST, namespace=any_swap.namespace))
     complete = any(read.kind is Kind.LIST for read in reads)
     finals = {read.key: read.value for read in reads if read.kind is Kind.GET} if complete else None
     tally = _UpdateCounts(history, finals)
@@ -139,7 +139,7 @@ def check_counters(history: RunHistory) -> Finding | None:
 
 def _evidence(history: RunHistory, key: str, value: int, why: str) -> Evidence:
     """Return the swaps that wrote the count ``value`` or a neighbouring count, and the faults from then on."""
-    near = (swap for swap in history.log.of(Kind.CAS) if swap.key == key and abs(swap.value - value) <= 1)
+    near = (swap for swap in history.log.of_kinds(Kind.CAS) if swap.key == key and abs(swap.value - value) <= 1)
     swaps = nsmallest(_MAX_BARS, near, key=lambda swap: (not (swap.ok and swap.value == value), swap.value != value))
     notes = [f"{key}: the swap from {value - 1:,} to {value:,} {why}."]
     bars = []
@@ -148,6 +148,6 @@ def _evidence(history: RunHistory, key: str, value: int, why: str) -> Evidence:
         bars.append(Bar(f"user {swap.client}", swap.start, swap.end, label, swap.ok and swap.value == value))
         if bars[-1].violation:
             when = f"{swap.end - history.started:.2f} s into the run{after_fault_text(history.faults, swap.end)}"
-            notes.append(f"{host(swap.node)} acknowledged it to user {swap.client} {when}.")
+            notes.append(f"{without_scheme(swap.node)} acknowledged it to user {swap.client} {when}.")
     faults = fault_bars(history.faults, bars[0].start, history.ended) if bars else []
     return Evidence(tuple(notes), (*bars, *faults))

@@ -15,13 +15,18 @@ MIN_FINAL_OUTAGE_S = 2.0
 
 
 def member_problems(
-    health: ClusterHealth, view: ClusterView, began: float, faulted: Collection[str] = (), *, disturbed: bool = False
+    health: ClusterHealth,
+    view: ClusterView,
+    load_start: float,
+    faulted: Collection[str] = (),
+    *,
+    disturbed: bool = False,
 ) -> Iterator[tuple[str, str]]:
     """Yield (short reason, sentence) for each disagreement between members, and each member known to be unhealthy.
 
-    ``began`` is the load's start, and ``faulted`` are the endpoints that the finding on faults covers. ``disturbed``
-    says that our faults may have kept other members from serving; those then count only if they are down, or have
-    failed since before the load.
+    ``load_start`` is the load's start, and ``faulted`` are the endpoints that the finding on faults covers.
+    ``disturbed`` says that our faults may have kept other members from serving; those then count only if they are down,
+    or have failed since before the load.
     """
     yield from (("members contradict each other", finding.text) for finding in health.contradictions)
     nodes = {node.node: node for node in view.nodes}
@@ -32,7 +37,7 @@ def member_problems(
         if (node := nodes.get(member.endpoint or "")) is not None:
             since = node.since or view.at
             has_bad_state = down or member.role is Role.NOT_READY
-            throughout = has_bad_state and since <= began
+            throughout = has_bad_state and since <= load_start
             recent = has_bad_state and node.state is not NodeState.REFUSED and view.at - since < MIN_FINAL_OUTAGE_S
             if node.node in faulted or (not throughout and (recent or (disturbed and not down))):
                 continue
@@ -51,13 +56,14 @@ def gray_failures(record: HealthRecord) -> Iterator[tuple[str, str]]:
 
 
 def end_state_finding(
-    down: Sequence[str], open_outage_s: float, members: Sequence[tuple[str, str]] = ()
+    down: Sequence[str], open_outage_s: float, problems_of_members: Sequence[tuple[str, str]] = ()
 ) -> Finding | None:
     """Return a warning, or None if the run ended well. ``down`` omits the nodes named by the finding on faults.
 
-    ``open_outage_s`` is the write downtime still lasting at the load's end; ``members`` comes from `member_problems`.
+    ``open_outage_s`` is the write downtime still lasting at the load's end; ``problems_of_members`` comes from
+    `member_problems`.
     """
-    problems = list(dict.fromkeys([*(("node down", f"{node} is down") for node in down), *members]))
+    problems = list(dict.fromkeys([*(("node down", f"{node} is down") for node in down), *problems_of_members]))
     if open_outage_s >= MIN_FINAL_OUTAGE_S:
         problems.insert(0, ("writes did not resume", f"no write was accepted in the last {open_outage_s:.1f} s"))
     if not problems:

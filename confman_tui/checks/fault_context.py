@@ -8,7 +8,7 @@ from confman_tui.cluster.elections import Fault
 from confman_tui.history.finding import Bar
 
 
-def host(node: str) -> str:
+def without_scheme(node: str) -> str:
     return node.rpartition("://")[2]
 
 
@@ -20,4 +20,4 @@ def fault_bars(faults: Sequence[Fault], start: float, end: float) -> list[Bar]:
 def after_fault_text(faults: Sequence[Fault], at: float) -> str:
     """Return a clause on how long after the latest fault or recovery ``at`` is; empty if there was none."""
     latest = next((fault for fault in reversed(faults) if fault.at <= at), None)
-    return f", {at - latest.at:.2f} s after {latest.kind} {host(latest.node)}" if latest else ""
+    return f", {at - latest.at:.2f} s after {latest.kind} {without_scheme(latest.node)}" if latest else ""

@@ -10,12 +10,12 @@ from collections import Counter
 from dataclasses import dataclass
 from enum import StrEnum
 
-from confman_tui.checks.fault_context import after_fault_text, fault_bars, host
+from confman_tui.checks.fault_context import after_fault_text, fault_bars, without_scheme
 from confman_tui.checks.run_history import RunHistory
-from confman_tui.core.percentiles import nearest_ranks
+from confman_tui.core.percentiles import histogram_percentiles
 from confman_tui.history.finding import Bar, Evidence, Finding, FindingStatus
 from confman_tui.history.operation import Kind, Operation
-from confman_tui.history.stream_records import FINAL, LEASE_KINDS, is_announcement
+from confman_tui.history.stream_records import FINAL, LEASE_KINDS, is_client_count_marker
 from confman_tui.systems.streams.interface import LeaseState
 
 _CLOCK_DRIFT = 0.01
@@ -55,7 +55,7 @@ class _Lease:
     """The number of failed renewals since the last acknowledged one."""
 
     @property
-    def covered_until(self) -> float:
+    def valid_until(self) -> float:
         return self.last_acknowledged.start + self.last_acknowledged.revision * (1 - _CLOCK_DRIFT)
 
 
@@ -63,23 +63,23 @@ class LeaseAudit:
     """Tracks the grants, renewals and losses of a run's leases, during the run or from its saved history."""
 
     def __init__(self) -> None:
-        self.expected = self.granted = self.failed = self.ttl_s = 0
+        self.expected_holders = self.granted = self.failed_renewals = self.ttl_s = 0
         self.longest_gap_s = 0.0
         """The longest time between two acknowledged renewals of one lease."""
         self.latencies = Counter[int]()
         """A histogram of acknowledged renewals' latencies, in units of 10 µs."""
         self.lost: dict[LeaseLoss, list[_Lease]] = {loss: [] for loss in LeaseLoss}
-        self.settled: set[int] = set()
+        self.holders_with_final_state: set[int] = set()
         self._active: dict[str, _Lease] = {}
 
-    def alive(self, at: float) -> int:
+    def alive_count(self, at: float) -> int:
         """Return how many leases are still within the TTL of their last acknowledged renewal at time ``at``."""
-        return sum(lease.denial is None and lease.covered_until > at for lease in self._active.values())
+        return sum(lease.denial is None and lease.valid_until > at for lease in self._active.values())
 
     def add(self, operation: Operation) -> None:
         lease = self._active.get(operation.key)
-        if is_announcement(operation):
-            self.expected = operation.value
+        if is_client_count_marker(operation):
+            self.expected_holders = operation.value
         elif operation.kind is Kind.LEASE_GRANT:
             self.granted += 1
             self.ttl_s = max(self.ttl_s, operation.revision)
@@ -91,7 +91,7 @@ class LeaseAudit:
 
     def _add_renewal(self, lease: _Lease, renewal: Operation) -> None:
         if not renewal.ok:
-            self.failed += 1
+            self.failed_renewals += 1
             lease.failed += 1
         elif not renewal.revision:
             lease.denial = lease.denial or renewal
@@ -100,32 +100,32 @@ class LeaseAudit:
             self.longest_gap_s = max(self.longest_gap_s, renewal.end - lease.last_acknowledged.end)
             self._active[renewal.key] = _Lease(renewal)
             if renewal.value == FINAL:
-                self.settled.add(renewal.client)
+                self.holders_with_final_state.add(renewal.client)
 
     def _add_state_check(self, lease: _Lease, check: Operation) -> None:
         if check.revision == LeaseState.ALIVE:
             lease.denial = None
             return
         lease.denial = lease.denial or check
-        early = lease.denial.end < lease.covered_until
+        early = lease.denial.end < lease.valid_until
         if check.revision == LeaseState.NODE_REMOVED:
             loss = LeaseLoss.NODE_REMOVED
         else:
             loss = _EARLY_LOSS_BY_STATE.get(check.revision, LeaseLoss.UNEXPLAINED) if early else LeaseLoss.EXPIRED
         self.lost[loss].append(self._active.pop(check.key))
         if check.value == FINAL:
-            self.settled.add(check.client)
+            self.holders_with_final_state.add(check.client)
 
 
 def check_leases(history: RunHistory) -> Finding | None:
     audit = LeaseAudit()
-    for operation in history.log.of(*LEASE_KINDS):
+    for operation in history.log.of_kinds(*LEASE_KINDS):
         audit.add(operation)
-    if not audit.expected:
+    if not audit.expected_holders:
         return None
     noun = "sessions" if history.system == "consul" else "leases"
     lost = {loss: len(leases) for loss, leases in audit.lost.items()}
-    unsettled = max(0, audit.expected - len(audit.settled))
+    unsettled = max(0, audit.expected_holders - len(audit.holders_with_final_state))
     parts = [f"{count:,} {_LOSS_TEXT[loss]}" for loss, count in lost.items() if count]
     parts += [f"{unsettled:,} could not be checked after the run"] if unsettled else []
     if unsent := sum(not lease.failed for lease in audit.lost[LeaseLoss.EXPIRED]):
@@ -145,20 +145,22 @@ def check_leases(history: RunHistory) -> Finding | None:
             "all kept alive",
             f"longest renewal gap {audit.longest_gap_s:.2f} s",
         ]
-    ranks = [rank / 100 for rank in nearest_ranks(audit.latencies, (50, 99))] if audit.latencies else (None, None)
+    ranks = (
+        [rank / 100 for rank in histogram_percentiles(audit.latencies, (50, 99))] if audit.latencies else (None, None)
+    )
     metrics = {
-        "leases": audit.expected,
+        "leases": audit.expected_holders,
         "granted": audit.granted,
         "ttl_s": audit.ttl_s,
         "renewals": audit.latencies.total(),
-        "renewals_failed": audit.failed,
+        "renewals_failed": audit.failed_renewals,
         "renewal_p50_ms": ranks[0],
         "renewal_p99_ms": ranks[1],
         "longest_renewal_gap_s": round(audit.longest_gap_s, 3),
         **{loss.value: count for loss, count in lost.items()},
         "unchecked": unsettled,
     }
-    summary = f"{'; '.join(parts)} ({noun} held: {audit.expected:,}, TTL {audit.ttl_s} s)"
+    summary = f"{'; '.join(parts)} ({noun} held: {audit.expected_holders:,}, TTL {audit.ttl_s} s)"
     return Finding("leases", status, summary, brief=brief, metrics={**metrics}, evidence=_evidence(audit, history))
 
 
@@ -173,8 +175,8 @@ def _evidence(audit: LeaseAudit, history: RunHistory) -> Evidence:
         verb = "granted" if promise.kind is Kind.LEASE_GRANT else "renewed"
         failed = f" Failed renewals in between: {lease.failed}." if lease.failed else ""
         notes.append(
-            f"{promise.key}: {verb} for {promise.revision} s through {host(promise.node)} at "
-            f"{promise.start - history.started:.2f} s; {host(denial.node)} reported it gone "
+            f"{promise.key}: {verb} for {promise.revision} s through {without_scheme(promise.node)} at "
+            f"{promise.start - history.started:.2f} s; {without_scheme(denial.node)} reported it gone "
             f"{denial.end - promise.start:.2f} s later{after_fault_text(history.faults, denial.end)}.{failed}"
         )
         bars += [

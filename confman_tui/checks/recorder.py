@@ -29,7 +29,7 @@ class HistoryRecorder:
         self.stream = WriteStream(times.set_started if times is not None else None)
         self.trouble = on_trouble
         """Called on the load's thread when a request failed or is late, at most some twenty times a second."""
-        self.slow: deque[SlowWrite] = deque(maxlen=_MAX_SLOW_WRITES)
+        self.slow_writes: deque[SlowWrite] = deque(maxlen=_MAX_SLOW_WRITES)
         """The load's latest writes that took longer than `STALL_THRESHOLD_S`."""
         self.on_writes: Callable[[list[Operation]], None] = lambda writes: None
         """Called on any thread with each batch of writes, whatever their outcome."""
@@ -84,8 +84,8 @@ class HistoryRecorder:
             self._times.set_acknowledged(*acks[-1][:2])
         for one in writes if len(acks) < len(writes) else ():
             if one.outcome is WriteOutcome.NOT_SENT or one.rejected:
-                self.stream.withdraw(one.start)
+                self.stream.withdraw_start(one.start)
             elif one.outcome not in _SERVED:
-                self.stream.evidence.failed(one.start, one.node)
+                self.stream.evidence.record_failed_write(one.start, one.node)
         slow = [one for one in writes if one.end - one.start > STALL_THRESHOLD_S and one.namespace != PROBE_NAMESPACE]
-        self.slow.extend([(one.start, one.end, one.node) for one in slow])
+        self.slow_writes.extend([(one.start, one.end, one.node) for one in slow])

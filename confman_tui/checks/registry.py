@@ -24,4 +24,4 @@ CHECKS: tuple[Check, ...] = (
 def run_checks(history: RunHistory) -> list[Finding]:
     """Return the findings of all checks that apply, with their evidence on the run's time axis."""
     found = [finding for check in CHECKS if (finding := check(history)) is not None]
-    return [finding.timed_from(history.started) for finding in found]
+    return [finding.with_axis_origin(history.started) for finding in found]

@@ -22,9 +22,9 @@ SlowWrite = tuple[float, float, str]
 class StalledWriteCounter:
     """Adds stalled writes to elections. Such writes may end after the election's other metrics are known."""
 
-    def __init__(self, slow: Collection[SlowWrite]) -> None:
-        """``slow`` holds the latest writes that took longer than `STALL_THRESHOLD_S`, whatever their outcome."""
-        self._slow_writes = slow
+    def __init__(self, slow_writes: Collection[SlowWrite]) -> None:
+        """``slow_writes`` holds the latest writes that took longer than `STALL_THRESHOLD_S`, whatever their outcome."""
+        self._slow_writes = slow_writes
         self._elections_by_origin: dict[float, Election] = {}
         self.load_ended = False
         """Set when no write is in flight any more: nothing is left to wait for."""

@@ -7,12 +7,12 @@ from bisect import bisect_left, bisect_right
 from collections import Counter, defaultdict
 from dataclasses import dataclass, field
 
-from confman_tui.checks.fault_context import after_fault_text, fault_bars, host
+from confman_tui.checks.fault_context import after_fault_text, fault_bars, without_scheme
 from confman_tui.checks.run_history import RunHistory
-from confman_tui.core.percentiles import nearest_ranks
+from confman_tui.core.percentiles import histogram_percentiles
 from confman_tui.history.finding import Bar, Evidence, Finding, FindingStatus
 from confman_tui.history.operation import Kind, Operation
-from confman_tui.history.stream_records import FINAL, WATCH_KINDS, is_announcement
+from confman_tui.history.stream_records import FINAL, WATCH_KINDS, is_client_count_marker
 from confman_tui.history.write_outcome import WriteOutcome
 
 _MAX_EXAMPLES = 5
@@ -92,13 +92,13 @@ class _DeliveryAudit:
         self._value_by_revision: dict[int, int] = {}
         self._acked_revision_by_value: dict[int, int] = {}
         self._positions: dict[int, _WatcherPosition] = {}
-        for operation in history.log.of(*WATCH_KINDS):
+        for operation in history.log.of_kinds(*WATCH_KINDS):
             self._record_known_change(operation)
         self._revisions = sorted(self._value_by_revision)
-        for operation in history.log.of(Kind.WATCH_OPEN, Kind.WATCH_EVENT):
+        for operation in history.log.of_kinds(Kind.WATCH_OPEN, Kind.WATCH_EVENT):
             if operation.kind is Kind.WATCH_EVENT:
                 self._check_event(operation)
-            elif not is_announcement(operation):
+            elif not is_client_count_marker(operation):
                 self._check_watch_open(operation)
         for position in self._positions.values():
             self._count_missing(position)
@@ -106,7 +106,7 @@ class _DeliveryAudit:
         self.counts["unchecked"] = max(0, self.watchers - done)
 
     def _record_known_change(self, operation: Operation) -> None:
-        if is_announcement(operation):
+        if is_client_count_marker(operation):
             self.watchers, self.every_event = operation.value, bool(operation.revision)
         elif operation.kind is Kind.WATCH_EVENT:
             self._value_by_revision.setdefault(operation.revision, operation.value)
@@ -170,7 +170,7 @@ def check_watches(history: RunHistory) -> Finding | None:
     delivery, times = _DeliveryAudit(history), WatchTimes()
     if not delivery.watchers:
         return None
-    for operation in history.log.of(*WATCH_KINDS):
+    for operation in history.log.of_kinds(*WATCH_KINDS):
         times.add(operation)
     silence_s = round(times.longest_silence_s(history.ended), 3)
     names = ("writes", "events", *_VIOLATION_TEXT, "resumed", "compacted", "moved_at_end", "unchecked")
@@ -183,11 +183,13 @@ def check_watches(history: RunHistory) -> Finding | None:
     status, brief, summary = _delivery_verdict(delivery)
     notes = []
     for node, latencies in sorted(times.latencies.items()):
-        p50, p99, worst = (rank / 100 for rank in nearest_ranks(latencies, (50, 99, 100)))
-        suffix = f"@{host(node)}" if node else ""
+        p50, p99, worst = (rank / 100 for rank in histogram_percentiles(latencies, (50, 99, 100)))
+        suffix = f"@{without_scheme(node)}" if node else ""
         metrics |= {f"p50_ms{suffix}": p50, f"p99_ms{suffix}": p99, f"max_ms{suffix}": worst}
         if node:
-            notes.append(f"{host(node)}: write-to-event p50 {p50:,.1f} ms, p99 {p99:,.1f} ms, max {worst:,.1f} ms.")
+            notes.append(
+                f"{without_scheme(node)}: write-to-event p50 {p50:,.1f} ms, p99 {p99:,.1f} ms, max {worst:,.1f} ms."
+            )
         else:
             summary += f"; write-to-event p99 {p99:,.1f} ms; longest silence {silence_s:.2f} s"
     evidence = (
@@ -221,7 +223,7 @@ def _delivery_verdict(delivery: _DeliveryAudit) -> tuple[FindingStatus, str, str
 
 def _violation_evidence(delivery: _DeliveryAudit, history: RunHistory) -> Evidence:
     notes = [
-        f"Watcher {event.client} on {host(event.node)} {text} "
+        f"Watcher {event.client} on {without_scheme(event.node)} {text} "
         f"(at {event.end - history.started:.2f} s{after_fault_text(history.faults, event.end)})."
         for event, text in delivery.examples
     ]
@@ -236,7 +238,7 @@ def _silence_evidence(silence: Bar, notes: list[str], history: RunHistory) -> Ev
     if not faults:
         return Evidence(tuple(notes))
     note = (
-        f"The longest silence, {silence.end - silence.start:.2f} s, was of a watcher on {host(silence.lane)} "
-        f"around {faults[0].label} {host(faults[0].lane)}."
+        f"The longest silence, {silence.end - silence.start:.2f} s, was of a watcher on {without_scheme(silence.lane)} "
+        f"around {faults[0].label} {without_scheme(faults[0].lane)}."
     )
     return Evidence((*notes, note), (*faults, silence))

@@ -28,7 +28,7 @@ MIN_BYTES_PER_S: Final = 4 * MB
 """A response times out after the request timeout plus the time that its size needs at this rate."""
 
 
-def entry_bytes(value_bytes: int) -> int:
+def value_response_limit(value_bytes: int) -> int:
     """Return the size limit of a response with one value, allowing a third more for base64 or escapes."""
     return value_bytes + value_bytes // 3 + MAX_ERROR_BYTES
 

@@ -54,10 +54,10 @@ from confman_tui.systems.replicas import ForwardsReads
 from confman_tui.systems.signs import signs_of
 from confman_tui.systems.vitals import Vitals
 
-CLAIM_NAMESPACES: Final = tuple(map(owner_namespace, TIERS))
-OUR_NAMESPACES: Final = (
+OWNER_LOCK_NAMESPACES: Final = tuple(map(owner_namespace, TIERS))
+BENCHMARK_NAMESPACES: Final = (
     *(name for tier in TIERS.values() for name in (*namespaces_of(tier), *workload_namespaces(tier.name))),
-    *CLAIM_NAMESPACES,
+    *OWNER_LOCK_NAMESPACES,
     *SHARED_NAMESPACES,
 )
 _OUTCOME_WITHOUT_RESPONSE: Final = {
@@ -148,7 +148,7 @@ class ClusterClient:
 
     async def list_namespaces(self, node: str) -> list[Namespace]:
         """List all namespaces; on a system without namespaces, this program's non-empty key prefixes."""
-        return await self._list_namespaces_among(node, OUR_NAMESPACES)
+        return await self._list_namespaces_among(node, BENCHMARK_NAMESPACES)
 
     async def _list_namespaces_among(self, node: str, candidates: Sequence[str]) -> list[Namespace]:
         try:
@@ -214,7 +214,9 @@ class ClusterClient:
         read = self.system.read(namespace, key, consistency=self._consistency)
         if local and isinstance(self.system, ForwardsReads):
             read = self.system.local_read(namespace, key)
-        response = await self._request(node, read.request, missing_ok=True, limit=bounds.entry_bytes(value_bytes))
+        response = await self._request(
+            node, read.request, missing_ok=True, limit=bounds.value_response_limit(value_bytes)
+        )
         if response.outcome.meaning is Meaning.MISSING:
             return None
         try:
@@ -256,11 +258,11 @@ class ClusterClient:
         return response.outcome.meaning is not Meaning.MISSING
 
     async def count_entries(self, node: str, namespace_prefix: str = "") -> int:
-        """Count the keys in the namespaces that start with ``namespace_prefix``, without `CLAIM_NAMESPACES`."""
+        """Count the keys in the namespaces that start with ``namespace_prefix``, without `OWNER_LOCK_NAMESPACES`."""
         count = 0
         async with aclosing(
             self._stream_list(
-                node, self.system.count(namespace_prefix, CLAIM_NAMESPACES), bounds.MAX_STREAMED_LIST_BYTES
+                node, self.system.count(namespace_prefix, OWNER_LOCK_NAMESPACES), bounds.MAX_STREAMED_LIST_BYTES
             )
         ) as numbers:
             async for number in numbers:
@@ -291,7 +293,9 @@ class ClusterClient:
         if not isinstance(self.system, ListsMembers):
             return None
         if isinstance(system := self.system, PluginSystem):
-            return await self.run_steps(node, system.plugin.members, lambda found: member_list(found, len(self.nodes)))
+            return await self.run_plugin_method(
+                node, system.plugin.members, lambda found: member_list(found, len(self.nodes))
+            )
         in_status = signs.members_in_status if (signs := signs_of(self.system)) else None
         parse_list: Callable[[bytes], MemberList]
         request, parse_list = self.system.members_request, self.system.members
@@ -311,7 +315,7 @@ class ClusterClient:
             raise RejectedError(f"{node} lists no voter, or more than {MAX_MEMBERS} members")
         return listed
 
-    async def database(self, node: str) -> Vitals:
+    async def database_usage(self, node: str) -> Vitals:
         """Return a node's database size and quota, from its status and metrics; unreported fields are None."""
         metrics, found = self.system.metrics, Vitals()
         if metrics.space is not None:
@@ -338,7 +342,7 @@ class ClusterClient:
         request, is_done = self._prepare_put(namespace, key, value)
         try:
             async with asyncio.timeout(timeout_s):
-                response = await self._sender.send(node, request, bounds.entry_bytes(len(request.body or b"")))
+                response = await self._sender.send(node, request, bounds.value_response_limit(len(request.body or b"")))
         except (httpx.HTTPError, TimeoutError) as error:
             kind, detail = classify(error)
             return WriteAttempt(_OUTCOME_WITHOUT_RESPONSE.get(kind, WriteOutcome.UNKNOWN), detail, node, None)
@@ -360,13 +364,13 @@ class ClusterClient:
         """Send any request and return the response, whatever its status. ``limit`` is the largest allowed response in
         bytes. A ``bulk`` request does not count towards the ``concurrency`` limit."""
         if limit is None:
-            limit = bounds.entry_bytes(len(request.body or b""))
+            limit = bounds.value_response_limit(len(request.body or b""))
         try:
             return await self._sender.send(node, request, limit, bulk=bulk)
         except (httpx.HTTPError, TimeoutError) as error:
             raise self._transport_error(node, error) from None
 
-    async def run_steps(
+    async def run_plugin_method(
         self,
         node: str,
         call_method: Callable[[], Steps[Any]],

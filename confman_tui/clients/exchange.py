@@ -198,7 +198,7 @@ class RequestSender:
             if not isinstance(login, Login):
                 return login
             await asyncio.sleep(login.delay_s)
-            response = await self._send(node, login.request, self.credentials.anonymous, None)
+            response = await self._send(node, login.request, self.credentials.anonymous_headers, None)
             body = await self._read_body(OpenResponse(node, response, False), bounds.MAX_ERROR_BYTES)
             return self.credentials.finish_login(response.status_code, body)
 

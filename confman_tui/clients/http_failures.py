@@ -8,7 +8,7 @@ import ssl
 import httpx
 
 from confman_tui.clients.poll_kind import PollKind
-from confman_tui.clients.tls import tls_failure, wants_certificate
+from confman_tui.clients.tls import requires_client_certificate, tls_failure
 from confman_tui.core.local_limits import error_chain, local_limit_of
 
 PROXY_ERROR_STATUSES = (502, 503, 504)
@@ -33,8 +33,8 @@ def classify(error: BaseException) -> tuple[PollKind, str]:
     found = tuple(error_chain(error))
     tls = next((one for one in found if isinstance(one, ssl.SSLError)), None)
     # TLS 1.3 tells a client only after connecting that its certificate is missing or wrong.
-    if tls is not None and (isinstance(error, httpx.ConnectError) or wants_certificate(tls)):
-        bad = isinstance(tls, ssl.SSLCertVerificationError) or wants_certificate(tls)
+    if tls is not None and (isinstance(error, httpx.ConnectError) or requires_client_certificate(tls)):
+        bad = isinstance(tls, ssl.SSLCertVerificationError) or requires_client_certificate(tls)
         return PollKind.UNTRUSTED if bad else PollKind.NOT_CONFMAN, printable_line(tls_failure(tls))
     if isinstance(error, httpx.ConnectError | OSError):
         if any(isinstance(one, ConnectionRefusedError) for one in found):

@@ -9,7 +9,7 @@ from collections.abc import AsyncGenerator, Callable, Iterable, Sequence
 from typing import Any
 
 from confman_tui.clients import bounds
-from confman_tui.clients.client import CLAIM_NAMESPACES, OUR_NAMESPACES, ClusterClient
+from confman_tui.clients.client import BENCHMARK_NAMESPACES, OWNER_LOCK_NAMESPACES, ClusterClient
 from confman_tui.clients.errors import Entry, Namespace, UnknownSystemError, WriteAttempt
 from confman_tui.clients.http_failures import printable_line
 from confman_tui.clients.light_transport import MAX_BODY_BYTES
@@ -46,7 +46,7 @@ class KeyByKeyClient(ClusterClient):
     async def _list_keys(self, node: str, namespace: str) -> list[str]:
         prefix, keys = f"{namespace}/", set[str]()
         if self.system.plugin.supports("keys"):
-            listed = await self.run_steps(
+            listed = await self.run_plugin_method(
                 node, lambda: self.system.plugin.keys(prefix), list, bounds.MAX_STREAMED_LIST_BYTES
             )
             keys = {str(key).removeprefix(prefix) for key in listed}
@@ -65,14 +65,16 @@ class KeyByKeyClient(ClusterClient):
         return dict(zip(namespaces, map(len, (first, *others)), strict=True))
 
     async def list_namespaces(self, node: str) -> list[Namespace]:
-        return [Namespace(name) for name, count in (await self._key_counts(node, OUR_NAMESPACES)).items() if count]
+        return [
+            Namespace(name) for name, count in (await self._key_counts(node, BENCHMARK_NAMESPACES)).items() if count
+        ]
 
     async def count_entries(self, node: str, namespace_prefix: str = "") -> int:
         """Count only the keys in the namespaces that this session has written to."""
         used = [
             name
             for name, keys in list(self._written_keys.by_namespace.items())
-            if keys and name not in CLAIM_NAMESPACES
+            if keys and name not in OWNER_LOCK_NAMESPACES
         ]
         return sum((await self._key_counts(node, used)).values()) if used else 0
 

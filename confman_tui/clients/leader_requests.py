@@ -11,7 +11,7 @@ from confman_tui.core.errors import ClusterError
 
 T = TypeVar("T")
 
-LeaderOf = Callable[[], str | None]
+LeaderGetter = Callable[[], str | None]
 Progress = Callable[[int, int], None]
 """Called with the number of finished pieces of work and their total."""
 
@@ -37,7 +37,7 @@ class LeaderRequests:
 
     def __init__(
         self,
-        get_leader: LeaderOf,
+        get_leader: LeaderGetter,
         stop: asyncio.Event | None = None,
         *,
         stall_timeout_s: float = STALL_TIMEOUT_S,

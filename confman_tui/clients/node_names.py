@@ -57,11 +57,11 @@ class NodeNames:
         """Whether a node calls itself by the configured address of another node."""
         return not self._nodes.isdisjoint(self.aliases)
 
-    def learn(self, name: str, node: str, *, sure: bool = False) -> None:
+    def learn(self, name: str, node: str, *, confirmed: bool = False) -> None:
         """Record that a node calls itself ``name``; if that is another node's address, only when ``confirmed``."""
         if name == node:
             self.aliases.pop(name, None)
-        elif sure or name not in self._nodes:
+        elif confirmed or name not in self._nodes:
             self._guessed_aliases.discard(name)
             self._rejected_guesses.pop(name, None)
             self._add_alias(name, node)

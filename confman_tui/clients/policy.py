@@ -51,7 +51,8 @@ class LoginRefusal(NamedTuple):
 
 
 class Login(NamedTuple):
-    """A login to send, with `Credentials.anonymous` headers: some etcd versions refuse one with an expired token."""
+    """A login to send, with `Credentials.anonymous_headers` headers: some etcd versions refuse one with an expired
+    token."""
 
     request: Request
     delay_s: float
@@ -67,7 +68,7 @@ class Credentials:
         token = self.account.token if self.account else ""
         self.headers: Mapping[str, str] = self.system.headers(api_key if self.system.facts.takes_key else token)
         """The auth headers of every request. Each login replaces the mapping."""
-        self.anonymous: Mapping[str, str] = self.system.headers("")
+        self.anonymous_headers: Mapping[str, str] = self.system.headers("")
         self._clock = clock
         self._last_login = -inf
         self._refusal: LoginRefusal | None = None
@@ -77,7 +78,7 @@ class Credentials:
     def needs_login(self, sent_headers: Mapping[str, str], meaning: Meaning) -> bool:
         """Return whether a login can help a rejected request. A missing permission counts only if no token was sent."""
         return self.account is not None and (
-            meaning is Meaning.LOGIN or (meaning is Meaning.FORBIDDEN and sent_headers == self.anonymous)
+            meaning is Meaning.LOGIN or (meaning is Meaning.FORBIDDEN and sent_headers == self.anonymous_headers)
         )
 
     def plan_login(self, sent_headers: Mapping[str, str]) -> Login | LoginRefusal | None:

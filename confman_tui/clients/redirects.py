@@ -17,7 +17,7 @@ FOLLOWED_STATUSES: Final = frozenset((307, 308))
 """Redirects that keep method and body (RFC 9110, 15.4.8 and 15.4.9), which a client may follow with a write."""
 UNSAFE_STATUSES: Final = frozenset((301, 302, 303))
 """Redirects that turn a write into a read: never followed."""
-NO_LOCATION: Final = "no Location"
+NO_LOCATION_TEXT: Final = "no Location"
 
 NO_ALIASES: Final[Mapping[str, str]] = MappingProxyType({})
 
@@ -52,7 +52,7 @@ def format_location(location: str) -> str:
     """Format a ``Location`` as at most 80 printable ASCII characters, without user, password, query or fragment."""
     text = location.strip()[:_MAX_LOCATION_CHARS]
     if not text:
-        return NO_LOCATION
+        return NO_LOCATION_TEXT
     scheme, separator, rest = text.partition("://")
     if separator:
         authority = re.split(r"[/?#]", rest, maxsplit=1)[0].rpartition("@")[2]

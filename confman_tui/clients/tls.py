@@ -172,7 +172,7 @@ def _repair_certificates(data: bytes) -> str | bytes:
     return decode_text(data).replace("----------", "-----\n-----").encode("ascii", "ignore").decode()
 
 
-def wants_certificate(error: ssl.SSLError) -> bool:
+def requires_client_certificate(error: ssl.SSLError) -> bool:
     reason = error.reason or ""
     return "ALERT" in reason and ("CERTIFICATE" in reason or "UNKNOWN_CA" in reason)
 
@@ -187,7 +187,7 @@ def tls_failure(error: ssl.SSLError) -> str:
         reason = (error.reason or "").replace("_", " ").lower()
         if "certificate expired" in reason:
             return "it refuses the client certificate, which has expired (--cert FILE --key FILE)"
-        if wants_certificate(error):
+        if requires_client_certificate(error):
             return "it requires a client certificate from a CA that it trusts (--cert FILE --key FILE)"
         return f"failed the TLS handshake ({reason})" if reason not in _NOT_TLS_REASONS else "does not speak TLS"
     code = error.verify_code

@@ -29,7 +29,7 @@ def why_behind(view: ClusterView, node: NodeView) -> str:
         )
     if node.names_leader != view.leader:
         return "naming another leader"
-    if view.leader_is_unlisted or view.leader_is_unreachable or node.term is None:
+    if view.leader_has_no_endpoint or view.leader_is_unreachable or node.term is None:
         return ""
     return "" if node.term == view.node(view.leader).term else "in another term than the leader"
 
@@ -58,7 +58,9 @@ class CatchUpTracker:
     def __init__(self) -> None:
         self._since: dict[str, tuple[str, float]] = {}
 
-    def behind(self, view: ClusterView, restored_at: Mapping[str, float] | None = None) -> tuple[LaggingNode, ...]:
+    def lagging_nodes(
+        self, view: ClusterView, restored_at: Mapping[str, float] | None = None
+    ) -> tuple[LaggingNode, ...]:
         """Return the nodes that have not caught up. ``restored_at`` maps nodes to the time when their fault was undone;
         a node's lag counts from then at the earliest."""
         found = []

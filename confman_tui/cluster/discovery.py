@@ -28,23 +28,26 @@ class MixedClustersError(UsageError):
 class _EndpointReport:
     endpoint: str
     status: Status | None = None
-    listed: MemberList | None = None
+    member_list: MemberList | None = None
     error: str = ""
-    balancer: bool = False
+    is_balancer: bool = False
 
     @property
-    def identity(self) -> set[str]:
-        return {*(self.status.identity if self.status else ()), *(self.listed.identity if self.listed else ())}
+    def cluster_identity(self) -> set[str]:
+        return {
+            *(self.status.identity if self.status else ()),
+            *(self.member_list.identity if self.member_list else ()),
+        }
 
     @property
     def raft_id(self) -> str | None:
-        return self.status.member if self.status and not self.balancer else None
+        return self.status.member if self.status and not self.is_balancer else None
 
     def __str__(self) -> str:
-        if self.listed is None:
+        if self.member_list is None:
             return self.endpoint
-        cluster = f"cluster {self.listed.cluster_id}" if self.listed.cluster_id else "servers"
-        return f"{self.endpoint} ({cluster}: {', '.join(sorted(member.name for member in self.listed.members))})"
+        cluster = f"cluster {self.member_list.cluster_id}" if self.member_list.cluster_id else "servers"
+        return f"{self.endpoint} ({cluster}: {', '.join(sorted(member.name for member in self.member_list.members))})"
 
 
 async def read_membership(
@@ -102,10 +105,10 @@ async def _query_endpoint(client: ClusterClient, endpoint: str, timeout_s: float
         async with asyncio.timeout(timeout_s):
             report.status = await client.status(endpoint)
             try:
-                report.listed = await client.members(endpoint)
+                report.member_list = await client.members(endpoint)
             except ClusterError as error:
                 report.error = str(error)
-            report.balancer = await _is_balancer(client, report)
+            report.is_balancer = await _is_balancer(client, report)
     except TimeoutError:
         report.error = f"no response from {endpoint} within {timeout_s:g} s"
     except ClusterError as error:
@@ -115,7 +118,7 @@ async def _query_endpoint(client: ClusterClient, endpoint: str, timeout_s: float
 
 async def _is_balancer(client: ClusterClient, report: _EndpointReport) -> bool:
     """Probe whether several members respond at an endpoint, unless only the responding member advertises it."""
-    members = report.listed.members if report.listed else ()
+    members = report.member_list.members if report.member_list else ()
     advertisers = [one.raft_id for one in members if report.endpoint in map(normalise, one.client_urls)]
     if report.status is None or report.status.proxy or advertisers == [report.raft_id]:
         return False
@@ -127,25 +130,25 @@ async def _is_balancer(client: ClusterClient, report: _EndpointReport) -> bool:
 def _membership_from_reports(reports: Sequence[_EndpointReport]) -> Membership:
     _refuse_mixed_clusters(reports)
     endpoints = [report.endpoint for report in reports]
-    balancers = tuple(report.endpoint for report in reports if report.balancer)
+    balancers = tuple(report.endpoint for report in reports if report.is_balancer)
     proxies = (*(report.endpoint for report in reports if report.status and report.status.proxy), *balancers)
     best = max(reports, key=_freshness_sort_key)
     assumed = replace(Membership.assumed(endpoints, best.error), proxies=proxies, balancers=balancers)
-    if best.listed is None:
+    if best.member_list is None:
         learners = {report.endpoint for report in reports if report.status and report.status.learner}
         members = (replace(member, voter=member.endpoint not in learners) for member in assumed.members)
         return replace(assumed, members=tuple(members))
-    return assumed.updated(best.listed, {report.endpoint: report.raft_id for report in reports if report.raft_id})
+    return assumed.updated(best.member_list, {report.endpoint: report.raft_id for report in reports if report.raft_id})
 
 
 def _freshness_sort_key(report: _EndpointReport) -> tuple[int, ...]:
     status = report.status
-    return (report.listed is not None, status.ready, status.term or 0, status.leads) if status else ()
+    return (report.member_list is not None, status.ready, status.term or 0, status.leads) if status else ()
 
 
 def _refuse_mixed_clusters(reports: Sequence[_EndpointReport]) -> None:
     for one, other in combinations(reports, 2):
-        if one.identity and other.identity and one.identity.isdisjoint(other.identity):
+        if one.cluster_identity and other.cluster_identity and one.cluster_identity.isdisjoint(other.cluster_identity):
             raise MixedClustersError(f"{one} and {other} belong to different clusters: list members of one cluster")
         # etcd derives its IDs from the peer URLs, so separate nodes with the default configuration all share them.
         if one.raft_id is not None and one.raft_id == other.raft_id:

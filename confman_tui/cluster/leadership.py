@@ -38,11 +38,12 @@ _CLOCK_STEP_POLLS = 3
 
 
 class ClusterRecord:
-    """Determines the leader and the nodes' states. Call `take` with a poll, then `update_leader`, then `state`."""
+    """Determines the leader and the nodes' states. Call `record_poll` with a poll, then `update_leader`, then
+    `state`."""
 
     def __init__(self, membership: Membership) -> None:
         self.nodes: dict[str, NodeRecord] = {}
-        self.names = NodeNames(membership.endpoints)
+        self.node_names = NodeNames(membership.endpoints)
         self._leader_id: str | None = None
         """The ID by which the nodes report the leader. Unlike its label, it does not depend on having an endpoint."""
         self.set_membership(membership)
@@ -79,11 +80,11 @@ class ClusterRecord:
     def _leader_reported_by(self, node: NodeRecord) -> str | None:
         leader = node.leader_id
         if leader is None or node.raft_id is None or "://" in leader:
-            return self.names.match(leader) or leader
+            return self.node_names.match(leader) or leader
         # An endpoint that has never reported its ID is known by the URL that its member advertises.
         advertised = self.nodes.get(self._endpoints.get(leader) or "")
         unheard = advertised.url if advertised is not None and advertised.raft_id is None else None
-        return self.names.match(leader) or unheard or self._labels.get(leader) or f"member {leader}"
+        return self.node_names.match(leader) or unheard or self._labels.get(leader) or f"member {leader}"
 
     def _refresh_reported_leader(self, node: NodeRecord) -> None:
         if node.responding:
@@ -117,7 +118,7 @@ class ClusterRecord:
         node.named_since = min(node.named_since, poll.sent)
         return True
 
-    def premature(self, poll: Poll) -> bool:
+    def is_premature(self, poll: Poll) -> bool:
         """Return whether the poll reports the next leader with the old term, and so must be ignored for now. etcd does
         this until it has applied an entry of the new term, but Raft allows only one leader per term."""
         node = self.nodes[poll.node]
@@ -129,7 +130,7 @@ class ClusterRecord:
             node.premature_since = poll.sent
         return 0 <= poll.sent - node.premature_since < _TERM_LAG_S
 
-    def take(self, poll: Poll) -> bool:
+    def record_poll(self, poll: Poll) -> bool:
         """Record a poll that is `in_order`; return whether it shows that the cluster was restored or recreated."""
         node = self.nodes[poll.node]
         node.poll = poll
@@ -150,7 +151,7 @@ class ClusterRecord:
         forgotten = self._all_were_down or self._terms_were_reset(poll)
         if forgotten:
             self._forget_terms()
-        if node.left_behind:
+        if node.is_in_void_term:
             return forgotten
         node.known_term = max(node.known_term, node.term)
         self.term = node.term if self.term is None else max(self.term, node.term)
@@ -164,7 +165,7 @@ class ClusterRecord:
         return forgotten
 
     def _record_reported_names(self, node: NodeRecord, poll: Poll) -> None:
-        names = self.names
+        names = self.node_names
         if poll.own_name is not None and poll.own_name != node.raft_id:
             if node.raft_id is not None and names.aliases.get(node.raft_id) == node.url:
                 del names.aliases[node.raft_id]  # a replaced member, or another one behind a load balancer
@@ -186,7 +187,7 @@ class ClusterRecord:
                     and not there.claims_leadership
                     and there.named_leader_and_term == (there.url, node.term)
                 )
-                names.learn(poll.leader, node.url, sure=follows and poll.sent - node.claim_since > needed_s)
+                names.learn(poll.leader, node.url, confirmed=follows and poll.sent - node.claim_since > needed_s)
         node.named_leader = self._leader_reported_by(node)
         if node.named_leader_and_term != (node.named_leader, node.term):
             node.named_leader_and_term, node.named_since = (node.named_leader, node.term), poll.sent
@@ -240,7 +241,7 @@ class ClusterRecord:
             if other is not node and other.responding and other.term == node.term and other.named_leader == node.url
         )
 
-    def contested(self, node: NodeRecord) -> bool:
+    def is_contested(self, node: NodeRecord) -> bool:
         """Return whether another node names a different leader in this node's term."""
         return any(
             other is not node
@@ -271,11 +272,11 @@ class ClusterRecord:
         if node.claim_jumped_term:
             # For some milliseconds, a resumed leader can say "leader" with the new leader's term. So the claim counts
             # only after a second poll, sent after the first response, if no node names another leader.
-            return node.polled_after(node.jump_seen_at) and not self.contested(node)
+            return node.polled_after(node.jump_seen_at) and not self.is_contested(node)
         return True
 
     def update_leader(self, polled_node: NodeRecord, poll: Poll) -> bool:
-        """Decide again who leads, after `take`; True if the leader or its term changed."""
+        """Decide again who leads, after `record_poll`; True if the leader or its term changed."""
         able = [node for node in self.nodes.values() if self._leads(node)]
         present = self.nodes.get(self.leader or "")
         chosen: NodeRecord | None = None
@@ -331,12 +332,12 @@ class ClusterRecord:
         if poll.ready and (poll.learner or poll.proxy):
             return NodeState.LEARNER if poll.learner else NodeState.PROXY
         led_by_other = self.leader is not None and self.leader_term >= node.term
-        superseded = led_by_other or node.term < self.proven_term or node.left_behind
+        superseded = led_by_other or node.term < self.proven_term or node.is_in_void_term
         if node.claims_leadership:
             stale = (
                 superseded
                 or node.named_leader not in (None, node.url)
-                or self.contested(node)
+                or self.is_contested(node)
                 or self.lacks_majority(node)
             )
             return NodeState.STALE_LEADER if stale else NodeState.ELECTED
@@ -344,7 +345,7 @@ class ClusterRecord:
             return NodeState.NOT_READY
         if node.named_leader == node.url:
             # A resumed old leader names itself in the new term while others name the new leader.
-            remnant = node.led_term is not None and node.led_term < node.term and self.contested(node)
+            remnant = node.led_term is not None and node.led_term < node.term and self.is_contested(node)
             former = superseded or remnant or node.led_term == node.term
             return NodeState.FORMER_LEADER if former else NodeState.ELECTED
         return NodeState.FOLLOWER_OF_DEAD if self._follows_dead_leader(node) else NodeState.FOLLOWER

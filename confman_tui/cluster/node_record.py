@@ -55,7 +55,7 @@ class NodeRecord:
         return self.poll.term if self.poll is not None and self.poll.term is not None else -1
 
     @property
-    def left_behind(self) -> bool:
+    def is_in_void_term(self) -> bool:
         """Whether it is still in a term from before the cluster was restored or recreated."""
         return self.void_term is not None and self.term == self.void_term
 

@@ -20,7 +20,7 @@ from confman_tui.clients.http_failures import PROXY_ERROR_STATUSES, classify, pr
 from confman_tui.clients.redirects import FOLLOWED_STATUSES, UNSAFE_STATUSES, format_location
 from confman_tui.clients.tls import plain_context
 from confman_tui.clients.transports import transport_for
-from confman_tui.cluster.polling_mode import DEADLINE_S, DEFAULT_POLL_S, LATE_POLL_S
+from confman_tui.cluster.polling_mode import DEFAULT_POLL_S, LATE_POLL_S, POLL_TIMEOUT_S
 from confman_tui.cluster.states import Poll, PollKind
 from confman_tui.core.clock import Clock
 from confman_tui.core.clock import now as program_clock
@@ -36,7 +36,7 @@ STAGGER_S = 0.004
 MIN_LOGIN_INTERVAL_S = 2.0
 """The minimum time between logins at one node, so that a wrong password can't keep the cluster busy."""
 
-Identify = Callable[[Mapping[str, str], str, Meaning], Awaitable[Mapping[str, str]]]
+LogIn = Callable[[Mapping[str, str], str, Meaning], Awaitable[Mapping[str, str]]]
 """Takes the rejected headers, the node and the rejection's meaning; logs in, and returns new auth headers."""
 
 
@@ -102,7 +102,7 @@ class _NodePoller:
         deadline_s: float,
         tls: ssl.SSLContext | None = None,
         system: System = CONFMAN,
-        identify: Identify | None = None,
+        identify: LogIn | None = None,
         protocol: str = HTTP,
     ) -> None:
         self._node = node
@@ -138,7 +138,7 @@ class _NodePoller:
             async with asyncio.timeout(limit_s):
                 response = await self._transport.handle_async_request(request)
         except TimeoutError:
-            if self._clock() - began > limit_s + DEADLINE_S:
+            if self._clock() - began > limit_s + POLL_TIMEOUT_S:
                 raise _ProcessStalledError from None
             raise
         body = b"".join(response.iter_raw())
@@ -194,12 +194,12 @@ class Poller:
         on_poll: Callable[[Poll], None],
         *,
         poll_s: float = DEFAULT_POLL_S,
-        deadline_s: float = DEADLINE_S,
+        deadline_s: float = POLL_TIMEOUT_S,
         on_late: Callable[[str], None] = lambda node: None,
         clock: Clock = program_clock,
         tls: ssl.SSLContext | None = None,
         system: System = CONFMAN,
-        identify: Identify | None = None,
+        identify: LogIn | None = None,
         protocol: str = HTTP,
     ) -> None:
         """``on_poll`` and ``on_late`` (no response within `LATE_POLL_S`) must return at once.

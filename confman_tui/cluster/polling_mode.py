@@ -13,12 +13,12 @@ from confman_tui.cluster.states import FAILED_STATES, HEALTHY_STATES, ClusterVie
 
 DEFAULT_POLL_S = 0.25
 DEFAULT_FAST_POLL_S = 0.05
-DEADLINE_S = 0.39
+POLL_TIMEOUT_S = 0.39
 PROBE_TIMEOUT_S = 2.0
 PROBE_IDLE_S = 1.0
 """The interval between probe writes in normal mode, while no run is in progress."""
-FAST_PROBE_S = 0.05
-HEALTHY_FOR_S = 3.0
+FAST_PROBE_INTERVAL_S = 0.05
+HEALTHY_BEFORE_NORMAL_MODE_S = 3.0
 LATE_POLL_S = 0.2
 """A poll that takes longer is a sign of trouble."""
 LATE_WRITE_S = 0.2
@@ -44,7 +44,7 @@ class WatchPace:
     """The interval between two polls of a node in fast mode."""
     probe_s: float | None = None
     """Send a probe write after this many seconds without a write; 0: never; None: depending on the mode."""
-    poll_timeout_s: float = DEADLINE_S
+    poll_timeout_s: float = POLL_TIMEOUT_S
 
     def polls_every(self, fast: bool) -> float:
         return min(self.poll_s, self.poll_alert_s) if fast else self.poll_s
@@ -55,7 +55,7 @@ class WatchPace:
         if self.probe_s is not None:
             return self.probe_s
         if fast:
-            return FAST_PROBE_S
+            return FAST_PROBE_INTERVAL_S
         return 0.0 if running else PROBE_IDLE_S
 
 
@@ -112,7 +112,7 @@ class PollingMode:
         self.fast, self.reason = True, reason
         return True
 
-    def polled(self, poll: Poll, changed: bool) -> bool:
+    def record_poll(self, poll: Poll, changed: bool) -> bool:
         """Record a poll; return whether it started fast mode. ``changed``: it changed a leader, term or state."""
         responded = poll.kind is PollKind.ANSWER
         before, self._last_poll_succeeded[poll.node] = self._last_poll_succeeded.get(poll.node, True), responded
@@ -128,12 +128,12 @@ class PollingMode:
     def on_late_poll(self, node: str, at: float) -> bool:
         return self._last_poll_succeeded.get(node, True) and self.report_trouble(at, f"{node}: no answer yet")
 
-    def tick(self, at: float, view: ClusterView, started: float, acknowledged: float) -> bool:
+    def tick(self, at: float, view: ClusterView, last_write_start: float, last_acked_write_start: float) -> bool:
         """End fast mode if the trouble is over, and return whether it ended. A start time is 0 without such a write."""
         if not self.fast:
             return False
         # Without any writes (the probe is off, the run only reads), there is none to wait for.
-        writes_go = acknowledged > self._last_trouble_at or started <= self._last_trouble_at
+        writes_go = last_acked_write_start > self._last_trouble_at or last_write_start <= self._last_trouble_at
         if not (writes_go and all_follow_leader(view)):
             self._healthy_since = None
         elif self._starting:
@@ -141,7 +141,7 @@ class PollingMode:
             return True
         elif self._healthy_since is None:
             self._healthy_since = at
-        elif at - self._healthy_since >= HEALTHY_FOR_S:
+        elif at - self._healthy_since >= HEALTHY_BEFORE_NORMAL_MODE_S:
             self.fast = False
             return True
         return False

@@ -15,7 +15,7 @@ BASELINE_S = 5.0
 """The rate before an outage is the mean over this time, or since the last load change or election."""
 MIN_BASELINE_S = 1.0
 MIN_WRITES_PER_MEASUREMENT = 10
-MAX_SPAN_S = 5.0
+MAX_MEASURING_SPAN_S = 5.0
 
 
 def rate_before(history: AckHistory, outage_start: float, steady_since: float) -> float | None:
@@ -30,7 +30,7 @@ def rate_before(history: AckHistory, outage_start: float, steady_since: float) -
 
 def measuring_span_s(rate: float) -> float:
     """Return the seconds over which throughput is measured at this write rate."""
-    return min(max(1.0, MIN_WRITES_PER_MEASUREMENT / rate), MAX_SPAN_S)
+    return min(max(1.0, MIN_WRITES_PER_MEASUREMENT / rate), MAX_MEASURING_SPAN_S)
 
 
 def recovered_at(history: AckHistory, first_write_at: float, baseline_rate: float, known_until: float) -> float | None:

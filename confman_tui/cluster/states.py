@@ -187,7 +187,7 @@ class ClusterView:
         return self.known_membership or Membership.assumed([view.node for view in self.nodes])
 
     @property
-    def leader_is_unlisted(self) -> bool:
+    def leader_has_no_endpoint(self) -> bool:
         return self.leader is not None and all(view.node != self.leader for view in self.nodes)
 
     @property
@@ -196,13 +196,13 @@ class ClusterView:
         return any(view.node == self.leader and view.state in FAILED_STATES for view in self.nodes)
 
     @property
-    def changed_at(self) -> float:
+    def last_change_at(self) -> float:
         return max((self.leader_since or 0.0, *(view.since or 0.0 for view in self.nodes)))
 
     @property
     def write_endpoint(self) -> str | None:
         """Where to send a request for the leader: to the leader or, if that is unreachable, to a follower."""
-        if not (self.leader_is_unlisted or self.leader_is_unreachable):
+        if not (self.leader_has_no_endpoint or self.leader_is_unreachable):
             return self.leader
         return next((url for url in self.ready if self.node(url).names_leader == self.leader), None)
 

@@ -29,7 +29,7 @@ class ViewMachine:
     def __init__(self, nodes: Membership | Sequence[str]) -> None:
         """``nodes`` is the membership, or the endpoints of all voters."""
         self._record = ClusterRecord(nodes if isinstance(nodes, Membership) else Membership.assumed(nodes))
-        self.names = self._record.names
+        self.names = self._record.node_names
         """Maps the nodes' names for each other to endpoints."""
         self._short_names = short_names(self._record.nodes)
         self._reported_elections: set[tuple[str, int]] = set()
@@ -92,7 +92,7 @@ class ViewMachine:
         """Process a poll and return its changes in causal order. Ignores unknown nodes and stale or premature polls."""
         known = self._record
         self.changed = False
-        if poll.node not in known.nodes or not known.in_order(poll) or known.premature(poll):
+        if poll.node not in known.nodes or not known.in_order(poll) or known.is_premature(poll):
             return ()
         self._facts = []
         node = known.nodes[poll.node]
@@ -101,7 +101,7 @@ class ViewMachine:
             poll = replace(poll, term=node.known_term)
         uncertainty_s = max(0.0, poll.sent - node.poll.sent) if node.poll is not None else 0.0
         term, leader, leader_term, last_good = known.term, known.leader, known.leader_term, known.last_led_at
-        if known.take(poll):
+        if known.record_poll(poll):
             self._reported_elections.clear()
             self._reported_split_claims.clear()
             for one in () if self._has_terms else known.nodes.values():

@@ -18,7 +18,7 @@ class WatchSummary:
 
     def __init__(self) -> None:
         self.view: ClusterView | None = None
-        self.began: float | None = None
+        self.started_at: float | None = None
         self.leader_ever_seen = False
         self.longest_leaderless_s = 0.0
         """Counts only the periods without a leader that have ended."""
@@ -36,7 +36,7 @@ class WatchSummary:
         clone.health = self.health.copy()
         return clone
 
-    def take(self, update: ClusterView | Fact | Election) -> None:
+    def add(self, update: ClusterView | Fact | Election) -> None:
         match update:
             case ClusterView(leader=None) if any(node.state is NodeState.UNKNOWN for node in update.nodes):
                 pass  # the leader may not have been polled yet
@@ -61,11 +61,11 @@ class WatchSummary:
                     update.evidence if update.cause is ElectionCause.SPURIOUS else self.last_spurious_evidence
                 )
         if isinstance(update, ClusterView):
-            self.began, self.view = self.began or update.at, update
+            self.started_at, self.view = self.started_at or update.at, update
             self.leader_ever_seen |= update.leader is not None
 
     @property
-    def elections(self) -> Mapping[ElectionCause, int]:
+    def election_counts(self) -> Mapping[ElectionCause, int]:
         counts = Counter(self.causes.values())
         return {cause: counts[cause] for cause in ElectionCause}
 

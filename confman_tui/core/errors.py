@@ -10,14 +10,14 @@ EXIT_NO_SUCCESS = 1
 EXIT_USAGE = 2
 EXIT_NO_CLUSTER = 3
 EXIT_UNAVAILABLE = 4
-EXIT_LOST = 5
+EXIT_DATA_LOSS = 5
 EXIT_GENERATOR_BOUND = 6
-EXIT_WORKERS = 7
-EXIT_WORSE = 8
+EXIT_WORKER_FAILED = 7
+EXIT_REGRESSION = 8
 EXIT_THRESHOLD = 9
 EXIT_NOT_LINEARIZABLE = 10
 EXIT_INCONCLUSIVE = 11
-EXIT_UNWRITTEN = 12
+EXIT_SAVE_FAILED = 12
 EXIT_DATA_LEFT_BEHIND = 13
 EXIT_UNHEALTHY = 14
 EXIT_CRASH = 70
@@ -30,14 +30,14 @@ EXIT_CODES = {
     EXIT_USAGE: "invalid usage or settings, or too few resources here or in the cluster",
     EXIT_NO_CLUSTER: "no cluster, no leader, or rejected credentials; worker: no master",
     EXIT_UNAVAILABLE: "a node did not come back after a fault, or a drill exceeded --max-unavailable",
-    EXIT_LOST: "a lost, diverged or phantom write; a CAS, watch or lease violation",
+    EXIT_DATA_LOSS: "a lost, diverged or phantom write; a CAS, watch or lease violation",
     EXIT_GENERATOR_BOUND: "--strict: the generator, not the cluster, was the limit of a run",
-    EXIT_WORKERS: "a worker did not start, did not join or was lost: the results are invalid",
-    EXIT_WORSE: "compare --fail-on worse: a metric is worse",
+    EXIT_WORKER_FAILED: "a worker did not start, did not join or was lost: the results are invalid",
+    EXIT_REGRESSION: "compare --fail-on worse: a metric is worse",
     EXIT_THRESHOLD: "a threshold (--threshold) failed, or there was no data to check it against",
     EXIT_NOT_LINEARIZABLE: "--check-reads strict, check: the history is not linearizable",
     EXIT_INCONCLUSIVE: "inconclusive: a check could not finish, or a fault did not take effect",
-    EXIT_UNWRITTEN: "results could not be written",
+    EXIT_SAVE_FAILED: "results could not be written",
     EXIT_DATA_LEFT_BEHIND: "benchmark data could not be removed from the cluster",
     EXIT_UNHEALTHY: "status: the cluster is degraded or unavailable; watch: an alarm blocked writes",
     EXIT_CRASH: "internal error",
@@ -46,8 +46,16 @@ EXIT_CODES = {
 """The meaning of each exit code in ``--help``."""
 
 EXIT_ORDER = (
-    *(EXIT_CRASH, EXIT_INTERRUPTED, EXIT_LOST, EXIT_USAGE, EXIT_NO_CLUSTER, EXIT_NOT_LINEARIZABLE, EXIT_UNWRITTEN),
-    *(EXIT_WORKERS, EXIT_INCONCLUSIVE, EXIT_UNHEALTHY, EXIT_UNAVAILABLE, EXIT_THRESHOLD, EXIT_WORSE),
+    *(
+        EXIT_CRASH,
+        EXIT_INTERRUPTED,
+        EXIT_DATA_LOSS,
+        EXIT_USAGE,
+        EXIT_NO_CLUSTER,
+        EXIT_NOT_LINEARIZABLE,
+        EXIT_SAVE_FAILED,
+    ),
+    *(EXIT_WORKER_FAILED, EXIT_INCONCLUSIVE, EXIT_UNHEALTHY, EXIT_UNAVAILABLE, EXIT_THRESHOLD, EXIT_REGRESSION),
     *(EXIT_GENERATOR_BOUND, EXIT_NO_SUCCESS, EXIT_DATA_LEFT_BEHIND),
 )
 """If several exit codes apply, the first in this order is used."""

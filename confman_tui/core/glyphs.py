@@ -63,14 +63,14 @@ def _translation_table(substitutes: dict[str, str]) -> dict[int, str]:
     return {ord(sign): twin for twin, signs in substitutes.items() for sign in signs}
 
 
-ASCII = _translation_table(_ASCII_SUBSTITUTES) | _braille_substitutes("'", ".", ":")
+ASCII_TABLE = _translation_table(_ASCII_SUBSTITUTES) | _braille_substitutes("'", ".", ":")
 """A `str.translate` table from the program's glyphs to ASCII."""
-CONSOLE = {sign: twin for sign, twin in ASCII.items() if chr(sign) not in _CONSOLE_GLYPHS}
-CONSOLE |= _translation_table(_CONSOLE_SUBSTITUTES) | _braille_substitutes("▀", "▄", "█")
+CONSOLE_TABLE = {sign: twin for sign, twin in ASCII_TABLE.items() if chr(sign) not in _CONSOLE_GLYPHS}
+CONSOLE_TABLE |= _translation_table(_CONSOLE_SUBSTITUTES) | _braille_substitutes("▀", "▄", "█")
 """A `str.translate` table for the glyphs that a console's font lacks."""
 
 
 def to_ascii(text: str) -> str:
     """Convert text to ASCII: accents are dropped, and a character without a substitute becomes ``?``."""
-    bare = (unicodedata.normalize("NFKD", letter)[0] for letter in text.translate(ASCII))
+    bare = (unicodedata.normalize("NFKD", letter)[0] for letter in text.translate(ASCII_TABLE))
     return "".join(letter if letter.isascii() else "?" for letter in bare)

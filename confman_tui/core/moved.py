@@ -76,9 +76,10 @@ checks.durability.node_reader: Reader>EntryReader LISTING_BYTES>MAX_LISTING_BYTE
 checks.durability.rules: Demand>KeyExpectation demand>expectation_of Fate>WriteFate fate_of>write_fate
   BROKEN_KEPT>MAX_LISTED_KEYS
 checks.durability.slices: paced>cooperatively choose>sample_writes SLICE_KEYS>MAX_SLICE_KEYS CHUNK>ITEMS_PER_YIELD
+  Slice>KeySlice
 checks.durability.verification: Standing>CatchUpStatus
 checks.end_state: UNRECOVERED_S>MIN_FINAL_OUTAGE_S
-checks.fault_context: after_fault>after_fault_text
+checks.fault_context: after_fault>after_fault_text host>without_scheme
 checks.leases: Ending>LeaseLoss
 checks.reads.availability: Stretch>Period
 checks.reads.evidence: unexplained>violation_evidence
@@ -92,16 +93,17 @@ clients.answers > clients.responses: Answer>NodeResponse not_confman>unknown_sys
 clients.api > clients.errors: NotConfmanError>UnknownSystemError
 clients.bounds: time_for>transfer_time_s PROBLEM_BYTES>MAX_ERROR_BYTES HEALTH_BYTES>MAX_HEALTH_BYTES
   METRICS_BYTES>MAX_METRICS_BYTES LIST_BYTES>MAX_STREAMED_LIST_BYTES KEPT_LIST_BYTES>MAX_BUFFERED_BYTES
-  KEPT_ITEMS>MAX_BUFFERED_ITEMS LEAST_BYTES_PER_S>MIN_BYTES_PER_S
+  KEPT_ITEMS>MAX_BUFFERED_ITEMS LEAST_BYTES_PER_S>MIN_BYTES_PER_S entry_bytes>value_response_limit
 clients.client: ConfmanClient>ClusterClient
 clients.detection > clients.discovery.detection: Found>DetectedSystem WITHIN_S>PROBE_TIMEOUT_S
 clients.diagnosis > clients.discovery.diagnosis
 clients.exchange: Opened>OpenResponse Exchange>RequestSender oversized>oversized_error
 clients.grpc.codec: whole_fields>complete_fields_size
-clients.grpc.framing: Status>GrpcStatus
+clients.grpc.framing: Status>GrpcStatus PREFIX>MESSAGE_PREFIX
+clients.grpc.gateway: LongRange>RangeStreamTranslator
 clients.grpc.transport: LONG_BYTES>STREAMING_THRESHOLD_BYTES
 clients.http_failures: plain>printable_line GATEWAY>PROXY_ERROR_STATUSES
-clients.leader_requests: PATIENCE_S>STALL_TIMEOUT_S
+clients.leader_requests: PATIENCE_S>STALL_TIMEOUT_S LeaderOf>LeaderGetter
 clients.light_transport: MOST_BYTES>MAX_BODY_BYTES FRAME_BYTES>MAX_FRAMING_BYTES
 clients.metrics.exposition: MOST_LINES>MAX_LINES LINE_CHARACTERS>MAX_LINE_CHARS LARGEST>MAX_COUNT
 clients.metrics.health: WINDOW_S>FSYNC_WINDOW_S
@@ -109,54 +111,61 @@ clients.node_names: MOST_OTHERS>MAX_ALIASES
 clients.policy: Step>NextAction Refusal>LoginRefusal Call>RequestPolicy
 clients.protocols > clients.discovery.protocols: Served>EtcdProtocolSupport
 clients.redirects: cleaned>format_location FOLLOWED>FOLLOWED_STATUSES OTHERS>UNSAFE_STATUSES NO_OTHERS>NO_ALIASES
+  NO_LOCATION>NO_LOCATION_TEXT
 clients.stopping: LETS_GO_WITHIN_S>CANCEL_TIMEOUT_S
-clients.tls: MACHINE_CAS>DEFAULT_TLS_OPTIONS
-cluster.attribution > cluster.election_analysis.attribution
+clients.tls: MACHINE_CAS>DEFAULT_TLS_OPTIONS wants_certificate>requires_client_certificate
+cluster.attribution > cluster.election_analysis.attribution: SLACK_S>POLL_TOLERANCE_S
 cluster.caught_up: Behind>LaggingNode CatchUp>CatchUpTracker awaited>nodes_to_wait_for
   DOWN_FOR_GOOD_S>GIVE_UP_AFTER_DOWN_S
-cluster.downtime.gaps: Drained>WriteActivity
+cluster.downtime.gaps: Drained>WriteActivity SETTLE_S>LATE_REPORT_WAIT_S
 cluster.downtime.outage_bounds: CLIENT_S>EDGE_MARGIN_S SLOW_WAITS>SLOW_WRITE_FACTOR SLOW_S>SLOW_WRITE_S
-  FIRST_WRITES_S>SLOW_FIRST_WRITE_S
+  FIRST_WRITES_S>SLOW_FIRST_WRITE_S Beginning>GapStart
 cluster.downtime.usual_gap: LEAST_WINDOW_S>MIN_WINDOW_S USUAL_GAPS>USUAL_GAP_FACTOR
 cluster.election_cause > cluster.election_analysis.cause: Answers>RecentResponses AnswerLog>ResponseLog
   Evidence>ElectionEvidence Judgement>CauseDiagnosis judge>diagnose_cause ANSWERS_KEPT_S>RESPONSE_HISTORY_S
+  GONE_S>GONE_AFTER_SILENCE_S TOO_LATE_S>MIN_SILENCE_BEFORE_CAMPAIGN_S CUT_OFF_S>PARTITIONED_AFTER_S
 cluster.election_meter > cluster.election_analysis.meter
 cluster.faults > faults
 cluster.health.progress: RATE_OVER_S>MIN_RATE_PERIOD_S
+cluster.health.rules: blind_spots>unobserved_findings
 cluster.leadership: ELECTED_S>MAX_ELECTION_TO_SERVING_S
 cluster.light_transport > clients.light_transport
 cluster.member_changes: changes>membership_changes
-cluster.metrics.history: KEPT>MAX_SPANS_PER_NODE
+cluster.metrics.history: KEPT>MAX_SPANS_PER_NODE Strain>SlowdownCauses
 cluster.observer > observer
 cluster.open_election > cluster.election_analysis.open_election: Step>ElectionStep
 cluster.polling: parse_answer>parse_response HANDSHAKES>MAX_HANDSHAKE_ROUND_TRIPS IDENTIFY_EVERY_S>MIN_LOGIN_INTERVAL_S
+  Identify>LogIn
 cluster.recovery: span_of>measuring_span_s back_at>recovered_at BEFORE_S>BASELINE_S LEAST_BEFORE_S>MIN_BASELINE_S
-  EXPECTED_WRITES>MIN_WRITES_PER_MEASUREMENT MOST_SPAN_S>MAX_SPAN_S
+  EXPECTED_WRITES>MIN_WRITES_PER_MEASUREMENT MOST_SPAN_S>MAX_MEASURING_SPAN_S
 cluster.states: WELL_STATES>HEALTHY_STATES NO_ANSWER_STATES>NO_RESPONSE_STATES STATE_WORDS>STATE_TEXT
 cluster.transfer > cluster.election_analysis.transfer: WITHIN_S>MAX_TRANSFER_S
 cluster.unlisted_leader: witness>follower_of_unlisted_leader
 cluster.watch_mode > cluster.polling_mode: WatchMode>PollingMode agrees>all_follow_leader
-  DEFAULT_POLL_ALERT_S>DEFAULT_FAST_POLL_S PROBE_ALERT_S>FAST_PROBE_S WELL_FOR_S>HEALTHY_FOR_S
-  LATE_WRITE_TIMES>LATE_WRITE_P99_FACTOR
+  DEFAULT_POLL_ALERT_S>DEFAULT_FAST_POLL_S PROBE_ALERT_S>FAST_PROBE_INTERVAL_S WELL_FOR_S>HEALTHY_BEFORE_NORMAL_MODE_S
+  LATE_WRITE_TIMES>LATE_WRITE_P99_FACTOR DEADLINE_S>POLL_TIMEOUT_S
 cluster.watched > cluster.watch_summary: Watched>WatchSummary
 core.child_process.inside: keep_output_for_messages>reserve_stdout_for_messages
-core.child_process.pipes: line_of>encode_message MessageCutter>MessageDecoder CHUNK>READ_BYTES
+core.child_process.pipes: line_of>encode_message MessageCutter>MessageDecoder CHUNK>READ_BYTES incoming>receive_all
 core.child_process.start: environment>child_environment LEFT_OUT>EXCLUDED_ENV_PREFIXES KILLED_WITHIN_S>KILL_TIMEOUT_S
 core.errors: EXIT_UNEXPLAINED_READ>EXIT_NOT_LINEARIZABLE EXIT_UNJUDGED>EXIT_INCONCLUSIVE EXIT_LEFT>EXIT_DATA_LEFT_BEHIND
+  EXIT_LOST>EXIT_DATA_LOSS EXIT_WORKERS>EXIT_WORKER_FAILED EXIT_WORSE>EXIT_REGRESSION EXIT_UNWRITTEN>EXIT_SAVE_FAILED
 core.lacking > core.local_limits: Lack>LocalLimit lacking>local_limit_of chain>error_chain
   check_threads>check_can_start_threads reason_of>exit_reason_of
 core.paths: settle_home>ensure_home needed_folder>writable_folder_or_fallback
-core.percentiles: is_greatest>percentile_is_max
+core.percentiles: is_greatest>percentile_is_max nearest_ranks>histogram_percentiles
 core.saved_text > core.text_encoding: decoded>decode_text
 core.signals: heeded>unignored_exit_signals stand>install_exit_handlers handled>handle_exit_signals
   end_soon>schedule_forced_exit end>exit_program ENDING>EXIT_SIGNALS LEAVES_WITHIN_S>FORCED_EXIT_DELAY_S
-core.signs > core.glyphs: in_ascii>to_ascii
+core.signs > core.glyphs: in_ascii>to_ascii ASCII>ASCII_TABLE CONSOLE>CONSOLE_TABLE
 core.streams: write_what_can_not_be_encoded>install_encoding_fallbacks check_can_show>check_terminal_supports_tui
   IN_ASCII>ASCII_ERROR_HANDLER CONSOLE>CONSOLE_ENCODING
 demo.allocator > demo.raft.heap_trimmer: TRIM_EVERY_S>MIN_TRIM_INTERVAL_S
-demo.answers > demo.server.responses: Answer>AsgiResponse Listing>StreamedList
+demo.answers > demo.server.responses: Answer>AsgiResponse Listing>StreamedList problem>problem_details
+  invalid>validation_failed
 demo.api > demo.server.api
-demo.body > demo.server.body: Shape>BodySchema
+demo.body > demo.server.body: Shape>BodySchema Errors>ErrorsByField ENTRY>ENTRY_SCHEMA NAMESPACE>NAMESPACE_SCHEMA
+  JSON_TYPE>JSON_CONTENT_TYPE
 demo.datafolder > demo.processes.data_folder: sweep>remove_abandoned_folders
 demo.disk > demo.storage.disk: open_plain>open_regular_file read_plain>read_regular_file
 demo.dotnet > demo.server.dotnet: written_time>format_time stored_time>format_time_ms location>redirect_location
@@ -169,8 +178,9 @@ demo.foreground: READY_S>READY_TIMEOUT_S LOOK_EVERY_S>EXIT_POLL_INTERVAL_S
 demo.format_1 > demo.storage.format_1
 demo.heartbeats > demo.raft.heartbeats: MOST_ROUNDS>MAX_PENDING_ROUNDS ROUND>ROUND_FIELD
 demo.impairment > demo.raft.impairment: MOST_LATE>MAX_DELAYED_MESSAGES
-demo.journal > demo.storage.journal
+demo.journal > demo.storage.journal: JOURNAL>JOURNAL_FILE META>META_FILE
 demo.journal_file > demo.storage.journal_file: mark_of>encode_mark Mark>EndMark record>encode_record
+  Contents>JournalContents new_head>encode_file_header
 demo.leading > demo.raft.replication: Leading>Replicator COMMIT_NOTICE_S>COMMIT_NOTICE_DELAY_S
 demo.lean_imports: leave_out>block_unused_imports
 demo.links > demo.raft.links: RETRY_S>RECONNECT_INTERVAL_S
@@ -190,36 +200,41 @@ demo.raft_model > demo.raft.values: GapError>LogGapError
 demo.reads > demo.raft.read_barrier
 demo.remover > demo.processes.remover: TRIES>MAX_ATTEMPTS EVERY_S>RETRY_INTERVAL_S
 demo.resource > demo.server.resource: Call>AsgiRequest BODY_LIMIT>MAX_BODY_BYTES KEYS>API_KEYS
-demo.server: run>demo.server.runner.run log>demo.server.runner.log BACKLOG>demo.server.runner.BACKLOG
+demo.server: run>demo.server.runner.run log>demo.server.runner.log BACKLOG>demo.server.runner.LISTEN_BACKLOG
   KEEP_ALIVE_S>demo.server.runner.KEEP_ALIVE_S FOLDER_WAIT_S>demo.server.runner.FOLDER_WAIT_S
 demo.snapshot > demo.storage.snapshot: slices>row_slices PART_BYTES>TRANSFER_CHUNK_BYTES RETRY_S>RETRY_INTERVAL_S
-demo.snapshot_file > demo.storage.snapshot_file: Writer>SnapshotWriter Reader>SnapshotReader
+demo.snapshot_file > demo.storage.snapshot_file: Writer>SnapshotWriter Reader>SnapshotReader Head>SnapshotHeader
 demo.storage: Storage>demo.storage.startup.Storage open_storage>demo.storage.startup.open_storage
-  align_journal>demo.storage.startup.align_journal SNAPSHOT>demo.storage.startup.SNAPSHOT
+  align_journal>demo.storage.startup.align_journal SNAPSHOT>demo.storage.startup.SNAPSHOT_FILE
 demo.store > demo.storage.store: Namespace>StoredNamespace Entry>StoredEntry
 demo.supervisor > demo.processes.supervisor
 demo.terms > demo.raft.terms: newer>newer_term_response hopeless_candidate>step_down_message
 demo.upgrade > demo.storage.upgrade
 faults.control: WithoutLinks>RefusesLinkFaults LINKS_ARE_OTHERS>LINK_FAULTS_DEMO_ONLY
 faults.fault_log: early_return>external_undo
-faults.guard: StillStands>UndoFailed SECRETS>SECRET_VARIABLES
+faults.guard: StillStands>UndoFailed SECRETS>SECRET_VARIABLES MODULE>GUARD_MODULE ENDS_WITHIN_S>EXIT_TIMEOUT_S
 faults.guard_process: LIMIT_S>COMMAND_TIMEOUT_S LAST_LIMIT_S>COMMAND_TIMEOUT_AT_EXIT_S LAST_TRIES>UNDO_ATTEMPTS_AT_EXIT
 faults.lifecycle: Change>FaultTransition Limits>FaultTimeLimits
 faults.local_process: shown_command>format_command hidden_secrets>redact_secrets listening>listening_sockets
-  accepts>accepts_connections
+  accepts>accepts_connections plain_ip>strip_ipv4_mapped_prefix
 faults.node_return > faults.node_recovery: NodeReturn>NodeRecovery
+faults.quorum: unavailable>unavailable_endpoints
 faults.report: failed_to_return>failed_to_recover no_return_text>no_recovery_text early_return_text>external_undo_text
+  CHECK>FAULTS_CHECK_NAME NOT_BACK>NOT_RECOVERED Remedy>RecoveryAdvice
 faults.return_meter > faults.recovery_timer: ReturnMeter>RecoveryTimer AFTER_S>ATTRIBUTION_WINDOW_S
   LASTING_S>DIP_GRACE_S
+faults.shutdown: shutdown_of>track_shutdown EXIT_WITHIN_S>EXIT_TIMEOUT_S
 faults.throughput_dip: LEAST_DEVIATIONS>MIN_STANDARD_DEVIATIONS
 faults.users_nodes > faults.external_nodes: UsersNodes>ExternalNodes PREPARED_S>LOOKUP_VALID_S
 headless: PLAIN_EVERY_S>PLAIN_PROGRESS_INTERVAL_S TOPIC_WORDS>TOPIC_PREFIXES UNITS>PROGRESS_UNITS WARMING>WARMUP_LABEL
+  Work>SessionTask JsonLines>JsonLinesPrinter WarningsOnly>WarningsOnlyPrinter
 history.finding: Status>FindingStatus
 history.jepsen: lines_of>jepsen_lines MOST_LINES>MAX_LINES MOST_BYTES>MAX_BYTES MOST_LINE_BYTES>MAX_LINE_BYTES
   FUNCTIONS>JEPSEN_FUNCTIONS
 history.linearizability: MOST_STEPS>MAX_STEPS
 history.log: MOST_SAVED>MAX_SAVED_OPERATIONS
-history.register: history_of>register_history
+history.register: history_of>register_history GARBAGE>INVALID_VALUE
+history.stream_records: announcement>client_count_marker is_announcement>is_client_count_marker
 load.calls > load.operations.mix: Asked>PreparedRequest call_makers>request_factories mixed>weighted_mix
   NextCall>RequestFactory
 load.cas_calls > load.operations.cas_requests: CasCalls>CasRequests
@@ -309,7 +324,7 @@ results.account > results.timeline.run_timeline: Account>RunTimeline led_at>elec
   Name>NodeNamer
 results.capacity: BACK_OFF>MAX_SHARE_OF_ELECTION_RATE
 results.cluster_events > results.timeline.cluster_events
-results.comparison.comparability: remarks>minor_differences
+results.comparison.comparability: remarks>minor_differences differences>blocking_differences
 results.comparison.judging > results.comparison.significance: judged>compare_metrics
 results.comparison.metrics: LEAST>MIN_CHANGE LEAST_OF_TAIL>MIN_TAIL_CHANGE LEAST_OF_FAILURES>MIN_FAILURE_CHANGE
   LESSER>SECONDARY_WEIGHT FAILED>FAILURE_RATE OF_ALL>OVERALL_LATENCIES OF_READS>READ_LATENCIES OF_WRITES>WRITE_LATENCIES
@@ -337,25 +352,34 @@ results.files.timeline_csv: bound_mark>generator_bound_mark window_mark>downtime
 results.files.timeline_rows: MOST_ROWS>MAX_ROWS
 results.findings: Ended>AnyResult
 results.formatting: sensible>three_digits short_node>node_display_name wrapped>wrap_for_terminal
-  asked>format_target_rate
+  asked>format_target_rate NOTHING>UNKNOWN_TEXT
 results.graphs.model: Unit>AxisUnit
-results.graphs.over_time: MOST_APART_S>MAX_GAP_S
+results.graphs.of_series: value_label>step_tick_label
+results.graphs.of_streams: StreamView>StreamGraphDefinition WATCHES>WATCH_GRAPH LEASES>LEASE_GRAPH
+results.graphs.over_time: MOST_APART_S>MAX_GAP_S Seconds>TimedSample points_of>sample_points
 results.headline: opening>verdict_prefix figures_of>headline_texts TONES>TONE_BY_STATE
 results.late_phantoms: late_words>late_phantoms_text late_reason>late_phantoms_reason
   verdict_with_late>verification_with_phantoms result_with_late>result_with_phantoms
   series_with_late>series_with_phantoms drill_with_late>drill_with_phantoms
 results.model: Series>RunSeries
 results.previous_run: KeptRun>PreviousRun
+results.reports.building: report_of>build_report
 results.reports.circumstances > results.reports.conditions: part_of>section_of cluster_words>cluster_text
-  how_measured>setup_tables limits_of>caveats_of
+  how_measured>run_setup_tables limits_of>caveats_of
 results.reports.drawing: Picture>SvgChart picture>draw_graph lanes>draw_lanes
-results.reports.markdown: MOST_BYTES>MAX_BYTES
+results.reports.evidence_picture > results.reports.evidence_chart: evidence_picture>evidence_chart
+results.reports.html: html>render_html
+results.reports.junit: junit>render_junit
+results.reports.markdown: MOST_BYTES>MAX_BYTES markdown>render_markdown
 results.reports.model: Fact>SummaryTile
+results.reports.sources: data_of>load_run_data
 results.reports.story > results.reports.chart_data: Story>TimeChartData story_of>time_chart_data
   node_class>node_css_class MOST_ROWS_DRAWN>MAX_ROWS_DRAWN
-results.reports.svg: QUIET>GRID_COLOUR
-results.reports.time_pictures: over_time>time_charts MOST_DRAWN>MAX_ELECTIONS_DRAWN
+results.reports.svg: QUIET>GRID_COLOUR number>format_coordinate clock>format_elapsed path>path_data
+results.reports.time_pictures > results.reports.time_charts: over_time>time_charts MOST_DRAWN>MAX_ELECTIONS_DRAWN
+  throughput>throughput_graph waterfall>election_waterfall
 results.reports.writing: reports_of_this_program>write_reports_for_own_runs STEP_SUMMARY>STEP_SUMMARY_VARIABLE
+  save>save_report_text append_summary>append_github_summary
 results.roles > results.timeline.roles: LeaderChange>LeadershipStart MOST_KEPT>MAX_RECORDS
 results.statistics.curve: Line>LinearFit line_through>fit_line LEAST_POINTS>MIN_KNEE_POINTS LEAST_BEND>MIN_KNEE_DISTANCE
 results.statistics.drill_rounds: figures_of>round_metrics restarted>restart_progress summary_of>drill_metric_texts
@@ -364,163 +388,202 @@ results.statistics.joint_test: Measured>MetricSamples can_differ>has_enough_runs
 results.statistics.opening > results.statistics.first_seconds: opening_matters>first_seconds_differ
 results.statistics.repeats: combined>merge_repeats added_verdicts>merge_verifications added_reads>merge_reads_verdicts
   typical>median_of MOST_BROKEN_KEYS>MAX_LISTED_VIOLATIONS VERDICT_COUNTS>VERIFICATION_COUNT_FIELDS
+  runs_of>repetitions_of spreads>spread_by_metric
 results.statistics.series_shape: whole_points>usable_points typical_rps>median_rps
 results.statistics.two_samples: t_probability>t_probability_within
 results.store.circumstances > results.store.process_info: Circumstances>RunEnvironment
   circumstances_here>collect_environment packages_of>package_versions
 results.store.early_results: take_in>migrate_early_results
-results.store.families: distinct>without_copies
+results.store.families > results.store.related_runs: distinct>without_copies Families>RelatedRuns
 results.store.listing: shown>run_details_text shown_as_json>run_details_json kept_table>run_details_table
-  FIGURES>METRIC_COLUMNS
+  FIGURES>METRIC_COLUMNS state_of>run_state_text
 results.store.manifest: Watch>MonitoringInfo Cluster>ClusterInfo Figures>ManifestMetrics
   corrected>fix_legacy_drill_reason Kind>RunKind
 results.store.measured > results.store.manifest_fields: judged>verdict_fields_of_result fields_of>verdict_fields
   measured>manifest_fields_of figures_of>scenario_run_metrics series_figures>series_run_metrics
+results.store.run_folder: RUNS>RUNS_FOLDER
 results.store.run_store: read_judged>read_manifest_with_verdict is_under_way>is_in_progress
 results.tables.drill_table: returns_table>recovery_table
 results.tables.election_words > results.tables.election_text: term_words>term_text happened_table>incidents_table
+  STEPS>CHARTED_PHASES step_ends>phase_end_times
+results.tables.evidence: axis_lines>evidence_chart_lines
+results.tables.findings: GLYPHS>STATUS_GLYPHS
 results.tables.health_tables: tolerance_text>failure_tolerance_text database_text>database_size_text
   seen_findings_table>findings_history_table
-results.tables.return_words > results.tables.availability_text: unserved_words>unserved_text
-results.tables.run_tables: figure>format_measure opening_table>first_seconds_table spread_table>repeat_statistics_table
-  half_width>confidence_margin_text shares_table>requests_per_node_table generator_table>resource_usage_table
-results.tables.sentences: reads_words>read_routing_text away_note>unfollowed_redirects_note
-  bound_line>generator_bound_line opening_line>first_seconds_line change_words>change_text
-  watch_line>monitoring_load_line store_lines>system_caveat_lines READS_WORDS>READS_LABELS MEASURE_WORDS>MEASURE_LABELS
-results.tables.series_table: value_words>step_value_text verdict_of>series_metric_texts stop_words>stopped_early_text
+results.tables.model: WIDTH>MAX_TABLE_WIDTH
+results.tables.peaks: peak_lines>peak_throughput_lines
+results.tables.return_words > results.tables.availability_text: unserved_words>read_outage_text
+  unserved_lines>read_outage_lines
+results.tables.run_tables: figure>format_metric opening_table>warmup_comparison_table
+  spread_table>repeat_statistics_table half_width>confidence_margin_text shares_table>requests_per_node_table
+  generator_table>resource_usage_table run_table>run_overview_table
+results.tables.sentences > results.tables.result_notes: reads_words>read_routing_text
+  away_note>unfollowed_redirects_note bound_line>generator_bound_line opening_line>first_seconds_line
+  change_words>change_text watch_line>monitoring_load_line store_lines>system_caveat_lines
+  READS_WORDS>READ_TARGET_LABELS MEASURE_WORDS>METRIC_LABELS nodes_notes>read_distribution_notes
+  rate_note>target_rate_note unsent_note>unsent_requests_note unverified_note>unverified_writes_note
+  payload_note>payload_kind_note
+results.tables.series_table: value_words>step_value_text verdict_of>series_headline_texts stop_words>stopped_early_text
   slope_words>slope_text noise_lines>insignificant_change_lines
 results.thresholds.asked > results.thresholds.selection: asked_of>configured_thresholds for_watch>thresholds_for_watch
-  chosen_of>planned_scenarios for_run>thresholds_for_run every_run>runnable_names
+  chosen_of>planned_scenarios for_run>thresholds_for_run every_run>runnable_scenario_names check>validate_thresholds
 results.thresholds.evaluation: stands>threshold_result judged>check_value final>check_against_result
-  figure>threshold_value election_figure>election_value judged_again>recheck_verification
+  figure>threshold_value election_figure>election_value judged_again>recheck_verification worst>merge_worst_results
 results.thresholds.grammar: LONGEST_WINDOW_S>MAX_WINDOW_S
 results.thresholds.listing: listing>help_text
 results.thresholds.live: seconds_without_writes>downtime_durations SETTLES_S>SETTLING_TIME_S
 results.thresholds.metrics: Of>RequestGroup kinds_of>operation_kinds_of CAUSES>ELECTION_CAUSES
-  COUNTED_ANYWAY>ALWAYS_KNOWN_COUNTS
-results.thresholds.objective: MOST_BEHIND>MAX_BACKLOG_SHARE
+  COUNTED_ANYWAY>ALWAYS_KNOWN_COUNTS BY_NAME>METRICS_BY_NAME
+results.thresholds.objective: MOST_BEHIND>MAX_BACKLOG_SHARE DEFAULT_LATENCY>DEFAULT_LATENCY_THRESHOLD
+  applies>applies_to_trials
 results.thresholds.stretch > results.thresholds.request_window: Stretch>RequestWindow SLACK_S>WINDOW_TOLERANCE_S
 results.thresholds.words > results.thresholds.text: value_words>format_threshold_value present_words>current_value_text
-  state_words>threshold_state_text failure_words>threshold_failure_text count_words>threshold_count_text
+  state_words>threshold_state_text failure_words>threshold_failure_text count_words>pass_fail_count_text
+  GLYPHS>THRESHOLD_GLYPHS
 results.track > results.timeline.track
 results.verdict: word_of>short_reason in_order>verdict_from_reasons of_writes>durability_reasons of_trial>trial_reasons
   of_capacity>capacity_reasons of_load>drill_load_reasons BOUND>GENERATOR_BOUND NO_ROUND>NO_ROUND_CHECKED
   CUT_OFF>ABORTED
 results.watch_words > results.monitoring_text: since>since_text pace_words>polling_text
-  WEEK_S>MAX_AGE_FOR_WEEKDAY_NAME_S
+  WEEK_S>MAX_AGE_FOR_WEEKDAY_NAME_S watch_headline>monitoring_headline_text
 session.cpu_monitor > session.monitors.cpu_monitor
 session.event_log.event_file: FLUSH_S>FLUSH_INTERVAL_S MEMBER_FLUSHES>FLUSHES_PER_GZIP_MEMBER
   MOST_WAITING>MAX_QUEUED_EVENTS
 session.event_log.event_reader: EventLine>RawEventLine
 session.event_log.recording: Sparse>WatchEventFilter AFTERMATH_S>RECORD_AFTER_END_S
-  CALM_EVERY_S>UNCHANGED_GAUGE_INTERVAL_S
+  CALM_EVERY_S>UNCHANGED_READING_SAVE_INTERVAL_S EVENTS>EVENT_LOG_NAME
 session.event_log.replay: REFUSED>REFUSAL_TEXT LONGEST_IDLE_S>MAX_EVENT_GAP_S
-session.event_text: deferred_words>deferred_run_text refused_words>sweep_refusal_text
+session.event_text: deferred_words>deferred_run_text refused_words>sweep_refusal_text line_of>log_line_of
+  election_level>election_log_level
 session.monitors.cluster_monitor: DRAIN_S>DRAIN_INTERVAL_S CALM_DRAIN_S>QUIET_RUN_DRAIN_INTERVAL_S
-  GAUGE_S>UNCHANGED_VIEW_INTERVAL_S ALERT_WITHIN_S>FAST_POLLING_WAIT_S LAG_S>LAG_TIMER_S
-  CALM_LAG_S>QUIET_RUN_LAG_TIMER_S
+  GAUGE_S>UNCHANGED_VIEW_EMIT_INTERVAL_S ALERT_WITHIN_S>FAST_POLLING_WAIT_S LAG_S>LOOP_LAG_CHECK_INTERVAL_S
+  CALM_LAG_S>QUIET_RUN_LOOP_LAG_CHECK_INTERVAL_S
 session.monitors.cpu_monitor: GeneratorWatch>GeneratorMonitor LEAD_S>READ_AHEAD_S LEAST_WAIT_S>MIN_READING_INTERVAL_S
   CHILDREN_EVERY_S>CHILD_SEARCH_INTERVAL_S LEAST_SEARCH_S>MIN_NODE_SEARCH_INTERVAL_S
   MOST_SEARCH_S>MAX_NODE_SEARCH_INTERVAL_S PREPARE_S>SEARCH_TIMEOUT_S SCREEN_LAG_EVERY_S>MAX_TUI_SILENCE_S
-session.monitors.election_strain: GIVEN_UP_S>METRICS_TIMEOUT_S
-session.monitors.health_monitor: EVERY_S>INTERVAL_S
-session.monitors.read_check: pace_of>register_pace SLOTS_PER_SECOND>READ_COUNT_SLOTS_PER_SECOND EMIT_S>EMIT_INTERVAL_S
-  QUIET_S>STALE_PERIOD_GAP_S
+session.monitors.election_strain: GIVEN_UP_S>METRICS_TIMEOUT_S ElectionStrain>ElectionOverloadExplainer
+session.monitors.health_monitor: EVERY_S>EMIT_INTERVAL_S UNDER_LOAD_EVERY_S>UNDER_LOAD_EMIT_INTERVAL_S
+session.monitors.read_check: pace_of>register_request_rates SLOTS_PER_SECOND>READ_COUNT_SLOTS_PER_SECOND
+  EMIT_S>EMIT_INTERVAL_S QUIET_S>STALE_PERIOD_GAP_S
+session.monitors.streams: planned_streams>planned_watchers_and_leases
+session.monitors.threshold_watch > session.monitors.threshold_monitor: ThresholdWatch>ThresholdMonitor
 session.patience > session.shutdown_deadline: Patience>ShutdownDeadline STALLED_S>STALL_TIMEOUT_S
   HURRIED_S>HURRIED_STALL_TIMEOUT_S LOOK_S>CHECK_INTERVAL_S
-session.running.activities: BY_PERSON>BY_USER
-session.running.capacity_search: MOST_TRIALS>MAX_TRIALS MOST_ELECTIONS>MAX_ELECTIONS QUOTA_SHARE>MAX_FREE_QUOTA_SHARE
-  LEAST_WARMUP_S>MIN_WARMUP_S IN_FLIGHT_S>MIN_SUSTAINABLE_LATENCY_S
+session.running.activities: BY_PERSON>BY_USER Activities>ActivityRunner
+session.running.canary: INTERVAL_S>CANARY_INTERVAL_S
+session.running.capacity_search: MOST_TRIALS>MAX_TRIALS MOST_ELECTIONS>MAX_TRIALS_WITH_ELECTION
+  QUOTA_SHARE>MAX_FREE_QUOTA_SHARE LEAST_WARMUP_S>MIN_WARMUP_S IN_FLIGHT_S>MIN_SUSTAINABLE_LATENCY_S
+  run_capacity>run_capacity_search DRAIN_REQUESTS>DRAIN_CHECK_REQUESTS DRAIN_INTERVAL_S>DRAIN_CHECK_INTERVAL_S
 session.running.changes: plan_drill>set_drill_options plan_sweep>set_sweep_sizes put_back>reset_data
+  override>override_run_settings vary>set_series_options
+session.running.conclusion: conclude>verify_and_build_result
 session.running.drill: with_load>with_load_verdict ALL_UP_S>NODES_UP_TIMEOUT_S STALL_REPORTED_S>STALL_REPORT_WAIT_S
-  LOAD_SETTLES_S>LOAD_STARTUP_S
-session.running.drill_rounds: KEPT_LEADER_S>IMPAIRED_LINK_ELECTION_WAIT_S COST_LIMIT_S>RECOVERY_COST_WAIT_S
+  LOAD_SETTLES_S>LOAD_STARTUP_S LoadedCluster>SessionDrillHost
+session.running.drill_rounds: KEPT_LEADER_S>IMPAIRED_LINK_ELECTION_WAIT_S COST_LIMIT_S>RECOVERY_IMPACT_WAIT_S
   DOWN_S>ROLLING_RESTART_DOWN_S
 session.running.drill_rules: too_uncertain>is_downtime_too_uncertain limit_finding>downtime_limit_finding
   LEAST_RATE>MIN_WRITES_PER_S STEADY_SHARE>MAX_STEADY_RATE_DEVIATION MOST_UNCERTAIN_S>MAX_UNCERTAINTY_S
   UNCERTAIN_SHARE>MAX_UNCERTAINTY_SHARE LEAST_UNCERTAIN_S>ALWAYS_ALLOWED_UNCERTAINTY_S
-session.running.fault_conductor: faults_conducted>running_fault_schedule EXPECTED_S>FAST_POLLING_LEAD_S
+session.running.fault_conductor > session.running.fault_scheduler: faults_conducted>running_fault_schedule
+  EXPECTED_S>FAST_POLLING_LEAD_S FaultConductor>FaultScheduler
 session.running.fault_plan: schedule_words>schedule_text
 session.running.runs: Step>SeriesStep settings_here>effective_settings announce>announce_run under_way>as_current_run
   CALM_WITHIN_S>NORMAL_POLLING_TIMEOUT_S AFTERMATH_S>WRITE_STREAM_WAIT_S
 session.running.series: EntriesInTheWayError>TooManyKeysError SeriesKeeper>SeriesSaver SWEEP_S>DEFAULT_SWEEP_RUN_S
   OFF_BY_LEAST>KEY_COUNT_TOLERANCE OFF_BY_SHARE>KEY_COUNT_TOLERANCE_SHARE TOO_MANY>MAX_KEY_COUNT_RATIO
+  run_series>run_scenarios_in_turn
 session.saving.amending: HoldsResults>SessionResults amend>add_late_phantoms
-session.saving.late_writes: LEAVING_S>READ_TIMEOUT_ON_QUIT_S
+session.saving.late_writes: LEAVING_S>READ_TIMEOUT_ON_QUIT_S LateCheck>LateWriteCheck Amend>AddPhantoms
 session.saving.run_keeping > session.saving.run_saver: Keeps>SavingSession RunKeeping>RunSaver
 session.saving.run_manifest: planned>manifest_fields_of_plan
-session.session: IN_FLIGHT_S>STOP_ON_QUIT_WITHIN_S PROBE_ENDS_S>STOP_PROBE_ON_QUIT_WITHIN_S
+session.saving.run_recorder: STOPS_WITHIN_S>MAX_STOP_DELAY_S INTERRUPTED>INTERRUPTED_EXIT_REASON
+session.session: IN_FLIGHT_S>STOP_ON_QUIT_WITHIN_S PROBE_ENDS_S>PROBE_STOP_TIMEOUT_ON_QUIT_S
+  CLEAN_WITHIN_S>CLEANUP_TIMEOUT_S
 session.target > session.cluster_access
 session.target.connect_errors > session.cluster_access.connect_errors: ignored_variables>ignored_variables_hint
-  LOGIN_WITHIN_S>LOGIN_TIMEOUT_S
+  LOGIN_WITHIN_S>LOGIN_TIMEOUT_S refuse_unusable>reject_unusable_endpoints
 session.target.connection > session.cluster_access.connection: Connection>ClusterConnection
   DEMO_READY_S>DEMO_READY_TIMEOUT_S DEMO_LOOK_S>DEMO_STOP_CHECK_INTERVAL_S ASK_TIMEOUT_S>CONTROL_TIMEOUT_S
-  MOST_PROBE_TIMEOUT_S>MAX_PROBE_TIMEOUT_S
+  MOST_PROBE_TIMEOUT_S>MAX_PROBE_TIMEOUT_S FIRST_POLLS_S>FIRST_POLLS_TIMEOUT_S
 session.target.connection_limit > session.cluster_access.connection_limit: RESERVED>RESERVED_CONNECTIONS
   STALL_S>LEADER_STALL_DURATION_S ASK_WITHIN_S>STATUS_TIMEOUT_S
-session.target.dataset > session.cluster_access.dataset: SURE_S>MIN_ELAPSED_FOR_ESTIMATE_S
+session.target.dataset > session.cluster_access.dataset: SURE_S>MIN_ELAPSED_FOR_ESTIMATE_S Progress>ProgressReporter
 session.target.existing_data > session.cluster_access.existing_data: MOST_KEYS>MAX_KEYS
-session.target.identify > session.cluster_access.identify: secret_for>api_key_for
+session.target.identify > session.cluster_access.identify: secret_for>api_key_for ClusterFound>IdentifiedCluster
 session.target.leftovers > session.cluster_access.leftovers: in_use>tiers_in_use_lines
   nothing_to_remove>nothing_to_remove_text
 session.target.one_cluster > session.cluster_access.one_cluster: AGREE_WITHIN_TIMEOUTS>MAX_ELECTION_TIMEOUTS_TO_AGREE
 session.watch.status: MIN_S>MIN_POLLING_S SETTLE_S>SLOW_MEMBER_WAIT_S
-session.watch.unlisted: EVERY_S>LIVENESS_CHECK_INTERVAL_S
+session.watch.unlisted > session.watch.unlisted_members: EVERY_S>LIVENESS_CHECK_INTERVAL_S
+session.watch.watch_lines: lines_of>json_lines_of last_line>summary_json_line
 session.workers: invitation>join_command_text open_bind>public_bind_warning REPORT_S>PROGRESS_INTERVAL_S
-  SETTLE_S>WORKER_REPORT_WAIT_S
-settings: Resolved>ResolvedSettings
-settings.client_variables > settings.sources.client_variables
+  SETTLE_S>WORKER_REPORT_WAIT_S WorkerWait>WorkerWaiter
+settings: Resolved>ResolvedSettings check_keys>check_key_bindings Verify>VerifyMode
+settings.client_variables > settings.sources.client_variables: variables_set>present_variable_names
 settings.command_line: Parsed>ParsedCommandLine
 settings.fault_kinds: drill_kind>fault_kind_of_drill amount_words>format_amount done_words>format_fault DONE>PAST_TENSE
   USUAL>COMMON_FAULTS ONE_WAY>ONE_WAY_FAULTS WORSE_LINKS>DEGRADES_LINKS AWAY>REMOVES_NODE CUT_OFF>ISOLATING_FAULTS
   HURTING>ALL_FAULTS LINKS>LINK_FAULTS USUAL_DELAY_S>DEFAULT_DELAY_S USUAL_LOSS>DEFAULT_LOSS_SHARE
-settings.fault_means: Target>CommandTarget COMMANDED>FAULT_CMD_KINDS UNDOING>REQUIRED_UNDO
+settings.fault_means > settings.fault_injection: Target>CommandTarget COMMANDED>FAULT_CMD_KINDS UNDOING>REQUIRED_UNDO
+  FaultMeans>FaultInjectionMethods FLAGS>COMMAND_FLAGS node_command>parse_node_command fault_command>parse_fault_command
 settings.fault_schedule: written>format_schedule draw>random_schedule NODE>NODE_TARGET_PREFIX MOST_STEPS>MAX_STEPS
-  LONGEST_DELAY_S>MAX_DELAY_S
+  LONGEST_DELAY_S>MAX_DELAY_S EXAMPLE>EXAMPLE_SCHEDULE
 settings.help: BY_COMMAND>HELP_OVERRIDES
+settings.options: Verify>VerifyMode
 settings.options.screen > settings.options.tui: ScreenOptions>TuiOptions
 settings.options.watching > settings.options.monitoring
-settings.origins > settings.sources.origins
+settings.origins > settings.sources.origins: Draft>SettingsDraft
 settings.payload_kinds: KIND_WORDS>KIND_TEXT
-settings.resolution: Resolved>ResolvedSettings
+settings.resolution: Resolved>ResolvedSettings check_keys>check_key_bindings
 settings.scenarios: custom>scenario_from_workload ran_as>name_with_users SWEPT>SWEEP_SCENARIOS
-  STREAM_PER_USER>WATCHER_OR_LEASE_PER_USER WORKLOAD_KEY>WORKLOAD_HOTKEY
+  STREAM_PER_USER>WATCHER_OR_LEASE_PER_USER WORKLOAD_KEY>WORKLOAD_HOTKEY names>builtin_names suite>default_scenarios
+  Reads>ReadRouting
 settings.setting: WORDS>ARGUMENT_USAGE MAKES_LOAD>LOAD_COMMANDS WATCHES>LOAD_OR_WATCH POLLS>POLLING_COMMANDS
+  READS_RUNS>SAVED_RUN_COMMANDS MONITORING>MONITORING_COMMANDS
 settings.settings_file > settings.sources.settings_file
 settings.sources: origins_of>settings.sources.precedence.origins_of Flags>settings.sources.precedence.Flags
 settings.themes: chosen_last>last_chosen_theme
 settings.tiers: namesakes>case_collisions tier_and_rest>split_tier_prefix BEGINNING>NAMESPACE_PREFIX
+  is_ours>is_benchmark_namespace
 settings.values: MOST_STEPS>MAX_SERIES_STEPS plain>replace_lookalikes shown>quote_input size_words>format_size
+  tidy>normalise_input host_port>format_host_port server_name>parse_server_name terminal_size>parse_terminal_size
+  integer>integer_parser per_second>rate_parser Verify>VerifyMode label>parse_label verify>parse_verify
 settings.values.numbers: with_unit>split_unit size_words>format_size several>split_list MOST_STEPS>MAX_SERIES_STEPS
-settings.values.places > settings.values.locations
+  integer>integer_parser per_second>rate_parser
+settings.values.places > settings.values.locations: server_name>parse_server_name terminal_size>parse_terminal_size
+  host_port>format_host_port
 settings.values.typed > settings.values.input_text: plain>replace_lookalikes shown>quote_input named>describe_character
-settings.values.words > settings.values.strings
-settings.volume: largest>peak_volume MOST_BYTES>MAX_UNCONFIRMED_BYTES
-settings.worker_token: of_this_program>generated_token LEAST_BYTES>MIN_BYTES
+  tidy>normalise_input THIN_BLANKS>THIN_SPACES
+settings.values.words > settings.values.strings: label>parse_label verify>parse_verify Verify>VerifyMode
+settings.volume: largest>peak_volume MOST_BYTES>MAX_UNCONFIRMED_BYTES Volume>SeedVolume
+settings.worker_token: of_this_program>generate_token LEAST_BYTES>MIN_BYTES VARIABLE>TOKEN_VARIABLE
 settings.workload_file: FIELDS>PARSER_BY_FIELD
 tui.actions.leaving > tui.actions.quitting: LeavingActions>QuitActions
 tui.actions.view: picture_with_blanks>preserve_svg_spaces SCROLL>SCROLL_WINDOW_FRACTION
 tui.app: dispatched>actions_by_command STEADY_S>MAX_STEADY_REDRAW_GAP_S Dispatched>ActionsByCommand
 tui.base_app: LEAST_GAP_S>MIN_REDRAW_GAP_S TOGETHER_S>GRAPH_WAIT_S
 tui.charts.axis: run_axis>whole_run_axis span_words>format_span clock_words>format_clock
-  WHOLE_UP_TO_S>MAX_FIXED_AXIS_RUN_S GROWTH>AXIS_GROWTH_FACTOR
-tui.charts.graphs: MOST_POINTS>MAX_POINTS
+  WHOLE_UP_TO_S>MAX_FIXED_AXIS_RUN_S GROWTH>AXIS_GROWTH_FACTOR SPANS>ZOOM_SPANS_S
+tui.charts.drawing: to_rows>ansi_to_rows
+tui.charts.graphs: MOST_POINTS>MAX_POINTS bucket_seconds>seconds_per_point_for
 tui.charts.grid: stretches>adjacent_ranges
-tui.charts.lanes: UNPROBED_GLYPH>NO_WRITES_SENT_GLYPH UNPROBED_TEXT>NO_WRITES_SENT_TEXT Number>StyleNumber
+tui.charts.lanes: UNPROBED_GLYPH>NO_WRITES_SENT_GLYPH UNPROBED_TEXT>NO_WRITES_SENT_TEXT Number>StyleIndexOf
 tui.charts.latency_classes > tui.state.latency_buckets: LatencyClasses>LatencyBuckets together>sum_buckets
 tui.charts.marks: keep_apart>resolve_label_overlaps
 tui.charts.palette: MENDED_GLYPH>FAULT_UNDONE_GLYPH
 tui.charts.renderer_client: MODULE>RENDERER_MODULE Answer>OnDrawn RESTART_S>MIN_RESTART_GAP_S
   PATIENCE_S>RESPONSE_TIMEOUT_S
-tui.charts.sizing: LEFT>Y_AXIS_WIDTH LABELS_FROM>RIGHT_LABELS_MIN_WIDTH
+tui.charts.sizing: LEFT>Y_AXIS_WIDTH LABELS_FROM>MIN_WIDTH_FOR_LINE_LABELS columns_of>plot_area_columns
 tui.charts.spark > tui.widgets.cards
-tui.charts.spec: Mark>MarkSpec
+tui.charts.spec: Mark>MarkSpec BAND_LABEL>BAND_LABEL_ROLE
 tui.charts.strips: Picture>StripCache
+tui.charts.ticks: linear_top>linear_top_and_step
+tui.charts.vitals: Vital>HealthMetric VITALS>HEALTH_METRICS VitalPlot>HealthMetricPlot
 tui.colours: Look>ThemeStyles
 tui.command_palette > tui.actions.command_palette
 tui.election_card: Step>CardStep steps_of>observed_steps awaited>awaited_step seconds_of>election_duration_s
   step_words>step_lines gap_words>downtime_and_stall_text text>election_summary_text bars>bars_on_common_scale
-  MOST_BAR>MAX_BAR_WIDTH
+  MOST_BAR>MAX_BAR_WIDTH cause>cause_label one_line>one_line_card
 tui.escape_codes > tui.terminal.escape_codes
 tui.frame > tui.state.frame: ReplayMark>ReplayPosition
 tui.history.health: RECENT>MAX_RECENT OLDER>MAX_OLDER
@@ -533,72 +596,84 @@ tui.kept_runs.asks > tui.run_history.prompts: removal>delete_confirmation MOST>M
 tui.kept_runs.comparison > tui.run_history.comparison: MOST_BARS>MAX_ELECTIONS_PER_SIDE
 tui.kept_runs.course > tui.run_history.graph_data: Course>GraphData course>load_graph_data
 tui.kept_runs.history_screen > tui.run_history.history_screen: Host>HistoryCallbacks Done>T
+tui.kept_runs.keys > tui.run_history.keys: RUNS>RUN_HISTORY_KEYS hints>key_bar_hints
 tui.kept_runs.listing > tui.run_history.listing: Mood>RunMarker verdict_mood>verdict_marker Column>RunColumn
-  Order>SortOrder found>filter_rows about>details_line
-tui.kept_runs.opened > tui.run_history.run_dialogs: Doing>SavedRunActions state_of>initial_state_of
-  MOST_CARDS>MAX_ELECTION_CARDS
+  Order>SortOrder found>filter_rows about>details_line MARK_WIDTH>MARKER_COLUMN_WIDTH BY_TITLE>COLUMNS_BY_TITLE
+tui.kept_runs.opened > tui.run_history.run_dialogs: Doing>SavedRunActions state_of>initial_ui_state
+  MOST_CARDS>MAX_ELECTION_CARDS OpenedDialog>SavedRunDialog OpenedDrill>SavedDrillDialog OpenedSeries>SavedSeriesDialog
 tui.kept_runs.reading > tui.run_history.reading: Listing>SavedRunList listing>list_runs opened>load_run
   compared>load_comparison report>save_report
-tui.kept_runs.replaying > tui.run_history.replaying: FILE>results.store.run_folder.EVENTS
+tui.kept_runs.replaying > tui.run_history.replaying: FILE>results.store.run_folder.EVENT_LOG_NAME command>replay_command
 tui.kept_runs.run_table > tui.run_history.run_table: mood_style>marker_style CHUNK>CHUNK_ROWS
 tui.keys.availability: Circumstances>KeyContext why_not>why_unavailable why_no_reading>why_history_unavailable
-  LEAST_NODES>MIN_DRILL_VOTERS NOT_ALLOWED>FAULTS_NOT_ALLOWED CHANGING>WRITING_ACTIONS
+  LEAST_NODES>MIN_DRILL_VOTERS NOT_ALLOWED>FAULTS_NOT_ALLOWED_TEXT CHANGING>WRITING_ACTIONS
+  fault_kinds>applicable_faults
 tui.keys.hints: start_keys>scenario_keys_text
 tui.keys.keymap: SHARED>KEY_SHARING_ACTIONS
-tui.keys.table: RUN>RUN_PREFIX LIVE>DASHBOARD_KEYS
+tui.keys.listing: listing>key_help_text
+tui.keys.table: RUN>RUN_PREFIX LIVE>DASHBOARD_KEYS GROUPS>KEY_BAR_GROUPS
 tui.layout: LEAST_WIDTH>MIN_WIDTH LEAST_HEIGHT>MIN_HEIGHT ELECTIONS>ELECTION_ROWS LEAST_LOG>MIN_LOG_ROWS
-  LEAST_GRAPH>MIN_GRAPH_ROWS GOOD_GRAPH>GOOD_GRAPH_ROWS METRICS_GRAPHS>METRICS_MIN_GRAPH_ROWS
-tui.log > tui.state.event_log: deferred_words>deferred_text fault_words>fault_text MOST_LINES>MAX_LINES
+  LEAST_GRAPH>MIN_GRAPH_ROWS GOOD_GRAPH>GOOD_GRAPH_ROWS METRICS_GRAPHS>CARD_METRICS_MIN_GRAPH_ROWS
+  WIDE>SIDE_BY_SIDE_WIDTH CARD_WIDTH>FULL_CARD_WIDTH LINE_WIDTH>LINE_CARD_WIDTH CHIP_WIDTH>CHIP_CARD_WIDTH
+  METRICS_WIDTH>CARD_METRICS_MIN_WIDTH TWO_GRAPHS_WIDTH>TWO_GRAPHS_MIN_WIDTH
+tui.log > tui.state.event_log: deferred_words>deferred_run_message fault_words>fault_text MOST_LINES>MAX_LINES
 tui.numbers: minutes>minutes_and_seconds asked>format_target_rate
 tui.on_thread: Done>T
 tui.replay.app: FEED_S>FEED_INTERVAL_S LEAD_S>JUMP_LEAD_S SLACK_S>JUMP_SLACK_S ANNOUNCED_UP_TO>MAX_TOAST_SPEED
 tui.replay.export: moments>frame_times MOST_FRAMES>MAX_FRAMES MOST_BYTES>MAX_BYTES CLOSE_STEP_S>NEAR_MARK_STEP_S
   BEFORE_S>NEAR_MARK_BEFORE_S AFTER_S>NEAR_MARK_AFTER_S GRAPHS_S>GRAPH_TIMEOUT_S
 tui.replay.keyframes: Picture>Keyframe Mark>Bookmark EVENTS_APART>MIN_EVENTS_APART MOST>MAX_KEYFRAMES
-tui.replay.keys: STEP_S>SEEK_STEP_S
-tui.replay.run: the_run>requested_run
+tui.replay.keys: STEP_S>SEEK_STEP_S REPLAY>REPLAY_KEYS
+tui.replay.run: the_run>requested_run options_of>replay_options
 tui.rows > tui.state.rows: LATEST_S>LIVE_HISTOGRAM_S
 tui.run_fit > tui.state.window_fitter: RunFit>WindowFitter
 tui.run_screen > tui.run_app: finish>run_and_report decide>report_exit_code
 tui.scenario_menu > tui.widgets.scenario_menu: other_runs>other_run_menu_entries
-tui.screens.asks > tui.screens.forms
-tui.screens.dashboard: ROOMY>OFFLINE_TIMELINE_HEIGHT
+tui.screens.asks > tui.screens.forms: AskDialog>FormDialog
+tui.screens.dashboard: ROOMY>MIN_HEIGHT_FOR_OFFLINE_TIMELINE
 tui.screens.dialog: Host>DialogHost
 tui.screens.event_list: MOST_SHOWN>MAX_EVENTS MOST_ROWS>MAX_INDENTED_ROWS
 tui.screens.fault: FAULT_WORDS>FAULT_DESCRIPTIONS
-tui.screens.help: BESIDE_WIDTH>TWO_COLUMN_WIDTH
+tui.screens.help: BESIDE_WIDTH>TWO_COLUMN_WIDTH MEANING_INDENT>GLOSSARY_INDENT
 tui.screens.rounds: MOST_STRIPS>MAX_ROUND_GRAPHS
 tui.screens.sheet > tui.screens.result_dialog: Sheet>ResultDialog said>text_block lines_of>table_lines
+  BESIDE_WIDTH>SIDE_BY_SIDE_WIDTH
 tui.state: UiState>tui.state.ui_state.UiState initial>tui.state.ui_state.initial_state
   BUSY>tui.state.ui_state.BUSY_PHASES DOWN_BY_US>tui.state.ui_state.DISRUPTIVE_FAULTS
 tui.status > tui.widgets.header_parts: writes>writes_badge led>leader_badge stranger_words>unlisted_leader_text
   watch>polling_interval replay>replay_badge SCREEN_LAG_LIMIT_S>TUI_LAG_LIMIT_S FRESH_S>MAX_ACK_AGE_S
+  elections>election_counts generator>generator_status cluster>cluster_summary leadership>leader_status
 tui.terminal: drop_misleading>tui.terminal.capabilities.drop_misleading_variables
   copied_by_tmux>tui.terminal.capabilities.copy_via_tmux has_no_clipboard>tui.terminal.capabilities.has_no_clipboard
 tui.textual_hacks: OwnCells>DirectCellsWidget PatientParser>PasteTimeoutParser EnduringDriver>HangupSafeDriver
-  TOO_LATE>SHUTDOWN_ERRORS
-tui.updates > tui.state.updates: asked>queue_scenarios MOST_ELECTIONS>MAX_ELECTIONS
+  TOO_LATE>SHUTDOWN_ERRORS CrashKeepingApp>CrashRecordingApp
+tui.updates > tui.state.updates: asked>queue_scenarios MOST_ELECTIONS>MAX_ELECTIONS note_ended>store_result
 tui.verdict: STOPPED>STOPPED_GLYPH
 tui.widgets.card_metrics: LATELY_S>DURATIONS_WINDOW_S NEWS_S>EVENT_COUNTS_WINDOW_S STALE_S>MAX_SCRAPE_AGE_S
 tui.widgets.cards: LEAST_SPARK>MIN_SPARKLINE_WIDTH KEEP_UNDONE_S>UNDONE_FAULT_DISPLAY_S
-tui.widgets.change > tui.widgets.throughput_change: change_words>format_change MOST>MAX_PERCENT
-tui.widgets.graph > tui.widgets.graphs.graph: Graph>GraphWidget
-tui.widgets.graph_base > tui.widgets.graphs.base
+tui.widgets.change > tui.widgets.throughput_change: change_words>format_change MOST>MAX_SHOWN_PERCENT
+  change_of>throughput_change_of
+tui.widgets.graph > tui.widgets.graphs.graph: Graph>GraphWidget Build>SpecBuilder
+tui.widgets.graph_base > tui.widgets.graphs.base: PictureWidget>ChartWidget
 tui.widgets.keybar: packed>pack_rows
 tui.widgets.live_histogram > tui.widgets.graphs.live_histogram
+tui.widgets.log_pane: lines_of>entry_or_card_lines
 tui.widgets.offline: stands>is_offline
 tui.widgets.running_row: row_shown>running_or_last_row
 tui.widgets.scenario_table: Column>ScenarioColumn
 tui.widgets.stream_graphs > tui.widgets.graphs.stream_graphs
 tui.widgets.timeline > tui.widgets.graphs.timeline
-workloads.data.lease: STOPPED_WITHIN_S>RELEASE_TIMEOUT_AFTER_STOP_S
-workloads.data.removal: PASSES>MAX_PASSES
-workloads.data.seeding: SMALL_AT_ONCE>SMALL_REQUEST_CONCURRENCY
-workloads.data.space: ASK_WITHIN_S>QUERY_TIMEOUT_S
+workloads.data.lease: STOPPED_WITHIN_S>RELEASE_TIMEOUT_AFTER_STOP_S Lease>TierLease Owner>TierOwner owners>tier_owners
+workloads.data.removal: PASSES>MAX_PASSES Survey>DataInventory survey>take_inventory leftovers>leftover_namespaces
+  remove>remove_namespaces
+workloads.data.seeding: SMALL_AT_ONCE>SMALL_REQUEST_CONCURRENCY fill>seed_more_keys
+workloads.data.space: ASK_WITHIN_S>QUERY_TIMEOUT_S Space>QuotaSpace DEFAULT_QUOTA>DEFAULT_QUOTA_BYTES
 workloads.keyspace: weighted>weighted_chooser
 workloads.probe: SPARING_GAP_S>HANGING_WRITE_GAP_S
 workloads.registers: value_in>parse_register_value VALUE_BYTES>MAX_VALUE_BYTES
-workloads.streams.calls: rest>sleep_unless perform>send_call
+workloads.streams.calls: rest>sleep_or_until_set perform>send_call Attempt>CallAttempt
+  CONNECTIONS>MAX_REQUESTS_IN_FLIGHT
+workloads.streams.lease_registry: MAX_SERIALS>MAX_LEASES_PER_RUN
 workloads.streams.leases: RENEWALS_PER_TTL>MIN_RENEWALS_PER_TTL
 """
 _parse_rename_table()

@@ -31,7 +31,7 @@ def percentile_is_max(percent: float, count: int) -> bool:
     return count > 0 and nearest_rank(percent, count) == count
 
 
-def nearest_ranks(counts: Mapping[int, int], percents: Iterable[float]) -> list[int]:
+def histogram_percentiles(counts: Mapping[int, int], percents: Iterable[float]) -> list[int]:
     """Return the percentiles of a histogram that maps values to counts. Raises ValueError if it is empty."""
     if not counts:
         raise ValueError("no values have no percentiles")

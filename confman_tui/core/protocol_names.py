@@ -3,5 +3,5 @@
 ETCD_PROTOCOLS = {"http": "HTTP (etcd's JSON gateway)", "grpc": "gRPC"}
 
 
-def protocol_remark(name: str) -> str:
+def protocol_line(name: str) -> str:
     return f"protocol: {name}"

@@ -50,12 +50,14 @@ def _exit_immediately(number: int, frame: FrameType | None) -> None:
 
 @contextmanager
 def handle_exit_signals(
-    first: Callable[[str], object], again: Callable[[str], object], last_resort: Callable[[], object] = lambda: None
+    on_first: Callable[[str], object],
+    on_repeat: Callable[[str], object],
+    before_exit: Callable[[], object] = lambda: None,
 ) -> Iterator[None]:
-    """Call ``first`` with the first signal's name, and ``again`` for each further signal. Main thread only.
+    """Call ``on_first`` with the first signal's name, and ``on_repeat`` for each further signal. Main thread only.
 
     Both may run between any two steps of the main thread. The program is forced to exit 0.7 s after the second signal,
-    for instance if the terminal accepts no output; ``last_resort`` is called just before, on another thread.
+    for instance if the terminal accepts no output; ``before_exit`` is called just before, on another thread.
     """
     received = 0
 
@@ -63,8 +65,8 @@ def handle_exit_signals(
         nonlocal received
         received += 1
         if received == 2:
-            schedule_forced_exit(last_resort)
-        (first if received == 1 else again)(signal.Signals(number).name)
+            schedule_forced_exit(before_exit)
+        (on_first if received == 1 else on_repeat)(signal.Signals(number).name)
 
     before = {number: signal.signal(number, on_signal) for number in unignored_exit_signals()}
     try:
@@ -74,13 +76,13 @@ def handle_exit_signals(
             signal.signal(number, handler)
 
 
-def schedule_forced_exit(last_resort: Callable[[], object] = lambda: None) -> None:
-    """After 0.7 s, call ``last_resort`` and exit with code 130, whatever the threads are waiting for."""
+def schedule_forced_exit(before_exit: Callable[[], object] = lambda: None) -> None:
+    """After 0.7 s, call ``before_exit`` and exit with code 130, whatever the threads are waiting for."""
 
     def wait_and_end() -> None:
         time.sleep(FORCED_EXIT_DELAY_S)
         try:
-            last_resort()
+            before_exit()
         finally:
             os._exit(EXIT_INTERRUPTED)
 

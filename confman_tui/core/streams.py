@@ -73,7 +73,7 @@ class _ConsoleEncoder(codecs.IncrementalEncoder):
     """Encodes UTF-8 after replacing the glyphs that a console's font lacks."""
 
     def encode(self, text: str, final: bool = False) -> bytes:
-        return text.translate(glyphs.CONSOLE).encode("utf-8", self.errors)
+        return text.translate(glyphs.CONSOLE_TABLE).encode("utf-8", self.errors)
 
     @classmethod
     def codec(cls) -> codecs.CodecInfo:

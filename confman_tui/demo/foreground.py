@@ -20,10 +20,10 @@ class _SignalReceived(Exception):
     """Leaves the foreground loop after SIGINT, SIGTERM or SIGHUP."""
 
 
-def run_foreground(cluster: ProcessCluster, say: Callable[[str], None], timing: str = "") -> int:
+def run_foreground(cluster: ProcessCluster, print_line: Callable[[str], None], timing_text: str = "") -> int:
     """Run the cluster until SIGINT, SIGTERM or SIGHUP, and return the exit code. Main thread only. A second signal
-    kills the nodes and exits at once. Dead nodes are not restarted. ``timing`` is the banner's line on Raft's timeouts.
-    Raises UsageError if the cluster can't start, ClusterError if it never gets ready."""
+    kills the nodes and exits at once. Dead nodes are not restarted. ``timing_text`` is the banner's line on Raft's
+    timeouts. Raises UsageError if the cluster can't start, ClusterError if it never gets ready."""
     ended = False
 
     def end(name: str) -> None:
@@ -39,17 +39,17 @@ def run_foreground(cluster: ProcessCluster, say: Callable[[str], None], timing: 
         try:
             cluster.start()
             started = True
-            _wait_and_print_banner(cluster, say, timing)
+            _wait_and_print_banner(cluster, print_line, timing_text)
             while True:
                 for ended_node in cluster.take_ended():
-                    say(ended_node.explanation)
+                    print_line(ended_node.explanation)
                 time.sleep(EXIT_POLL_INTERVAL_S)
         except _SignalReceived:
             return EXIT_OK
         finally:
             ended = True
             if started:
-                say("Stopping the demo cluster.")
+                print_line("Stopping the demo cluster.")
             cluster.stop()
 
 

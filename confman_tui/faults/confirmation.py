@@ -11,8 +11,8 @@ from confman_tui.core.errors import UsageError
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.injector import FaultInjector, FaultPlan
 from confman_tui.faults.local_process import redact_secrets
+from confman_tui.settings.fault_injection import FaultInjectionMethods
 from confman_tui.settings.fault_kinds import ROLLING_RESTART, UNDONE_BY, FaultKind, fault_kind_of_drill
-from confman_tui.settings.fault_means import FaultMeans
 from confman_tui.settings.fault_schedule import ALL, FaultStep, Schedule
 
 
@@ -36,12 +36,14 @@ def preview_drill(injector: FaultInjector, fault: str, rounds: int) -> FaultPlan
         lines.append("# if the leadership moves meanwhile, the new leader goes last")
     elif rounds > 1:
         lines.append(f"# then {rounds - 1} more time{'s' * (rounds > 2)}, for the leader at that time:")
-        lines += [_command_template(injector.means, action) for action in (kind, UNDONE_BY[kind])]
+        lines += [_command_template(injector.fault_methods, action) for action in (kind, UNDONE_BY[kind])]
     return replace(plans[0], commands=tuple(lines))
 
 
 def schedule_commands(
-    schedule: Schedule, means: FaultMeans, commands_of: Callable[[FaultStep, FaultKind], Sequence[str]]
+    schedule: Schedule,
+    fault_methods: FaultInjectionMethods,
+    commands_of: Callable[[FaultStep, FaultKind], Sequence[str]],
 ) -> list[str]:
     """List a schedule's fault and undo commands by time; where ``commands_of`` returns none, show a template."""
     actions: list[tuple[float, bool, FaultStep, FaultKind]] = []
@@ -57,11 +59,11 @@ def schedule_commands(
     return [
         f"{line}  # {'at the end' if at_s == inf else f'@{at_s:g}s'}, {step.target}"
         for at_s, _, step, kind in sorted(actions, key=lambda action: action[:2])
-        for line in commands_of(step, kind) or [_command_template(means, kind)]
+        for line in commands_of(step, kind) or [_command_template(fault_methods, kind)]
     ]
 
 
-def _command_template(fault_methods: FaultMeans, kind: FaultKind) -> str:
+def _command_template(fault_methods: FaultInjectionMethods, kind: FaultKind) -> str:
     """Return the command line for a node that is not known yet, with its placeholders left in."""
     if why := fault_methods.why_unsupported(kind):
         return f"# no {kind}: {why}"

@@ -21,15 +21,20 @@ from confman_tui.core.clock import Clock, now
 from confman_tui.faults.control import FaultRefusedError, RefusesLinkFaults
 from confman_tui.faults.guard import Guard, Task, Undo, UndoFailed
 from confman_tui.faults.local_process import Listener, accepts_connections, find_listener, redact_secrets
-from confman_tui.faults.shutdown import shutdown_of
+from confman_tui.faults.shutdown import track_shutdown
+from confman_tui.settings.fault_injection import (
+    REQUIRED_UNDO,
+    CommandTarget,
+    FaultInjectionMethods,
+    has_peer_placeholder,
+)
 from confman_tui.settings.fault_kinds import ENDS_PROCESS, FaultKind
-from confman_tui.settings.fault_means import REQUIRED_UNDO, CommandTarget, FaultMeans, has_peer_placeholder
 
 LOOKUP_VALID_S = 3.0
 """How long the result of a process lookup stays valid."""
 _GUARD_TIMEOUT_S = 10.0
 _MAX_COMMAND_LINE_CHARS = 2000
-BY_SIGNALS = FaultMeans(signals=True)
+BY_SIGNALS = FaultInjectionMethods(signals=True)
 """The default way to inject faults: by signals only, without user-supplied commands."""
 _FAULT_ENDED_BY = {
     FaultKind.RESUME: FaultKind.PAUSE,
@@ -47,7 +52,7 @@ class ExternalNodes(RefusesLinkFaults):
     def __init__(
         self,
         nodes: Sequence[str] = (),
-        means: FaultMeans = BY_SIGNALS,
+        fault_methods: FaultInjectionMethods = BY_SIGNALS,
         log_folder: Path | None = None,
         name_of: Callable[[str], str] = host_of,
         clock: Clock = now,
@@ -56,7 +61,7 @@ class ExternalNodes(RefusesLinkFaults):
         """Restarted nodes log to ``node-{port}.log`` in ``log_folder``. ``nodes`` are in the user's order. ``name_of``
         returns what a node calls itself, and ``member_of`` its name in the member list (empty if absent)."""
         self._nodes = tuple(nodes)
-        self._means = means
+        self._means = fault_methods
         self._log_folder = log_folder
         self._name_of = name_of
         self._clock = clock
@@ -116,7 +121,7 @@ class ExternalNodes(RefusesLinkFaults):
             found = self._ended_processes[node] = self._target_process(node)
             if not found.send(signal.SIGTERM):
                 raise FaultRefusedError(f"pid {found.pid} exited unexpectedly before it could be stopped")
-            return shutdown_of(found.pid, found.alive, self._clock)
+            return track_shutdown(found.pid, found.alive, self._clock)
 
     def pause(self, node: str) -> FaultCommand | None:
         if FaultKind.PAUSE in self._means.commands:
@@ -125,7 +130,7 @@ class ExternalNodes(RefusesLinkFaults):
             found = self._target_process(node)
             undo = Undo(pid=found.pid, created=found.created)
             try:
-                self.guard.submit(Task(node, lasting=FaultKind.PAUSE, undo=undo)).result(_GUARD_TIMEOUT_S)
+                self.guard.submit(Task(node, lasting_fault=FaultKind.PAUSE, undo=undo)).result(_GUARD_TIMEOUT_S)
             except TimeoutError:
                 raise FaultRefusedError(
                     "nothing was paused: the guard that would resume it after a crash does not answer"
@@ -194,7 +199,7 @@ class ExternalNodes(RefusesLinkFaults):
     def _unregister_pause(self, node: str) -> None:
         del self._paused[node]
         with suppress(FaultRefusedError):
-            self.guard.submit(Task(node, ends=FaultKind.PAUSE))
+            self.guard.submit(Task(node, ends_fault=FaultKind.PAUSE))
 
     # -- commands
 

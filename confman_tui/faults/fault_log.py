@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Iterator
 
-from confman_tui.cluster.election_analysis.attribution import SLACK_S
+from confman_tui.cluster.election_analysis.attribution import POLL_TOLERANCE_S
 from confman_tui.cluster.elections import Fault
 from confman_tui.cluster.health.tracker import HealthTracker
 from confman_tui.cluster.states import NO_RESPONSE_STATES, ClusterView, NodeState, Poll
@@ -14,7 +14,7 @@ from confman_tui.settings.fault_kinds import (
     ENDS_PROCESS,
     LINK_FAULTS,
     ONE_WAY_FAULTS,
-    PARTIAL,
+    PARTIAL_FAULTS,
     REMOVES_NODE,
     UNDONE_BY,
     FaultKind,
@@ -37,7 +37,7 @@ class FaultLog:
         view: ClusterView,
         limits: FaultTimeLimits | None = None,
         *,
-        links_in_process: bool = True,
+        link_faults_end_with_process: bool = True,
         health: HealthTracker | None = None,
     ) -> None:
         self.health = health or HealthTracker(HealthLimits())
@@ -48,23 +48,23 @@ class FaultLog:
         self.requests: list[Fault] = []
         """Every fault and undo that was requested."""
         self._limits = limits or FaultTimeLimits()
-        self._links_in_process = links_in_process
+        self._links_in_process = link_faults_end_with_process
         self._tracked_cycles: list[FaultCycle] = []
         self._changes: deque[tuple[FaultCycle, FaultTransition]] = deque()
         self._leader_commit_index = 0
         self._applied_index: dict[str, int] = {}
         self._blamed: set[FaultCycle] = set()
 
-    def record(self, request: Fault, problem: str = "") -> None:
-        """Record a fault or an undo. ``problem`` is set if the undo could not even be started."""
-        if not problem:
+    def record(self, request: Fault, undo_error: str = "") -> None:
+        """Record a fault or an undo. ``undo_error`` is set if the undo could not even be started."""
+        if not undo_error:
             self.requests.append(request)
         for cycle in self.awaiting_undo(request.node):
             kind = cycle.fault.kind
             new_process = request.kind is FaultKind.RESTART or (request.kind is FaultKind.KILL and not request.command)
             superseded = new_process and (self._links_in_process or kind not in LINK_FAULTS)
             if superseded or UNDONE_BY[kind] is request.kind:
-                self._changes.extend((cycle, change) for change in cycle.undo_requested(request, problem))
+                self._changes.extend((cycle, change) for change in cycle.undo_requested(request, undo_error))
         if request.kind in UNDONE_BY:
             node = request.node
             votes = bool(self.view.membership.votes([node])) or any(one.was_voter for one in self.unrecovered(node))
@@ -74,7 +74,7 @@ class FaultLog:
                 self.cycles[-1],
             ]
 
-    def polled(self, poll: Poll) -> None:
+    def record_poll(self, poll: Poll) -> None:
         """Record the node's applied index and the leader's commit index, on systems that report them."""
         if (vitals := poll.vitals) is None:
             return
@@ -93,14 +93,16 @@ class FaultLog:
         }
         for cycle in self._tracked_cycles:
             leaderless = bool(removed) and view.leader is None and cycle.node in view.responding
-            cycle.blocked = cycle.ended_at is not None and (not removed.isdisjoint(cycle.fault.nodes) or leaderless)
+            cycle.recovery_blocked = cycle.ended_at is not None and (
+                not removed.isdisjoint(cycle.fault.nodes) or leaderless
+            )
             if cycle.ended_at is None or cycle.node not in view.responding:
                 cycle.missed_index = self._leader_commit_index
             lagging = self._applied_index.get(cycle.node, cycle.missed_index) < cycle.missed_index
             self._changes.extend((cycle, change) for change in cycle.observe(view, lagging))
         self._tracked_cycles = [cycle for cycle in self._tracked_cycles if cycle.needs_observation(view.at)]
 
-    def take_changes(self) -> Iterator[tuple[FaultCycle, FaultTransition]]:
+    def take_transitions(self) -> Iterator[tuple[FaultCycle, FaultTransition]]:
         while self._changes:
             yield self._changes.popleft()
 
@@ -110,11 +112,13 @@ class FaultLog:
     def awaiting_undo(self, node: str | None = None) -> list[FaultCycle]:
         return [cycle for cycle in self.unrecovered(node) if cycle.needs_undo]
 
-    def unconfirmed(self) -> list[FaultCycle]:
+    def unconfirmed_kills(self) -> list[FaultCycle]:
         """Return the kills and stops whose command succeeded without a visible effect: the process may still end."""
-        return [cycle for cycle in self._tracked_cycles if cycle.problem and cycle.needs_observation(self.view.at)]
+        return [
+            cycle for cycle in self._tracked_cycles if cycle.no_effect_reason and cycle.needs_observation(self.view.at)
+        ]
 
-    def down(self) -> list[str]:
+    def unexpectedly_down(self) -> list[str]:
         """Return the nodes that are down without an injected fault. One late poll is not enough."""
         view = self.view
         return [
@@ -129,7 +133,7 @@ class FaultLog:
         member = self.view.membership.member(node)
         return member.name if member and self.view.membership.reported and member.name != member.raft_id else ""
 
-    def observed(self) -> list[Fault]:
+    def observed_faults(self) -> list[Fault]:
         """Return the faults that took effect, at their observed times, and their undos, in order."""
         found: list[Fault] = []
         for cycle in self.cycles:
@@ -163,9 +167,9 @@ class FaultLog:
         """Describe a recent undo or link fault that may have deposed the leader at the time ``lost``; empty if none."""
         for cycle in reversed(self.cycles):
             kind, ended = cycle.fault.kind, cycle.ended_at
-            if not cycle.problem and ended is not None and 0.0 <= lost - ended < _REJOIN_ELECTION_WINDOW_S:
+            if not cycle.no_effect_reason and ended is not None and 0.0 <= lost - ended < _REJOIN_ELECTION_WINDOW_S:
                 return f"this program had ended the {kind} of a node {lost - ended:.1f} s before"
-            if kind in (*ONE_WAY_FAULTS, *PARTIAL) and _in_effect(cycle, lost):
+            if kind in (*ONE_WAY_FAULTS, *PARTIAL_FAULTS) and _in_effect(cycle, lost):
                 return f"this program was disturbing a node's links ({kind})"
         return ""
 
@@ -179,7 +183,7 @@ def external_undo(cycle: FaultCycle) -> Fault | None:
 def _in_effect(cycle: FaultCycle, at: float) -> bool:
     """Return whether the fault can have deposed a leader at this time."""
     fault, command = cycle.fault, cycle.fault.command
-    if cycle.problem or (command is not None and command.failed):
+    if cycle.no_effect_reason or (command is not None and command.failed):
         return False
     starts = [cycle.effect_at, None if command is None else command.returned]
     if fault.kind not in (FaultKind.KILL, FaultKind.PAUSE):
@@ -190,5 +194,7 @@ def _in_effect(cycle: FaultCycle, at: float) -> bool:
         undo_command = cycle.undo.command if cycle.undo_applied else None
         ended = (undo_command.seen or undo_command.returned) if undo_command else cycle.recovered_at
     if ended is not None and fault.kind in ENDS_PROCESS:
-        ended += SLACK_S  # a new process does not lead, however soon it was started
-    return any(start is not None and start <= at + SLACK_S for start in starts) and (ended is None or ended >= at)
+        ended += POLL_TOLERANCE_S  # a new process does not lead, however soon it was started
+    return any(start is not None and start <= at + POLL_TOLERANCE_S for start in starts) and (
+        ended is None or ended >= at
+    )

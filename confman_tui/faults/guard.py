@@ -13,15 +13,15 @@ from contextlib import suppress
 import msgspec
 
 from confman_tui.core.child_process.inside import STDERR
-from confman_tui.core.child_process.pipes import incoming
+from confman_tui.core.child_process.pipes import receive_all
 from confman_tui.core.child_process.start import ChildProcess, start
 from confman_tui.core.secret_variables import SECRET_VARIABLES
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.local_process import redact_secrets
 from confman_tui.settings.fault_kinds import FaultKind
 
-MODULE = "confman_tui.faults.guard_process"
-ENDS_WITHIN_S = 30.0
+GUARD_MODULE = "confman_tui.faults.guard_process"
+EXIT_TIMEOUT_S = 30.0
 """How long to wait for the guard to end all commands and undo all faults."""
 
 
@@ -35,7 +35,7 @@ class Begin(msgspec.Struct, frozen=True, tag=True):
 class Undo(msgspec.Struct, frozen=True):
     """How to end a lasting fault: a command's argv, or SIGCONT to a process."""
 
-    words: tuple[str, ...] = ()
+    argv: tuple[str, ...] = ()
     """Empty if SIGCONT is to be sent to ``pid`` instead."""
     pid: int = 0
     created: float = 0.0
@@ -46,14 +46,14 @@ class Task(msgspec.Struct, frozen=True, tag=True):
     """A command for the guard to run, or a fault for it to register. Tasks for one node run in order."""
 
     node: str
-    words: tuple[str, ...] = ()
+    argv: tuple[str, ...] = ()
     """The command's argv; empty if the task only registers or clears a fault."""
-    log: str = ""
+    log_path: str = ""
     """The output file for a restart command, which may run indefinitely. Empty for commands with a timeout."""
-    lasting: FaultKind | None = None
+    lasting_fault: FaultKind | None = None
     """A fault that this task causes, which the guard must undo at exit."""
     undo: Undo = Undo()
-    ends: FaultKind | None = None
+    ends_fault: FaultKind | None = None
     """The lasting fault that is over once this task has succeeded."""
     number: int = 0
     """The task's ID, which its `Done` message repeats."""
@@ -72,10 +72,10 @@ class UndoFailed(msgspec.Struct, frozen=True, tag=True):
     problem: str
 
     @property
-    def sentence(self) -> str:
+    def warning_text(self) -> str:
         """The warning for the user, with the command that ends the fault."""
-        state = "paused" if self.task.lasting is FaultKind.PAUSE else "isolated"
-        way = f". Run it yourself: {shlex.join(redact_secrets(self.task.undo.words))}" if self.task.undo.words else ""
+        state = "paused" if self.task.lasting_fault is FaultKind.PAUSE else "isolated"
+        way = f". Run it yourself: {shlex.join(redact_secrets(self.task.undo.argv))}" if self.task.undo.argv else ""
         return f"{self.task.node} may still be {state}: the command that ends that {self.problem}{way}"
 
 
@@ -111,7 +111,7 @@ class Guard:
             # for the guard's warnings, if this program is killed
             terminal = os.dup(STDERR)
             try:
-                self._process = process = start(MODULE, str(terminal), own_session=True, inherit=(terminal,))
+                self._process = process = start(GUARD_MODULE, str(terminal), own_session=True, inherit=(terminal,))
                 process.send(
                     Begin({key: text for key, text in _environment_as_latin1() if key not in SECRET_VARIABLES})
                 )
@@ -122,7 +122,7 @@ class Guard:
             self._listener = threading.Thread(target=self._listen, args=(process,), name="fault guard", daemon=True)
             self._listener.start()
             for task in tuple(self._lasting_faults.values()):
-                self.submit(Task(task.node, lasting=task.lasting, undo=task.undo))
+                self.submit(Task(task.node, lasting_fault=task.lasting_fault, undo=task.undo))
 
     def submit(self, task: Task) -> Future[str]:
         """Send a task to the guard; the future's result is `Done.problem`. May raise FaultRefusedError."""
@@ -133,8 +133,8 @@ class Guard:
             task = msgspec.structs.replace(task, number=self._last_task_number)
             future: Future[str] = Future()
             self._tasks[task.number] = task, future
-            if task.lasting is not None:
-                self._lasting_faults[task.node, task.lasting] = task
+            if task.lasting_fault is not None:
+                self._lasting_faults[task.node, task.lasting_fault] = task
             try:
                 self._process.send(task)
             except OSError as error:
@@ -151,20 +151,20 @@ class Guard:
         if process is None:
             return ()
         process.close_input()
-        self._listener.join(ENDS_WITHIN_S)
+        self._listener.join(EXIT_TIMEOUT_S)
         process.end(1.0)
         return tuple(self._failed_undos)
 
     def _listen(self, process: ChildProcess) -> None:
         assert process.stdout is not None
         with suppress(OSError, ValueError):
-            for message in incoming(process.stdout.fileno(), Done | UndoFailed):
+            for message in receive_all(process.stdout.fileno(), Done | UndoFailed):
                 if isinstance(message, UndoFailed):
                     self._failed_undos.append(message)
                     continue
                 task, future = self._tasks.pop(message.number)
-                if task.ends is not None and not message.problem:
-                    self._lasting_faults.pop((task.node, task.ends), None)
+                if task.ends_fault is not None and not message.problem:
+                    self._lasting_faults.pop((task.node, task.ends_fault), None)
                 future.set_result(message.problem)
         while self._tasks:
             self._tasks.popitem()[1][1].set_result("was lost with the guard that ran it")

@@ -19,7 +19,7 @@ from typing import IO
 import psutil
 
 from confman_tui.core.child_process.inside import STDIN, STDOUT
-from confman_tui.core.child_process.pipes import incoming, send
+from confman_tui.core.child_process.pipes import receive_all, send
 from confman_tui.faults.guard import Begin, Done, Task, Undo, UndoFailed
 from confman_tui.settings.fault_kinds import FaultKind
 
@@ -50,7 +50,7 @@ class GuardProcess:
         self._send_lock = threading.Lock()
 
     def serve(self) -> None:
-        for message in incoming(STDIN, Begin | Task):
+        for message in receive_all(STDIN, Begin | Task):
             if isinstance(message, Task):
                 node = self._nodes[message.node]
                 node.executor.submit(self._run_task, node, message)
@@ -72,20 +72,20 @@ class GuardProcess:
         return False
 
     def _run_task(self, node: _NodeTasks, task: Task) -> None:
-        if task.lasting is not None:
+        if task.lasting_fault is not None:
             if self._ending.is_set():
                 return
             # before it runs, since it may have its effect and never return
-            node.lasting_faults[task.lasting] = task
-        if task.log:
+            node.lasting_faults[task.lasting_fault] = task
+        if task.log_path:
             # later tasks don't wait for a command that goes on with the node that it has started
             threading.Thread(
-                target=lambda: self._report_done(task, self._run(task.words, task.log)), daemon=True
+                target=lambda: self._report_done(task, self._run(task.argv, task.log_path)), daemon=True
             ).start()
             return
-        problem = self._run(task.words) if task.words else ""
-        if not problem and task.ends is not None:
-            node.lasting_faults.pop(task.ends, None)
+        problem = self._run(task.argv) if task.argv else ""
+        if not problem and task.ends_fault is not None:
+            node.lasting_faults.pop(task.ends_fault, None)
         self._report_done(task, problem)
 
     def _report_done(self, task: Task, error_text: str) -> None:
@@ -126,11 +126,11 @@ class GuardProcess:
                 left = UndoFailed(task, problem)
                 if not self._report(left):
                     with suppress(OSError):
-                        os.write(self._terminal, f"\r\nconfman-tui: {left.sentence}\r\n".encode())
+                        os.write(self._terminal, f"\r\nconfman-tui: {left.warning_text}\r\n".encode())
 
     def _undo(self, undo: Undo) -> str:
-        if undo.words:
-            return self._run(undo.words)
+        if undo.argv:
+            return self._run(undo.argv)
         with suppress(psutil.Error, ProcessLookupError, PermissionError):
             if abs(psutil.Process(undo.pid).create_time() - undo.created) < _CREATION_TIME_TOLERANCE_S:
                 os.kill(undo.pid, signal.SIGCONT)

@@ -14,6 +14,7 @@ from confman_tui.faults.control import FaultRefusedError, NodeControl
 from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.lifecycle import FaultCycle
 from confman_tui.faults.quorum import quorum_risk
+from confman_tui.settings.fault_injection import FaultInjectionMethods
 from confman_tui.settings.fault_kinds import (
     DEFAULT_DELAY_S,
     DEFAULT_LOSS_SHARE,
@@ -24,7 +25,6 @@ from confman_tui.settings.fault_kinds import (
     UNDONE_BY,
     format_fault,
 )
-from confman_tui.settings.fault_means import FaultMeans
 
 _HANGING_CLIENTS_WARNING = (
     "This can hurt the cluster's other clients far more than a kill: their connections stay open, so they keep "
@@ -57,17 +57,18 @@ class FaultInjector:
         self,
         log: FaultLog,
         control: NodeControl,
-        means: FaultMeans,
+        fault_methods: FaultInjectionMethods,
         *,
-        ended: Callable[[], Sequence[str]] = tuple,
+        exited_nodes: Callable[[], Sequence[str]] = tuple,
         clock: Clock = now,
     ) -> None:
-        """``ended`` returns the nodes whose process has exited, which may be restarted whatever the cause was."""
+        """``exited_nodes`` returns the nodes whose process has exited, which may be restarted whatever the cause
+        was."""
         self.log = log
-        self.means = means
+        self.fault_methods = fault_methods
         """How faults are injected: by signals, by the user's commands or in the demo."""
         self._control = control
-        self._exited_nodes = ended
+        self._exited_nodes = exited_nodes
         self._clock = clock
         self._lock = RLock()
 
@@ -85,17 +86,20 @@ class FaultInjector:
             target = self._control.describe(node, kind, peer) if hurts else self.short_name(node)
             effect = "Writes may fail" if kind in DEGRADES_LINKS else "No write will succeed"
             warnings = [f"{effect} until a node is back: {risk}."] if risk else []
-            if kind in ENDS_PROCESS and (why := self.means.why_unsupported(FaultKind.RESTART)):
+            if kind in ENDS_PROCESS and (why := self.fault_methods.why_unsupported(FaultKind.RESTART)):
                 warnings.append(f"This can't be undone from here: {why}.")
-            if kind in (FaultKind.PAUSE, FaultKind.ISOLATE) and not self.means.demo:
+            if kind in (FaultKind.PAUSE, FaultKind.ISOLATE) and not self.fault_methods.demo:
                 warnings.append(_HANGING_CLIENTS_WARNING)
-            confirm = hurts and (bool(risk) or not self.means.demo)
+            confirm = hurts and (bool(risk) or not self.fault_methods.demo)
             lines = (
-                (self.command(kind, node, target, peer), self.command(UNDONE_BY[kind], node, peer=peer))
+                (
+                    self.confirmation_line(kind, node, target, peer),
+                    self.confirmation_line(UNDONE_BY[kind], node, peer=peer),
+                )
                 if hurts
                 else ()
             )
-            by_command = kind in self.means.commands
+            by_command = kind in self.fault_methods.commands
             return FaultPlan(node, kind, target, confirm, " ".join(warnings), by_command, bool(risk), lines)
 
     def quorum_risk(self, kind: FaultKind, node: str, peer: str = "") -> str:
@@ -113,14 +117,14 @@ class FaultInjector:
         followers = (one for one in view.responding if one not in (node, view.leader) and view.membership.votes([one]))
         peer = peer or next(followers, "")
         # Healing a node ends all its link faults, so the end without another fault is the better owner.
-        swap = self.means.demo and peer and self.log.awaiting_undo(node) and not self.log.awaiting_undo(peer)
+        swap = self.fault_methods.demo and peer and self.log.awaiting_undo(node) and not self.log.awaiting_undo(peer)
         return (peer, node) if swap else (node, peer)
 
-    def command(self, kind: FaultKind, node: str, process: str = "", peer: str = "") -> str:
+    def confirmation_line(self, kind: FaultKind, node: str, process: str = "", peer: str = "") -> str:
         """Return the confirmation line for a fault or an undo. ``process`` describes the process to be signalled."""
-        if why := self.means.why_unsupported(kind):
+        if why := self.fault_methods.why_unsupported(kind):
             return f"# no {kind}: {why}"
-        if kind in self.means.commands:
+        if kind in self.fault_methods.commands:
             return self._control.describe(node, kind, peer)
         if peer:
             return format_fault(kind, self.short_name(node), None, self.short_name(peer))
@@ -131,7 +135,7 @@ class FaultInjector:
         discovered members may share a host, and etcd's may share a name."""
         peer = self._node_and_peer(kind, node, peer)[1]
         for action in (kind, UNDONE_BY[kind]):
-            if action not in self.means.commands:
+            if action not in self.fault_methods.commands:
                 continue
             line = self._control.describe(node, action, peer)  # also resolves {member} while it is still a member
             for other in self.log.view.membership.endpoints:
@@ -182,7 +186,7 @@ class FaultInjector:
             with self._lock, suppress(FaultRefusedError):  # the guard tries again at the end
                 cycle.undo = self._apply(UNDONE_BY[cycle.fault.kind], cycle.node, cycle.fault.by, None)
 
-    def revive(self, by: str = "you") -> tuple[tuple[Fault, ...], tuple[str, ...]]:
+    def undo_all(self, by: str = "you") -> tuple[tuple[Fault, ...], tuple[str, ...]]:
         """Undo all faults and restart nodes that exited by themselves; return (undos requested, error messages)."""
         done: list[Fault] = []
         failed: list[str] = []
@@ -206,14 +210,14 @@ class FaultInjector:
                     done.append(self.inject(FaultKind.RESUME, fault.node, by))
         return tuple(done)
 
-    def remedy(self, cycle: FaultCycle) -> str:
+    def recovery_advice(self, cycle: FaultCycle) -> str:
         """Return advice on how to bring back a node that this fault left down; empty on the demo cluster."""
         undo = UNDONE_BY[cycle.fault.kind]
-        if undo in self.means.commands:
+        if undo in self.fault_methods.commands:
             with suppress(FaultRefusedError):
                 return f"to {undo} it, run: {self._control.describe(cycle.node, undo)}"
-        if undo is FaultKind.RESTART and not self.means.demo:
-            ran_as = self._control.describe(cycle.node, undo) if undo not in self.means.commands else ""
+        if undo is FaultKind.RESTART and not self.fault_methods.demo:
+            ran_as = self._control.describe(cycle.node, undo) if undo not in self.fault_methods.commands else ""
             return "start it yourself" + (f"; it ran as: {ran_as}" if ran_as else " (there is no usable --restart-cmd)")
         return ""
 
@@ -232,7 +236,7 @@ class FaultInjector:
         else:
             apply: Callable[[str], FaultCommand | None] = getattr(self._control, kind)
             command = apply(node)
-        if command is None and not self.means.demo:
+        if command is None and not self.fault_methods.demo:
             # The signal was sent last: finding the process and starting the guard take a while.
             at = self._clock()
         if kind is FaultKind.HEAL:
@@ -250,7 +254,7 @@ class FaultInjector:
                 raise FaultRefusedError(f"{who} is not in --nodes: add it, or use --discover")
             known = ", ".join(view.membership.endpoints)
             raise FaultRefusedError(f"{node} is not one of this cluster's nodes ({known})")
-        if why := self.means.why_unsupported(kind):
+        if why := self.fault_methods.why_unsupported(kind):
             raise FaultRefusedError(f"{self.short_name(node)}: {why}")
         if why := self._why_fault_refused(kind, node) if kind in UNDONE_BY else self._why_undo_refused(kind, node):
             raise FaultRefusedError(f"{self.short_name(node)} {why}")

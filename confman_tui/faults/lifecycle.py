@@ -70,7 +70,7 @@ class FaultCycle:
     effect_at: float | None = None
     confirmed_by: str = ""
     """What confirmed the effect: ``polls``, ``command`` (it succeeded) or ``program`` (we applied it directly)."""
-    problem: str = ""
+    no_effect_reason: str = ""
     undo: Fault | None = None
     """The latest attempt to undo the fault, or the kill that superseded the fault."""
     undo_problem: str = ""
@@ -83,11 +83,11 @@ class FaultCycle:
     caught_up_at: float | None = None
     recovered_at: float | None = None
     """When the node had caught up and, if it was a voter, voted again."""
-    behind: str = ""
+    unrecovered_reason: str = ""
     """Why the node has not recovered yet, such as ``not ready``."""
-    overdue: str = ""
+    overdue_reason: str = ""
     """Why the node has not recovered, once the time limit has passed."""
-    blocked: bool = False
+    recovery_blocked: bool = False
     """Whether another of our faults prevents the recovery."""
     in_verdict: bool = False
     """Whether the node's failure to recover has already been counted in a run's verdict."""
@@ -111,9 +111,9 @@ class FaultCycle:
         return self.fault if self.effect_at is None else replace(self.fault, at=self.effect_at)
 
     @property
-    def pending(self) -> bool:
+    def effect_pending(self) -> bool:
         """Whether it is still unknown if the fault takes effect."""
-        return self.effect_at is None and not self.problem
+        return self.effect_at is None and not self.no_effect_reason
 
     @property
     def ended_at(self) -> float | None:
@@ -123,33 +123,33 @@ class FaultCycle:
     @property
     def open(self) -> bool:
         """Whether the node may still be affected."""
-        return self.recovered_at is None and not self.problem
+        return self.recovered_at is None and not self.no_effect_reason
 
     @property
     def needs_undo(self) -> bool:
         """Whether the fault still has to be undone: for the first time, or again."""
-        still_down = bool(self.overdue) and self._down_at is not None
+        still_down = bool(self.overdue_reason) and self._down_at is not None
         return self.open and (self.ended_at is None or bool(self.undo_problem) or still_down)
 
     @property
     def can_undo(self) -> bool:
         """Whether an undo would come after the fault. Starting a process that is still running does nothing."""
-        return self.finished_at is not None and not (self.pending and self.fault.kind in ENDS_PROCESS)
+        return self.finished_at is not None and not (self.effect_pending and self.fault.kind in ENDS_PROCESS)
 
     @property
     def recovering(self) -> bool:
         """Whether the fault has ended and the node is still expected to recover."""
-        return self.open and self.ended_at is not None and not (self.overdue or self.blocked)
+        return self.open and self.ended_at is not None and not (self.overdue_reason or self.recovery_blocked)
 
     def undo_requested(self, undo: Fault, problem: str = "") -> Iterator[FaultTransition]:
-        """Record an attempt to undo the fault. ``problem`` is the error text if the attempt failed at once."""
-        if self.pending and (command := self.fault.command) is not None:
+        """Record an attempt to undo the fault. ``no_effect_reason`` is the error text if the attempt failed at once."""
+        if self.effect_pending and (command := self.fault.command) is not None:
             if command.problem or self._unaffected or command.returned is None:
                 yield self._mark_no_effect()
             else:
                 self.effect_at, self.confirmed_by = command.returned, "command"
                 yield FaultTransition.CONFIRMED
-        self.undo, self.undo_problem, self.overdue, self._recovery_wait_started_at = undo, problem, "", undo.at
+        self.undo, self.undo_problem, self.overdue_reason, self._recovery_wait_started_at = undo, problem, "", undo.at
         self.undo_applied = undo.command is None and not problem
 
     def observe(self, view: ClusterView, lagging: bool = False) -> Iterator[FaultTransition]:
@@ -178,16 +178,16 @@ class FaultCycle:
         """Return whether further calls of `observe` can still change this cycle's state."""
         late = self.fault.kind in ENDS_PROCESS and now - self.fault.at < _LATE_EFFECT_S
         succeeded = self.fault.command is not None and not self.fault.command.problem
-        return self.open or (bool(self.problem) and late and succeeded)
+        return self.open or (bool(self.no_effect_reason) and late and succeeded)
 
     def _observe_effect(self, view: ClusterView) -> Iterator[FaultTransition]:
         command, kind = self.fault.command, self.fault.kind
         if self.confirmed_by != "polls" and (seen := self._effect_visible_since(view)) is not None:
-            self.confirmed_by, self.problem = "polls", ""
+            self.confirmed_by, self.no_effect_reason = "polls", ""
             if command is not None:
                 self.effect_at = command.seen = max(seen, self.fault.at)
                 yield FaultTransition.CONFIRMED
-        if not self.pending or command is None or self.finished_at is None:
+        if not self.effect_pending or command is None or self.finished_at is None:
             return
         if self.fault.peer and not self.was_leader and not command.problem and view.leader not in self.fault.nodes:
             # Polls can't show a cut between two followers.
@@ -221,7 +221,7 @@ class FaultCycle:
         command = self.fault.command
         assert command is not None
         failure = command.problem or ("had no visible effect" if command.returned else "did not finish")
-        self.problem = f"the command {failure} (it was: {command.line})"
+        self.no_effect_reason = f"the command {failure} (it was: {command.line})"
         return FaultTransition.NO_EFFECT
 
     def _runs_again(self, view: ClusterView) -> bool:
@@ -254,21 +254,25 @@ class FaultCycle:
         node = view.node(self.node)
         # A node whose links were cut a moment ago still looks healthy.
         unproven = self.fault.kind in LINK_FAULTS and not self.undo_applied and self.confirmed_by != "polls"
-        self.behind = why_behind(view, node) or ("behind the leader's log" if lagging else "")
-        if self.fault.peer in view.responding and why_behind(view, view.node(self.fault.peer)) and not self.behind:
-            self.behind = f"not seen to reach {self.fault.peer}"
-        if not self.behind and (self.blocked or unproven or (node.last_answer or 0.0) <= ended_at):
-            self.behind = "not seen to recover"
-        if not self.behind:
+        self.unrecovered_reason = why_behind(view, node) or ("behind the leader's log" if lagging else "")
+        if (
+            self.fault.peer in view.responding
+            and why_behind(view, view.node(self.fault.peer))
+            and not self.unrecovered_reason
+        ):
+            self.unrecovered_reason = f"not seen to reach {self.fault.peer}"
+        if not self.unrecovered_reason and (self.recovery_blocked or unproven or (node.last_answer or 0.0) <= ended_at):
+            self.unrecovered_reason = "not seen to recover"
+        if not self.unrecovered_reason:
             if self.caught_up_at is None:
                 self.caught_up_at = self._recovery_wait_started_at = view.at
             if not self.was_voter or view.membership.votes([self.node]):
-                self.recovered_at, self.overdue = view.at, ""
+                self.recovered_at, self.overdue_reason = view.at, ""
                 return
-            self.behind = "without a vote"
-        if self.blocked:
+            self.unrecovered_reason = "without a vote"
+        if self.recovery_blocked:
             self._recovery_wait_started_at = view.at
         limit_s = min(self.limits.recovery_s, EFFECT_WITHIN_S) if self.undo_problem else self.limits.recovery_s
-        if not self.overdue and view.at - self._recovery_wait_started_at >= limit_s:
-            self.overdue = f"still {self.behind} after {view.at - ended_at:.0f} s"
+        if not self.overdue_reason and view.at - self._recovery_wait_started_at >= limit_s:
+            self.overdue_reason = f"still {self.unrecovered_reason} after {view.at - ended_at:.0f} s"
             yield FaultTransition.OVERDUE

@@ -9,7 +9,7 @@ from contextlib import suppress
 import psutil
 
 from confman_tui.clients.addresses import host_of, is_loopback, port_of
-from confman_tui.faults.local_process import WILDCARDS, listening_sockets, plain_ip
+from confman_tui.faults.local_process import WILDCARDS, listening_sockets, strip_ipv4_mapped_prefix
 
 _FORWARDERS = frozenset(
     {"docker-proxy", "rootlessport", "rootlesskit", "slirp4netns", "pasta", "ssh", "socat", "kubectl"}
@@ -45,7 +45,11 @@ def processes_of(nodes: Sequence[str]) -> dict[str, psutil.Process]:
         return {}
     found: dict[str, psutil.Process] = {}
     for node in nodes:
-        here = [(plain_ip(address), pid) for address, port, pid in sockets if port == port_of(node) and pid is not None]
+        here = [
+            (strip_ipv4_mapped_prefix(address), pid)
+            for address, port, pid in sockets
+            if port == port_of(node) and pid is not None
+        ]
         addresses = _resolve_host(node)
         exact = {pid for address, pid in here if address in addresses}
         pids = exact or {pid for address, pid in here if address in WILDCARDS}

@@ -129,7 +129,7 @@ def find_listener(node: str) -> Listener:
     if not is_loopback(node):
         raise FaultRefusedError(f"{node} is not on this machine's loopback, and faults stay on this machine")
     sockets = _sockets_on_port(port)
-    exact = [pid for address, pid in sockets if plain_ip(address) in _host_addresses(node)]
+    exact = [pid for address, pid in sockets if strip_ipv4_mapped_prefix(address) in _host_addresses(node)]
     pids = set(exact or [pid for address, pid in sockets if address in WILDCARDS])
     if not pids:
         if not sockets and accepts_connections(node):
@@ -185,7 +185,7 @@ def _validated_listener(pid: int, port: int) -> Listener:
         ) from error
 
 
-def plain_ip(address: str) -> str:
+def strip_ipv4_mapped_prefix(address: str) -> str:
     """Strip the prefix that an IPv6 socket gives an IPv4 address."""
     return address.removeprefix("::ffff:")
 

@@ -7,7 +7,7 @@ from itertools import combinations
 
 from confman_tui.clients.node_names import short_names
 from confman_tui.cluster.caught_up import why_behind
-from confman_tui.cluster.health.assessment import spare_failures
+from confman_tui.cluster.health.assessment import failure_tolerance
 from confman_tui.cluster.health.model import ClusterHealth, MemberHealth
 from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.states import NO_RESPONSE_STATES
@@ -16,7 +16,7 @@ from confman_tui.faults.fault_log import FaultLog
 from confman_tui.settings.fault_kinds import DEGRADES_LINKS, PAST_TENSE, REMOVES_NODE, FaultKind
 
 
-def unavailable(log: FaultLog) -> dict[str, str]:
+def unavailable_endpoints(log: FaultLog) -> dict[str, str]:
     """Map each endpoint that is unavailable for a quorum to a text of its state. Faults count until recovery."""
     view = log.view
     found = {
@@ -24,22 +24,25 @@ def unavailable(log: FaultLog) -> dict[str, str]:
         for node in view.nodes
         if (view.leader is not None or node.state in NO_RESPONSE_STATES) and (why := why_behind(view, node))
     }
-    for cycle in log.unconfirmed():
+    for cycle in log.unconfirmed_kills():
         found.setdefault(cycle.node, f"possibly still being {PAST_TENSE[cycle.fault.kind]}")
     for cycle in log.unrecovered():
         if cycle.fault.kind in REMOVES_NODE:
             active = cycle.ended_at is None
-            found[cycle.node] = PAST_TENSE[cycle.fault.kind] if active else f"still {cycle.behind or 'recovering'}"
+            found[cycle.node] = (
+                PAST_TENSE[cycle.fault.kind] if active else f"still {cycle.unrecovered_reason or 'recovering'}"
+            )
     return found
 
 
-def why_never_safe(membership: Membership, what: str) -> str:
-    """Return why even a healthy cluster would lose its quorum to one fault, or empty. ``what`` is e.g. ``a drill``."""
+def why_never_safe(membership: Membership, activity_name: str) -> str:
+    """Return why even a healthy cluster would lose its quorum to one fault, or empty. ``activity_name`` is e.g. ``a
+    drill``."""
     voters, learners = len(membership.voters), len(membership.members) - len(membership.voters)
     if voters - 1 < membership.quorum:
         besides = f" and {learners} without a vote" * bool(learners)
         return (
-            f"{what} needs at least three nodes that vote, and this cluster has {voters}{besides}: "
+            f"{activity_name} needs at least three nodes that vote, and this cluster has {voters}{besides}: "
             "a fault would remove the quorum"
         )
     if membership.spare_votes(membership.endpoints) < 1:
@@ -58,10 +61,10 @@ def quorum_risk(log: FaultLog, kind: FaultKind, node: str) -> str:
         return ""
     # Worse links may take a voter out. Where none can ever be spared, it is enough that all of them work.
     stays = kind in DEGRADES_LINKS and len(membership.voters) == membership.quorum
-    return risk_of_losing(log.health.assess(log.view), "" if stays else node, unavailable(log))
+    return quorum_risk_without(log.health.assess(log.view), "" if stays else node, unavailable_endpoints(log))
 
 
-def risk_of_losing(health: ClusterHealth, endpoint: str, missing: Mapping[str, str]) -> str:
+def quorum_risk_without(health: ClusterHealth, endpoint: str, missing: Mapping[str, str]) -> str:
     """Return why losing ``endpoint`` may leave no working quorum; empty if it is safe. With an empty ``endpoint``,
     check the cluster as it is. ``missing`` maps each unavailable endpoint to its state."""
     if health.contradictions:
@@ -71,7 +74,7 @@ def risk_of_losing(health: ClusterHealth, endpoint: str, missing: Mapping[str, s
     states = {member.name: _why_unreliable(member, missing) for member in others}
     left = [member for member in others if not states[member.name]]
     lost = {member.name for member in health.members} - {member.name for member in left}
-    if spare_failures(health.members, lost) >= 0:
+    if failure_tolerance(health.members, lost) >= 0:
         return ""
     labels = {member.name: names.get(member.endpoint or "", member.name) for member in others}
     causes = [f"{labels[name]} is {state}" for name, state in states.items() if state]

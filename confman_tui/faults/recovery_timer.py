@@ -7,8 +7,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 
 from confman_tui.cluster.caught_up import why_behind
-from confman_tui.cluster.downtime.gaps import SETTLE_S, WriteStream
-from confman_tui.cluster.election_analysis.attribution import SLACK_S
+from confman_tui.cluster.downtime.gaps import LATE_REPORT_WAIT_S, WriteStream
+from confman_tui.cluster.election_analysis.attribution import POLL_TOLERANCE_S
 from confman_tui.cluster.elections import Election, Fault
 from confman_tui.cluster.recovery import BASELINE_S, measuring_span_s, rate_before
 from confman_tui.cluster.states import ClusterView, Poll, PollKind
@@ -105,20 +105,20 @@ class RecoveryTimer:
         """Record a change in the number of writers: throughput before and after can't be compared."""
         self._load_since = at
 
-    def on_election(self, election: Election, *, over: bool) -> None:
-        self._open_election = None if over else election
+    def on_election(self, election: Election, *, finished: bool) -> None:
+        self._open_election = None if finished else election
         first = election.first_write_s
-        if over and first is not None:
+        if finished and first is not None:
             self._undisturbed_since = election.origin + max(first, election.recover90_s or 0.0)
         if election.fault is not None:
             return
         for timing in self._open_recoveries:
             lost = election.origin + (election.lost_s or 0.0)
-            of_it = timing.recovery.at <= lost and election.origin >= timing.recovery.at - SLACK_S
+            of_it = timing.recovery.at <= lost and election.origin >= timing.recovery.at - POLL_TOLERANCE_S
             if of_it and (timing.election is None or timing.election.origin == election.origin):
                 timing.election = election
 
-    def polled(self, poll: Poll, view: ClusterView) -> None:
+    def record_poll(self, poll: Poll, view: ClusterView) -> None:
         """Update the recoveries' step times from a poll, which ``view`` already reflects."""
         for timing in self._open_recoveries:
             if timing.steps_reported or poll.node != timing.recovery.node:
@@ -157,9 +157,9 @@ class RecoveryTimer:
         if newest or not answered:
             timing.last_checked_read_at = read.start
 
-    def so_far(self, ended: Fault) -> NodeRecovery | None:
-        """Return the step times measured so far for the recovery that began with the undo ``ended``; None once done."""
-        key = (ended.node, ended.at)
+    def partial_recovery(self, undo: Fault) -> NodeRecovery | None:
+        """Return the step times measured so far for the recovery that began with the undo ``undo``; None once done."""
+        key = (undo.node, undo.at)
         return next(
             (one.with_timings() for one in self._open_recoveries if (one.recovery.node, one.recovery.at) == key), None
         )
@@ -191,7 +191,7 @@ class RecoveryTimer:
 
     def _with_impact(self, timing: _RecoveryMeasurement, now: float) -> NodeRecovery | None:
         """Return the recovery with its impact; None while that is unknown."""
-        found, settled = timing.recovery, now - SETTLE_S
+        found, settled = timing.recovery, now - LATE_REPORT_WAIT_S
         if timing.next_fault_at is not None:
             until = min(timing.next_fault_at, settled)
         elif settled < timing.attribute_until or self._election_continues(timing, now):
@@ -231,4 +231,4 @@ class RecoveryTimer:
         timing.attribute_until = max(
             timing.attribute_until, election.origin + (election.first_write_s or 0.0) + ATTRIBUTION_WINDOW_S
         )
-        return now - SETTLE_S < timing.attribute_until
+        return now - LATE_REPORT_WAIT_S < timing.attribute_until

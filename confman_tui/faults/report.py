@@ -11,11 +11,11 @@ from confman_tui.faults.lifecycle import FaultCycle
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.settings.fault_kinds import ENDS_PROCESS, PAST_TENSE, FaultKind
 
-CHECK = "faults"
-NOT_BACK = "node did not come back"
+FAULTS_CHECK_NAME = "faults"
+NOT_RECOVERED = "node did not come back"
 NOT_INJECTED = "fault not injected"
 NO_LEADER = "no leader after the fault"
-Remedy = Callable[[FaultCycle], str]
+RecoveryAdvice = Callable[[FaultCycle], str]
 """A function that returns advice on how to bring back a fault's node."""
 
 
@@ -23,7 +23,7 @@ def faults_finding(
     cycles: Sequence[FaultCycle],
     skipped: Sequence[str],
     elections: Sequence[Election],
-    remedy: Remedy,
+    remedy: RecoveryAdvice,
     ended: float = inf,
     down: Sequence[str] = (),
 ) -> Finding | None:
@@ -35,17 +35,17 @@ def faults_finding(
     confirmed = sum(cycle.effect_at is not None for cycle in cycles)
     recovered = sum(cycle.recovered_at is not None for cycle in cycles)
     requested = len(cycles) + len(skipped)
-    left = {cycle.node: cycle for cycle in cycles if cycle.open and not cycle.pending}.values()
+    left = {cycle.node: cycle for cycle in cycles if cycle.open and not cycle.effect_pending}.values()
     # Failures come first: they are usually why later faults were skipped.
     problems = [
         (FindingStatus.FAILED, NO_LEADER, leaderless_text(one)) for one in cycles if one.leaderless_s is not None
     ]
     problems += [
-        (FindingStatus.FAILED, NOT_BACK, left_down_text(one, remedy)) for one in left if failed_to_recover(one)
+        (FindingStatus.FAILED, NOT_RECOVERED, left_down_text(one, remedy)) for one in left if failed_to_recover(one)
     ]
     came_back = {cycle.node: cycle for cycle in cycles if cycle.recovered_at is not None}
     problems += [
-        (FindingStatus.FAILED, NOT_BACK, _down_again_text(came_back[node], remedy))
+        (FindingStatus.FAILED, NOT_RECOVERED, _down_again_text(came_back[node], remedy))
         for node in down
         if node in came_back
     ]
@@ -64,7 +64,7 @@ def faults_finding(
     )
     counts = f"{confirmed} of {requested} took effect, {recovered} recovered"
     return Finding(
-        CHECK,
+        FAULTS_CHECK_NAME,
         status,
         "; ".join(dict.fromkeys(text for _, _, text in problems)) or counts,
         EXIT_UNAVAILABLE if status is FindingStatus.FAILED else 0,
@@ -83,7 +83,7 @@ def _warning_labels_and_texts(cycles: Sequence[FaultCycle], elections: Sequence[
 
 
 def failed_to_recover(cycle: FaultCycle) -> bool:
-    return cycle.open and bool(cycle.overdue or cycle.undo_problem)
+    return cycle.open and bool(cycle.overdue_reason or cycle.undo_problem)
 
 
 def leaderless_text(cycle: FaultCycle) -> str:
@@ -93,14 +93,14 @@ def leaderless_text(cycle: FaultCycle) -> str:
 
 def no_recovery_text(cycle: FaultCycle) -> str:
     failure = f"{cycle.undo.kind} failed: {cycle.undo_problem}" if cycle.undo and cycle.undo_problem else ""
-    return f"did not come back: {', '.join(filter(None, (cycle.overdue, failure)))}"
+    return f"did not come back: {', '.join(filter(None, (cycle.overdue_reason, failure)))}"
 
 
-def left_down_text(cycle: FaultCycle, remedy: Remedy) -> str:
+def left_down_text(cycle: FaultCycle, remedy: RecoveryAdvice) -> str:
     """Describe a node that has not recovered, with the command that brings it back."""
     if failed_to_recover(cycle):
         state = no_recovery_text(cycle)
-    elif cycle.pending:
+    elif cycle.effect_pending:
         state = f"may have been {PAST_TENSE[cycle.fault.kind]}"
     elif cycle.needs_undo:
         state = "is left down" if cycle.fault.kind in ENDS_PROCESS else f"is still {PAST_TENSE[cycle.fault.kind]}"
@@ -110,13 +110,13 @@ def left_down_text(cycle: FaultCycle, remedy: Remedy) -> str:
     return f"{cycle.node} {state}" + (f" ({advice})" if advice else "")
 
 
-def _down_again_text(cycle: FaultCycle, remedy: Remedy) -> str:
+def _down_again_text(cycle: FaultCycle, remedy: RecoveryAdvice) -> str:
     advice = remedy(cycle) if cycle.fault.kind in ENDS_PROCESS else ""
     return f"{cycle.node} came back, but is down again" + (f" ({advice})" if advice else "")
 
 
 def no_effect_text(cycle: FaultCycle) -> str:
-    why = cycle.problem or "the run ended before any effect was seen"
+    why = cycle.no_effect_reason or "the run ended before any effect was seen"
     return f"{cycle.node} was not {PAST_TENSE[cycle.fault.kind]}: {why}"
 
 

@@ -9,20 +9,20 @@ from collections.abc import Callable
 from confman_tui.cluster.fault_command import FaultCommand
 from confman_tui.core.clock import Clock, now
 
-EXIT_WITHIN_S = 30.0
+EXIT_TIMEOUT_S = 30.0
 _CHECK_EVERY_S = 0.02
 
 
-def shutdown_of(pid: int, alive: Callable[[], bool], clock: Clock = now) -> FaultCommand:
+def track_shutdown(pid: int, alive: Callable[[], bool], clock: Clock = now) -> FaultCommand:
     """Return a command that finishes when the process has exited, as ``systemctl stop`` does. A server closes its port
     before it releases its data directory, so polls can't tell when it may be restarted."""
     command = FaultCommand(f"kill -TERM {pid}")
 
     def wait() -> None:
-        deadline = time.monotonic() + EXIT_WITHIN_S
+        deadline = time.monotonic() + EXIT_TIMEOUT_S
         while alive():
             if time.monotonic() > deadline:
-                command.problem = f"did not end the process within {EXIT_WITHIN_S:g} s"
+                command.problem = f"did not end the process within {EXIT_TIMEOUT_S:g} s"
                 break
             time.sleep(_CHECK_EVERY_S)
         command.returned = clock()

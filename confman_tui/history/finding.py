@@ -7,7 +7,7 @@ from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from typing import Literal
 
-from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_LOST, EXIT_OK, ExitReason
+from confman_tui.core.errors import EXIT_DATA_LOSS, EXIT_INCONCLUSIVE, EXIT_OK, ExitReason
 
 
 class FindingStatus(StrEnum):
@@ -45,16 +45,16 @@ class Evidence:
     """The unit of the bars' times: seconds, or line numbers if the operations come from a history file."""
 
     @property
-    def span(self) -> tuple[float, float]:
+    def time_range(self) -> tuple[float, float]:
         times = [at for bar in self.bars for at in (bar.start, bar.end)]
         return min(times), max(times)
 
     @property
-    def zero(self) -> float:
-        return self.span[0] if self.origin is None else self.origin
+    def axis_origin(self) -> float:
+        return self.time_range[0] if self.origin is None else self.origin
 
     def time_text(self, at: float) -> str:
-        return f"{at - self.zero:.3f} s" if self.unit == "s" else f"line {at:.0f}"
+        return f"{at - self.axis_origin:.3f} s" if self.unit == "s" else f"line {at:.0f}"
 
 
 @dataclass(frozen=True, slots=True)
@@ -73,17 +73,17 @@ class Finding:
     evidence: Evidence = Evidence()
 
     def __post_init__(self) -> None:
-        implied = {FindingStatus.FAILED: EXIT_LOST, FindingStatus.INCONCLUSIVE: EXIT_INCONCLUSIVE}
+        implied = {FindingStatus.FAILED: EXIT_DATA_LOSS, FindingStatus.INCONCLUSIVE: EXIT_INCONCLUSIVE}
         object.__setattr__(self, "exit_code", self.exit_code or implied.get(self.status, EXIT_OK))
 
-    def timed_from(self, origin: float) -> Finding:
+    def with_axis_origin(self, origin: float) -> Finding:
         """Return the finding with its evidence's axis starting at ``origin``, unless it has an origin or no bars."""
         if self.evidence.origin is not None or not self.evidence.bars:
             return self
         return replace(self, evidence=replace(self.evidence, origin=origin))
 
     @property
-    def reason(self) -> ExitReason | None:
+    def exit_reason(self) -> ExitReason | None:
         """The finding's contribution to the run's verdict; None if it has no effect."""
         if self.status is FindingStatus.PASSED or not (self.exit_code or self.brief):
             return None

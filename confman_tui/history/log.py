@@ -81,7 +81,7 @@ class OperationLog:
     def __len__(self) -> int:
         return sum(len(chunk) for chunks in self.parts.values() for chunk in chunks) // RECORD.size
 
-    def of(self, *kinds: Kind, namespace: str | None = None) -> Iterator[Operation]:
+    def of_kinds(self, *kinds: Kind, namespace: str | None = None) -> Iterator[Operation]:
         """Yield the operations of these kinds, one namespace after another."""
         for part in tuple(self.parts):
             if namespace in (None, part[1]) and any((kind in READ_BACK) == part[0] for kind in kinds):
@@ -106,7 +106,7 @@ class OperationLog:
         """Yield the outcomes of `writes` in order, a byte each, without unpacking millions of records."""
         return (bytes(chunk)[_OUTCOME_OFFSET :: RECORD.size] for chunk in self._read_back_chunks(namespace))
 
-    def outcomes(self, namespace: str | None = None) -> tuple[int, int, int]:
+    def outcome_counts(self, namespace: str | None = None) -> tuple[int, int, int]:
         """Return how many of the writes that are read back were acknowledged, failed and indeterminate."""
         counts = Counter[WriteOutcome]()
         for column in self.outcome_columns(namespace):

@@ -21,7 +21,7 @@ class RegisterPace:
     """The read rate of each node's own reader."""
     writes_per_s: float = 1.5
     """The total write rate. After each write, the writer reads the register from the next node in turn."""
-    alert_times: float = 4.0
+    fast_rate_factor: float = 4.0
     """Multiplies both rates during fast polling, as around an election, when stale reads are more likely."""
 
 
@@ -29,7 +29,7 @@ DEFAULT_PACE = RegisterPace()
 
 WRITER, READER = 0, 1
 """`Operation.client` of the writer, which reads its own values from the nodes in turn, and of each node's reader."""
-GARBAGE = 1 << 40
+INVALID_VALUE = 1 << 40
 """`Operation.value` of a read that returned something other than a register's value. Writes count up from 1."""
 NOT_READY = 1
 """`Operation.revision` of a read from a node that was not ready."""

@@ -28,13 +28,13 @@ WATCH_KINDS = (Kind.WATCH_PUT, Kind.WATCH_OPEN, Kind.WATCH_EVENT)
 LEASE_KINDS = (Kind.LEASE_GRANT, Kind.LEASE_RENEW, Kind.LEASE_CHECK)
 
 
-def announcement(kind: Kind, clients: int, at: float, *, every_event: bool = False) -> Operation:
+def client_count_marker(kind: Kind, clients: int, at: float, *, every_event: bool = False) -> Operation:
     """Return a marker operation that is recorded first and tells a check how many watchers or lease holders to expect,
     so that it can't pass without them. ``every_event`` says that watches must deliver every write."""
     return Operation(kind, "", "", clients, at, at, "", WriteOutcome.NOT_SENT, revision=int(every_event))
 
 
-def is_announcement(operation: Operation) -> bool:
+def is_client_count_marker(operation: Operation) -> bool:
     return operation.outcome is WriteOutcome.NOT_SENT
 
 

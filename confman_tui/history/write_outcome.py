@@ -26,10 +26,10 @@ def value_digest(value: str) -> int:
     return bytes_digest(value.encode())
 
 
-def bytes_digest(data: bytes, before: int = NO_BYTES_DIGEST) -> int:
+def bytes_digest(data: bytes, prefix_digest: int = NO_BYTES_DIGEST) -> int:
     """Return a 64-bit digest: CRC-32 (ISO 3309) in the low half, Adler-32 (RFC 1950) in the high half.
 
-    A cluster may alter a value but does not forge checksums, and this takes a fifth of BLAKE2b's time. ``before`` is
-    the digest of the preceding bytes, so that a common prefix is processed only once.
+    A cluster may alter a value but does not forge checksums, and this takes a fifth of BLAKE2b's time.
+    ``prefix_digest`` is the digest of the preceding bytes, so that a common prefix is processed only once.
     """
-    return crc32(data, before & 0xFFFFFFFF) | adler32(data, before >> 32) << 32
+    return crc32(data, prefix_digest & 0xFFFFFFFF) | adler32(data, prefix_digest >> 32) << 32

@@ -14,7 +14,7 @@ from typing import Any
 from gevent.lock import BoundedSemaphore
 
 from confman_tui.clients.addresses import normalise
-from confman_tui.clients.bounds import entry_bytes
+from confman_tui.clients.bounds import value_response_limit
 from confman_tui.clients.node_names import full_name, short_names
 from confman_tui.clients.policy import Credentials
 from confman_tui.clients.redirects import target_of
@@ -32,7 +32,7 @@ from confman_tui.load.targets import ROUTES, TargetBoard, Targets
 from confman_tui.load.transport.client_pool import ClientPool, RequestClient
 from confman_tui.load.transport.http_client import Http1Client
 from confman_tui.load.transport.node_socket import ClientOptions
-from confman_tui.settings.scenarios import Reads, Routing, Target
+from confman_tui.settings.scenarios import ReadRouting, Routing, Target
 from confman_tui.settings.values import MAX_PAYLOAD, quote_input
 from confman_tui.settings.workload import Workload
 from confman_tui.systems import SYSTEMS
@@ -70,7 +70,7 @@ class RunContext:
         self._pool: ClientPool | None = None
         self.login_lock = BoundedSemaphore()
         self._ssl_context: Any = None
-        self.read_route = ROUTES[Reads.LEADER if plan.target is Target.LEADER else plan.reads]
+        self.read_route = ROUTES[ReadRouting.LEADER if plan.target is Target.LEADER else plan.reads]
         self.write_route = ROUTES[plan.writes_to]
         self.balancer = None if plan.routing is Routing.HEALTHY else Balancer(plan.routing, plan.keepalive_s)
         if self.balancer is not None:
@@ -86,7 +86,7 @@ class RunContext:
         self.next_request = weighted_mix(self.request_factories, plan.workload.mix)
         unknown = MAX_PAYLOAD if plan.keys and plan.write_share < 1 else 0
         growth = 2 if SYSTEMS[plan.access.system].facts.is_plugin else 1  # room for base64 or hex
-        self.max_body_bytes = entry_bytes(growth * max(plan.payload_bytes, plan.seeded_bytes or unknown))
+        self.max_body_bytes = value_response_limit(growth * max(plan.payload_bytes, plan.seeded_bytes or unknown))
         if plan.key_space is not None:
             # base64 adds a third to each value
             self.max_body_bytes += max(1, plan.key_space.listed) * (plan.payload_bytes * 3 // 2 + _MAX_LIST_ITEM_BYTES)

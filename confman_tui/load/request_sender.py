@@ -128,7 +128,9 @@ class UserRequestSender:
             if not isinstance(login, Login):
                 return login
             gevent.sleep(login.delay_s)
-            response = self._client.send_request(self.node, login.request, self._credentials.anonymous, deadline)
+            response = self._client.send_request(
+                self.node, login.request, self._credentials.anonymous_headers, deadline
+            )
             return self._credentials.finish_login(response.status_code, response.content)
 
 

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from confman_tui.clients.tls import DEFAULT_TLS_OPTIONS, TlsOptions
 from confman_tui.settings.payload_kinds import PayloadKind
-from confman_tui.settings.scenarios import KEEPALIVE_S, REQUEST_TIMEOUT_S, Reads, Routing, Target
+from confman_tui.settings.scenarios import KEEPALIVE_S, REQUEST_TIMEOUT_S, ReadRouting, Routing, Target
 from confman_tui.settings.workload import OperationKind, Workload
 from confman_tui.systems import CONFMANS_ACCESS, SYSTEMS
 from confman_tui.systems.interface import Access
@@ -89,7 +89,7 @@ class RunPlan:
     """Seconds before ``duration_s`` begins whose requests count for the samples, but not for the outcome."""
     workers: int = 0
     """The number of worker processes; 0: the engine's thread generates the load."""
-    reads: Reads = Reads.ALL
+    reads: ReadRouting = ReadRouting.ALL
     """How requests are spread over the nodes when the plan's target is `Target.ANY`."""
     request_timeout_s: float = REQUEST_TIMEOUT_S
     seeded_bytes: int = 0
@@ -98,8 +98,8 @@ class RunPlan:
     payload_kind: PayloadKind = PayloadKind.RANDOM
     access: Access = CONFMANS_ACCESS
     """The system, protocol, read consistency and account that requests use."""
-    writes: Reads | None = None
-    """Which nodes get the writes (`Reads` names a set of nodes); None: the default of `writes_to`."""
+    writes: ReadRouting | None = None
+    """Which nodes get the writes (`ReadRouting` names a set of nodes); None: the default of `writes_to`."""
     full_history: bool = False
     """Whether Locust's ``_stats_history.csv`` has rows for each kind of request (`CsvFiles`)."""
     key_space: KeySpace | None = None
@@ -118,21 +118,22 @@ class RunPlan:
         return self.workload.think_s
 
     @property
-    def writes_to(self) -> Reads:
-        """Which nodes get the writes, given the routing, the target and the system (`Reads` names a set of nodes)."""
+    def writes_to(self) -> ReadRouting:
+        """Which nodes get the writes, given the routing, the target and the system (`ReadRouting` names a set of
+        nodes)."""
         if self.routing is not Routing.HEALTHY:
-            return Reads.ALL
+            return ReadRouting.ALL
         if self.writes is not None:
             return self.writes
         if self.target is Target.LEADER:
-            return Reads.ALL if SYSTEMS[self.access.system].facts.any_node_writes else Reads.LEADER
+            return ReadRouting.ALL if SYSTEMS[self.access.system].facts.any_node_writes else ReadRouting.LEADER
         # a client that knows the followers also knows the leader
-        return Reads.LEADER if self.reads is Reads.FOLLOWERS else self.reads
+        return ReadRouting.LEADER if self.reads is ReadRouting.FOLLOWERS else self.reads
 
     @property
     def value_bytes(self) -> int:
         """The mean size of written values or, in a read-only run, of the values read; 0 if unknown."""
-        return self.seeded_bytes if self.workload.read_only else self.workload.mean_bytes(self.payload_bytes)
+        return self.seeded_bytes if self.workload.read_only else self.workload.mean_value_bytes(self.payload_bytes)
 
 
 @dataclass(frozen=True, slots=True)

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from typing import Final
 
 from confman_tui.clients.redirects import NO_ALIASES
-from confman_tui.settings.scenarios import Reads
+from confman_tui.settings.scenarios import ReadRouting
 
 
 @dataclass(frozen=True, slots=True)
@@ -65,11 +65,11 @@ Route = Callable[[Targets, int], str | None]
 """Chooses the node for a user's next request, given the targets and the user's number."""
 
 
-ROUTES: Final[Mapping[Reads, Route]] = {
-    Reads.ALL: Targets.for_any,
-    Reads.ENTRY: Targets.for_endpoint,
-    Reads.LEADER: Targets.for_leader,
-    Reads.FOLLOWERS: Targets.for_follower,
+ROUTES: Final[Mapping[ReadRouting, Route]] = {
+    ReadRouting.ALL: Targets.for_any,
+    ReadRouting.ENTRY: Targets.for_endpoint,
+    ReadRouting.LEADER: Targets.for_leader,
+    ReadRouting.FOLLOWERS: Targets.for_follower,
 }
 
 

@@ -123,7 +123,7 @@ class Observer:
         if not self._polling_started.is_set():
             why = self._crash_error or f"not within {START_TIMEOUT_S:g} s"
             if self._ended.is_set() and not self._crash_error and self._process is not None:
-                why = self._process.exit_text()
+                why = self._process.exit_status_text()
             await self.stop()
             raise ClusterError(f"the polling process did not begin: {why}")
         self._began = True
@@ -159,7 +159,7 @@ class Observer:
         self._probe_stopped.set()
         self._registers_stopped.set()
         if process is self._process and self._began and not self._closed:
-            why = self._crash_error or process.exit_text()
+            why = self._crash_error or process.exit_status_text()
             self._on_trouble(f"the polling process ended ({why}) and is being restarted")
             self._restarting = asyncio.get_running_loop().create_task(self._restart(), name="observer restarts")
 

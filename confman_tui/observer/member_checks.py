@@ -13,7 +13,7 @@ import httpx
 
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.light_transport import LightTransport
-from confman_tui.cluster.polling_mode import DEADLINE_S
+from confman_tui.cluster.polling_mode import POLL_TIMEOUT_S
 from confman_tui.cluster.states import ClusterView, MemberCheck, Poll, PollKind
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import ClusterError
@@ -31,8 +31,8 @@ _NO_CHECK: Final = MemberCheck()
 @dataclass(slots=True)
 class _EndpointChecks:
     latest: MemberCheck = _NO_CHECK
-    began: float = -inf
-    ended: float = -inf
+    started_at: float = -inf
+    ended_at: float = -inf
     reported: MemberCheck | None = None
     """The check result that was last attached to a poll."""
     requests: int = 0
@@ -62,7 +62,7 @@ class MemberChecker:
         """Return the poll with the result of the latest check. A successful poll gets only a check that had ended
         before the poll was sent, so that the check is never newer than the polled status."""
         checks = self._checks[poll.node]
-        if checks.ended <= poll.sent or poll.kind is not PollKind.ANSWER:
+        if checks.ended_at <= poll.sent or poll.kind is not PollKind.ANSWER:
             checks.reported = checks.latest
         requests, checks.requests = checks.requests, 0
         return replace(poll, check=checks.reported, requests=poll.requests + requests)
@@ -74,8 +74,10 @@ class MemberChecker:
             return
         failing = checks.latest.serves is False
         every_s = TROUBLE_INTERVAL_S if fast or failing or view.leader_is_unreachable else HEALTHY_INTERVAL_S
-        if view.at - checks.began >= (AFTER_CHANGE_INTERVAL_S if view.changed_at > checks.began else every_s):
-            checks.began = view.at
+        if view.at - checks.started_at >= (
+            AFTER_CHANGE_INTERVAL_S if view.last_change_at > checks.started_at else every_s
+        ):
+            checks.started_at = view.at
             checks.task = asyncio.create_task(self._check(poll.node, silent), name=f"check {poll.node}")
 
     async def stop(self) -> None:
@@ -91,10 +93,10 @@ class MemberChecker:
         serve_check = asyncio.create_task(self._send_check(node, check))
         try:
             if not poll_timed_out or (health.responds is not None and await self._send_check(node, health.responds)):
-                checks.latest = replace(checks.latest, responded_at=checks.began)
+                checks.latest = replace(checks.latest, responded_at=checks.started_at)
             serves = await serve_check
-            responded_at = checks.began if serves else checks.latest.responded_at
-            checks.latest, checks.ended = MemberCheck(checks.began, responded_at, serves), self._clock()
+            responded_at = checks.started_at if serves else checks.latest.responded_at
+            checks.latest, checks.ended_at = MemberCheck(checks.started_at, responded_at, serves), self._clock()
         finally:
             serve_check.cancel()
             checks.task = None
@@ -115,5 +117,5 @@ class MemberChecker:
                     response = await self._transport.handle_async_request(request)
                     return check.holds(response.status_code, await response.aread())
             except TimeoutError:
-                return False if self._clock() - began < self._timeout_s + DEADLINE_S else None
+                return False if self._clock() - began < self._timeout_s + POLL_TIMEOUT_S else None
         return None

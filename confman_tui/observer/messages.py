@@ -56,7 +56,7 @@ class StopProbe(msgspec.Struct, frozen=True, tag=True):
 class SetWriteLogging(msgspec.Struct, frozen=True, tag=True):
     """Set whether probe writes get unique keys and go into the write log, as they do during a run."""
 
-    booking: bool
+    enabled: bool
     probe_s: float = 0.0
     """Seconds between probe writes during a run that reports no writes of its own, unless ``--probe`` is set."""
 
@@ -136,7 +136,7 @@ class NodeScraped(msgspec.Struct, frozen=True, tag=True):
 class ModeChanged(msgspec.Struct, frozen=True, tag=True):
     """Polling switched to fast or to normal mode."""
 
-    alert: bool
+    fast: bool
     at: float
     reason: str
 

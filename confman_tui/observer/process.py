@@ -112,7 +112,7 @@ class ObserverService:
                 clock=self._clock,
                 tls=tls,
                 metrics=system.metrics,
-                identity=system.headers(options.api_key),
+                auth_headers=system.headers(options.api_key),
             )
             if options.metrics
             else None
@@ -268,7 +268,7 @@ class ObserverService:
             self._probe_write_reporter.last_started() or 0.0,
             self._probe_write_reporter.last_acknowledged_start(),
         )
-        changed = self._polling_mode.polled(poll, self._view_machine.changed)
+        changed = self._polling_mode.record_poll(poll, self._view_machine.changed)
         if changed or (not self._recovering_nodes and self._polling_mode.tick(now, view, started, acknowledged)):
             self._mode_changed()
         for fact in facts:

@@ -50,7 +50,9 @@ class RegisterWorkloads:
 
     async def track_recovery(self, node: str, run_id: str) -> None:
         """Read from a recovering node as often as it is polled."""
-        pace = RegisterPace(1, 1 / self._options.pace.polls_every(fast=True), RECOVERY_WRITES_PER_S, alert_times=1.0)
+        pace = RegisterPace(
+            1, 1 / self._options.pace.polls_every(fast=True), RECOVERY_WRITES_PER_S, fast_rate_factor=1.0
+        )
         await self._start_workload(node, (node,), run_id, pace)
 
     async def stop(self, name: str = _RUN_WORKLOAD_NAME) -> None:

@@ -112,12 +112,12 @@ class Scraper:
         clock: Clock,
         tls: ssl.SSLContext | None,
         metrics: Metrics,
-        identity: Mapping[str, str] | None = None,
+        auth_headers: Mapping[str, str] | None = None,
     ) -> None:
         """``report`` gets each scrape and must return at once. With ``tls`` None, no certificate is accepted."""
         tls = tls if tls is not None else plain_context()
         self._scraper_for: Callable[[str], _NodeScraper] = lambda node: _NodeScraper(
-            node, clock, tls, metrics, identity or {}
+            node, clock, tls, metrics, auth_headers or {}
         )
         self._nodes: dict[str, _NodeScraper] = {}
         self.add(nodes)

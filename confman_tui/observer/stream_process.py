@@ -20,7 +20,7 @@ from confman_tui.core.errors import ClusterError
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.stream_records import WATCH_KINDS, StreamSample
 from confman_tui.observer.stream_messages import Finish, StreamOptions, StreamReport, UseMembers
-from confman_tui.workloads.streams.calls import CONNECTIONS, Caller
+from confman_tui.workloads.streams.calls import MAX_REQUESTS_IN_FLIGHT, Caller
 from confman_tui.workloads.streams.leases import LeaseHolders
 from confman_tui.workloads.streams.watchers import WRITERS, Watchers
 
@@ -38,7 +38,7 @@ class _StreamRunner:
             ClusterClient, options.api_key, nodes=options.members, tls=tls, light=True, access=options.access
         )
         self._request_sender = Caller(
-            client(concurrency=CONNECTIONS + WRITERS + 1), options.members, self._record, self._clock
+            client(concurrency=MAX_REQUESTS_IN_FLIGHT + WRITERS + 1), options.members, self._record, self._clock
         )
         self._workloads: list[Watchers | LeaseHolders] = []
         if options.watchers:
@@ -116,7 +116,7 @@ class _StreamRunner:
             self._max_event_latency_ms,
             round(self._watch_times.longest_silence_s(0.0 if is_final else now), 3) if options.watchers else None,
             self._max_renewal_latency_ms,
-            self._lease_audit.alive(now) if options.leases else None,
+            self._lease_audit.alive_count(now) if options.leases else None,
             expired=sum(len(leases) for ending, leases in lost.items() if ending is not LeaseLoss.REVOKED),
             revoked=len(lost[LeaseLoss.REVOKED]),
         )

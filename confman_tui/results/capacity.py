@@ -49,25 +49,25 @@ class Capacity:
     unmet: tuple[str, ...] = ()
     """One sentence for each failed threshold that applies to the sustainable rate, not to a single trial."""
 
-    def passed_and_failed(self, rate: int) -> tuple[int, int]:
+    def pass_and_fail_counts(self, rate: int) -> tuple[int, int]:
         outcomes = [one.outcome for one in self.trials if one.rate == rate and one.outcome is not TrialOutcome.VOID]
         passed = outcomes.count(TrialOutcome.SUSTAINED)
         return passed, len(outcomes) - passed
 
     def pass_margin(self, rate: int) -> int:
         """Return the number of passed trials minus the number of failed trials at this rate."""
-        passed, failed = self.passed_and_failed(rate)
+        passed, failed = self.pass_and_fail_counts(rate)
         return passed - failed
 
     @property
-    def safe_rate(self) -> float:
+    def max_allowed_rate(self) -> float:
         """The highest allowed rate: 80 % of the lowest rate that caused an election, or infinite without elections."""
         return MAX_SHARE_OF_ELECTION_RATE * min(
             (one.rate for one in self.trials if one.outcome is TrialOutcome.ELECTION), default=inf
         )
 
     @property
-    def failing(self) -> Trial | None:
+    def lowest_failed_trial(self) -> Trial | None:
         """A failed trial at the lowest rate that failed more often than it passed, or that ever caused an election."""
         # The cluster is blamed only if the generator was not at fault in any trial at that rate.
         order = (TrialOutcome.ELECTION, TrialOutcome.GENERATOR, TrialOutcome.OVERLOADED)
@@ -80,43 +80,48 @@ class Capacity:
 
     @property
     def rps(self) -> int | None:
-        """The sustainable rate: the highest one below the `failing` trial's that passed more often than it failed."""
-        failing = self.failing
+        """The sustainable rate: the highest one below the `lowest_failed_trial` trial's that passed more often than it
+        failed."""
+        failing = self.lowest_failed_trial
         below = (one.rate for one in self.trials if failing is None or one.rate < failing.rate)
-        return max((rate for rate in below if rate <= self.safe_rate and self.pass_margin(rate) > 0), default=None)
+        return max(
+            (rate for rate in below if rate <= self.max_allowed_rate and self.pass_margin(rate) > 0), default=None
+        )
 
     @property
     def confirmed(self) -> bool:
         """Whether at least two trials passed at the sustainable rate."""
-        return (rps := self.rps) is not None and self.passed_and_failed(rps)[0] >= 2
+        return (rps := self.rps) is not None and self.pass_and_fail_counts(rps)[0] >= 2
 
     @property
     def generator_bound(self) -> bool:
-        return (failing := self.failing) is not None and failing.outcome is TrialOutcome.GENERATOR
+        return (failing := self.lowest_failed_trial) is not None and failing.outcome is TrialOutcome.GENERATOR
 
     @property
     def is_lower_bound(self) -> bool:
         """Whether the cluster may sustain more than `rps`, because the search did not reach its limit."""
-        return self.rps is not None and (self.failing is None or self.generator_bound or bool(self.cut_short))
+        return self.rps is not None and (
+            self.lowest_failed_trial is None or self.generator_bound or bool(self.cut_short)
+        )
 
     @property
-    def best_trial(self) -> int | None:
+    def best_trial_index(self) -> int | None:
         """The index in `trials` of the last trial that passed at the sustainable rate."""
         best = (self.rps, TrialOutcome.SUSTAINED)
         return max((at for at, one in enumerate(self.trials) if (one.rate, one.outcome) == best), default=None)
 
     @property
-    def short_sentence(self) -> str:
+    def short_result_text(self) -> str:
         """The sustainable rate as text, without the rate that failed."""
         if (rps := self.rps) is None:
             return f"no rate was sustained at {self.objective}"
         return f"sustains {'at least ' * self.is_lower_bound}{rps:,} {self.unit} at {self.objective}"
 
     @property
-    def sentence(self) -> str:
+    def result_text(self) -> str:
         """The result as text: ``sustains 1,240 writes/s at p99 < 50 ms; 1,360 does not``."""
-        rps, failing = self.rps, self.failing
-        parts = [self.short_sentence + " (not confirmed)" * (rps is not None and not self.confirmed)]
+        rps, failing = self.rps, self.lowest_failed_trial
+        parts = [self.short_result_text + " (not confirmed)" * (rps is not None and not self.confirmed)]
         if failing is None:
             pass
         elif failing.outcome is TrialOutcome.GENERATOR:

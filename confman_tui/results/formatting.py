@@ -8,7 +8,7 @@ from textwrap import wrap
 
 from confman_tui.clients.node_names import full_name
 
-NOTHING = "-"
+UNKNOWN_TEXT = "-"
 
 
 def iso(at: float, timespec: str = "milliseconds", first: float | None = None) -> str:
@@ -75,13 +75,13 @@ def wrap_for_terminal(text: str, width: int = 100) -> str:
 
 def count(number: int | None) -> str:
     """Format an integer with thousands separators."""
-    return NOTHING if number is None else f"{number:,}"
+    return UNKNOWN_TEXT if number is None else f"{number:,}"
 
 
 def rate(per_second: float | None) -> str:
     """Format requests per second, with one decimal below a thousand."""
     if per_second is None:
-        return NOTHING
+        return UNKNOWN_TEXT
     return f"{per_second:.1f}" if per_second < 999.95 else f"{per_second:,.0f}"
 
 
@@ -115,4 +115,4 @@ def clock_time(at: float, pattern: str = "%H:%M:%S") -> str:
 
 def hundredths(value: float | None) -> str:
     """Format a number with two decimals."""
-    return NOTHING if value is None else f"{value:.2f}"
+    return UNKNOWN_TEXT if value is None else f"{value:.2f}"

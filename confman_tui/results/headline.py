@@ -18,17 +18,17 @@ from confman_tui.results.formatting import milliseconds, rate, seconds
 from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.statistics.drill_rounds import drill_metrics
-from confman_tui.results.statistics.repeats import median_of, merge_verifications, runs_of
+from confman_tui.results.statistics.repeats import median_of, merge_verifications, repetitions_of
 from confman_tui.results.tables.model import Tone
-from confman_tui.results.tables.series_table import series_metrics
+from confman_tui.results.tables.series_table import series_headline_metrics
 from confman_tui.results.verdict import State, Verdict, label_of, verdict_from_reasons, verdict_of
 from confman_tui.settings.fault_kinds import PAST_TENSE
 
 TONE_BY_STATE: dict[State, Tone] = {
     State.PASSED: "good",
     State.FAILED: "bad",
-    State.MARKED: "warn",
-    State.NOT_JUDGED: "warn",
+    State.PASSED_WITH_WARNINGS: "warn",
+    State.INCONCLUSIVE: "warn",
     State.OVER_LIMIT: "warn",
 }
 _TOPIC_BY_CHECK_NAME = {DOWNTIME: HeadlineTopic.DOWNTIME, COUNTERS: HeadlineTopic.LOST_WRITES}
@@ -65,8 +65,8 @@ def overall_verdict(
     reasons = [reason for one in results for reason in verdict_of(one).reasons]
     codes = {reason.code for reason in reasons}
     verdict = verdict_from_reasons([*reasons, *(reason for reason in other_reasons if reason.code not in codes)])
-    names = ", ".join(name for name, one in own.items() if verdict.exit_code and one.why == verdict.why)
-    runs, metrics = [run for one in results for run in runs_of(one)], []
+    names = ", ".join(name for name, one in own.items() if verdict.exit_code and one.main_reason == verdict.main_reason)
+    runs, metrics = [run for one in results for run in repetitions_of(one)], []
     if failures := sum(run.failures for run in runs):
         metrics.append(_failed_requests_metric(failures, sum(run.requests for run in runs)))
     if real := sum(not election.stalled for one in results for election in one.elections):
@@ -77,7 +77,11 @@ def overall_verdict(
 def verdict_prefix(verdict: Verdict, scenarios: str = "") -> str:
     """Return the start of a headline, such as ``failed (threshold failed in write-10u)``."""
     state = label_of(verdict.state.value)
-    return f"{state} ({label_of(verdict.why)}{f' in {scenarios}' if scenarios else ''})" if verdict.why else state
+    return (
+        f"{state} ({label_of(verdict.main_reason)}{f' in {scenarios}' if scenarios else ''})"
+        if verdict.main_reason
+        else state
+    )
 
 
 def headline_texts(result: AnyResult) -> Iterator[str]:
@@ -95,8 +99,8 @@ def headline_metrics(result: AnyResult) -> Iterator[HeadlineMetric]:
             yield from _cas_watch_and_lease_count_metrics(result)
             if len(result.repeats) > 1:
                 yield HeadlineMetric(HeadlineTopic.OTHER, f"medians of {len(result.repeats)} runs")
-            if failures := sum(run.failures for run in runs_of(result)):
-                requests = sum(run.requests for run in runs_of(result))
+            if failures := sum(run.failures for run in repetitions_of(result)):
+                requests = sum(run.requests for run in repetitions_of(result))
                 yield _failed_requests_metric(failures, requests, " in all runs" * (len(result.repeats) > 1))
             yield from _election_and_downtime_metrics(result)
             yield from _worst_stall_metrics([result])
@@ -104,11 +108,11 @@ def headline_metrics(result: AnyResult) -> Iterator[HeadlineMetric]:
         case DrillEnded():
             yield from drill_metrics(result.rounds)
             yield from [_stall_metric(result.stall)] if result.stall else []
-            if result.rolling or result.failures:
+            if result.is_rolling_restart or result.failures:
                 yield _failed_requests_metric(result.failures, result.requests)
             yield from _durability_metrics(result.verification)
         case RunSeries():
-            yield from series_metrics(result)
+            yield from series_headline_metrics(result)
             if result.capacity is None:
                 yield from _combined_metrics([run for point in result.points for run in point.results])
     yield from _failed_check_metrics(verdict_of(result), result)
@@ -158,7 +162,7 @@ def _election_cause_text(election: Election) -> str:
 
 def _failed_check_metrics(verdict: Verdict, *results: AnyResult) -> Iterator[HeadlineMetric]:
     for finding in findings_of(*results):
-        first = bool(finding.brief) and finding.brief == verdict.why
+        first = bool(finding.brief) and finding.brief == verdict.main_reason
         if finding.check == READS and (reads := first_non_linearizable_reads(*results)) is not None:
             if reads.promised is not None or not first:
                 yield HeadlineMetric.with_detail(

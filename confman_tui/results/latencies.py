@@ -33,5 +33,5 @@ class Latencies:
             return cls({}, role, name)
 
     @property
-    def total(self) -> int:
+    def request_count(self) -> int:
         return sum(self.buckets.values())

@@ -22,7 +22,7 @@ from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.load.run_model import RunOutcome
 from confman_tui.results.capacity import Capacity
 from confman_tui.settings.payload_kinds import PayloadKind
-from confman_tui.settings.scenarios import REQUEST_TIMEOUT_S, Reads, Routing
+from confman_tui.settings.scenarios import REQUEST_TIMEOUT_S, ReadRouting, Routing
 
 Measure = Literal["rps", "p50_us", "p95_us", "p99_us", "max_us"]
 """The name of a metric for which statistics over repeated runs are computed."""
@@ -120,10 +120,10 @@ class Unit(StrEnum):
 
 
 class ThresholdState(StrEnum):
-    OPEN = "not yet"
+    PENDING = "not yet"
     """The run is in progress and has no data to check yet."""
-    HELD = "held"
-    BROKEN = "broken"
+    PASSED = "held"
+    FAILED = "broken"
     UNKNOWN = "unknown"
     """There was no data to check, which also fails the run."""
 
@@ -145,7 +145,7 @@ class ThresholdResult:
 
     @property
     def failed(self) -> bool:
-        return self.state in (ThresholdState.BROKEN, ThresholdState.UNKNOWN)
+        return self.state in (ThresholdState.FAILED, ThresholdState.UNKNOWN)
 
 
 @dataclass(frozen=True, slots=True)
@@ -259,7 +259,7 @@ class ScenarioResult:
     """The polling intervals and the load that monitoring added; None if the cluster was not monitored."""
     generator_bound: GeneratorBound | None = None
     """Why the generator, not the cluster, was the limit; None if it was not, or if that was not measured."""
-    reads: Reads | None = None
+    reads: ReadRouting | None = None
     """How reads were spread over the nodes; None for write-only scenarios and stock Locust's results."""
     request_timeout_s: float = REQUEST_TIMEOUT_S
     scenario: str = ""
@@ -384,7 +384,7 @@ class DrillEnded:
         return worst_stall((self, *self.rounds))
 
     @property
-    def rolling(self) -> bool:
+    def is_rolling_restart(self) -> bool:
         return any(round_.rolling for round_ in self.rounds)
 
     @property

@@ -18,14 +18,14 @@ def since_text(started_at: float, now: float) -> str:
     return f"since {day:%A}" if now - started_at < MAX_AGE_FOR_WEEKDAY_NAME_S else f"since {day:%Y-%m-%d}"
 
 
-def watch_headline(summary: WatchSummary, now: float) -> str:
+def monitoring_headline_text(summary: WatchSummary, now: float) -> str:
     """Return a line such as ``3 elections since Friday (2 spurious, 1 node gone), 12.10 s without a leader``."""
-    counts = {cause: count for cause, count in summary.elections.items() if count}
+    counts = {cause: count for cause, count in summary.election_counts.items() if count}
     many = sum(counts.values())
     causes = f" ({', '.join(f'{count} {cause.text}' for cause, count in counts.items())})" if many else ""
     without = summary.total_leaderless_s(now)
     leaderless = f"{seconds(without)} without a leader" if without else "never without a leader"
-    when = since_text(summary.began, now) if summary.began is not None else "so far"
+    when = since_text(summary.started_at, now) if summary.started_at is not None else "so far"
     if changes := len(summary.member_changes):
         leaderless += f", {changes} membership change{'s' * (changes != 1)}"
     down = [seen.finding.subject for seen in summary.health.seen if seen.finding.kind is Problem.MEMBER_DOWN]

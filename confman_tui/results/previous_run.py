@@ -11,9 +11,9 @@ from confman_tui.results.files.output_folder import ResultsError, path_of
 from confman_tui.results.files.summary import read_summary
 from confman_tui.results.model import Change, Comparison, Measure, ScenarioResult
 from confman_tui.results.statistics.noise import difference, spread
-from confman_tui.results.statistics.repeats import runs_of, values_of
+from confman_tui.results.statistics.repeats import repetitions_of, values_of
 from confman_tui.results.store.manifest import Manifest, read_manifest
-from confman_tui.results.store.run_folder import RUNS
+from confman_tui.results.store.run_folder import RUNS_FOLDER
 from confman_tui.settings import Settings
 
 _COMPARED_METRICS: tuple[Measure, ...] = ("rps", "p50_us", "p99_us")
@@ -23,7 +23,7 @@ class PreviousRun:
     """The scenario's last result in the output folder, read before the new run overwrites it."""
 
     def __init__(self, settings: Settings, scenario: str) -> None:
-        self._runs_folder = settings.output_dir / RUNS
+        self._runs_folder = settings.output_dir / RUNS_FOLDER
         self._result: ScenarioResult | None = None
         try:
             self._result, _ = read_summary(path_of(settings.output_dir, settings.tier, scenario, "summary.json"))
@@ -60,8 +60,8 @@ class PreviousRun:
             return result
         comparison = Comparison(
             kept_at=saved.outcome.ended,
-            runs_before=len(runs_of(saved)),
-            runs_after=len(runs_of(result)),
+            runs_before=len(repetitions_of(saved)),
+            runs_after=len(repetitions_of(result)),
             entries_before=saved.entries_before,
             changes=tuple(changes),
         )

@@ -11,8 +11,8 @@ from confman_tui.results.formatting import one_line, wrap_for_terminal
 from confman_tui.results.headline import headline, overall_headline, verdict_prefix
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.tables.drill_table import drill_table
+from confman_tui.results.tables.result_notes import etcd_protocol_notes, system_caveat_lines
 from confman_tui.results.tables.results_table import results_table
-from confman_tui.results.tables.sentences import protocol_remarks, system_caveat_lines
 from confman_tui.results.tables.series_table import series_table
 from confman_tui.results.verdict import verdict_from_reasons, verdict_of
 
@@ -71,7 +71,7 @@ def _footer(runs: Sequence[ScenarioResult], *, verbose: bool) -> str:
     parts = [f"files in {one_line(str(min(folders, key=lambda one: len(one.parts))), 400)}/"] if folders else []
     if not verbose:
         parts.append(f"tier {one_line(last.tier, 20)}")
-        parts += protocol_remarks(runs)
+        parts += etcd_protocol_notes(runs)
         parts += [] if last.fsync is None else [f"demo cluster {'with' if last.fsync else 'without'} fsync"]
         parts.append("details: --verbose")
     return f"\n{' · '.join(parts)}" if parts else ""

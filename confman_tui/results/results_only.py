@@ -87,7 +87,7 @@ def _tier_and_scenario(name: str) -> tuple[str, str] | None:
 def _sort_key(result: ScenarioResult) -> tuple[int, str, int, str]:
     tiers = tuple(TIERS)
     tier = tiers.index(result.tier) if result.tier in tiers else len(tiers)
-    known = scenarios.names()
+    known = scenarios.builtin_names()
     return (
         tier,
         result.tier,

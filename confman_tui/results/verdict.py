@@ -16,17 +16,17 @@ from confman_tui.core.errors import (
     EXIT_OK,
     EXIT_ORDER,
     EXIT_THRESHOLD,
-    EXIT_WORKERS,
+    EXIT_WORKER_FAILED,
     ExitReason,
     exit_code_of,
 )
-from confman_tui.faults.report import NOT_BACK
+from confman_tui.faults.report import NOT_RECOVERED
 from confman_tui.history.write_verdict import Verification
 from confman_tui.results.capacity import Capacity
 from confman_tui.results.findings import findings_of
 from confman_tui.results.formatting import one_line
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, ThresholdState
-from confman_tui.results.statistics.repeats import runs_of
+from confman_tui.results.statistics.repeats import repetitions_of
 from confman_tui.results.task_errors import LOCUSTFILE_CHECK as LOCUSTFILE
 from confman_tui.results.thresholds.text import threshold_failure_text
 from confman_tui.settings.scenarios import DRILL_NAME
@@ -37,9 +37,9 @@ class State(StrEnum):
 
     PASSED = "passed"
     FAILED = "failed"
-    MARKED = "marked"
+    PASSED_WITH_WARNINGS = "marked"
     """For example, the run was stopped early or was limited by the load generator."""
-    NOT_JUDGED = "not judged"
+    INCONCLUSIVE = "not judged"
     """The run was aborted, or its writes could not be read back."""
     OVER_LIMIT = "over the limit"
     """A trial of a capacity search whose rate was too high. The search is meant to find such a rate."""
@@ -55,7 +55,7 @@ OVERLOAD_CODES = (EXIT_THRESHOLD, EXIT_NO_SUCCESS, EXIT_GENERATOR_BOUND)
 NO_ROUND_CHECKED = "no round checked"
 _LEGACY_SHORT_REASONS = {
     "no round could be judged": NO_ROUND_CHECKED,
-    " did not come back: ": NOT_BACK,
+    " did not come back: ": NOT_RECOVERED,
     " holds could not be shown": "downtime limit not checked",
     " s was broken in ": "unavailable too long",
     "the program was ended while it ran": "interrupted",
@@ -97,16 +97,16 @@ class Verdict:
         if not self.reasons:
             return State.PASSED
         if self.exit_code == EXIT_OK:
-            return State.OVER_LIMIT if self.reasons[0].code else State.MARKED
-        return State.NOT_JUDGED if self.exit_code in (EXIT_INCONCLUSIVE, EXIT_INTERRUPTED) else State.FAILED
+            return State.OVER_LIMIT if self.reasons[0].code else State.PASSED_WITH_WARNINGS
+        return State.INCONCLUSIVE if self.exit_code in (EXIT_INCONCLUSIVE, EXIT_INTERRUPTED) else State.FAILED
 
     @property
-    def why(self) -> str:
+    def main_reason(self) -> str:
         """The short form of the most severe reason; empty if the run passed."""
         return short_reason(self.reasons[0]) if self.reasons else ""
 
     def __str__(self) -> str:
-        return ": ".join(label_of(one) for one in (self.state.value, self.why) if one)
+        return ": ".join(label_of(one) for one in (self.state.value, self.main_reason) if one)
 
 
 ABORTED = Verdict((ExitReason(EXIT_INTERRUPTED, "the program was killed while it ran", "broken off"),))
@@ -145,10 +145,10 @@ def verdict_from_reasons(reasons: Iterable[ExitReason]) -> Verdict:
 def _run_reasons(result: ScenarioResult) -> Iterator[ExitReason]:
     outcome = result.outcome
     yield from result.troubles
-    yield from filter(None, (finding.reason for finding in findings_of(result)))
+    yield from filter(None, (finding.exit_reason for finding in findings_of(result)))
     if outcome.invalid:
-        yield ExitReason(EXIT_WORKERS, f"the results are invalid: {outcome.invalid}", "figures invalid")
-    runs = runs_of(result)
+        yield ExitReason(EXIT_WORKER_FAILED, f"the results are invalid: {outcome.invalid}", "figures invalid")
+    runs = repetitions_of(result)
     unmeasured = sum(run.stopped_early and not run.requests for run in runs) * (not result.aborted)
     if unmeasured == len(runs) or (
         unmeasured and any(one.state is ThresholdState.UNKNOWN for one in result.thresholds)
@@ -170,7 +170,7 @@ def _run_reasons(result: ScenarioResult) -> Iterator[ExitReason]:
 
 
 def durability_reasons(verification: Verification) -> Iterator[ExitReason]:
-    return filter(None, [durability_finding(verification).reason])
+    return filter(None, [durability_finding(verification).exit_reason])
 
 
 def trial_reasons(result: ScenarioResult) -> list[ExitReason]:
@@ -183,11 +183,13 @@ def trial_reasons(result: ScenarioResult) -> list[ExitReason]:
 def capacity_reasons(series: RunSeries, capacity: Capacity) -> Iterator[ExitReason]:
     yield from (ExitReason(EXIT_THRESHOLD, text, THRESHOLD_FAILED) for text in capacity.unmet)
     if capacity.rps is None:
-        measured = capacity.failing is not None and not (capacity.generator_bound or series.stopped_early)
-        yield ExitReason(EXIT_THRESHOLD if measured else EXIT_INCONCLUSIVE, capacity.sentence, "no rate sustained")
+        measured = capacity.lowest_failed_trial is not None and not (capacity.generator_bound or series.stopped_early)
+        yield ExitReason(EXIT_THRESHOLD if measured else EXIT_INCONCLUSIVE, capacity.result_text, "no rate sustained")
     elif capacity.generator_bound:
         yield ExitReason(
-            EXIT_GENERATOR_BOUND if series.points[0].results[0].strict else EXIT_OK, capacity.sentence, GENERATOR_BOUND
+            EXIT_GENERATOR_BOUND if series.points[0].results[0].strict else EXIT_OK,
+            capacity.result_text,
+            GENERATOR_BOUND,
         )
     elif capacity.cut_short:
         yield ExitReason(EXIT_OK, capacity.cut_short, STOPPED_EARLY if series.stopped_early else "limit not found")

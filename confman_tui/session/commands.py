@@ -8,7 +8,7 @@ from typing import Protocol
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.faults.injector import FaultPlan
 from confman_tui.session.events import Sink
-from confman_tui.settings.volume import Volume
+from confman_tui.settings.volume import SeedVolume
 
 
 class SessionCommands(Protocol):
@@ -61,7 +61,7 @@ class SessionCommands(Protocol):
     def report_tui_lag(self, seconds: float) -> None:
         """Report the TUI's event-loop lag for the run's files; called about once a second."""
 
-    def confirm_seeding(self, volume: Volume) -> None:
+    def confirm_seeding(self, volume: SeedVolume) -> None:
         """Confirm the amount of data that `ConfirmationNeeded` asked about, and restart the activity that seeds it."""
 
     def remove_leftovers(self) -> None:

@@ -19,10 +19,10 @@ from confman_tui.results.headline import headline
 from confman_tui.results.late_phantoms import late_phantoms_text
 from confman_tui.results.model import RunSeries, ScenarioResult
 from confman_tui.results.statistics.drill_rounds import downtimes
-from confman_tui.results.tables.findings import GLYPHS as STATUS_GLYPHS
+from confman_tui.results.tables.findings import STATUS_GLYPHS as STATUS_GLYPHS
 from confman_tui.results.tables.findings import finding_line
-from confman_tui.results.tables.sentences import comparison_line, read_routing_text, timeout_note
-from confman_tui.results.thresholds.text import threshold_count_text, threshold_failure_text
+from confman_tui.results.tables.result_notes import comparison_line, read_routing_text, timeout_note
+from confman_tui.results.thresholds.text import pass_fail_count_text, threshold_failure_text
 from confman_tui.results.timeline.run_timeline import (
     NodeNamer,
     elected_at,
@@ -89,16 +89,18 @@ class EventLine:
     level: Level = Level.INFO
 
 
-def line_of(event: Event, name: NodeNamer, known: Collection[float], now: float) -> EventLine | None:
+def log_line_of(
+    event: Event, node_name: NodeNamer, logged_election_starts: Collection[float], now: float
+) -> EventLine | None:
     """Return the event's log line; None for samples, progress and periodic readings. ``now`` is the timestamp for
     events that have none."""
     match event:
         case FactObserved(fact):
-            return _cluster_change_line(fact, name)
+            return _cluster_change_line(fact, node_name)
         case HealthChanged():
             return _health_line(event)
         case FaultCaused(fault):
-            return EventLine(fault.at, "⚑", fault_text(fault, name), Topic.FAULTS, Level.WARNING)
+            return EventLine(fault.at, "⚑", fault_text(fault, node_name), Topic.FAULTS, Level.WARNING)
         case WindowClosed(window) if window.end is not None:
             text = f"writes resumed after {formatting.short_seconds(window.seconds or 0.0)} of downtime"
             text += f" ({window.intended:,} scheduled meanwhile)" if window.intended else ""
@@ -107,23 +109,30 @@ def line_of(event: Event, name: NodeNamer, known: Collection[float], now: float)
             level = Level.WARNING if election.stalled_users else Level.INFO
             return EventLine(now, "…", str(worst_stall([election])), Topic.CLUSTER, level)
         case ElectionMeasured(election, freed=True):
-            return EventLine(now, "…", stalled_writes_text(election, name), Topic.CLUSTER, Level.WARNING)
+            return EventLine(now, "…", stalled_writes_text(election, node_name), Topic.CLUSTER, Level.WARNING)
         case ElectionMeasured(election, explained=True):
             return EventLine(
-                now, "◔", f"election of {name(election.new_leader)}: {election_cause_text(election)}", Topic.CLUSTER
+                now,
+                "◔",
+                f"election of {node_name(election.new_leader)}: {election_cause_text(election)}",
+                Topic.CLUSTER,
             )
-        case ElectionMeasured(election) if election.origin in known:
+        case ElectionMeasured(election) if election.origin in logged_election_starts:
             return _throughput_recovery_line(election)
         case ElectionMeasured(one):
-            return EventLine(elected_at(one), "◔", election_text(one, name), Topic.CLUSTER, election_level(one))
+            return EventLine(
+                elected_at(one), "◔", election_text(one, node_name), Topic.CLUSTER, election_log_level(one)
+            )
         case ReturnMeasured(recovery):
-            return _node_recovery_line(recovery, name)
+            return _node_recovery_line(recovery, node_name)
         case VerificationEnded(scenario, result):
             return _finding_event_line(scenario, durability_finding(result), now)
         case LateWritesFound(scenario, at, keys):
             return EventLine(at, "✗", late_phantoms_text(scenario, keys), Topic.PROBLEMS, Level.ERROR)
         case RegistersRead(first=first) if first is not None:
-            return EventLine(first.at, "◐", format_stale_read(first, name(first.node)), Topic.PROBLEMS, Level.WARNING)
+            return EventLine(
+                first.at, "◐", format_stale_read(first, node_name(first.node)), Topic.PROBLEMS, Level.WARNING
+            )
         case ReadsJudged(scenario, verdict):
             return _finding_event_line(scenario, reads_finding(verdict, strict=event.strict), now)
         case CheckEnded(scenario, finding):
@@ -138,12 +147,12 @@ def line_of(event: Event, name: NodeNamer, known: Collection[float], now: float)
             some = "1 namespace" if len(namespaces) == 1 else f"{len(namespaces)} namespaces"
             return EventLine(now, "▲", f"leftovers of an earlier run: {some}", Topic.RUNS, Level.WARNING)
         case _:
-            return _run_event_line(event, name, now)
+            return _run_event_line(event, node_name, now)
 
 
 def _finding_event_line(scenario: str, finding: Finding, now: float) -> EventLine:
     level = {FindingStatus.PASSED: Level.INFO, FindingStatus.FAILED: Level.ERROR}.get(finding.status, Level.WARNING)
-    topic = Topic.PROBLEMS if finding.reason else Topic.RUNS
+    topic = Topic.PROBLEMS if finding.exit_reason else Topic.RUNS
     return EventLine(now, STATUS_GLYPHS[finding.status], f"{scenario}: {finding_line(finding)}", topic, level)
 
 
@@ -231,7 +240,7 @@ def _cluster_change_line(fact: Fact, node_name: NodeNamer) -> EventLine:
     return EventLine(at, glyph, text, Topic.CLUSTER, level)
 
 
-def election_level(election: Election) -> Level:
+def election_log_level(election: Election) -> Level:
     worse = election.new_leader is None or election.cause is ElectionCause.SPURIOUS
     return Level.WARNING if worse else Level.INFO
 
@@ -273,7 +282,7 @@ def _verdict_level(result: ScenarioResult | DrillEnded | RunSeries) -> Level:
 def _scenario_ended_line(result: ScenarioResult) -> EventLine:
     outcome, name = result.outcome, "the drill's load" if result.catalogue_name == DRILL_NAME else result.name
     notes = [f"{outcome.not_started:,} never sent" * bool(outcome.not_started), result.note, timeout_note(result)]
-    notes += [comparison_line(result, short=True), threshold_count_text(result.thresholds)]
+    notes += [comparison_line(result, short=True), pass_fail_count_text(result.thresholds)]
     text = " · ".join([headline(result, name), *(note for note in notes if note and note != STOPPED_EARLY)])
     return EventLine(outcome.ended, "■", text, Topic.RUNS, _verdict_level(result))
 

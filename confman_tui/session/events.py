@@ -28,8 +28,8 @@ from confman_tui.results.timeline.cluster_events import StreamsSampled as Stream
 from confman_tui.results.timeline.cluster_events import WindowClosed as WindowClosed
 from confman_tui.results.timeline.cluster_events import WritesAcknowledged as WritesAcknowledged
 from confman_tui.settings.fault_kinds import FaultKind
-from confman_tui.settings.scenarios import KEEPALIVE_S, Reads
-from confman_tui.settings.volume import Volume
+from confman_tui.settings.scenarios import KEEPALIVE_S, ReadRouting
+from confman_tui.settings.volume import SeedVolume
 
 
 class Phase(StrEnum):
@@ -119,7 +119,7 @@ class ScenarioStarted:
     runs: int = 1
     step: str = ""
     """The step of a series, such as ``step 3 of 4``; empty if it is not one."""
-    reads: Reads | None = None
+    reads: ReadRouting | None = None
     """Which nodes get the reads; None if the scenario only writes."""
 
 
@@ -293,7 +293,7 @@ class SweepRefused:
 class ConfirmationNeeded:
     """An activity would seed so much that the user has to confirm it (`SessionCommands.confirm_seeding`)."""
 
-    volume: Volume
+    volume: SeedVolume
     at: float
 
 
@@ -330,7 +330,7 @@ class ConfigurationChanged:
     """The payloads of each step of a series; empty: ``payload_bytes`` applies."""
     warmup_s: float = 0.0
     repeat: int = 1
-    reads: Reads = Reads.ALL
+    reads: ReadRouting = ReadRouting.ALL
     fsync: bool = False
     """Whether the demo cluster's nodes wait for their disks (``--demo-fsync``)."""
     insecure: bool = False

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from confman_tui.core.errors import EXIT_INTERRUPTED, EXIT_OK, EXIT_ORDER, EXIT_UNWRITTEN, ExitReason, exit_code_of
+from confman_tui.core.errors import EXIT_INTERRUPTED, EXIT_OK, EXIT_ORDER, EXIT_SAVE_FAILED, ExitReason, exit_code_of
 from confman_tui.results.late_phantoms import late_phantoms_reason
 from confman_tui.results.verdict import capacity_reasons, trial_reasons, verdict_of
 from confman_tui.session.events import DrillEnded, Event, LateWritesFound, NoticeGiven, ScenarioEnded, SeriesEnded
 from confman_tui.settings.scenarios import DRILL_NAME
 
-_IGNORED_VERDICT_CODES = (EXIT_OK, EXIT_INTERRUPTED, EXIT_UNWRITTEN)
+_IGNORED_VERDICT_CODES = (EXIT_OK, EXIT_INTERRUPTED, EXIT_SAVE_FAILED)
 """Verdict codes that add no exit reason: warnings, and the two cases that the session reports itself."""
 
 
@@ -24,18 +24,18 @@ class ExitReasons:
         """When a scenario is repeated, each run's verdict covers all repeats so far and so replaces these reasons."""
 
     @property
-    def code(self) -> int:
+    def exit_code(self) -> int:
         return exit_code_of(self._reasons)
 
     def __iter__(self) -> Iterator[ExitReason]:
         return iter(tuple(self._reasons))
 
-    def join(self, other: ExitReasons) -> None:
+    def merge(self, other: ExitReasons) -> None:
         """Add the reasons of ``other``, which another thread may still be changing."""
         for reason, printed in other._reasons.copy().items():
             self.add(reason.code, reason.text, printed=printed)
 
-    def code_with(self, *codes: int) -> int:
+    def exit_code_with(self, *codes: int) -> int:
         """Return the exit code that would result if these codes were added to the reasons."""
         return exit_code_of((*self._reasons, *(ExitReason(code, "") for code in codes)))
 
@@ -44,7 +44,7 @@ class ExitReasons:
         reason = ExitReason(code, text)
         self._reasons[reason] = printed or self._reasons.get(reason, False)
 
-    def take(self, event: Event) -> None:
+    def add_from_event(self, event: Event) -> None:
         match event:
             case LateWritesFound(scenario, keys=keys):
                 self._add_all([late_phantoms_reason(scenario, keys)])

@@ -20,23 +20,23 @@ from confman_tui.load.engine import Engine
 from confman_tui.load.workers.plan import WorkerError
 from confman_tui.results.files.output_folder import check_writable
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
-from confman_tui.results.thresholds.selection import planned_scenarios, runnable_names, workload_of
+from confman_tui.results.thresholds.selection import planned_scenarios, runnable_scenario_names, workload_of
 from confman_tui.session.cluster_access.connect_errors import environment_hint
 from confman_tui.session.cluster_access.connection import ClusterConnection, MakeDemo, start_demo
-from confman_tui.session.cluster_access.data_hashes import compare_again, with_data_compared
+from confman_tui.session.cluster_access.data_hashes import compare_and_describe, with_data_compared
 from confman_tui.session.cluster_access.identify import find_cluster
 from confman_tui.session.cluster_access.one_cluster import refuse_inconsistent_members
 from confman_tui.session.events import Event, Level, NoticeGiven, Phase, PhaseChanged, ProgressMade, Sink
 from confman_tui.session.exit_reasons import ExitReasons
 from confman_tui.session.saving.amending import add_late_phantoms
-from confman_tui.session.saving.late_writes import LateCheck
+from confman_tui.session.saving.late_writes import LateWriteCheck
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.saving.run_saver import RunSaver
 from confman_tui.session.shutdown_deadline import ShutdownDeadline
-from confman_tui.session.workers import WORKER_REPORT_WAIT_S, WorkerWait, worker_plan
+from confman_tui.session.workers import WORKER_REPORT_WAIT_S, WorkerWaiter, worker_plan
 from confman_tui.settings import Settings, volume
-from confman_tui.settings.setting import MONITORING
-from confman_tui.settings.volume import UnconfirmedVolumeError, Volume
+from confman_tui.settings.setting import MONITORING_COMMANDS
+from confman_tui.settings.volume import SeedVolume, UnconfirmedVolumeError
 from confman_tui.settings.workload import Workload
 from confman_tui.systems import CONFMAN, CONFMANS_ACCESS
 from confman_tui.systems.signs import signs_of
@@ -48,8 +48,8 @@ STOP_ON_QUIT_WITHIN_S = 0.7
 CLEAN_KEY_BY_KEY_WITHIN_S = 86_400.0
 """The time limit of the cleanup if keys must be deleted one by one, which takes as long as writing them did. The
 cleanup ends earlier if it makes no progress."""
-CLEAN_WITHIN_S = 60.0
-STOP_PROBE_ON_QUIT_WITHIN_S = 0.7
+CLEANUP_TIMEOUT_S = 60.0
+PROBE_STOP_TIMEOUT_ON_QUIT_S = 0.7
 
 
 class Session:
@@ -73,7 +73,7 @@ class Session:
         """Set when the present activity must end. After `interrupt` it stays set."""
         self.stop_verifying = asyncio.Event()
         """Set when verification must end: a stopped run is still verified, unless the user stops a second time."""
-        self.ending = asyncio.Event()
+        self.exiting = asyncio.Event()
         """Set when the program is exiting, by `interrupt` or `close`."""
         self.is_open = False
         """Whether a cluster was found, and its credentials accepted."""
@@ -83,15 +83,15 @@ class Session:
         self.drill: DrillEnded | None = None
         self.drill_load: ScenarioResult | None = None
         """The result of the load that ran during the latest drill."""
-        self.leaving = asyncio.Event()
+        self.user_quit = asyncio.Event()
         """Set when the user quits (`interrupt`), but not when the program ends normally."""
-        self.late_check: LateCheck | None = None
+        self.late_check: LateWriteCheck | None = None
         """Re-reads rejected writes to find any that were applied later; None before connecting."""
         self.saver = RunSaver(self)
         self.confirmed_bytes = 0
         """How many bytes the user has agreed to seed into each node."""
         self._make_demo = make_demo
-        self._worker_wait = WorkerWait(self.engine, self.emit, clock)
+        self._worker_wait = WorkerWaiter(self.engine, self.emit, clock)
         self._loop: asyncio.AbstractEventLoop | None = None
         self._closed = False
         self._hashes_compared_on: ClusterConnection | None = None
@@ -103,10 +103,10 @@ class Session:
         """Send an event to the front end, and note its effect on the exit code."""
         if isinstance(event, ProgressMade | PhaseChanged):
             self._shutdown_deadline.note_progress()
-        self.exit_reasons.take(event)
-        self.show(event)
+        self.exit_reasons.add_from_event(event)
+        self.emit_without_exit_code(event)
 
-    def show(self, event: Event) -> None:
+    def emit_without_exit_code(self, event: Event) -> None:
         """Send an event to the front end and record it, without affecting the exit code."""
         if self.run is not None:
             self.run.record_event(event)
@@ -123,12 +123,12 @@ class Session:
     @property
     def chosen_workloads(self) -> tuple[Workload, ...]:
         """The workloads of the scenarios that may run; in the TUI, the user can start any."""
-        names = runnable_names(self.settings) if self.interactive else planned_scenarios(self.settings)
+        names = runnable_scenario_names(self.settings) if self.interactive else planned_scenarios(self.settings)
         return tuple(workload_of(self.settings, name) for name in names)
 
     @property
     def interrupted(self) -> bool:
-        return self.ending.is_set()
+        return self.exiting.is_set()
 
     def begin_activity(self) -> None:
         """Clear `stop_requested` for a new activity, unless the program is exiting."""
@@ -149,7 +149,7 @@ class Session:
         """Store a scenario's result (not a series step's), replacing that of its earlier repeats."""
         self.results = (*(one for one in self.results if one.name != result.name), result)
 
-    def phase(self, phase: Phase, detail: str = "") -> None:
+    def report_phase(self, phase: Phase, detail: str = "") -> None:
         self.emit(PhaseChanged(phase, self.clock(), detail))
 
     def notice(self, text: str, level: Level = Level.INFO, *, exit_code: int = 0) -> None:
@@ -157,10 +157,10 @@ class Session:
 
     def report_idle(self) -> None:
         if not self.interrupted:
-            self.phase(Phase.IDLE)
+            self.report_phase(Phase.IDLE)
 
     def announce_configuration(self) -> None:
-        self.emit(self.cluster.configuration(self.settings))
+        self.emit(self.cluster.configuration_event(self.settings))
 
     def cluster_summary(self) -> dict[str, object]:
         if self.connection is None:
@@ -245,7 +245,9 @@ class Session:
         settings, processes = self.settings, None
         if demo:
             count, how = settings.demo_nodes, "with fsync" if settings.demo_fsync else "without fsync"
-            self.phase(Phase.STARTING, f"{count} demo node{'s' if count > 1 else ''}, {how}, {settings.demo_timing}")
+            self.report_phase(
+                Phase.STARTING, f"{count} demo node{'s' if count > 1 else ''}, {how}, {settings.demo_timing}"
+            )
             processes = await start_demo(self._make_demo, settings, self.stop_requested)
             try:
                 found = await find_cluster(settings, processes.urls)
@@ -259,35 +261,37 @@ class Session:
         else:
             found = await unless_stopped(find_cluster(settings), self.stop_requested, 0.0)
         self._start_engine()
-        self.phase(Phase.FINDING, ", ".join(found.nodes))
+        self.report_phase(Phase.FINDING, ", ".join(found.nodes))
         cluster = self.connection = ClusterConnection(
-            settings, found, processes, self.engine, self.emit, self.stop_requested, self.clock, self.ending
+            settings, found, processes, self.engine, self.emit, self.stop_requested, self.clock, self.exiting
         )
-        self.late_check = LateCheck(cluster, self.emit, partial(add_late_phantoms, self), self.leaving, self.clock)
-        cluster.dataset.before_removing = self.late_check.before_removal
+        self.late_check = LateWriteCheck(
+            cluster, self.emit, partial(add_late_phantoms, self), self.user_quit, self.clock
+        )
+        cluster.dataset.before_removing = self.late_check.check_before_removal
         try:
-            await cluster.begin()
+            await cluster.start()
         except UnknownSystemError:
             # Nodes that were down during system detection may have come up as another system.
             if not found.assumed or (await find_cluster(settings)).assumed:
                 raise
             return await self.connect()
-        if not self.interactive and settings.command not in MONITORING:
-            await self.require_agreement()
+        if not self.interactive and settings.command not in MONITORING_COMMANDS:
+            await self.require_consistent_members()
         return cluster
 
-    async def require_agreement(self) -> None:
+    async def require_consistent_members(self) -> None:
         """Raise UsageError if the members contradict each other, for example in their data hashes. Call it before
         writing. Once the hashes were found equal, they are not compared again."""
         cluster = self.cluster
         if cluster.demo is not None or self.settings.read_only or signs_of(cluster.system) is None:
             return
-        health = await cluster.monitor.settled_health(self.stopping)
+        health = await cluster.monitor.wait_for_conclusive_health(self.stopping)
         if len(set(cluster.monitor.health.tracker.agreement.hashes.values())) > 1 and not self.stopping():
-            await compare_again(cluster)  # a member may have been replaced since
+            await compare_and_describe(cluster)  # a member may have been replaced since
             health = cluster.monitor.health.refresh(cluster.monitor.view)
         elif self._hashes_compared_on is not cluster and not self.stopping():
-            health = await with_data_compared(cluster, health, requested=False)
+            health = await with_data_compared(cluster, health, user_requested=False)
         refuse_inconsistent_members(health)
         self._hashes_compared_on = cluster
 
@@ -307,7 +311,7 @@ class Session:
         """Wait for the workers, or until a stop. Raises WorkerError if one can't be started or too few join."""
         plan = worker_plan(self.settings)
         if plan.size:
-            self.cluster.monitor.recorder.stream.settle_s = WORKER_REPORT_WAIT_S
+            self.cluster.monitor.recorder.stream.late_report_wait_s = WORKER_REPORT_WAIT_S
         try:
             await self._worker_wait.wait_for_workers(plan, self.stop_requested)
         except WorkerError:
@@ -321,13 +325,13 @@ class Session:
     async def seed(self) -> None:
         """Write the tier's keys; after a stop, the tier counts as unseeded. May raise UnconfirmedVolumeError."""
         self.check_volume(payload_steps=())
-        await self.require_agreement()
+        await self.require_consistent_members()
         dataset = self.cluster.dataset
         if self.settings.read_only:
-            self.phase(Phase.SEEDING, f"keys of {', '.join(dataset.namespaces)}")
+            self.report_phase(Phase.SEEDING, f"keys of {', '.join(dataset.namespaces)}")
         else:
-            self.phase(
-                Phase.SEEDING, f"tier {dataset.tier.name}, {Volume(dataset.tier.keys, dataset.default_value_bytes)}"
+            self.report_phase(
+                Phase.SEEDING, f"tier {dataset.tier.name}, {SeedVolume(dataset.tier.keys, dataset.default_value_bytes)}"
             )
         if await self._begin_writing():
             await dataset.seed()
@@ -344,17 +348,17 @@ class Session:
         self.stop_requested.set()
         if self.run is not None and self.run.outcome is None:
             in_flight = self.engine.health().in_flight
-            self.phase(Phase.STOPPING, f"{in_flight} request{'s' if in_flight != 1 else ''} in flight")
+            self.report_phase(Phase.STOPPING, f"{in_flight} request{'s' if in_flight != 1 else ''} in flight")
             self.engine.stop_run(within_s=STOP_ON_QUIT_WITHIN_S if self.interrupted else None)
         else:
             self.stop_verifying.set()
 
     def interrupt(self) -> None:
         """Stop all work because the user quits. Only the cleanup continues, as long as it makes progress."""
-        self.ending.set()
+        self.exiting.set()
         if self._closed:
-            self._shutdown_deadline.hurry()
-        self.leaving.set()
+            self._shutdown_deadline.shorten_stall_timeout()
+        self.user_quit.set()
         self.stop_verifying.set()
         self.stop()
 
@@ -371,27 +375,28 @@ class Session:
             "`confman-tui clean` removes them"
         )
 
-    async def close(self, *, within_s: float = CLEAN_WITHIN_S) -> None:
+    async def close(self, *, within_s: float = CLEANUP_TIMEOUT_S) -> None:
         """Remove the data (reporting any left after ``within_s``); close the demo cluster, engine and connections."""
         if self._closed:
             return
         self._closed = True
         interrupted = self.interrupted
-        self.ending.set()
+        self.exiting.set()
         self.stop_requested.set()
         try:
             if self.connection is not None:
                 self.connection.incidents.injector.resume_all()
                 with contextlib.suppress(StoppedError):
                     await unless_stopped(
-                        self.check_late_writes(), self.ending if interrupted else self._shutdown_deadline.hurried
+                        self.check_late_writes(),
+                        self.exiting if interrupted else self._shutdown_deadline.quit_during_shutdown,
                     )
                 with contextlib.suppress(StoppedError):
                     await unless_stopped(
                         self.connection.monitor.observer.stop_probe(
-                            STOP_PROBE_ON_QUIT_WITHIN_S if interrupted else None
+                            PROBE_STOP_TIMEOUT_ON_QUIT_S if interrupted else None
                         ),
-                        self._shutdown_deadline.hurried,
+                        self._shutdown_deadline.quit_during_shutdown,
                         0.0,
                     )
                 await self._clean_up(self.connection, within_s, interrupted=interrupted)
@@ -404,19 +409,19 @@ class Session:
     async def check_late_writes(self) -> None:
         """Re-read all rejected writes before the cleanup, and add any that were applied to the results and files."""
         if self.late_check is not None:
-            await self.late_check.at_end(self.settings.late_s)
+            await self.late_check.check_at_shutdown(self.settings.late_s)
 
     async def _clean_up(self, cluster: ClusterConnection, within_s: float, *, interrupted: bool) -> None:
         dataset = cluster.dataset
         if not dataset.dirty:
             return
         if self.settings.no_cleanup:
-            await self._shutdown_deadline.run_until_stalled(dataset.release(), within_s, interrupted=interrupted)
+            await self._shutdown_deadline.run_until_stalled(dataset.release_tier(), within_s, interrupted=interrupted)
             self.notice(f"the data stays on the cluster, as asked: {len(dataset.namespaces)} namespaces")
             return
         if cluster.data_is_temporary:
             return  # it is removed with the demo cluster's folder
-        self.phase(Phase.CLEANING, f"tier {dataset.tier.name}")
+        self.report_phase(Phase.CLEANING, f"tier {dataset.tier.name}")
         if cluster.client.key_by_key:
             within_s = CLEAN_KEY_BY_KEY_WITHIN_S
         try:

@@ -8,7 +8,7 @@ import contextlib
 import threading
 from collections.abc import Callable, Coroutine, Sequence
 from functools import partial
-from typing import Any
+from typing import Any, TypeVarTuple
 
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.core import event_loop
@@ -21,20 +21,23 @@ from confman_tui.session.cluster_access.data_hashes import compare_and_publish_r
 from confman_tui.session.events import Phase, PhaseChanged, Sink
 from confman_tui.session.exit_reasons import ExitReasons
 from confman_tui.session.running import changes
-from confman_tui.session.running.activities import BY_USER, Activities, Activity
-from confman_tui.session.running.capacity_search import run_capacity
+from confman_tui.session.running.activities import BY_USER, Activity, ActivityRunner
+from confman_tui.session.running.capacity_search import run_capacity_search
 from confman_tui.session.running.drill import run_drill
 from confman_tui.session.running.series import run_sweep
 from confman_tui.session.session import STOP_WITHIN_S, Session
 from confman_tui.session.watch.watching import session_for
 from confman_tui.settings import Settings
-from confman_tui.settings.volume import Volume
+from confman_tui.settings.volume import SeedVolume
 
 CLOSE_WITHIN_S = 4.5
 """Time limit of the cleanup after the user has quit the TUI; remaining data is reported at the next start."""
 
-_FIND_CLUSTER_ACTIVITY = Activity("finding the cluster", lambda session: session.open(), preparing=True)
-_START_DEMO_ACTIVITY = Activity("starting the demo cluster", lambda session: session.open(demo=True), preparing=True)
+_Arguments = TypeVarTuple("_Arguments")
+_FIND_CLUSTER_ACTIVITY = Activity("finding the cluster", lambda session: session.open(), prepares_data=True)
+_START_DEMO_ACTIVITY = Activity(
+    "starting the demo cluster", lambda session: session.open(demo=True), prepares_data=True
+)
 
 
 class SessionThread:
@@ -47,7 +50,7 @@ class SessionThread:
         self._loop: asyncio.AbstractEventLoop | None = None
         self._session: Session | None = None
         self._fault_previewed_as_losing_quorum: tuple[FaultKind, str] | None = None
-        self._activities: Activities | None = None
+        self._activities: ActivityRunner | None = None
         self._quit_event_on_loop: asyncio.Event | None = None
         self._quit_requested = threading.Event()
         self._sink: Sink = lambda event: None
@@ -86,14 +89,14 @@ class SessionThread:
         self._loop = asyncio.get_running_loop()
         self._quit_event_on_loop = asyncio.Event()
         session = self._session = session_for(self._settings, self._sink, self._make_demo, interactive=True)
-        activities = self._activities = Activities(session, session.show)
+        activities = self._activities = ActivityRunner(session, session.emit_without_exit_code)
         activities.begin(_FIND_CLUSTER_ACTIVITY)
         ready_for_commands.set()
         if self._quit_requested.is_set():
             self._quit_event_on_loop.set()
         try:
             await self._quit_event_on_loop.wait()
-            await activities.end(STOP_WITHIN_S)
+            await activities.shut_down(STOP_WITHIN_S)
             with contextlib.suppress(TimeoutError):
                 await session.close(within_s=CLOSE_WITHIN_S)
         except Exception as error:
@@ -108,8 +111,9 @@ class SessionThread:
         self._thread.join(timeout_s)
         return not self._thread.is_alive()
 
-    def _post(self, command: Callable[..., object], *arguments: object) -> None:
-        """Schedule ``command``, a method of `Activities`, on the session's loop; do nothing if that is not running."""
+    def _post(self, command: Callable[[ActivityRunner, *_Arguments], object], *arguments: *_Arguments) -> None:
+        """Schedule ``command``, a method of `ActivityRunner`, on the session's loop; do nothing if that is not
+        running."""
         loop, activities = self._loop, self._activities
         if loop is None or activities is None or loop.is_closed():
             return
@@ -119,14 +123,14 @@ class SessionThread:
     # -- commands: one activity at a time
 
     def run_scenarios(self, names: Sequence[str]) -> None:
-        self._post(Activities.run, tuple(names))
+        self._post(ActivityRunner.run_or_queue_scenarios, tuple(names))
 
     def drill(self, kind: str, rounds: int) -> None:
         def work(session: Session) -> Coroutine[Any, Any, object]:
             changes.set_drill_options(session, kind, rounds)
             return run_drill(session)
 
-        self._post(Activities.begin, Activity("the drill", work))
+        self._post(ActivityRunner.begin, Activity("the drill", work))
 
     def sweep(self, sizes: tuple[int, ...]) -> None:
         """Measure reads and writes at each of these key counts."""
@@ -135,40 +139,44 @@ class SessionThread:
             changes.set_sweep_sizes(session, sizes)
             return run_sweep(session)
 
-        self._post(Activities.begin, Activity("the sweep", work))
+        self._post(ActivityRunner.begin, Activity("the sweep", work))
 
     def find_capacity(
         self, scenario: str, thresholds: Sequence[str], step_s: float, max_rate: float | None = None
     ) -> None:
-        search = partial(run_capacity, name=scenario, thresholds=thresholds, step_s=step_s, max_rate=max_rate)
-        self._post(Activities.begin, Activity("the capacity search", search))
+        search = partial(
+            run_capacity_search, scenario_name=scenario, thresholds=thresholds, step_s=step_s, max_rate=max_rate
+        )
+        self._post(ActivityRunner.begin, Activity("the capacity search", search))
 
     def reset_data(self) -> None:
-        self._post(Activities.begin, Activity("resetting the data", changes.reset_data, preparing=True))
+        self._post(ActivityRunner.begin, Activity("resetting the data", changes.reset_data, prepares_data=True))
 
     def choose_tier(self, tier: str) -> None:
         name = f"changing to tier {tier}"
-        self._post(Activities.begin, Activity(name, lambda session: changes.choose_tier(session, tier), preparing=True))
+        self._post(
+            ActivityRunner.begin, Activity(name, lambda session: changes.choose_tier(session, tier), prepares_data=True)
+        )
 
-    def confirm_seeding(self, volume: Volume) -> None:
-        self._post(Activities.confirm_seeding, volume)
+    def confirm_seeding(self, volume: SeedVolume) -> None:
+        self._post(ActivityRunner.confirm_seeding, volume)
 
     def remove_leftovers(self) -> None:
-        self._post(Activities.begin, Activity("removing leftovers", changes.remove_leftovers))
+        self._post(ActivityRunner.begin, Activity("removing leftovers", changes.remove_leftovers))
 
     def compare_data(self) -> None:
         comparison = Activity("comparing the data", lambda session: compare_and_publish_result(session.cluster))
-        self._post(Activities.begin, comparison)
+        self._post(ActivityRunner.begin, comparison)
 
     def retry(self) -> None:
         """Try again to connect to the cluster."""
-        self._post(Activities.begin, _FIND_CLUSTER_ACTIVITY)
+        self._post(ActivityRunner.begin, _FIND_CLUSTER_ACTIVITY)
 
     def start_demo(self) -> None:
-        self._post(Activities.begin_instead_of_opening, _START_DEMO_ACTIVITY)
+        self._post(ActivityRunner.begin_cancelling_connect, _START_DEMO_ACTIVITY)
 
     def stop(self) -> None:
-        self._post(Activities.stop)
+        self._post(ActivityRunner.stop)
 
     # -- commands: beside an activity
 
@@ -177,7 +185,8 @@ class SessionThread:
     ) -> None:
         """Override these settings for the next runs."""
         self._post(
-            Activities.do_at_once, lambda session: changes.override(session, users, duration_s, payload_bytes, rate)
+            ActivityRunner.run_short_command,
+            lambda session: changes.override_run_settings(session, users, duration_s, payload_bytes, rate),
         )
 
     def vary(
@@ -190,24 +199,29 @@ class SessionThread:
     ) -> None:
         """Set the user counts, payload sizes and rates of a series (empty: not varied), its warm-up and its repeats."""
         self._post(
-            Activities.do_at_once,
-            lambda session: changes.vary(session, user_steps, payload_steps, warmup_s, repeat, rate_steps),
+            ActivityRunner.run_short_command,
+            lambda session: changes.set_series_options(
+                session, user_steps, payload_steps, warmup_s, repeat, rate_steps
+            ),
         )
 
     def set_routing(self, routing: str | None, keepalive_s: float) -> None:
-        self._post(Activities.do_at_once, lambda session: changes.set_routing(session, routing, keepalive_s))
+        self._post(ActivityRunner.run_short_command, lambda session: changes.set_routing(session, routing, keepalive_s))
 
     def change_rate(self, factor: float) -> None:
-        self._post(Activities.do_at_once, lambda session: changes.change_rate(session, factor))
+        self._post(ActivityRunner.run_short_command, lambda session: changes.change_rate(session, factor))
 
     def cause_fault(self, kind: FaultKind, node: str, peer: str = "") -> None:
         # Another node may have failed while the confirmation was open.
         warned, self._fault_previewed_as_losing_quorum = self._fault_previewed_as_losing_quorum == (kind, node), None
-        self._post(Activities.cause_fault, kind, node, not warned, peer)
+        self._post(ActivityRunner.cause_fault, kind, node, not warned, peer)
 
     def revive(self) -> None:
         """Undo all faults, and restart demo nodes that exited."""
-        self._post(Activities.do_at_once, lambda session: session.cluster.incidents.tracker.revive(by=BY_USER))
+        self._post(
+            ActivityRunner.run_short_command,
+            lambda session: session.cluster.incidents.fault_tracker.undo_all(by=BY_USER),
+        )
 
     # -- commands: on the caller's thread
 

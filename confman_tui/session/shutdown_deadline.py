@@ -19,7 +19,7 @@ class ShutdownDeadline:
     """Runs cleanup work and cancels it when it stalls or takes too long. Used on the session's loop."""
 
     def __init__(self, clock: Clock) -> None:
-        self.hurried = asyncio.Event()
+        self.quit_during_shutdown = asyncio.Event()
         self._clock = clock
         self._progressed_at = clock()
         self._hurried_at: float | None = None
@@ -27,9 +27,9 @@ class ShutdownDeadline:
     def note_progress(self) -> None:
         self._progressed_at = self._clock()
 
-    def hurry(self) -> None:
+    def shorten_stall_timeout(self) -> None:
         self._hurried_at = self._clock()
-        self.hurried.set()
+        self.quit_during_shutdown.set()
 
     async def run_until_stalled(self, work: Coroutine[Any, Any, object], within_s: float, *, interrupted: bool) -> str:
         """Run ``work`` for at most ``within_s``; if ``interrupted`` (the user quit), only while `note_progress` keeps

@@ -25,16 +25,16 @@ def worker_plan(settings: Settings) -> WorkerPlan:
         settings.expect_workers,
         settings.master_bind,
         settings.wait_s,
-        settings.worker_token or worker_token.generated_token(),
+        settings.worker_token or worker_token.generate_token(),
     )
 
 
 def join_command_text(plan: WorkerPlan, address: str) -> str:
     """Return the command by which workers join. A token that the user set is left out, to keep it out of CI logs."""
     command = f"confman-tui worker --master {address}"
-    if plan.token == worker_token.generated_token():
-        return f"workers join: {worker_token.VARIABLE}={plan.token} {command}"
-    return f"workers join: {command} (with {worker_token.VARIABLE} as it is set here)"
+    if plan.token == worker_token.generate_token():
+        return f"workers join: {worker_token.TOKEN_VARIABLE}={plan.token} {command}"
+    return f"workers join: {command} (with {worker_token.TOKEN_VARIABLE} as it is set here)"
 
 
 def public_bind_warning(plan: WorkerPlan) -> str:
@@ -48,7 +48,7 @@ def public_bind_warning(plan: WorkerPlan) -> str:
     )
 
 
-class WorkerWait:
+class WorkerWaiter:
     """Waits for the load workers to join, before the first run and again after a worker was lost."""
 
     def __init__(self, engine: Engine, emit: Sink, clock: Clock) -> None:

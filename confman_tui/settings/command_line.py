@@ -83,7 +83,7 @@ def parse(argv: Sequence[str]) -> ParsedCommandLine:
     if context.params["help"] or context.params["help_all"]:
         from confman_tui.settings.help import help_text
 
-        write_result(help_text(command, everything=context.params["help_all"]))
+        write_result(help_text(command, all_flags=context.params["help_all"]))
         raise SystemExit(0)
     if context.params["help_keys"]:
         # Only the TUI's package knows the keys. Settings are not read, because their [keys] table may be what is
@@ -154,7 +154,7 @@ def _unknown_flag_message(option: str, argv: Sequence[str]) -> str:
     word = next((word for word in argv if word.startswith(option)), option).split("=")[0]
     known = BY_NAME.get(word.removeprefix("--"))
     if known is not None and known.env_only:
-        return f"{word} is not a flag, because other users can see command lines; set {known.env}"
+        return f"{word} is not a flag, because other users can see command lines; set {known.env_variable}"
     name = word.lstrip("-").lower()
     flags = [*(setting.flag for setting in SETTINGS if not setting.env_only), *_NON_SETTING_FLAGS]
     if name in SUBCOMMANDS and not any(flag.startswith(f"--{name}") for flag in flags):

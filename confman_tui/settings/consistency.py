@@ -8,28 +8,33 @@ from collections.abc import Iterable
 from confman_tui.core.errors import UsageError
 from confman_tui.settings import scenarios, values
 from confman_tui.settings.demo_timing import resolve_demo_timing
+from confman_tui.settings.fault_injection import (
+    COMMAND_FLAGS,
+    REQUIRED_UNDO,
+    FaultInjectionMethods,
+    has_peer_placeholder,
+)
 from confman_tui.settings.fault_kinds import LINK_FAULTS, ROLLING_RESTART, FaultKind
-from confman_tui.settings.fault_means import FLAGS, REQUIRED_UNDO, FaultMeans, has_peer_placeholder
 from confman_tui.settings.fault_schedule import RandomFaults, parse
 from confman_tui.settings.locustfiles import locustfile_scenarios
 from confman_tui.settings.options import BY_NAME, EXPORT_FORMATS, REPORT_FORMATS
 from confman_tui.settings.options.cluster import AUTO
 from confman_tui.settings.options.load import CAPACITY_SCENARIO, TRIAL_S
-from confman_tui.settings.scenarios import Reads, Routing
+from confman_tui.settings.scenarios import ReadRouting, Routing
 from confman_tui.settings.setting import (
     BENCH,
     CAPACITY,
     DEMO,
     DRILL,
     EXPORT,
-    MONITORING,
+    MONITORING_COMMANDS,
     REPORT,
     RUNS,
     STATUS,
     SWEEP,
     WORKER,
 )
-from confman_tui.settings.sources.origins import Draft, Origin, Rank
+from confman_tui.settings.sources.origins import Origin, Rank, SettingsDraft
 from confman_tui.settings.workload_file import load_workload
 from confman_tui.systems import CONFMAN, ETCD
 
@@ -55,7 +60,7 @@ _RUN_FLAGS = (
 )
 
 
-def make_consistent(draft: Draft) -> None:
+def make_consistent(draft: SettingsDraft) -> None:
     """Set the values that follow from other settings. Raise UsageError for contradictory or missing ones."""
     _resolve_workload(draft)
     _resolve_locustfiles(draft)
@@ -84,7 +89,7 @@ def make_consistent(draft: Draft) -> None:
         raise UsageError(f"--format: {draft.command} writes {allowed}; {format} is what {other} writes")
 
 
-def _resolve_read_only(draft: Draft) -> None:
+def _resolve_read_only(draft: SettingsDraft) -> None:
     values = draft.values
     if not values["read_only"]:
         if draft.given_as_flag("namespace"):
@@ -96,7 +101,7 @@ def _resolve_read_only(draft: Draft) -> None:
     if not values["namespaces"]:
         raise UsageError("--read-only needs --namespace NAME, whose keys are read")
     _refuse_flags(draft, _FLAGS_THAT_WRITE_DATA, "--read-only writes nothing, so leave {flag} out")
-    reading = tuple(name for name in scenarios.names() if scenarios.by_name(name).workload.read_only)
+    reading = tuple(name for name in scenarios.builtin_names() if scenarios.by_name(name).workload.read_only)
     writing = [name for name in values["scenario_names"] if name not in reading]
     if draft.given_as_flag("scenario") and writing:
         raise UsageError(f"--read-only: {writing[0]} writes; choose from {', '.join(reading)}")
@@ -105,7 +110,7 @@ def _resolve_read_only(draft: Draft) -> None:
     values["check_reads"] = "off"
 
 
-def _resolve_workload(draft: Draft) -> None:
+def _resolve_workload(draft: SettingsDraft) -> None:
     """Load ``--workload`` as a scenario. If scenarios come from the same source (flags, environment or file), it runs
     after them. Otherwise the source with the higher precedence decides what runs."""
     source, draft.values["workload_scenario"] = draft.values["workload"], None
@@ -118,7 +123,7 @@ def _resolve_workload(draft: Draft) -> None:
         draft.values["scenario_names"] = (*named, custom.name)
 
 
-def _resolve_locustfiles(draft: Draft) -> None:
+def _resolve_locustfiles(draft: SettingsDraft) -> None:
     """Make a scenario of each ``--locustfile``, to run after the scenarios named by the same source."""
     given = draft.values
     paths = given["locustfiles"] if draft.command in BY_NAME["locustfile"].commands else ()
@@ -132,7 +137,7 @@ def _resolve_locustfiles(draft: Draft) -> None:
         )
 
 
-def _resolve_capacity(draft: Draft) -> None:
+def _resolve_capacity(draft: SettingsDraft) -> None:
     if draft.command != CAPACITY:
         return
     values, names = draft.values, draft.values["scenario_names"]
@@ -147,7 +152,7 @@ def _resolve_capacity(draft: Draft) -> None:
         draft.origins["step"] = Origin(Rank.DEFAULT, "default of capacity", f"{TRIAL_S:g}s")
 
 
-def _resolve_scenarios(draft: Draft) -> None:
+def _resolve_scenarios(draft: SettingsDraft) -> None:
     if draft.command == RUNS:
         # With this command the flag selects saved runs; values from the environment or the file are for new runs.
         for name in ("scenario", "label"):
@@ -157,7 +162,7 @@ def _resolve_scenarios(draft: Draft) -> None:
         return
     own = (draft.values["workload_scenario"], *draft.values["locustfile_scenarios"])
     workloads = dict.fromkeys(one.name for one in (*scenarios.PRESETS, *own) if one)
-    known = values.choice((*scenarios.names(), *scenarios.GROUPS, *workloads))
+    known = values.choice((*scenarios.builtin_names(), *scenarios.GROUPS, *workloads))
     try:
         names = list(dict.fromkeys(map(known, draft.values["scenario_names"])))
     except ValueError as error:
@@ -169,7 +174,7 @@ def _resolve_scenarios(draft: Draft) -> None:
     draft.values["scenario_names"] = tuple(names)
 
 
-def _resolve_drill_load(draft: Draft) -> None:
+def _resolve_drill_load(draft: SettingsDraft) -> None:
     """Choose a drill's scenario, from flags only: scenarios from other sources are for benchmarks."""
     if draft.command != DRILL or not (draft.given_as_flag("scenario") or draft.given_as_flag("locustfile")):
         return
@@ -182,14 +187,14 @@ def _resolve_drill_load(draft: Draft) -> None:
     draft.values["workload_scenario"] = own.get(name) or scenarios.by_name(name)
 
 
-def _resolve_cluster(draft: Draft) -> None:
+def _resolve_cluster(draft: SettingsDraft) -> None:
     """Choose the demo or a cluster given by address, by source precedence. Raise UsageError if the sources tie."""
     if draft.command == DEMO:
         draft.values["demo"] = True
         return
     if draft.command == WORKER:
         return  # for a worker, the nodes only limit where it may send
-    if draft.command in MONITORING and draft.values["demo"] and not draft.given_as_flag("demo"):
+    if draft.command in MONITORING_COMMANDS and draft.values["demo"] and not draft.given_as_flag("demo"):
         # A setting that was meant for benchmarks must not make a health check report on a demo cluster.
         draft.use_default("demo", draft.rank("demo"), f"{draft.command} takes --demo only as a flag")
     if draft.command == STATUS:
@@ -218,7 +223,7 @@ def _resolve_cluster(draft: Draft) -> None:
         draft.use_default(name, demo, "the demo cluster's own")
 
 
-def _add_url_schemes(draft: Draft) -> None:
+def _add_url_schemes(draft: SettingsDraft) -> None:
     """Prefix ``HOST:PORT`` with https if any TLS setting or https endpoint is given, and otherwise with http."""
     given = {name: draft.values[name] for name in ("host", "nodes") if draft.values[name] is not None}
     tls = any(draft.values[name] for name in ("ca_file", "cert_file", "tls_server_name", "insecure"))
@@ -226,7 +231,7 @@ def _add_url_schemes(draft: Draft) -> None:
     draft.values.update({name: values.with_scheme(text, tls=tls) for name, text in given.items()})
 
 
-def _resolve_demo_system(draft: Draft) -> None:
+def _resolve_demo_system(draft: SettingsDraft) -> None:
     values = draft.values
     if not (values["demo"] and values["system"] == ETCD.facts.name):
         _refuse_flags(draft, ["etcd"], "{flag} needs --demo and --system etcd")
@@ -239,7 +244,7 @@ def _resolve_demo_system(draft: Draft) -> None:
         values["demo_ports"] = ()  # the user's own etcd may be on the default ports
 
 
-def _needs_peer_proxy(draft: Draft) -> bool:
+def _needs_peer_proxy(draft: SettingsDraft) -> bool:
     """Return whether the demo's etcd peers must talk through a TCP proxy. It costs CPU, so it is used only to add
     latency or if network faults may be injected."""
     values = draft.values
@@ -255,7 +260,7 @@ def _needs_peer_proxy(draft: Draft) -> bool:
     )
 
 
-def _resolve_demo_ports(draft: Draft) -> None:
+def _resolve_demo_ports(draft: SettingsDraft) -> None:
     ports, count = draft.values["demo_ports"], draft.values["demo_nodes"]
     if ports is not None and len(ports) in (0, count):
         return
@@ -271,7 +276,7 @@ def _resolve_demo_ports(draft: Draft) -> None:
         )
 
 
-def _resolve_series(draft: Draft) -> None:
+def _resolve_series(draft: SettingsDraft) -> None:
     """Turn a list of users, rates or payloads into the steps of a series; only one of them may be a list."""
     values = draft.values
     _resolve_series_steps(draft, "users", "user_steps")
@@ -299,17 +304,17 @@ def _resolve_series(draft: Draft) -> None:
         values["duration_s"] = None
 
 
-def _check_routing(draft: Draft) -> None:
+def _check_routing(draft: SettingsDraft) -> None:
     routing = draft.values["routing"]
     for name in ("reads", "writes"):
-        if routing not in (None, Routing.HEALTHY) and draft.values[name] not in (None, Reads.ALL):
+        if routing not in (None, Routing.HEALTHY) and draft.values[name] not in (None, ReadRouting.ALL):
             raise UsageError(
                 f"{draft.source('routing')} {routing} uses all nodes, so it can't be combined with "
                 f"{draft.source(name)} {draft.values[name]}: give only one"
             )
 
 
-def _resolve_fault_seed(draft: Draft) -> None:
+def _resolve_fault_seed(draft: SettingsDraft) -> None:
     values = draft.values
     if not (values["faults"] or "").startswith("random:"):
         _refuse_flags(draft, ["seed"], "{flag} is for random faults: it needs --faults random:N")
@@ -317,10 +322,10 @@ def _resolve_fault_seed(draft: Draft) -> None:
         values["seed"] = secrets.randbelow(1_000_000)
 
 
-def _resolve_series_steps(draft: Draft, setting_name: str, steps_field: str) -> None:
+def _resolve_series_steps(draft: SettingsDraft, setting_name: str, steps_field: str) -> None:
     setting = BY_NAME[setting_name]
     given = draft.values[setting.field] or ()
-    if len(given) > 1 and draft.command in (*MONITORING, CAPACITY, DRILL, SWEEP):
+    if len(given) > 1 and draft.command in (*MONITORING_COMMANDS, CAPACITY, DRILL, SWEEP):
         if draft.given_as_flag(setting_name):
             raise UsageError(f"--{setting_name}: a {draft.command} takes one value; several make a series of runs")
         # A series set in the environment or the file does not apply here.
@@ -329,7 +334,7 @@ def _resolve_series_steps(draft: Draft, setting_name: str, steps_field: str) -> 
     draft.values[steps_field] = given if len(given) > 1 else ()
 
 
-def _check_bench_flags(draft: Draft) -> None:
+def _check_bench_flags(draft: SettingsDraft) -> None:
     values = draft.values
     headless, results_only = values["headless"], values["results_only"]
     if draft.given_as_flag("json") and not (headless or results_only):
@@ -353,7 +358,7 @@ def _check_bench_flags(draft: Draft) -> None:
         _refuse_flags(draft, ["entries"], "{flag} needs the command sweep, or the TUI")
 
 
-def _check_flags_that_need_another(draft: Draft) -> None:
+def _check_flags_that_need_another(draft: SettingsDraft) -> None:
     values = draft.values
     if (values["headless"] if draft.command == BENCH else draft.command in (CAPACITY, DRILL, SWEEP)) and not values[
         "demo"
@@ -369,10 +374,12 @@ def _check_flags_that_need_another(draft: Draft) -> None:
         raise UsageError("--user is for etcd; Confman takes an API key")
     if values["key_file"] and not values["cert_file"]:
         _refuse_flags(draft, ["key"], "{flag} needs --cert FILE, the certificate that it belongs to")
-    means = FaultMeans.of(values)
+    means = FaultInjectionMethods.from_settings(values)
     if values["demo"]:
         _refuse_flags(
-            draft, set(FLAGS) - {"restart-cmd"}, "{flag} is for nodes of your own; those of --demo need no command"
+            draft,
+            set(COMMAND_FLAGS) - {"restart-cmd"},
+            "{flag} is for nodes of your own; those of --demo need no command",
         )
     for kind, undoing in REQUIRED_UNDO.items():
         if kind in means.commands and undoing not in means.commands:
@@ -393,7 +400,7 @@ def _check_flags_that_need_another(draft: Draft) -> None:
         _refuse_flags(draft, ["restart-cmd"], "{flag} needs --allow-faults")
 
 
-def _refuse_flags(draft: Draft, names: Iterable[str], message: str) -> None:
+def _refuse_flags(draft: SettingsDraft, names: Iterable[str], message: str) -> None:
     """Raise UsageError if any of these settings is given as a flag, which replaces ``{flag}`` in ``message``."""
     for name in names:
         if draft.given_as_flag(name):

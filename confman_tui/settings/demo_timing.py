@@ -5,14 +5,14 @@ from __future__ import annotations
 from dataclasses import replace
 
 from confman_tui.core.errors import UsageError
-from confman_tui.settings.sources.origins import Draft
+from confman_tui.settings.sources.origins import SettingsDraft
 from confman_tui.systems import ETCD
 
 MIN_HEARTBEATS = 5
 """Minimum heartbeats per shortest election timeout; etcd refuses to start with fewer."""
 
 
-def resolve_demo_timing(draft: Draft) -> None:
+def resolve_demo_timing(draft: SettingsDraft) -> None:
     """Replace the requested times by the effective ones. Raise UsageError if they allow no stable leader."""
     values, on_etcd = draft.values, draft.values["system"] == ETCD.facts.name
     low, high = values["demo_election_timeout_ms"]

@@ -60,11 +60,11 @@ REMOVES_NODE = (*COMMON_FAULTS, *ONE_WAY_FAULTS)
 """Kinds that separate a node from the others."""
 ISOLATING_FAULTS = (FaultKind.ISOLATE, *ONE_WAY_FAULTS)
 """Kinds that separate a node but leave its process and its HTTP alone."""
-PARTIAL = (*DEGRADES_LINKS, FaultKind.PARTITION)
+PARTIAL_FAULTS = (*DEGRADES_LINKS, FaultKind.PARTITION)
 """Kinds under which the leader may remain leader."""
-ALL_FAULTS = (*REMOVES_NODE, *PARTIAL)
+ALL_FAULTS = (*REMOVES_NODE, *PARTIAL_FAULTS)
 """All faults, without the kinds that undo them."""
-LINK_FAULTS = (*ISOLATING_FAULTS, *PARTIAL)
+LINK_FAULTS = (*ISOLATING_FAULTS, *PARTIAL_FAULTS)
 UNDONE_BY = {
     **dict.fromkeys(ENDS_PROCESS, FaultKind.RESTART),
     FaultKind.PAUSE: FaultKind.RESUME,

@@ -14,6 +14,7 @@ from random import Random
 
 from confman_tui.core.quorum import quorum_of
 from confman_tui.core.text_encoding import decode_text
+from confman_tui.settings.fault_injection import FaultInjectionMethods
 from confman_tui.settings.fault_kinds import (
     ALL_FAULTS,
     ENDS_PROCESS,
@@ -22,13 +23,12 @@ from confman_tui.settings.fault_kinds import (
     UNDONE_BY,
     FaultKind,
 )
-from confman_tui.settings.fault_means import FaultMeans
 from confman_tui.settings.values import file, quote_input, seconds
 
 REVIVE = "revive"
 LEADER, FOLLOWER, MAJORITY, ALL = "leader", "follower", "majority", "all"
 NODE_TARGET_PREFIX = "node:"
-EXAMPLE = "kill leader @10s for 8s"
+EXAMPLE_SCHEDULE = "kill leader @10s for 8s"
 MAX_STEPS = 1000
 MAX_DELAY_S = 10.0
 _MAX_FILE_BYTES = 256 * 1024
@@ -72,7 +72,7 @@ class FaultStep:
         return self.at_s + (self.for_s or 0.0)
 
     @property
-    def number(self) -> int | None:
+    def node_number(self) -> int | None:
         """The N of a ``node:N`` target; None for any other target."""
         return int(self.target.removeprefix(NODE_TARGET_PREFIX)) if self.target.startswith(NODE_TARGET_PREFIX) else None
 
@@ -120,7 +120,7 @@ def parse(text: str) -> Schedule | RandomFaults:
         return RandomFaults(int(match[1]))
     steps = [_parse_step(part) for part in _split_steps(text)]
     if not steps:
-        raise ScheduleError(f"it has no steps; a step looks like {EXAMPLE}")
+        raise ScheduleError(f"it has no steps; a step looks like {EXAMPLE_SCHEDULE}")
     if len(steps) > MAX_STEPS:
         raise ScheduleError(f"it has {len(steps)} steps, and {MAX_STEPS} is the limit")
     return tuple(sorted(steps, key=lambda step: step.at_s))
@@ -160,7 +160,7 @@ def _split_steps(text: str) -> Iterator[str]:
 def _parse_step(text: str) -> FaultStep:
     match = _STEP.fullmatch(text)
     if match is None:
-        raise ScheduleError(f"{quote_input(text)} is not a step; a step looks like {EXAMPLE}")
+        raise ScheduleError(f"{quote_input(text)} is not a step; a step looks like {EXAMPLE_SCHEDULE}")
     verb, target = match["verb"].lower(), match["target"].lower()
     if verb not in _VERBS:
         raise ScheduleError(f"{quote_input(text)}: the faults are {', '.join(_VERBS)}")
@@ -211,19 +211,19 @@ def _format_percent(share: float) -> str:
     return f"{share * 100:.3f}".rstrip("0").rstrip(".") + "%"
 
 
-def check(schedule: Schedule, means: FaultMeans, *, nodes: int, ends_s: float | None) -> None:
+def check(schedule: Schedule, methods: FaultInjectionMethods, *, nodes: int, ends_s: float | None) -> None:
     """Raise ScheduleError for the first step that can't be carried out. ``ends_s`` is the run's end in seconds from its
     first request, or None if unknown."""
     for step in schedule:
-        if step.kind is not None and (why := means.why_unsupported(step.kind)):
+        if step.kind is not None and (why := methods.why_unsupported(step.kind)):
             raise ScheduleError(f"'{step}': {why}")
-        if (number := max(end.number or 0 for end in step.both_directions)) > nodes:
+        if (number := max(end.node_number or 0 for end in step.both_directions)) > nodes:
             raise ScheduleError(f"'{step}': there is no node {number}, the cluster has {_format_node_count(nodes)}")
         if step.peer and nodes < 3:
             raise ScheduleError(f"'{step}' needs at least three nodes, and the cluster has {_format_node_count(nodes)}")
         if nodes == 1 and step.kind in REMOVES_NODE:
             raise ScheduleError(f"'{step}' takes the cluster's only node, and a cluster without any can't be measured")
-        if step.kind in ENDS_PROCESS and step.for_s is not None and (why := means.why_unsupported(FaultKind.RESTART)):
+        if step.kind in ENDS_PROCESS and step.for_s is not None and (why := methods.why_unsupported(FaultKind.RESTART)):
             raise ScheduleError(f"'{step}': {why}, so leave for out")
         if ends_s is not None and (step.at_s >= ends_s or step.ends_s > ends_s):
             raise ScheduleError(f"'{step}' is after the end of the run, which lasts {_format_time(ends_s)} in all")
@@ -242,7 +242,7 @@ def _check_quorum(schedule: Schedule, nodes: int) -> None:
         if step.kind is None:
             lasting = [one for one in lasting if step.target not in (ALL, one.target)]
         elif step.kind in REMOVES_NODE and step.for_s is None and not _is_revived_later(schedule[number:], step):
-            if step.number is None or step.number not in [one.number for one in lasting]:
+            if step.node_number is None or step.node_number not in [one.node_number for one in lasting]:
                 lasting.append(step)
             taken = sum(quorum_of(nodes) if one.target == MAJORITY else 1 for one in lasting)
             if nodes - taken < quorum_of(nodes):
@@ -259,7 +259,7 @@ def _is_revived_later(later: Schedule, step: FaultStep) -> bool:
     return any(one.kind is None and one.target in (ALL, step.target) for one in later)
 
 
-def random_schedule(count: int, seed: int, length_s: float, nodes: int, means: FaultMeans) -> Schedule:
+def random_schedule(count: int, seed: int, length_s: float, nodes: int, means: FaultInjectionMethods) -> Schedule:
     """Return a reproducible schedule of random faults that don't overlap. Raise ScheduleError if they don't fit."""
     slot = length_s / count
     if slot < _MIN_S_PER_RANDOM_FAULT or nodes < 2:
@@ -277,7 +277,7 @@ def random_schedule(count: int, seed: int, length_s: float, nodes: int, means: F
         FaultKind.SLOW,
         FaultKind.LOSE,
     )
-    if not means.links:
+    if not means.relays_messages:
         known = known[:2]  # a seed keeps the schedule that it gave before etcd had link faults
     # where nothing is possible, `check` says why
     kinds = [

@@ -115,8 +115,8 @@ _MANUAL_TOPIC_BY_COMMAND = {
 _FLAG_WIDTH = 26
 
 
-def help_text(command: str, *, everything: bool = False) -> str:
-    short = () if everything else _COMMON_FLAGS.get(command, ())
+def help_text(command: str, *, all_flags: bool = False) -> str:
+    short = () if all_flags else _COMMON_FLAGS.get(command, ())
     formatter = click.HelpFormatter(max_width=10_000)
     general = [("-h, --help", "show this help message and exit")]
     if command in _COMMON_FLAGS:
@@ -154,7 +154,7 @@ def help_text(command: str, *, everything: bool = False) -> str:
     for name, rows in [*groups, ("options", general)] if short else [("options", general), *groups]:
         with formatter.section(name):
             formatter.write_dl([(f"{left:<{width}}", right) for left, right in rows], col_max=width)
-    if everything or not short:
+    if all_flags or not short:
         more = f"\nEnvironment variables and exit codes: {PROGRAM} --help-all"
         formatter.write(_environment_and_exit_codes_text() if command == BENCH else more)
     return formatter.getvalue()
@@ -179,7 +179,7 @@ def flag_row(setting: Setting, command: str) -> tuple[str, str]:
     """Return a setting's row in the help: (flag with its metavar, description)."""
     text = setting.help
     if setting.env_only:
-        return str(setting.env), text
+        return str(setting.env_variable), text
     if own := HELP_OVERRIDES.get(command, {}).get(setting.name):
         text = own
     elif setting.default is not None and not setting.switch and not setting.secret:
@@ -190,7 +190,9 @@ def flag_row(setting: Setting, command: str) -> tuple[str, str]:
 
 
 def _environment_and_exit_codes_text() -> str:
-    variables = [(setting.env, setting.flag) for setting in SETTINGS if setting.env and not setting.env_only]
+    variables = [
+        (setting.env_variable, setting.flag) for setting in SETTINGS if setting.env_variable and not setting.env_only
+    ]
     width = max(len(name) for name, _ in variables)
     lines = ["", "environment variables (precedence: flags, environment, settings file):"]
     lines += [f"  {name:<{width}}  {flag}" for name, flag in variables]

@@ -14,17 +14,19 @@ from confman_tui.settings.workload import Workload
 from confman_tui.settings.workload_file import scenario_name_from_stem
 
 DEFAULT_USERS, DEFAULT_DURATION_S = 10, 15.0
-KEYS = ascii_uppercase
+LOCUSTFILE_HOTKEYS = ascii_uppercase
 """The keyboard keys that start the locustfiles in the TUI, in order."""
 
 
 def locustfile_scenarios(paths: Iterable[str], workload: Scenario | None) -> tuple[Scenario, ...]:
     """Return a scenario for each file. Raises UsageError if one is missing, or would share its name with another."""
     files = dict.fromkeys(Path(path).absolute() for path in paths)
-    if len(files) > len(KEYS):
-        raise UsageError(f"--locustfile: {len(files)} files are too many; at most {len(KEYS)} are allowed")
+    if len(files) > len(LOCUSTFILE_HOTKEYS):
+        raise UsageError(
+            f"--locustfile: {len(files)} files are too many; at most {len(LOCUSTFILE_HOTKEYS)} are allowed"
+        )
     taken, found = {workload.name: "--workload"} if workload else {}, []
-    for key, path in zip(KEYS, files, strict=False):
+    for key, path in zip(LOCUSTFILE_HOTKEYS, files, strict=False):
         if not (path.suffix == ".py" and os.path.isfile(path)):  # noqa: PTH113 (it never raises)
             raise UsageError(f"--locustfile: {path} is not a Python file; name an existing .py file")
         name = scenario_name_from_stem(path.stem)

@@ -13,13 +13,13 @@ from confman_tui.settings.consistency import make_consistent
 from confman_tui.settings.options import SETTINGS, Settings
 from confman_tui.settings.setting import BENCH, CLEAN, Setting
 from confman_tui.settings.sources import settings_file
-from confman_tui.settings.sources.origins import Draft, Origin, Rank
+from confman_tui.settings.sources.origins import Origin, Rank, SettingsDraft
 from confman_tui.settings.sources.precedence import Flags, origins_of
 from confman_tui.settings.sources.settings_file import FileSettings
 from confman_tui.settings.themes import THEMES
 from confman_tui.settings.values import closest, quote_input
 
-__all__ = ["Flags", "ResolvedSettings", "check_keys", "from_fields", "resolve"]
+__all__ = ["Flags", "ResolvedSettings", "check_key_bindings", "from_fields", "resolve"]
 
 
 @dataclass(frozen=True, slots=True)
@@ -60,16 +60,16 @@ def resolve(
     environ: Mapping[str, str],
     config_file: Path | None = None,
     remembered_theme: str | None = None,
-    words: tuple[str, ...] = (),
+    arguments: tuple[str, ...] = (),
 ) -> ResolvedSettings:
     """Determine every setting, or raise UsageError naming the flag, variable or file at fault. An empty variable counts
-    as unset. ``config_file`` is the default settings file (None: none); ``words`` are the positional arguments."""
+    as unset. ``config_file`` is the default settings file (None: none); ``arguments`` are the positional arguments."""
     if "config" in flags:
         config_file = _existing_config_file(str(flags["config"]))
     file = settings_file.read(config_file) if config_file is not None else FileSettings()
     environ = {name: value.rstrip("\r\n") for name, value in environ.items()}  # from a file with Windows line endings
     origins = origins_of(flags, environ, file, config_file)
-    draft = Draft(command, {}, {})
+    draft = SettingsDraft(command, {}, {})
     for setting in SETTINGS:
         origin = origins.get(setting.name) or Origin(Rank.DEFAULT, "default", setting.default)
         if setting.name == "theme" and origin.rank is Rank.DEFAULT and remembered_theme in THEMES:
@@ -81,7 +81,7 @@ def resolve(
             raise UsageError(f"{draft.source(setting.name)}: {error}") from None
     make_consistent(draft)
     clean_tier = draft.values["tier"] if command == CLEAN and draft.given_as_flag("tier") else None
-    settings = Settings(command=command, words=words, keys=dict(file.keys), clean_tier=clean_tier, **draft.values)
+    settings = Settings(command=command, words=arguments, keys=dict(file.keys), clean_tier=clean_tier, **draft.values)
     return ResolvedSettings(settings, draft.origins, config_file)
 
 
@@ -107,11 +107,11 @@ def _existing_config_file(text: str) -> Path:
 
 def _parse_value(setting: Setting, text: str | None) -> Any:
     if setting.many:
-        return tuple(setting.parse(part) for part in setting.parts(text)) if text is not None else ()
+        return tuple(setting.parse(part) for part in setting.split_values(text)) if text is not None else ()
     return setting.parse(text) if text is not None else None
 
 
-def check_keys(resolved: ResolvedSettings, known: Collection[str]) -> None:
+def check_key_bindings(resolved: ResolvedSettings, known: Collection[str]) -> None:
     """Raise UsageError if the ``[keys]`` table has a binding ID that is not among the TUI's ``known`` ones."""
     for binding in resolved.settings.keys:
         if binding not in known:

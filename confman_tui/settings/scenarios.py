@@ -14,10 +14,10 @@ class Target(StrEnum):
 
     LEADER = "leader"
     ANY = "any"
-    """As `Reads` determines: by default spread over the nodes that are ready."""
+    """As `ReadRouting` determines: by default spread over the nodes that are ready."""
 
 
-class Reads(StrEnum):
+class ReadRouting(StrEnum):
     """Which nodes get the requests of scenarios that need no leader: reads, and mixed reads and writes."""
 
     ALL = "all"
@@ -34,7 +34,7 @@ class Routing(StrEnum):
     """How users choose a node."""
 
     HEALTHY = "healthy"
-    """Users avoid nodes that fail health checks, and follow `Target` and `Reads`."""
+    """Users avoid nodes that fail health checks, and follow `Target` and `ReadRouting`."""
     ROUND_ROBIN = "round-robin"
     PINNED = "pinned"
     """Each user stays on one node until its connection fails."""
@@ -156,7 +156,7 @@ PRESETS: tuple[Scenario, ...] = (
 )
 
 
-def names() -> tuple[str, ...]:
+def builtin_names() -> tuple[str, ...]:
     return tuple(scenario.name for scenario in CATALOGUE)
 
 
@@ -180,5 +180,5 @@ GROUPS: dict[str, tuple[str, ...]] = {
 Confman's own benchmark script."""
 
 
-def suite() -> tuple[Scenario, ...]:
+def default_scenarios() -> tuple[Scenario, ...]:
     return tuple(scenario for scenario in CATALOGUE if scenario.in_suite)

@@ -45,12 +45,12 @@ BENCH_OR_DRILL = frozenset({BENCH, DRILL})
 BENCH_OR_SWEEP = frozenset({BENCH, SWEEP})
 LOAD_COMMANDS = frozenset({BENCH, CAPACITY, DRILL, SWEEP})
 LOAD_OR_WATCH = LOAD_COMMANDS | {WATCH}
-MONITORING = frozenset({STATUS, WATCH})
+MONITORING_COMMANDS = frozenset({STATUS, WATCH})
 """Read-only commands that need no leader."""
-POLLING_COMMANDS = LOAD_COMMANDS | MONITORING
+POLLING_COMMANDS = LOAD_COMMANDS | MONITORING_COMMANDS
 NEEDS_CLUSTER = POLLING_COMMANDS | {CLEAN}
-READS_RUNS = frozenset({RUNS, COMPARE, REPORT, REPLAY, EXPORT, CHECK})
-EVERY_COMMAND = NEEDS_CLUSTER | {DEMO, WORKER} | READS_RUNS
+SAVED_RUN_COMMANDS = frozenset({RUNS, COMPARE, REPORT, REPLAY, EXPORT, CHECK})
+EVERY_COMMAND = NEEDS_CLUSTER | {DEMO, WORKER} | SAVED_RUN_COMMANDS
 """All commands but ``docs``, which reads no settings."""
 
 PROGRAM = "confman-tui"
@@ -94,7 +94,7 @@ class Setting:
     in_file: bool = False
     """Whether the settings file may set it although it is ``env_only``."""
 
-    def parts(self, text: str) -> list[str]:
+    def split_values(self, text: str) -> list[str]:
         """Split a text at the commas between values; in thresholds, not at decimal commas or within braces."""
         return re.split(r",(?!\s*\d|[^{]*\})", text) if self.by_scenario else text.split(",")
 
@@ -103,7 +103,7 @@ class Setting:
         return f"--{self.name}"
 
     @property
-    def env(self) -> str | None:
+    def env_variable(self) -> str | None:
         return None if self.flag_only else ENV_PREFIX + self.name.upper().replace("-", "_")
 
     @property

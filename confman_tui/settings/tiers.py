@@ -44,7 +44,7 @@ TIERS: Final[Mapping[str, Tier]] = {
 _OUR_NAMESPACE_PATTERN = rf"(?a)bench-(?:{'|'.join(TIERS)})-(?:\d{{3}}|owner)|{'|'.join(SHARED_NAMESPACES)}"
 
 
-def is_ours(namespace: str) -> bool:
+def is_benchmark_namespace(namespace: str) -> bool:
     """Return whether this program creates a namespace of this name; the prefix ``bench-`` alone is not enough."""
     return re.fullmatch(_OUR_NAMESPACE_PATTERN, namespace) is not None
 
@@ -87,5 +87,5 @@ class WorkloadNamespaces(NamedTuple):
 
 
 def workload_namespaces(tier: str) -> WorkloadNamespaces:
-    """Return a tier's workload namespaces, numbered so that `is_ours` and `is_of_tier` cover them."""
+    """Return a tier's workload namespaces, numbered so that `is_benchmark_namespace` and `is_of_tier` cover them."""
     return WorkloadNamespaces(*(f"bench-{tier}-{number}" for number in (910, 911, 912)))

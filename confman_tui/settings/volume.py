@@ -15,23 +15,25 @@ MAX_UNCONFIRMED_BYTES = 2 * 1024**3
 
 
 @dataclass(frozen=True, slots=True)
-class Volume:
+class SeedVolume:
+    """How many keys (``entries``) seeding writes to each node, and the size of their values."""
+
     entries: int
     value_bytes: int
 
     @property
-    def size(self) -> int:
+    def total_bytes(self) -> int:
         """The values' total bytes on each node."""
         return self.entries * self.value_bytes
 
     def __str__(self) -> str:
-        return f"{self.entries:,} keys of {format_size(self.value_bytes)}, {format_size(self.size)} on each node"
+        return f"{self.entries:,} keys of {format_size(self.value_bytes)}, {format_size(self.total_bytes)} on each node"
 
 
 class UnconfirmedVolumeError(UsageError):
     """Seeding would write more than `MAX_UNCONFIRMED_BYTES`, and nobody has confirmed that."""
 
-    def __init__(self, volume: Volume) -> None:
+    def __init__(self, volume: SeedVolume) -> None:
         super().__init__(
             f"seeding would write {volume}, and more than {format_size(MAX_UNCONFIRMED_BYTES)} needs --yes; "
             "or choose a smaller --tier, --payload or --entries"
@@ -39,19 +41,19 @@ class UnconfirmedVolumeError(UsageError):
         self.volume = volume
 
 
-def peak_volume(settings: Settings) -> Volume:
+def peak_volume(settings: Settings) -> SeedVolume:
     """Return the most data that the tier, a series of payloads or a sweep will seed at once."""
     tier = TIERS[settings.tier]
     usual = tier.value_bytes or settings.payload_bytes
     if settings.command == SWEEP:
-        return Volume(max(tier.keys, settings.entries[-1]), usual)
+        return SeedVolume(max(tier.keys, settings.entries[-1]), usual)
     reads = any(settings.scenario(name).write_share < 1 for name in settings.scenario_names)
-    return Volume(tier.keys, max(usual, *settings.payload_steps) if settings.payload_steps and reads else usual)
+    return SeedVolume(tier.keys, max(usual, *settings.payload_steps) if settings.payload_steps and reads else usual)
 
 
 def check(settings: Settings, confirmed_bytes: int = 0) -> None:
     """Raise UnconfirmedVolumeError if seeding would write more than both `MAX_UNCONFIRMED_BYTES` and
     ``confirmed_bytes``, unless ``--yes`` or ``--read-only`` is set."""
     volume = peak_volume(settings)
-    if volume.size > max(MAX_UNCONFIRMED_BYTES, confirmed_bytes) and not (settings.yes or settings.read_only):
+    if volume.total_bytes > max(MAX_UNCONFIRMED_BYTES, confirmed_bytes) and not (settings.yes or settings.read_only):
         raise UnconfirmedVolumeError(volume)

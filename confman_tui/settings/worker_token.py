@@ -8,7 +8,7 @@ import functools
 import re
 import secrets
 
-VARIABLE = "CONFMAN_BENCH_WORKER_TOKEN"
+TOKEN_VARIABLE = "CONFMAN_BENCH_WORKER_TOKEN"
 MIN_BYTES = 16
 _MAX_CHARS = 1024
 _MIN_DISTINCT_BYTES = 8
@@ -46,5 +46,5 @@ def _decode_hex_or_base64(text: str) -> bytes | None:
 
 
 @functools.cache
-def generated_token() -> str:
+def generate_token() -> str:
     return secrets.token_hex(MIN_BYTES)

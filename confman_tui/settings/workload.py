@@ -83,32 +83,32 @@ class Workload:
         weights = {OperationKind.GET: 1.0 - write_share, OperationKind.PUT: write_share}
         return cls({kind: weight for kind, weight in weights.items() if weight}, think_s, prefers_grpc=False)
 
-    def share(self, *kinds: OperationKind) -> float:
+    def request_share(self, *kinds: OperationKind) -> float:
         return sum(weight for kind, weight in self.mix.items() if kind in kinds) / sum(self.mix.values())
 
     @property
     def write_share(self) -> float:
-        return self.share(*WRITE_KINDS)
+        return self.request_share(*WRITE_KINDS)
 
     @property
-    def seeded_keys(self) -> int:
-        return self.keys if self.share(*_KINDS_NEEDING_KEYS) else 0
+    def seeded_key_count(self) -> int:
+        return self.keys if self.request_share(*_KINDS_NEEDING_KEYS) else 0
 
     @property
     def read_only(self) -> bool:
         return not (self.write_share or self.keys or self.watchers or self.leases)
 
-    def sizes(self, payload_bytes: int) -> dict[int, float]:
+    def size_weights(self, payload_bytes: int) -> dict[int, float]:
         """Return the weight of each value size in bytes; ``payload_bytes`` if none is specified."""
         return dict(self.value_sizes) or {payload_bytes: 1.0}
 
-    def mean_bytes(self, payload_bytes: int) -> int:
-        sizes = self.sizes(payload_bytes)
+    def mean_value_bytes(self, payload_bytes: int) -> int:
+        sizes = self.size_weights(payload_bytes)
         return round(sum(size * weight for size, weight in sizes.items()) / sum(sizes.values()))
 
     @property
     def mix_text(self) -> str:
-        return ", ".join(f"{self.share(kind) * 100:.3g} % {kind}" for kind in self.mix)
+        return ", ".join(f"{self.request_share(kind) * 100:.3g} % {kind}" for kind in self.mix)
 
     @property
     def description(self) -> str:

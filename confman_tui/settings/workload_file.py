@@ -110,14 +110,16 @@ def _count_parser(low: int, high: int) -> Callable[[object], int]:
     def parse(value: object) -> int:
         if isinstance(value, float) and 0 < value < 1000:  # TOML reads 2.000 as 2
             raise ValueError(f"must be a whole number from {low} to {high}, without a point")
-        return values.integer(low, high)(_scalar_text(value))
+        return values.integer_parser(low, high)(_scalar_text(value))
 
     return parse
 
 
 def _parse_weight(value: object) -> float:
     text = _scalar_text(value)
-    weight = value if isinstance(value, float) else values.number(values.tidy(text).removesuffix("%").strip())
+    weight = (
+        value if isinstance(value, float) else values.number(values.normalise_input(text).removesuffix("%").strip())
+    )
     if weight is None or not 0 <= weight <= _MAX_WEIGHT:
         raise ValueError(f"{values.quote_input(text)} must be a weight from 0 to {_MAX_WEIGHT:,}")
     return float(weight)
@@ -153,7 +155,7 @@ def _parse_value_sizes(value: object) -> tuple[tuple[int, float], ...]:
 def _parse_think_time(value: object) -> tuple[float, float]:
     texts = [_scalar_text(part) for part in (value if isinstance(value, list) else [value])]
     for text in texts:
-        if values.number(values.tidy(text)):
+        if values.number(values.normalise_input(text)):
             raise ValueError(f'{values.quote_input(text)} needs a unit, as in "10ms" or "1s"')
     times = list(map(values.seconds(0.0, 60.0, "0 to 60 s", zero=True), texts))
     if len(times) not in (1, 2) or times[0] > times[-1]:
@@ -162,7 +164,7 @@ def _parse_think_time(value: object) -> tuple[float, float]:
 
 
 def _parse_name(text: str) -> str:
-    name = values.tidy(text).lower().replace("_", "-")
+    name = values.normalise_input(text).lower().replace("_", "-")
     if not re.fullmatch(r"[a-z][a-z0-9-]*", name) or len(name) > _MAX_NAME_CHARS:
         raise ValueError(
             f"{values.quote_input(text)} must be up to {_MAX_NAME_CHARS} letters (a-z), digits and "
@@ -181,7 +183,7 @@ def scenario_name_from_stem(stem: str) -> str:
 
 
 def _is_reserved_scenario_name(name: str) -> bool:
-    taken = (*scenarios.names(), *scenarios.GROUPS, scenarios.DRILL_NAME, "sweep", "watch", "capacity")
+    taken = (*scenarios.builtin_names(), *scenarios.GROUPS, scenarios.DRILL_NAME, "sweep", "watch", "capacity")
     return scenarios.name_with_users(name, 1) in {scenarios.name_with_users(other, 1) for other in taken}
 
 

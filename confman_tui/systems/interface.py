@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import NamedTuple, Protocol, TypeVar
 
-from confman_tui.core.protocol_names import protocol_remark
+from confman_tui.core.protocol_names import protocol_line
 from confman_tui.systems.vitals import HealthLimits, HealthSeries, Vitals
 
 T_co = TypeVar("T_co", covariant=True)
@@ -240,7 +240,7 @@ class Facts:
 
     def remarks_on(self, written_bytes: int, protocol: str) -> tuple[str, ...]:
         """Return the notes to show with the results of a run that wrote values of this size over this protocol."""
-        named = [protocol_remark(self.protocols[protocol])] if protocol in self.protocols else []
+        named = [protocol_line(self.protocols[protocol])] if protocol in self.protocols else []
         return (*named, *(text for min_bytes, text in self.remarks.items() if written_bytes >= min_bytes))
 
     def explain(self, outcome: Outcome) -> str:

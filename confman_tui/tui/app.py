@@ -53,7 +53,7 @@ from confman_tui.tui.lag import LagMeter
 from confman_tui.tui.mailbox import EventsArrived, QuitRequested
 from confman_tui.tui.start_options import UiOptions
 from confman_tui.tui.state import updates
-from confman_tui.tui.state.event_log import deferred_text
+from confman_tui.tui.state.event_log import deferred_run_message
 from confman_tui.tui.state.window_fitter import WindowFitter
 from confman_tui.tui.text import clean
 from confman_tui.tui.widgets.keybar import KeyBar
@@ -145,11 +145,11 @@ class ConfmanApp(
         """Quit immediately, as a second ``q`` does; safe in signal handlers."""
         if self._loop_of_app is not None:
             with suppress(RuntimeError):
-                self._loop_of_app.call_soon_threadsafe(self.post_message, QuitRequested(exit_code, at_once=True))
+                self._loop_of_app.call_soon_threadsafe(self.post_message, QuitRequested(exit_code, immediately=True))
 
     def on_quit_requested(self, message: QuitRequested) -> None:
         self.signal_exit_code = message.exit_code or self.signal_exit_code
-        if message.at_once:
+        if message.immediately:
             self.quit_now()
         else:
             self.begin_quit()
@@ -179,7 +179,7 @@ class ConfmanApp(
     def take_events(self) -> Iterable[tuple[float, Event]]:
         """Remove and return the pending events, each with its time in epoch seconds."""
         now = self.options.clock()
-        return [(now, event) for event in self.mailbox.take()]
+        return [(now, event) for event in self.mailbox.drain()]
 
     @property
     def session_ended(self) -> bool:
@@ -187,7 +187,7 @@ class ConfmanApp(
 
     def announce(self, event: Event) -> None:
         """Show a toast for an important event, or open the dialog that the event calls for."""
-        if isinstance(event, NoticeGiven) and self.closing_since is not None:
+        if isinstance(event, NoticeGiven) and self.quit_started_at is not None:
             self.shutdown_problems.append(event.text)
         if isinstance(event, NoticeGiven) and event.level is not Level.INFO:
             self.toast(event.text, "error" if event.level is Level.ERROR else "warning")
@@ -204,10 +204,10 @@ class ConfmanApp(
             for threshold in event.broken:
                 self.toast(f"{event.scenario}: {threshold_failure_text(threshold)}", "warning")
         elif isinstance(event, RunDeferred | DeferredRunDropped):
-            self.toast(f"{deferred_text(event, self.shown_key('stop'))}.")
+            self.toast(f"{deferred_run_message(event, self.shown_key('stop'))}.")
         elif isinstance(event, SweepRefused):
             self.toast(self._sweep_refusal_text(event), "warning")
-        elif self.closing_since is not None:
+        elif self.quit_started_at is not None:
             return  # nobody reads a dialog now
         elif isinstance(event, ConfirmationNeeded):
             self.confirm_seeding(event.volume)
@@ -225,16 +225,16 @@ class ConfmanApp(
 
     def _tick(self) -> None:
         self._ticks += 1
-        steady = self.state.steady and self.closing_since is None
+        steady = self.state.steady and self.quit_started_at is None
         moving = not steady and (
-            self.state.busy or self.state.open_downtime is not None or self.closing_since is not None
+            self.state.busy or self.state.open_downtime is not None or self.quit_started_at is not None
         )
         whole = self._ticks % SECOND_TICKS == 0
         # during a steady run, each new second is drawn when it comes
-        due = whole and not (steady and self.loop_time() - self._text_drawn_at < MAX_STEADY_REDRAW_GAP_S)
+        due = whole and not (steady and self.event_loop_time() - self._text_drawn_at < MAX_STEADY_REDRAW_GAP_S)
         if moving or due:
             self.on_events_arrived(EventsArrived(draw_gauges=True))
-        self.watch_leaving()
+        self.enforce_quit_timeout()
         if whole:
             self.session.report_tui_lag(self._lag.worst())
         if self.frozen_frame is None and not self.session_ended:

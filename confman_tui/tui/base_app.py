@@ -32,7 +32,7 @@ from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.ui_state import UiState, initial_state
 from confman_tui.tui.terminal import capabilities
 from confman_tui.tui.text import clean
-from confman_tui.tui.textual_hacks import CrashKeepingApp, write_only_changes
+from confman_tui.tui.textual_hacks import CrashRecordingApp, write_only_changes
 
 MIN_REDRAW_GAP_S = 0.05
 GRAPH_WAIT_S = 0.1
@@ -51,7 +51,7 @@ class Panes(Flag):
     ALL = TEXT | LANES | GRAPHS
 
 
-class BaseApp(CrashKeepingApp):
+class BaseApp(CrashRecordingApp):
     """Holds the state, the history and the dashboard that shows them. Raises `UsageError` for a bad keymap."""
 
     TITLE = "confman-tui"
@@ -79,7 +79,7 @@ class BaseApp(CrashKeepingApp):
         """The fault kind and number of rounds for the next election drill."""
         self.sweep_sizes = options.sweep_sizes
         self.frozen_frame: Frame | None = None
-        self.closing_since: float | None = None
+        self.quit_started_at: float | None = None
         self._lag = lag or LagMeter()
         self._text_drawn_at = 0.0
         self._draw_scheduled = False
@@ -137,17 +137,17 @@ class BaseApp(CrashKeepingApp):
             graphs_shown=board.graphs_shown,
             log_shown=board.plan is None or board.plan.log > 0,
             live=self.window.live,
-            quitting=self.closing_since is not None,
-            selected=board.selected(self.state),
+            quitting=self.quit_started_at is not None,
+            selected_row=board.selected_row(self.state),
         )
 
-    def frame(self) -> Frame:
-        behind = None if self.frozen_frame is None else self.state.events - self.frozen_frame.state.events
+    def current_frame(self) -> Frame:
+        behind = None if self.frozen_frame is None else self.state.event_count - self.frozen_frame.state.event_count
         now = self.options.clock()
-        return Frame(self.state, self.history, now, behind, self._lag.worst(), self.closing_since)
+        return Frame(self.state, self.history, now, behind, self._lag.worst(), self.quit_started_at)
 
     def draw_soon(self) -> None:
-        gap = self.loop_time() - self._text_drawn_at
+        gap = self.event_loop_time() - self._text_drawn_at
         if gap >= MIN_REDRAW_GAP_S:
             self.draw(Panes.ALL)
         elif not self._draw_scheduled:
@@ -161,12 +161,12 @@ class BaseApp(CrashKeepingApp):
         board = self.dashboard
         if not (self.is_running and board.is_attached):
             return
-        live = self.frame()
+        live = self.current_frame()
         shown = self.frozen_frame or live
         axis = self.window.axis(shown.now)
         with self.batch_update():
             if Panes.TEXT in panes:
-                self._text_drawn_at = self.loop_time()
+                self._text_drawn_at = self.event_loop_time()
                 board.show(shown, live, self.key_hints())
             if Panes.LANES in panes:
                 board.show_timeline(shown, axis)
@@ -176,5 +176,5 @@ class BaseApp(CrashKeepingApp):
                 board.show_histogram(shown)
 
     @staticmethod
-    def loop_time() -> float:
+    def event_loop_time() -> float:
         return asyncio.get_running_loop().time()

@@ -82,7 +82,7 @@ class ThemeStyles:
         self.good = _COLORS_BY_MEANING[dark]["serves"]
         self.warn = _COLORS_BY_MEANING[dark]["waits"]
         self.alarm = _COLORS_BY_MEANING[dark]["lost"]
-        self.band = roles["band"]
+        self.downtime_color = roles["band"]
         self.accent = _COLORS_BY_MEANING[dark]["elected"]
 
     def term(self, term: int | None) -> str:
@@ -97,6 +97,6 @@ class ThemeStyles:
     def tone(self, tone: Tone) -> str:
         return {"good": self.good, "bad": f"bold {self.alarm}", "warn": self.warn, "plain": self.text}[tone]
 
-    def pill(self, color: str) -> str:
+    def badge(self, color: str) -> str:
         """Return the style of a badge: bold text on a background of ``color``."""
         return f"bold {'#101418' if self.dark else '#ffffff'} on {color}"

@@ -16,7 +16,7 @@ from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.text import clean, fit, wrap
 
-STEPS = tuple((word, glyph, field) for (field, word), glyph in zip(election_text.STEPS, "░▒▓█▃", strict=True))
+STEPS = tuple((word, glyph, field) for (field, word), glyph in zip(election_text.CHARTED_PHASES, "░▒▓█▃", strict=True))
 """For each step: its name, the glyph that fills the bar up to the step, and its field of `Election`."""
 MAX_BAR_WIDTH = 72
 _LAST_STEP = STEPS[-1][0]
@@ -29,7 +29,7 @@ _MAX_EVIDENCE_LINES = 6
 class CardStep:
     """A step of an election, reached ``after_s`` seconds after its start; ``glyph`` fills the bar up to the step."""
 
-    word: str
+    label: str
     glyph: str
     after_s: float
 
@@ -56,7 +56,7 @@ def bar(
     election: Election, width: int, look: ThemeStyles, *, full_bar_s: float = 0.0, now: float | None = None
 ) -> Content:
     """Draw the steps as a bar, up to ``now`` if ongoing. ``width`` spans ``full_bar_s`` (0: the whole election)."""
-    ends = [(STEPS[place][:2], end) for place, end in election_text.step_ends(election).items()]
+    ends = [(STEPS[place][:2], end) for place, end in election_text.phase_end_times(election).items()]
     if now is not None:
         ends.append((awaited_step(election), max([now - election.origin, *(after for _, after in ends)])))
     whole = full_bar_s or max((after for _, after in ends), default=0.0)
@@ -67,7 +67,7 @@ def bar(
     for (word, glyph), after in ends:
         end = min(round(after / whole * width), width)
         if end > drawn:
-            spans.append((glyph * (end - drawn), look.good if word == _LAST_STEP else look.band))
+            spans.append((glyph * (end - drawn), look.good if word == _LAST_STEP else look.downtime_color))
             drawn = end
     return Content.assemble(*spans)
 
@@ -77,14 +77,14 @@ def step_lines(
 ) -> list[Content]:
     """Return each step's name and seconds, wrapped to ``width``. ``last`` is a (text, style) to append."""
     parts = [
-        (f"{step.glyph} ", f"{step.word} {numbers.short_seconds(step.after_s)}", step.word)
+        (f"{step.glyph} ", f"{step.label} {numbers.short_seconds(step.after_s)}", step.label)
         for step in observed_steps(election)
     ]
     if ongoing:
         word, glyph = awaited_step(election)
         parts.append((f"{glyph} ", f"{word} …", word))
     pieces = [
-        Content.assemble((glyph, look.good if word == _LAST_STEP else look.band), (wording, look.text))
+        Content.assemble((glyph, look.good if word == _LAST_STEP else look.downtime_color), (wording, look.text))
         for glyph, wording, word in parts
     ]
     if last[0]:
@@ -103,7 +103,7 @@ def step_lines(
     return [*lines, line] if used else lines
 
 
-def cause(election: Election, names: Mapping[str, str]) -> str:
+def cause_label(election: Election, names: Mapping[str, str]) -> str:
     return election_text.short_cause(election, lambda node: name_of(node, names))
 
 
@@ -127,8 +127,8 @@ def _downtime_text(election: Election) -> str:
 
 
 def election_summary_text(election: Election, names: Mapping[str, str], *, ongoing: bool = False) -> str:
-    steps = ", ".join(f"{step.word} {numbers.short_seconds(step.after_s)}" for step in observed_steps(election))
-    head = ("" if election.stalled else "election after ") + cause(election, names)
+    steps = ", ".join(f"{step.label} {numbers.short_seconds(step.after_s)}" for step in observed_steps(election))
+    head = ("" if election.stalled else "election after ") + cause_label(election, names)
     if election.cause is ElectionCause.SPURIOUS:
         head = f"spurious election, {name_of(election.old_leader, names)}"
     head += f" {outcome(election, names, ongoing=ongoing)}"
@@ -158,7 +158,7 @@ def card(
     if now is not None and election.first_write_s is None:
         gap = f"for {numbers.short_seconds(now - election.origin)}"
     before = head or Content("")
-    wording = clean(f"{cause(election, names)} {outcome(election, names, ongoing=ongoing)}")
+    wording = clean(f"{cause_label(election, names)} {outcome(election, names, ongoing=ongoing)}")
     first, *others = wrap(wording, width - before.cell_length, 2) or [""]
     lines = [before + Content.assemble((first, look.strong))]
     lines += [Content.assemble(" " * before.cell_length, (part, look.strong)) for part in others]
@@ -182,7 +182,7 @@ def card(
     return [*lines, *(Content(_INDENT) + line for line in below)]
 
 
-def one_line(
+def one_line_card(
     election: Election,
     names: Mapping[str, str],
     width: int,
@@ -194,7 +194,7 @@ def one_line(
     """Return a one-line card for a list: time, cause, bar and steps. The list's lines share ``full_bar_s``."""
     ongoing = now is not None
     clock = numbers.time_of_day(election.origin, 0)
-    head = clean(f"{cause(election, names)} {outcome(election, names, ongoing=ongoing)}").ljust(36)
+    head = clean(f"{cause_label(election, names)} {outcome(election, names, ongoing=ongoing)}").ljust(36)
     room = width - len(clock) - len(head) - 6
     cells = min(max(room - _STEPS_WIDTH, 8), MAX_BAR_WIDTH)
     wording = step_lines(election, room - cells, look, ongoing=ongoing)

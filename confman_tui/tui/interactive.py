@@ -14,7 +14,7 @@ from confman_tui.core.local_limits import exit_reason_of
 from confman_tui.load.locust_support.locust_setup import prepare_locust
 from confman_tui.session.cluster_access.connection import MakeDemo
 from confman_tui.session.session_thread import SessionThread
-from confman_tui.settings import ResolvedSettings, check_keys, themes
+from confman_tui.settings import ResolvedSettings, check_key_bindings, themes
 from confman_tui.settings.options.load import TRIAL_S
 from confman_tui.settings.setting import WATCH
 
@@ -41,7 +41,7 @@ def run_interactive(resolved: ResolvedSettings, make_demo: MakeDemo) -> int:
     from confman_tui.tui.run_app import run_and_report
     from confman_tui.tui.start_options import UiOptions
 
-    check_keys(resolved, binding_ids())
+    check_key_bindings(resolved, binding_ids())
     settings = resolved.settings
     session = SessionThread(settings, make_demo)
     app = ConfmanApp(
@@ -70,7 +70,7 @@ def run_interactive(resolved: ResolvedSettings, make_demo: MakeDemo) -> int:
         restore()
 
     def on_first_signal(name: str) -> None:
-        if app.closing_since is not None or tui_closed:  # the user has already quit
+        if app.quit_started_at is not None or tui_closed:  # the user has already quit
             signals.schedule_forced_exit(before_forced_exit)
             app.request_quit_now(errors.EXIT_INTERRUPTED)
             return
@@ -88,7 +88,7 @@ def run_interactive(resolved: ResolvedSettings, make_demo: MakeDemo) -> int:
             ended = session.join(SHORT_JOIN_TIMEOUT_S if app.quit_without_waiting else SESSION_JOIN_TIMEOUT_S)
             if not ended:
                 session.abandon(DEMO_SHUTDOWN_TIMEOUT_S)
-    code = _final_exit_code(app, session, ended=ended)
+    code = _final_exit_code(app, session, session_ended=ended)
     if not ended:
         # without waiting for its thread
         sys.stderr.flush()
@@ -96,11 +96,11 @@ def run_interactive(resolved: ResolvedSettings, make_demo: MakeDemo) -> int:
     return code
 
 
-def _final_exit_code(app: ConfmanApp, session: SessionThread, *, ended: bool) -> int:
+def _final_exit_code(app: ConfmanApp, session: SessionThread, *, session_ended: bool) -> int:
     from confman_tui.tui.run_app import report_exit_code
 
     reasons = app.state.exit_reasons
-    if not ended:
+    if not session_ended:
         reasons.add(errors.EXIT_INTERRUPTED, "quit before cleanup had finished", printed=True)
         if not app.quit_without_waiting:
             left = session.leftover_data_text()

@@ -9,12 +9,12 @@ from math import ceil
 MIN_WIDTH, MIN_HEIGHT = 60, 20
 """Below this size only the header, the timeline and the running row are shown."""
 
-WIDE = 110
+SIDE_BY_SIDE_WIDTH = 110
 """From this width on, graphs are side by side, and so are table and log."""
 
-CARD_WIDTH = 26
-LINE_WIDTH = 52
-CHIP_WIDTH = 19
+FULL_CARD_WIDTH = 26
+LINE_CARD_WIDTH = 52
+CHIP_CARD_WIDTH = 19
 ROOMY_WIDTH, ROOMY_HEIGHT = 160, 46
 """From this size on, the latency histogram and the last elections have panes of their own."""
 ELECTION_ROWS = 5
@@ -24,10 +24,10 @@ MIN_LOG_ROWS = 4
 MIN_GRAPH_ROWS = 6
 TABLE_ROWS, GOOD_GRAPH_ROWS = 6, 13
 """The table scrolls beyond `TABLE_ROWS` scenarios, unless the graphs can keep `GOOD_GRAPH_ROWS` rows."""
-TWO_GRAPHS_WIDTH = 80
+TWO_GRAPHS_MIN_WIDTH = 80
 
-METRICS_WIDTH = 120
-METRICS_MIN_GRAPH_ROWS = 12
+CARD_METRICS_MIN_WIDTH = 120
+CARD_METRICS_MIN_GRAPH_ROWS = 12
 
 
 class CardStyle(StrEnum):
@@ -56,51 +56,51 @@ class Plan:
     graphs: int
     graph_count: int
     """How many graphs are shown at once: 0, 1, 2 or, in `watch`, 4."""
-    graphs_beside: bool
+    graphs_side_by_side: bool
     table: int
-    """Rows of the scenario table; if 0, only the running scenario is shown, in `running` rows."""
-    running: int
+    """Rows of the scenario table; if 0, only the running scenario is shown, in `running_row` rows."""
+    running_row: int
     log: int
     log_beside: bool
     """Whether the log is next to the scenario table instead of below it."""
     last_event: int
-    keys: int
+    key_bar: int
     elections: int = 0
     histogram: bool = False
     thresholds: int = 0
 
     @property
-    def total(self) -> int:
+    def total_rows(self) -> int:
         beside = max(self.table, self.log) if self.log_beside else self.table + self.log
         return (
             self.header + self.cards + self.timeline + self.graphs + self.elections + beside
-            + self.running + self.last_event + self.keys + self.thresholds
+            + self.running_row + self.last_event + self.key_bar + self.thresholds
         )  # fmt: skip
 
 
-def plan(width: int, height: int, nodes: int, scenarios: int) -> Plan:
-    nodes = max(1, nodes)
+def plan(width: int, height: int, node_count: int, scenario_count: int) -> Plan:
+    node_count = max(1, node_count)
     if width < MIN_WIDTH or height < MIN_HEIGHT:
-        return _tiny_plan(height, nodes)
-    style, columns, card_lines = _card_layout(width, height, nodes)
-    cards = card_lines * ceil(nodes / columns)
+        return _tiny_plan(height, node_count)
+    style, columns, card_lines = _card_layout(width, height, node_count)
+    cards = card_lines * ceil(node_count / columns)
     framed = height >= 24
-    timeline = nodes + 2 + (2 if framed else 0)
-    beside = width >= WIDE
+    timeline = node_count + 2 + (2 if framed else 0)
+    beside = width >= SIDE_BY_SIDE_WIDTH
     keys = 1 if height < 32 or beside else 2
     header = 2
     fixed = header + cards + timeline + keys
     least_graph = MIN_GRAPH_ROWS + (2 if framed else 0)
-    table = min(scenarios, TABLE_ROWS) + 4
+    table = min(scenario_count, TABLE_ROWS) + 4
     least_log = 0 if beside else 5
     if height - fixed - table - least_log >= least_graph + 1:
         left = height - fixed - table - least_log
         roomy = width >= ROOMY_WIDTH and height >= ROOMY_HEIGHT and left - ELECTION_ROWS >= 2 * MIN_GRAPH_ROWS
         elections = ELECTION_ROWS if roomy else 0
         left -= elections
-        grown = max(0, (left - 18) // 3, min(scenarios - TABLE_ROWS, left - GOOD_GRAPH_ROWS))
+        grown = max(0, (left - 18) // 3, min(scenario_count - TABLE_ROWS, left - GOOD_GRAPH_ROWS))
         if not beside:
-            extra = max(0, min(grown, scenarios - TABLE_ROWS))
+            extra = max(0, min(grown, scenario_count - TABLE_ROWS))
             table, left, grown = table + extra, left - extra, grown - extra
         graphs = left - grown
         log = table + grown if beside else least_log + grown
@@ -128,12 +128,12 @@ def watch_plan(width: int, height: int, nodes: int, members: int = 0) -> Plan:
     """Return the ``watch`` command's layout. With 0 ``members`` (health unknown), node cards replace their table."""
     base = plan(width, height, nodes, 0)
     if not base.cards:
-        return replace(base, running=0, last_event=min(base.running, 1))
-    left = height - base.header - base.keys - 1
+        return replace(base, running_row=0, last_event=min(base.running_row, 1))
+    left = height - base.header - base.key_bar - 1
     cards = min(members + 3, left) if members else base.cards
     timeline = base.timeline - 1 if cards + base.timeline - 1 <= left else 0
     left += 1 - cards - timeline
-    graph, columns = MIN_GRAPH_ROWS + 2, 2 if width >= TWO_GRAPHS_WIDTH else 1
+    graph, columns = MIN_GRAPH_ROWS + 2, 2 if width >= TWO_GRAPHS_MIN_WIDTH else 1
     rows = 2 if left >= 2 * graph + MIN_LOG_ROWS else 1 if left > graph else 0
     elections = ELECTION_ROWS if left >= rows * (graph + 1) + ELECTION_ROWS + MIN_LOG_ROWS else 0
     left -= elections
@@ -144,9 +144,9 @@ def watch_plan(width: int, height: int, nodes: int, members: int = 0) -> Plan:
         timeline=timeline,
         graphs=left - (log or 1) if rows else 0,
         graph_count=rows * columns,
-        graphs_beside=columns > 1,
+        graphs_side_by_side=columns > 1,
         table=0,
-        running=0,
+        running_row=0,
         log=log,
         log_beside=False,
         last_event=int(not log),
@@ -157,8 +157,8 @@ def watch_plan(width: int, height: int, nodes: int, members: int = 0) -> Plan:
 
 def with_table(base: Plan) -> Plan:
     """Return the layout with the scenario table in place of the graphs, for a small terminal."""
-    rows = base.graphs + base.running + base.last_event
-    return replace(base, graphs=0, graph_count=0, table=rows, running=0, last_event=0)
+    rows = base.graphs + base.running_row + base.last_event
+    return replace(base, graphs=0, graph_count=0, table=rows, running_row=0, last_event=0)
 
 
 def with_reads(base: Plan) -> Plan:
@@ -172,7 +172,7 @@ def with_reads(base: Plan) -> Plan:
 
 def with_metrics(base: Plan, width: int) -> Plan:
     """Return the layout with a metrics line on the cards, if it is wide and all cards are in one row."""
-    if width < METRICS_WIDTH or base.cards != base.card_lines or base.graphs < METRICS_MIN_GRAPH_ROWS:
+    if width < CARD_METRICS_MIN_WIDTH or base.cards != base.card_lines or base.graphs < CARD_METRICS_MIN_GRAPH_ROWS:
         return base
     return replace(base, cards=base.cards + 1, card_lines=base.card_lines + 1, graphs=base.graphs - 1)
 
@@ -197,15 +197,15 @@ def with_readable_graphs(base: Plan, taken_rows: int) -> Plan:
 
 def _card_layout(width: int, height: int, nodes: int) -> tuple[CardStyle, int, int]:
     """Return the node cards' (style, number of columns, rows per card)."""
-    columns = _balanced_columns(nodes, width // CARD_WIDTH)
+    columns = _balanced_columns(nodes, width // FULL_CARD_WIDTH)
     lines = 5 if height >= 48 else 4
     even = nodes > 3 or columns == nodes
     if columns and even and height >= 34 and ceil(nodes / columns) * lines <= max(lines, height // 5):
         return CardStyle.FULL, columns, lines
-    columns = max(1, _balanced_columns(nodes, width // LINE_WIDTH))
+    columns = max(1, _balanced_columns(nodes, width // LINE_CARD_WIDTH))
     if ceil(nodes / columns) <= max(3, height // 8):
         return CardStyle.LINE, columns, 1
-    return CardStyle.CHIP, max(1, _balanced_columns(nodes, width // CHIP_WIDTH)), 1
+    return CardStyle.CHIP, max(1, _balanced_columns(nodes, width // CHIP_CARD_WIDTH)), 1
 
 
 def _balanced_columns(nodes: int, max_columns: int) -> int:

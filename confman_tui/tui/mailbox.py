@@ -36,11 +36,11 @@ class EventsArrived(Message):
 class QuitRequested(Message):
     """A request from a signal or another thread to end the program."""
 
-    def __init__(self, exit_code: int | None, *, at_once: bool = False) -> None:
-        """With ``at_once``, the TUI closes without waiting for the session to end."""
+    def __init__(self, exit_code: int | None, *, immediately: bool = False) -> None:
+        """With ``immediately``, the TUI closes without waiting for the session to end."""
         super().__init__()
         self.exit_code = exit_code
-        self.at_once = at_once
+        self.immediately = immediately
 
 
 class Mailbox:
@@ -88,7 +88,7 @@ class Mailbox:
             event = replace(event, news=True)
         self._cluster = event
 
-    def take(self) -> list[Event]:
+    def drain(self) -> list[Event]:
         with self._lock:
             events: list[Event] = list(self._queue)
             self._queue.clear()

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from datetime import datetime
 
-from confman_tui.results.formatting import NOTHING as NOTHING
+from confman_tui.results.formatting import UNKNOWN_TEXT as UNKNOWN_TEXT
 from confman_tui.results.formatting import count as count
 from confman_tui.results.formatting import format_target_rate as format_target_rate
 from confman_tui.results.formatting import milliseconds as milliseconds
@@ -26,17 +26,17 @@ def minutes_and_seconds(seconds: float) -> str:
     return f"{hours}:{text}" if hours else text
 
 
-def time_of_day(at: float, digits: int = 2) -> str:
+def time_of_day(at: float, decimals: int = 2) -> str:
     moment = datetime.fromtimestamp(at)
     text = moment.strftime("%H:%M:%S")
-    return f"{text}.{moment.microsecond:06d}"[: 9 + digits] if digits else text
+    return f"{text}.{moment.microsecond:06d}"[: 9 + decimals] if decimals else text
 
 
-def log_time(at: float, now: float, digits: int = 2) -> str:
+def log_time(at: float, now: float, decimals: int = 2) -> str:
     """Return the time of day or, on another day than ``now``, a text like ``Fri 12:04:11``."""
     moment = datetime.fromtimestamp(at)
     if moment.date() == datetime.fromtimestamp(now).date():
-        return time_of_day(at, digits)
+        return time_of_day(at, decimals)
     return moment.strftime("%a %H:%M:%S")
 
 

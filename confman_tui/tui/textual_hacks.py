@@ -59,7 +59,7 @@ def _partial_updates_possible() -> bool:
     return True
 
 
-class CrashKeepingApp(App[int]):
+class CrashRecordingApp(App[int]):
     """Stores an unexpected exception in ``crash`` and exits with `EXIT_CRASH`, because Textual's traceback shows all
     variables, and so perhaps an API key. Unnecessary with a public hook for exceptions that end the app.
     `SHUTDOWN_ERRORS` of a closing app are ignored: Textual 8.2 raises them even for its own toasts and dialogs."""

@@ -14,15 +14,17 @@ STOPPED_GLYPH = "■"
 _GLYPH_BY_STATE = {
     State.PASSED: "✓",
     State.FAILED: "✗",
-    State.MARKED: "▲",
-    State.NOT_JUDGED: "▲",
+    State.PASSED_WITH_WARNINGS: "▲",
+    State.INCONCLUSIVE: "▲",
     State.OVER_LIMIT: "↑",
 }
 
 
 def mark(verdict: Verdict) -> str:
     """Return the glyph: ``✓`` passed, ``✗`` failed, ``▲`` warnings or inconclusive, ``■`` stopped, ``↑`` over limit."""
-    return STOPPED_GLYPH if verdict.why in (STOPPED_EARLY, STOPPED_IN_WARMUP) else _GLYPH_BY_STATE[verdict.state]
+    return (
+        STOPPED_GLYPH if verdict.main_reason in (STOPPED_EARLY, STOPPED_IN_WARMUP) else _GLYPH_BY_STATE[verdict.state]
+    )
 
 
 def style(verdict: Verdict, look: ThemeStyles) -> str:
@@ -37,7 +39,11 @@ def parts(result: ScenarioResult | DrillEnded | RunSeries, name: str, look: Them
     head = " ".join(filter(None, (mark(verdict), clean(name), verdict_prefix(verdict))))
     hit = not isinstance(result, RunSeries) and result.stall is not None and result.stall.users > 0
     # a warning's reason is dropped before write downtime and client stall are; a failure's reason never is
-    short = f"{mark(verdict)} {clean(name)} passed (warnings)" if hit and verdict.state is State.MARKED else ""
+    short = (
+        f"{mark(verdict)} {clean(name)} passed (warnings)"
+        if hit and verdict.state is State.PASSED_WITH_WARNINGS
+        else ""
+    )
     found = [Part(head, style(verdict, look), 0, short, HeadlineTopic.LOST_WRITES + 1)]
     for metric in headline_metrics(result):
         # after an incident, these matter more than throughput and latency

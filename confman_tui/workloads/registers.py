@@ -14,7 +14,7 @@ from confman_tui.cluster.states import PollKind
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import ClusterError
 from confman_tui.history.operation import NO_VALUE, Kind, Operation
-from confman_tui.history.register import GARBAGE, READER, WRITER, RegisterPace
+from confman_tui.history.register import INVALID_VALUE, READER, WRITER, RegisterPace
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.settings.tiers import REGISTER_NAMESPACE
 
@@ -46,17 +46,17 @@ class RegisterWorkload:
         self,
         client: ClusterClient,
         nodes: Sequence[str],
-        writers_nodes: Callable[[], Sequence[str]],
+        write_targets: Callable[[], Sequence[str]],
         report: Callable[[Operation], None],
         *,
         run_id: str,
         pace: RegisterPace,
         clock: Clock,
     ) -> None:
-        """``writers_nodes`` returns at least one node, the preferred first; ``report`` receives finished operations."""
+        """``write_targets`` returns at least one node, the preferred first; ``report`` receives finished operations."""
         self._client = client
         self._nodes = tuple(nodes)
-        self._write_targets = writers_nodes
+        self._write_targets = write_targets
         self._report = report
         self._run_id = run_id
         self._pace = pace
@@ -95,7 +95,7 @@ class RegisterWorkload:
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout_at(due_at):
                 await pace_changed.wait()
-        interval = 1 / (rate_per_s * (self._pace.alert_times if self._fast else 1.0))
+        interval = 1 / (rate_per_s * (self._pace.fast_rate_factor if self._fast else 1.0))
         return max(due_at, loop.time()) + interval if not pace_changed.is_set() else loop.time() + interval
 
     async def _write_and_read_back_loop(self) -> None:
@@ -142,6 +142,6 @@ class RegisterWorkload:
             outcome = WriteOutcome.REFUSED
         else:
             if entry is not None:
-                value = parse_register_value(self._run_id, entry.value) or GARBAGE
+                value = parse_register_value(self._run_id, entry.value) or INVALID_VALUE
         kind, end = Kind.REGISTER_READ, self._clock()
         self._report(Operation(kind, REGISTER_NAMESPACE, key, value, start, end, node, outcome, client=client_id))

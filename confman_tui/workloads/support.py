@@ -39,7 +39,7 @@ def unsupported_scenarios(system: System) -> tuple[str, ...]:
 
 
 def _why_values_unsupported(workload: Workload, system: System, payload_bytes: int, payload_kind: PayloadKind) -> str:
-    sizes, facts = workload.sizes(payload_bytes), system.facts
+    sizes, facts = workload.size_weights(payload_bytes), system.facts
     if workload.value_sizes and max(sizes) > facts.largest_value and not isinstance(system, LimitsValues):
         return (
             f"value_size {format_size(max(sizes))} is too large; {facts.title} takes {format_size(facts.largest_value)}"
@@ -51,6 +51,6 @@ def _why_values_unsupported(workload: Workload, system: System, payload_bytes: i
             return f"{kind} needs a value_size of at least {MIN_UNIQUE_VALUE} bytes to tell its writes apart"
     if OperationKind.OVERWRITE in workload.mix and payload_kind is PayloadKind.SAME:
         return "overwrite can't be verified with --payload-kind same; use random or json"
-    if (total := workload.keys * workload.mean_bytes(payload_bytes)) > MAX_SEEDED_BYTES:
+    if (total := workload.keys * workload.mean_value_bytes(payload_bytes)) > MAX_SEEDED_BYTES:
         return f"keys times value_size is {format_size(total)}; the limit is {format_size(MAX_SEEDED_BYTES)}"
     return ""

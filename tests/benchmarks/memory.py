@@ -254,7 +254,7 @@ async def feed(kind: str, seconds: int, rate: int, verified: int) -> dict[str, A
     from confman_tui.results.files.summary import json_document
     from confman_tui.results.tables.results_table import results_table
     from confman_tui.session.cluster_access.connection import ClusterConnection
-    from confman_tui.session.cluster_access.identify import ClusterFound
+    from confman_tui.session.cluster_access.identify import IdentifiedCluster
     from confman_tui.session.events import ScenarioStarted
     from confman_tui.session.saving.run_recorder import ScenarioRun
     from confman_tui.settings import resolve
@@ -265,7 +265,7 @@ async def feed(kind: str, seconds: int, rate: int, verified: int) -> dict[str, A
         settings = resolve("bench", {"output-dir": folder, "duration": "1h"}, {}).settings
         printer = Printer(nowhere)
         engine: Any = FedEngine(clock, seconds, rate)
-        cluster = ClusterConnection(settings, ClusterFound(NODES), None, engine, printer, asyncio.Event(), clock)
+        cluster = ClusterConnection(settings, IdentifiedCluster(NODES), None, engine, printer, asyncio.Event(), clock)
         monitor = cluster.monitor
         plan = run_plan(kind, seconds)
         run = ScenarioRun(plan, settings, 100, engine, cluster, printer, clock)
@@ -291,7 +291,7 @@ async def feed(kind: str, seconds: int, rate: int, verified: int) -> dict[str, A
             )  # fmt: skip
             used["checked"], used["lost"] = verification.checked, verification.lost
         save_history(Path(folder), RunHistory(log))
-        result = run.save(run.result(verification, ()))
+        result = run.save(run.build_result(verification, ()))
         json.dumps(json_document(cluster.summary(), "small", [result]))
         results_table([result])
         await cluster.client.aclose()

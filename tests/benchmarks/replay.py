@@ -99,7 +99,7 @@ def write(path: Path, seconds: int, requests: int) -> int:
     own = time.thread_time() - own
     writer.close()
     whole = time.process_time() - whole
-    assert not writer.lost
+    assert not writer.dropped_events
     size = path.stat().st_size
     print(f"events                 {len(events):9,} in {seconds:,} s, {requests:,} requests/s")
     print(f"write, session's thread {own / len(events) * 1e6:8.2f} µs an event")

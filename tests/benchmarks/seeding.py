@@ -20,7 +20,9 @@ from tests.benchmarks.cluster_under_test import NAMESPACES, SIZE, cluster_under_
 async def ours(system, key, leader, entries):
     async with ClusterClient(key, timeout_s=60, access=Access(system)) as client:
         began = time.perf_counter()
-        await seeding.fill(client, lambda: leader, NAMESPACES, entries, SIZE, lambda *_: None, asyncio.Event())
+        await seeding.seed_more_keys(
+            client, lambda: leader, NAMESPACES, entries, SIZE, lambda *_: None, asyncio.Event()
+        )
         return entries / (time.perf_counter() - began)
 
 

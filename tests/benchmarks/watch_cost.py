@@ -40,7 +40,7 @@ import tempfile
 from collections.abc import Sequence
 from pathlib import Path
 
-from confman_tui.settings.scenarios import names
+from confman_tui.settings.scenarios import builtin_names
 from tests.benchmarks.cluster_under_test import ClusterUnderTest, cluster_under_test
 from tests.benchmarks.watch_sides import DEFAULT_SIDES, SIDES, Figures, Length, idle_shares, nearest_rank, run_side
 
@@ -173,7 +173,7 @@ def main() -> int:
     parser.add_argument("--sides", default=",".join(DEFAULT_SIDES))
     parser.add_argument("--idle", type=int, default=15, help="seconds of watching the idle program, 0: not at all")
     arguments = parser.parse_args()
-    scenarios = _chosen(parser, "--scenarios", arguments.scenarios, names())
+    scenarios = _chosen(parser, "--scenarios", arguments.scenarios, builtin_names())
     sides = _chosen(parser, "--sides", arguments.sides, tuple(SIDES))
     if "stock" not in sides:
         parser.error("--sides must hold stock: ratios are to it")

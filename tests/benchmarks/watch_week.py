@@ -23,7 +23,7 @@ from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.cluster.watch_summary import WatchSummary
 from confman_tui.results.store.manifest import Manifest
 from confman_tui.results.store.run_folder import RunFolder
-from confman_tui.session.event_log.recording import EVENTS, Recording
+from confman_tui.session.event_log.recording import EVENT_LOG_NAME, Recording
 from confman_tui.session.event_log.replay import RecordedEvents
 from confman_tui.session.events import (
     ClusterChanged,
@@ -90,9 +90,9 @@ def main() -> int:
             recording.write(at, event)
         recording.close()
         peak, took = peak_mb(), time.process_time() - began
-        file = recording.folder.path / EVENTS
+        file = recording.folder.path / EVENT_LOG_NAME
         disk = file.stat().st_size / 1e6
-        seen = sum(state.watched.elections.values())
+        seen = sum(state.watched.election_counts.values())
         began = time.process_time()
         recorded = RecordedEvents(file)
         kept = sum(isinstance(event, ElectionMeasured) for _, event in recorded.events(0, len(recorded)))

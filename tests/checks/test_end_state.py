@@ -25,7 +25,7 @@ def test_a_healthy_cluster_and_an_ordinary_election_are_no_finding(open_outage_s
 
 def test_the_outage_comes_before_the_nodes_and_neither_changes_the_exit_code():
     finding = end_state_finding(["n2", "n3"], 8.0)
-    assert (finding.reason.code, finding.reason.word) == (0, "writes did not resume")
+    assert (finding.exit_reason.code, finding.exit_reason.word) == (0, "writes did not resume")
     assert finding.summary.startswith("no write was accepted in the last 8.0 s; n2 is down")
     assert "n3 is down" in finding.summary
 

@@ -9,7 +9,7 @@ from confman_tui.checks.run_history import RunHistory
 from confman_tui.checks.watches import check_watches
 from confman_tui.history.log import OperationLog
 from confman_tui.history.operation import Kind, Operation
-from confman_tui.history.stream_records import FINAL, MAX_SAMPLES, StreamSample, announcement, append_bounded
+from confman_tui.history.stream_records import FINAL, MAX_SAMPLES, StreamSample, append_bounded, client_count_marker
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.systems.streams.interface import LeaseState
 
@@ -34,7 +34,7 @@ def event(number, client=0, end=None, **more):
 
 def watched(*deliveries, acknowledged=ALL, every_event=True):
     """Number n is written at second n with revision 10 n; each watcher gets these numbers or operations."""
-    operations = [announcement(Kind.WATCH_OPEN, len(deliveries), 0, every_event=every_event)]
+    operations = [client_count_marker(Kind.WATCH_OPEN, len(deliveries), 0, every_event=every_event)]
     operations += [op(Kind.WATCH_PUT, n, value=n, revision=10 * n, client=FINAL * (n == 5)) for n in acknowledged]
     for client, items in enumerate(deliveries):
         operations.append(op(Kind.WATCH_OPEN, 0, revision=9, client=client))
@@ -108,7 +108,7 @@ def test_a_stalled_write_counts_for_no_member():
 
 def held(*operations):
     """A lease of 5 s whose renewal was sent at second 2 and acknowledged at second 3."""
-    granted = [announcement(Kind.LEASE_GRANT, 1, 0), op(Kind.LEASE_GRANT, 0, revision=5)]
+    granted = [client_count_marker(Kind.LEASE_GRANT, 1, 0), op(Kind.LEASE_GRANT, 0, revision=5)]
     return [*granted, op(Kind.LEASE_RENEW, 2, 3, revision=5), *operations]
 
 

@@ -18,8 +18,8 @@ from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.leader_requests import LeaderRequests
 from confman_tui.core.errors import ConfmanTuiError
 from confman_tui.systems.interface import Access, Account
-from confman_tui.workloads.data.lease import owners
-from confman_tui.workloads.data.removal import survey
+from confman_tui.workloads.data.lease import tier_owners
+from confman_tui.workloads.data.removal import take_inventory
 from confman_tui.workloads.data.seeding import reset_to_seeded
 from tests.support.hostile_node import Reply, bomb, hostile
 from tests.support.keys import ADMIN
@@ -125,14 +125,14 @@ ASKS: list[Ask] = [
     lambda client, node: client.list_entries(node, "n"),
     lambda client, node: client.count_entries(node),
     lambda client, node: client.attempt_put(node, "n", "k", "v", LIMIT_S),
-    lambda client, node: survey(client, node),
-    lambda client, node: owners(client, node, ["small"]),
+    lambda client, node: take_inventory(client, node),
+    lambda client, node: tier_owners(client, node, ["small"]),
     lambda client, node: LeaderRequests(lambda: node, stall_timeout_s=LIMIT_S).run_on_leader(
         lambda leader: client.put_namespace(leader, "n")
     ),
     lambda client, node: poll_once((node,), deadline_s=LIMIT_S),
     lambda client, node: client.status(node),
-    lambda client, node: client.database(node),
+    lambda client, node: client.database_usage(node),
     lambda client, node: client.members(node),
     _each,
     _remember,

@@ -66,7 +66,7 @@ async def test_a_body_without_an_end_is_left_unread(ask):
         with pytest.raises(OversizedError, match=r"answers with more than 6\d(\.\d+)? KB"):
             await ask(client, node.url)
         await node.server.all_closed()
-        assert node.sent < bounds.entry_bytes(1024) + SPARE
+        assert node.sent < bounds.value_response_limit(1024) + SPARE
 
 
 @pytest.mark.parametrize("ask", LISTS.values(), ids=LISTS)

@@ -6,7 +6,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from confman_tui.clients.redirects import NO_LOCATION, format_location, target_of
+from confman_tui.clients.redirects import NO_LOCATION_TEXT, format_location, target_of
 
 NODES = ("http://127.0.0.1:6100", "http://127.0.0.1:6200", "http://conf-3.example:80")
 ASKED = "http://127.0.0.1:6200/api/v1/namespaces/a/config/b"
@@ -101,7 +101,7 @@ def test_a_name_that_nodes_use_means_the_configured_node_alone():
 @pytest.mark.parametrize(
     ("location", "shown"),
     [
-        ("", NO_LOCATION),
+        ("", NO_LOCATION_TEXT),
         ("http://Foreign/a?token=secret#x", "http://foreign:80"),
         ("http://user:word@foreign:81/a", "http://foreign:81"),
         ("http://user:w?rd@foreign/a?b", "foreign/a"),

@@ -48,25 +48,25 @@ FOLLOWS = view().node(C)
 )
 def test_a_node_has_caught_up_when_it_is_ready_and_in_its_leaders_term(node, why):
     assert why_behind(view(node), node) == why
-    assert [one.why for one in CatchUpTracker().behind(view(node))] == ([why] if why else [])
+    assert [one.why for one in CatchUpTracker().lagging_nodes(view(node))] == ([why] if why else [])
 
 
 def test_without_a_leader_no_node_has_caught_up():
-    assert [one.why for one in CatchUpTracker().behind(view(leader=None))] == ["without a leader"] * 3
+    assert [one.why for one in CatchUpTracker().lagging_nodes(view(leader=None))] == ["without a leader"] * 3
 
 
 def test_how_long_it_has_been_behind_counts_from_when_it_began():
     catch_up = CatchUpTracker()
     unready = replace(FOLLOWS, state=NodeState.NOT_READY, ready=False, since=70.0)
-    (one,) = catch_up.behind(view(unready))
+    (one,) = catch_up.lagging_nodes(view(unready))
     assert one.describe(100.0) == "not ready for 30 s"
-    (one,) = catch_up.behind(view(unready), {C: 90.0})
+    (one,) = catch_up.lagging_nodes(view(unready), {C: 90.0})
     assert one.describe(100.0) == "not ready for 10 s", "what it was before its resume does not count"
     # A follower since long ago, in another term since this moment.
     other = replace(FOLLOWS, term=6)
-    (one,) = catch_up.behind(view(other))
+    (one,) = catch_up.lagging_nodes(view(other))
     assert one.describe(100.0) == "in another term than the leader for 0 s"
-    (one,) = catch_up.behind(view(other, at=104.0))
+    (one,) = catch_up.lagging_nodes(view(other, at=104.0))
     assert one.describe(104.0) == "in another term than the leader for 4 s"
     assert one.describe(104.0, 80.0) == "in another term than the leader for 4 s, not caught up for 24 s"
 

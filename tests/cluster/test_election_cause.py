@@ -8,9 +8,9 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from confman_tui.cluster.election_analysis.cause import (
-    GONE_S,
+    GONE_AFTER_SILENCE_S,
     LOOK_BACK_S,
-    TOO_LATE_S,
+    MIN_SILENCE_BEFORE_CAMPAIGN_S,
     ElectionEvidence,
     RecentResponses,
     diagnose_cause,
@@ -237,10 +237,10 @@ def test_no_election_is_called_spurious_whose_old_leader_may_have_been_silent(as
     assert found.evidence
     if found.cause is SPURIOUS:
         answers = [poll for poll in asked if poll.node == A and poll.kind is PollKind.ANSWER]
-        first, last = min(stood + lost, stood) - LOOK_BACK_S, stood - TOO_LATE_S
+        first, last = min(stood + lost, stood) - LOOK_BACK_S, stood - MIN_SILENCE_BEFORE_CAMPAIGN_S
         for n in range(int((last - first) / 0.1)):
             at = max(first + n * 0.1, min(poll.sent for poll in answers))
-            assert any(at <= poll.sent and poll.answered <= at + GONE_S for poll in answers), at
+            assert any(at <= poll.sent and poll.answered <= at + GONE_AFTER_SILENCE_S for poll in answers), at
 
 
 # On a system whose leaders can hand over

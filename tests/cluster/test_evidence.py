@@ -51,9 +51,9 @@ class Cluster:
             poll = replace(poll, role="leader" if leader == str(place) else "follower", vitals=vitals)
             poll = replace(poll, ready=bool(leader), listed=ListedVoters(checked, tuple(lists)))
             metrics = HealthMetrics(live_peers=tuple(f"a{peer}" for peer in peers))
-            self.tracker.take_scrape(NodeScrape(url, self.now, health=metrics))
+            self.tracker.record_scrape(NodeScrape(url, self.now, health=metrics))
         self.machine.apply(poll)
-        self.tracker.take_poll(poll)
+        self.tracker.record_poll(poll)
 
     def risk(self, kind=FaultKind.KILL):
         return quorum_risk(self.log, kind, URLS[0])
@@ -104,7 +104,7 @@ def test_no_fault_is_safe_while_the_evidence_is_unknown(cluster):
 def test_acknowledged_writes_outweigh_checks_that_time_out(cluster):
     for _ in range(6):
         cluster.run(1, n3=FAILS)
-        cluster.tracker.take_successes({URLS[2]: cluster.now})
+        cluster.tracker.record_acknowledged_writes({URLS[2]: cluster.now})
     assert (cluster.states, cluster.risk()) == ({"healthy"}, "")
 
 

@@ -8,7 +8,7 @@ from hypothesis import strategies as st
 
 from confman_tui.cluster.health.assessment import assess
 from confman_tui.cluster.health.model import MemberEvidence, MemberHealth, Role
-from confman_tui.faults.quorum import risk_of_losing
+from confman_tui.faults.quorum import quorum_risk_without
 from tests.support.health import URLS
 
 SIGN = st.sampled_from([True] * 10 + [False, None])
@@ -76,9 +76,9 @@ def test_tolerance_and_guard_agree_with_brute_force(cluster):
     assert health.tolerates == tolerance(*cluster, (True,))
     assert health.tolerates_at_most == (0 if leader_hangs else tolerance(*cluster, (True, None)))
     for place in range(len(votes)):
-        assert (risk_of_losing(health, URLS[place], {}) == "") == survives(*cluster, {place})
+        assert (quorum_risk_without(health, URLS[place], {}) == "") == survives(*cluster, {place})
     assert (health.state == "healthy") == all(False not in one for one in (*signs, links.values()))
 
 
 def test_the_guard_names_the_link():
-    assert "the link between :6200 and :6300 is down" in risk_of_losing(health_of(*FOLLOWERS_APART), URLS[0], {})
+    assert "the link between :6200 and :6300 is down" in quorum_risk_without(health_of(*FOLLOWERS_APART), URLS[0], {})

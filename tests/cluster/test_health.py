@@ -50,21 +50,21 @@ def test_state_and_tolerance_follow_from_the_voters(tracker, members, state, tol
 
 
 def test_unlisted_members_are_never_counted_as_up_but_can_be_known_to_be_down(tracker):
-    tracker.take_live_peers(URLS[0], ("a1", "a2"), 100.0)
+    tracker.record_live_peers(URLS[0], ("a1", "a2"), 100.0)
     health = tracker.assess(view_of("L??"))
     assert health.tolerates == 0
     assert health_headline(health) == "healthy: 1 of 3 voters up, 2 not observed, tolerates at most 1 more failure"
-    tracker.take_live_peers(URLS[0], ("a1",), 100.0)
+    tracker.record_live_peers(URLS[0], ("a1",), 100.0)
     health = tracker.assess(view_of("L??"))
     assert (health.state, health.findings[0].subject, health.tolerates_at_most) == ("degraded", "n3", 0)
 
 
 @pytest.mark.parametrize("error", ["memberID:1 alarm:NOSPACE ", "memberID:77  alarm:CORRUPT", "alarm:NOSPACE "])
 def test_an_alarm_lasts_until_a_member_reports_it_gone(tracker, error):
-    assert tracker.take_poll(poll_of(0, vitals_of({"errors": [error]})))
+    assert tracker.record_poll(poll_of(0, vitals_of({"errors": [error]})))
     assert tracker.assess(view_of("Lff")).state == "unavailable"
     assert tracker.assess(view_of("xxx")).alarms == (error.strip()[-7:],)
-    tracker.take_poll(poll_of(0, vitals_of({"errors": ["etcdserver: no leader", 5]})))
+    tracker.record_poll(poll_of(0, vitals_of({"errors": ["etcdserver: no leader", 5]})))
     assert tracker.assess(view_of("Lff")).findings == ()
 
 
@@ -79,14 +79,14 @@ def test_an_alarm_lasts_until_a_member_reports_it_gone(tracker, error):
     ],
 )
 def test_limits(tracker, db_bytes, fsync_ms, fsyncs, expected):
-    tracker.take_poll(poll_of(1, Vitals(db_bytes=db_bytes, db_in_use_bytes=1)))
-    tracker.take_scrape(NodeScrape(URLS[1], 100.0, health=HealthMetrics(fsync_ms, fsyncs, quota_bytes=100)))
+    tracker.record_poll(poll_of(1, Vitals(db_bytes=db_bytes, db_in_use_bytes=1)))
+    tracker.record_scrape(NodeScrape(URLS[1], 100.0, health=HealthMetrics(fsync_ms, fsyncs, quota_bytes=100)))
     assert [(one.kind, one.severity) for one in tracker.assess(view_of("Lff")).findings] == expected
 
 
 def test_a_stuck_member_lags_and_one_that_was_polled_earlier_does_not(tracker):
     for place, at, index in ((0, 99, 10_000), (1, 99, 10_000), (0, 100, 30_000), (2, 100, 10_000)):
-        tracker.take_poll(poll_of(place, Vitals(commit_index=index, applied_index=index), at))
+        tracker.record_poll(poll_of(place, Vitals(commit_index=index, applied_index=index), at))
     health = tracker.assess(view_of("Lff"))
     assert [member.lag_entries for member in health.members] == [0, 0, 20_000]
     assert (health.state, health.commits_per_s) == ("degraded", pytest.approx(20_000))
@@ -109,11 +109,11 @@ def test_counters_do_not_decrease_when_later_evidence_corrects_them():
         return [sample.value for family in families if family.type == "counter" for sample in family.samples]
 
     try:
-        watched.take(view_of("Lff", 100.0))
-        watched.take(view_of("xnn", 101.0))
+        watched.add(view_of("Lff", 100.0))
+        watched.add(view_of("xnn", 101.0))
         watched.causes[50.0] = ElectionCause.UNKNOWN
         before = counters()
-        watched.take(replace(view_of("xLf", 103.0), leader_since=102.5))
+        watched.add(replace(view_of("xLf", 103.0), leader_since=102.5))
         watched.causes[50.0] = ElectionCause.SPURIOUS
         assert watched.total_leaderless_s(103.0) == 1.5
         assert sum(before) == 1 + 2.0
@@ -125,6 +125,6 @@ def test_counters_do_not_decrease_when_later_evidence_corrects_them():
 def test_a_watch_through_a_follower_begins_without_a_leaderless_period():
     watched, unconfirmed = WatchSummary(), view_of("f??", 100.0)
     unconfirmed = replace(unconfirmed, nodes=(replace(unconfirmed.nodes[0], names_leader="n2"),))
-    watched.take(unconfirmed)
-    watched.take(replace(unconfirmed, at=100.25, leader="n2", leader_since=100.25))
+    watched.add(unconfirmed)
+    watched.add(replace(unconfirmed, at=100.25, leader="n2", leader_since=100.25))
     assert (watched.leader_ever_seen, watched.total_leaderless_s(101.0)) == (True, 0.0)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from confman_tui.cluster.polling import DEADLINE_S
+from confman_tui.cluster.polling import POLL_TIMEOUT_S
 from confman_tui.cluster.states import Fact, FactKind, NodeState, Poll
 from confman_tui.cluster.view import ViewMachine
 from tests.support.timelines import FAST, NODES, node_url, timeline, trial_polls, trials
@@ -126,7 +126,9 @@ def test_each_change_of_a_recorded_timeline_is_reported_once_and_in_time(name, e
     rest = list(facts)
     for earliest, kind, port, term in EXPECTED[name] + RESUMED.get((name, every_s), []):
         # A silent node is asked again only after its deadline, so its return can be seen that much later.
-        slack = every_s + FAST + 0.01 + (DEADLINE_S + every_s if kind in ("node_back", "follows_dead_leader") else 0)
+        slack = (
+            every_s + FAST + 0.01 + (POLL_TIMEOUT_S + every_s if kind in ("node_back", "follows_dead_leader") else 0)
+        )
         if earliest < 1.0:
             slack += 0.1  # the recordings begin within the first 0.2 s, node by node
         found = [

@@ -7,7 +7,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from confman_tui.cluster.polling_mode import (
-    FAST_PROBE_S,
+    FAST_PROBE_INTERVAL_S,
     PROBE_IDLE_S,
     PollingMode,
     WatchPace,
@@ -40,7 +40,7 @@ def calm_at(at):
     """One that became calm at that time, having seen the nodes well."""
     mode = PollingMode(at)
     for url in NODES:
-        mode.polled(poll(url, at), changed=True)
+        mode.record_poll(poll(url, at), changed=True)
     assert mode.tick(at, well(), 0.0, 0.0)
     assert not mode.fast
     return mode
@@ -50,16 +50,16 @@ def test_polling_starts_fast_and_slows_once_the_nodes_agree():
     mode = PollingMode(100.0)
     assert mode.fast
     unknown = replace(well(), leader=None, nodes=(NodeView(A), NodeView(B), NodeView(C)))
-    mode.polled(poll(A, 100.0), changed=True)
+    mode.record_poll(poll(A, 100.0), changed=True)
     assert not mode.tick(100.0, with_node(unknown, node(A, NodeState.LEADER)), 0.0, 0.0)
-    mode.polled(poll(B, 100.0), changed=True)
+    mode.record_poll(poll(B, 100.0), changed=True)
     assert mode.tick(100.1, well(), 0.0, 0.0)
 
 
 def test_after_a_troubled_start_fast_mode_ends_after_three_healthy_seconds():
     mode = PollingMode(100.0)
-    mode.polled(poll(A, 100.0, PollKind.REFUSED), changed=True)
-    mode.polled(poll(A, 101.0), changed=True)
+    mode.record_poll(poll(A, 100.0, PollKind.REFUSED), changed=True)
+    mode.record_poll(poll(A, 101.0), changed=True)
     assert not mode.tick(101.1, well(), 0.0, 0.0)
     assert not mode.tick(104.0, well(), 0.0, 0.0)
     assert mode.tick(104.2, well(), 0.0, 0.0)
@@ -77,7 +77,7 @@ def test_after_a_troubled_start_fast_mode_ends_after_three_healthy_seconds():
 )
 def test_each_sign_of_trouble_starts_fast_mode(seen, changed):
     mode = calm_at(199.0)
-    assert mode.polled(seen, changed)
+    assert mode.record_poll(seen, changed)
     assert mode.fast
     assert mode.reason.startswith(B)
 
@@ -85,7 +85,7 @@ def test_each_sign_of_trouble_starts_fast_mode(seen, changed):
 def test_an_unchanged_response_does_not_start_fast_mode():
     mode = calm_at(199.0)
     for at in range(200, 300):
-        assert not mode.polled(poll(B, float(at)), changed=False)
+        assert not mode.record_poll(poll(B, float(at)), changed=False)
     assert not mode.fast
 
 
@@ -94,22 +94,22 @@ def test_a_late_poll_starts_fast_mode_unless_the_node_was_already_down():
     assert mode.on_late_poll(B, 200.0)
     mode = calm_at(199.0)
     away = with_node(well(), node(B, NodeState.SILENT))
-    mode.polled(poll(B, 200.0, PollKind.TIMEOUT), changed=True)
+    mode.record_poll(poll(B, 200.0, PollKind.TIMEOUT), changed=True)
     mode.tick(200.1, away, 0.0, 0.0)
     assert mode.tick(203.2, away, 0.0, 0.0), "a node that stays away is no news"
     assert not mode.on_late_poll(B, 204.0)
-    assert not mode.polled(poll(B, 204.0, PollKind.TIMEOUT), changed=False)
-    assert mode.polled(poll(B, 205.0), changed=True), "its return is"
+    assert not mode.record_poll(poll(B, 204.0, PollKind.TIMEOUT), changed=False)
+    assert mode.record_poll(poll(B, 205.0), changed=True), "its return is"
 
 
 def test_writes_must_go_through_again_when_anybody_writes():
     mode = calm_at(199.0)
     mode.report_trouble(200.0, "a request failed")
     for at in (200.5, 204.0, 210.0):
-        assert not mode.tick(at, well(), started=at - 0.01, acknowledged=199.9)
-    assert not mode.tick(210.1, well(), started=210.05, acknowledged=200.5)
-    assert not mode.tick(213.0, well(), started=213.0, acknowledged=212.9)
-    assert mode.tick(213.2, well(), started=213.1, acknowledged=213.0)
+        assert not mode.tick(at, well(), last_write_start=at - 0.01, last_acked_write_start=199.9)
+    assert not mode.tick(210.1, well(), last_write_start=210.05, last_acked_write_start=200.5)
+    assert not mode.tick(213.0, well(), last_write_start=213.0, last_acked_write_start=212.9)
+    assert mode.tick(213.2, well(), last_write_start=213.1, last_acked_write_start=213.0)
 
 
 def test_new_trouble_restarts_the_three_healthy_seconds():
@@ -136,7 +136,11 @@ def test_the_probe_is_off_in_healthy_runs_and_writes_once_a_second_when_idle():
     pace = WatchPace(0.25, 0.05, None)
     assert pace.probes_every(fast=False, running=True) == 0.0
     assert pace.probes_every(fast=False, running=False) == PROBE_IDLE_S
-    assert pace.probes_every(fast=True, running=True) == pace.probes_every(fast=True, running=False) == FAST_PROBE_S
+    assert (
+        pace.probes_every(fast=True, running=True)
+        == pace.probes_every(fast=True, running=False)
+        == FAST_PROBE_INTERVAL_S
+    )
     for said in (0.0, 0.1):
         held = WatchPace(0.25, 0.05, said)
         assert {held.probes_every(alert, running) for alert in (True, False) for running in (True, False)} == {said}

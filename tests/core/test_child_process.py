@@ -14,7 +14,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from confman_tui.core.child_process.pipes import MessageDecoder, MessagePipe, encode_message, incoming, receive, send
+from confman_tui.core.child_process.pipes import MessageDecoder, MessagePipe, encode_message, receive, receive_all, send
 from confman_tui.core.child_process.start import ChildProcess, start
 from tests.support.child_echo import Echo, Seen
 from tests.support.waiting import DEADLINE_S, until
@@ -164,7 +164,7 @@ def test_receive_reads_not_a_byte_more_than_its_message():
         send(sink, Echo("b"))
         assert receive(source, Echo) == Echo("a")
         os.close(sink)
-        assert list(incoming(source, Echo)) == [Echo("b")]
+        assert list(receive_all(source, Echo)) == [Echo("b")]
 
 
 def test_receive_says_why_there_is_no_message():

@@ -8,7 +8,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from confman_tui.core.percentiles import nearest_rank, nearest_ranks, percentile, percentile_is_max
+from confman_tui.core.percentiles import histogram_percentiles, nearest_rank, percentile, percentile_is_max
 
 percents = st.sampled_from([0.0, 50.0, 90.0, 95.0, 99.0, 99.9, 99.99, 100.0]) | st.integers(0, 10**6).map(
     lambda parts: parts / 10_000
@@ -33,7 +33,7 @@ def test_a_percentile_is_the_smallest_value_that_enough_values_do_not_exceed(val
     exact = Fraction(round(percent * 10_000), 10_000) / 100
     enough = [value for value in sorted(values) if sum(other <= value for other in values) >= exact * len(values)]
     assert found == enough[0]
-    assert nearest_ranks(Counter(values), [percent]) == [found]
+    assert histogram_percentiles(Counter(values), [percent]) == [found]
 
 
 @given(st.integers(1, 60))
@@ -46,4 +46,4 @@ def test_no_values_have_no_percentiles():
     with pytest.raises(ValueError, match="no values"):
         percentile([], 50)
     with pytest.raises(ValueError, match="no values"):
-        nearest_ranks(Counter(), [50])
+        histogram_percentiles(Counter(), [50])

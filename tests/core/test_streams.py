@@ -13,7 +13,7 @@ import pytest
 from confman_tui.core import glyphs as signs
 from confman_tui.core.errors import UsageError
 from confman_tui.core.streams import check_terminal_supports_tui
-from confman_tui.results.thresholds.text import GLYPHS
+from confman_tui.results.thresholds.text import THRESHOLD_GLYPHS
 from confman_tui.tui.charts.palette import CAUSE_GLYPHS, FAULT_GLYPH, FAULT_UNDONE_GLYPH, LANE_GLYPHS, STATE_GLYPHS
 from confman_tui.tui.charts.reads_lane import FRESH_GLYPH, REFUSED_GLYPH, STALE_GLYPH
 from confman_tui.tui.election_card import STEPS
@@ -55,13 +55,13 @@ GROUPS: dict[str, Iterable[str]] = {
     "a node's lane": [*LANE_GLYPHS.values(), FAULT_GLYPH, FAULT_UNDONE_GLYPH],
     "causes of failures": CAUSE_GLYPHS.values(),
     "ends of a run": RunMarker,
-    "thresholds": GLYPHS.values(),
+    "thresholds": THRESHOLD_GLYPHS.values(),
     "steps of an election": [glyph for _, glyph, _ in STEPS],
     "reads": [FRESH_GLYPH, STALE_GLYPH, REFUSED_GLYPH],
 }
 
 
-@pytest.mark.parametrize("table", [signs.ASCII, signs.CONSOLE], ids=["ASCII", "console"])
+@pytest.mark.parametrize("table", [signs.ASCII_TABLE, signs.CONSOLE_TABLE], ids=["ASCII", "console"])
 def test_distinct_glyphs_get_distinct_substitutes(table):
     for name, glyphs in GROUPS.items():
         replaced = {glyph: str(glyph).translate(table) for glyph in glyphs}
@@ -73,7 +73,7 @@ def test_each_glyph_has_a_substitute():
     texts = "".join(file.read_text(encoding="utf-8") for file in files)
     strange = {sign for sign in texts if not sign.isascii() and not unicodedata.category(sign).startswith("M")}
     assert {sign for sign in strange if signs.to_ascii(sign) == "?"} <= set("❌✅"), "those are for Markdown only"
-    shown = "".join(strange | {chr(0x2800 + dots) for dots in range(256)}).translate(signs.CONSOLE)
+    shown = "".join(strange | {chr(0x2800 + dots) for dots in range(256)}).translate(signs.CONSOLE_TABLE)
     assert not set(shown) & set("★▂▃▅▆▇⠤⣿"), "a console's font lacks them"
 
 

@@ -24,7 +24,7 @@ from confman_tui.demo.storage.journal_file import HEAD_BYTES, MAGIC, encode_mark
 from confman_tui.demo.storage.meta import Meta
 from confman_tui.demo.storage.snapshot import Snapshots
 from confman_tui.demo.storage.snapshot_file import MAGIC as SNAPSHOT_MAGIC
-from confman_tui.demo.storage.snapshot_file import Head, SnapshotWriter
+from confman_tui.demo.storage.snapshot_file import SnapshotHeader, SnapshotWriter
 from confman_tui.demo.storage.startup import open_storage
 from confman_tui.demo.storage.store import Store
 from tests.support.demo_snapshots import command, write_snapshot
@@ -198,7 +198,7 @@ def test_a_crafted_folder_runs_no_code(tmp_path, kind):
     journal_with(folder, bytes([kind]) + crafted)
     with pytest.raises(DamagedError, match=r"entry 1 can't be used"):
         open_storage(folder, Store(), fsync=False)
-    (folder / "journal").write_bytes(journal_file.new_head())
+    (folder / "journal").write_bytes(journal_file.encode_file_header())
     (folder / "meta.json").write_bytes(crafted)
     with pytest.raises(DamagedError, match=r"meta\.json is damaged"):
         open_storage(folder, Store(), fsync=False)
@@ -209,7 +209,7 @@ def test_a_crafted_folder_runs_no_code(tmp_path, kind):
     with pytest.raises(DamagedError, match="not part of a snapshot"):
         open_storage(folder, Store(), fsync=False)
     with (folder / "snapshot").open("wb") as file:
-        SnapshotWriter(file, Head((bytes([kind]) + crafted, 2, 1), (command("x"), 1, 1), [], 0))
+        SnapshotWriter(file, SnapshotHeader((bytes([kind]) + crafted, 2, 1), (command("x"), 1, 1), [], 0))
     with pytest.raises(DamagedError, match=r"entry 2 can't be used"):
         open_storage(folder, Store(), fsync=False)
     assert not canary.exists()
@@ -262,7 +262,7 @@ def test_symbolic_links_in_a_node_folder_are_not_followed(tmp_path, name):
     folder, precious = tmp_path / "node", tmp_path / "precious"
     folder.mkdir()
     precious.write_text("mine")
-    (folder / "journal").write_bytes(journal_file.new_head())
+    (folder / "journal").write_bytes(journal_file.encode_file_header())
     (folder / name).unlink(missing_ok=True)
     (folder / name).symlink_to(precious)
     with pytest.raises(DamagedError, match="a link to another file"):
@@ -391,10 +391,15 @@ def test_journal_and_snapshot_that_fit_are_taken(tmp_path):
         (
             1,
             10,
-            lambda folder: (folder / "journal").write_bytes(journal_file.new_head()),
+            lambda folder: (folder / "journal").write_bytes(journal_file.encode_file_header()),
             "it ends with entry 10, and entry 20 was committed here",
         ),
-        (1, None, lambda folder: (folder / "journal").write_bytes(journal_file.new_head()), "it has no entry"),
+        (
+            1,
+            None,
+            lambda folder: (folder / "journal").write_bytes(journal_file.encode_file_header()),
+            "it has no entry",
+        ),
     ],
 )
 def test_a_gap_between_journal_and_snapshot_is_damage(tmp_path, begins, snapshot_at, harm, message):

@@ -12,7 +12,7 @@ from confman_tui.demo.processes.supervisor import DemoCluster
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.injector import FaultInjector
-from confman_tui.settings.fault_means import FaultMeans
+from confman_tui.settings.fault_injection import FaultInjectionMethods
 from tests.support.demo_client import ask, health, wait_agreed
 from tests.support.demo_writers import Writers, lost
 from tests.support.program import HEADLESS_DEMO, run
@@ -124,9 +124,9 @@ def test_a_node_that_died_by_itself_is_reported_and_revived():
     with DemoCluster(3, ports="auto", election_timeout_ms=FAST) as cluster:
         wait_agreed(cluster)
         dead, alive, _ = cluster.urls
-        means = FaultMeans(demo=True)
+        means = FaultInjectionMethods(demo=True)
         injector = FaultInjector(
-            FaultLog(view_of(cluster.urls, cluster.urls)), cluster, means, ended=lambda: cluster.ended
+            FaultLog(view_of(cluster.urls, cluster.urls)), cluster, means, exited_nodes=lambda: cluster.ended
         )
         with pytest.raises(FaultRefusedError, match="nothing to undo"):
             injector.inject(FaultKind.RESTART, dead)
@@ -135,7 +135,7 @@ def test_a_node_that_died_by_itself_is_reported_and_revived():
         (ended,) = wait_for(cluster.take_ended, "its end is seen")
         sentence = ended.explanation
         assert sentence.startswith(f"{dead} exited unexpectedly: killed by SIGKILL; bring it back")
-        done, failed = injector.revive()
+        done, failed = injector.undo_all()
         assert failed == ()
         assert [(fault.kind, fault.node) for fault in done] == [(FaultKind.RESUME, alive), (FaultKind.RESTART, dead)]
         wait_agreed(cluster)
@@ -143,7 +143,7 @@ def test_a_node_that_died_by_itself_is_reported_and_revived():
         injector.inject(FaultKind.PAUSE, dead, keep_quorum=False)
         cluster.kill(dead)
         assert cluster.take_ended() == (), "that was this program"
-        done, failed = injector.revive()
+        done, failed = injector.undo_all()
         assert [fault.kind for fault in done] == [FaultKind.RESTART], "what was paused is gone"
         assert injector.active_faults() == ()
 

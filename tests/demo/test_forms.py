@@ -77,9 +77,9 @@ def test_a_location_is_always_a_legal_header(path, query):
 @given(st.binary(max_size=60) | st.text(alphabet='{}[]":,valuetype 01\n\\', max_size=40).map(str.encode))
 def test_any_body_is_read_or_refused_with_errors(data):
     fields: dict[str, str | None] = {}
-    errors: body.Errors = {}
+    errors: body.ErrorsByField = {}
     try:
-        fields = body.read(data, body.ENTRY)
+        fields = body.read(data, body.ENTRY_SCHEMA)
     except body.InvalidBodyError as error:
         errors = error.errors
     assert bool(fields) != bool(errors)
@@ -91,9 +91,9 @@ def test_any_body_is_read_or_refused_with_errors(data):
 
 @pytest.mark.parametrize("content_type", ["application/json", "Application/JSON ; charset=utf-8", "text/json"])
 def test_json_content_types(content_type):
-    assert body.JSON_TYPE.match(content_type)
+    assert body.JSON_CONTENT_TYPE.match(content_type)
 
 
 @pytest.mark.parametrize("content_type", ["", "text/plain", "application/jsonx", "application/x-www-form-urlencoded"])
 def test_other_content_types(content_type):
-    assert not body.JSON_TYPE.match(content_type)
+    assert not body.JSON_CONTENT_TYPE.match(content_type)

@@ -39,7 +39,7 @@ def test_entries_are_synced_once_for_all_that_came_together(tmp_path, happened):
     happened.clear()
     for index in range(1, 4):
         journal.add(command("v"), index, 1)
-    assert journal.unsynced
+    assert journal.needs_fsync
     journal.sync()
     assert happened == ["written", "written", "written", "synced"]
     journal.sync()
@@ -58,7 +58,7 @@ def test_the_mark_never_runs_ahead_of_the_disk(tmp_path, happened):
     journal = NodeJournal(tmp_path, fsync=True)
     journal.add(command("a"), 1, 1)
     journal.sync()
-    size = journal.size
+    size = journal.file_size_bytes
     journal.add(command("b"), 2, 1)
     file = tmp_path / "journal"
     file.write_bytes(file.read_bytes()[:size])

@@ -18,13 +18,13 @@ def test_nothing_is_wrong_at_first_and_after_healing():
     for _ in range(2):
         links.send(sent.append, PING)
         assert sent == [PING]
-        assert not links.loses_incoming(PING)
+        assert not links.drops_incoming_message(PING)
         sent.clear()
         links.add(Impair(mute=True))
         links.add(Impair(deaf=True))
         links.send(sent.append, PING)
         assert sent == []
-        assert links.loses_incoming(PING)
+        assert links.drops_incoming_message(PING)
         links.heal()
 
 
@@ -56,9 +56,9 @@ async def _late():
     links.add(Impair(delay_s=10.0))
     for _ in range(MAX_DELAYED_MESSAGES):
         links.send(take, PING)
-    assert links.full
+    assert links.queue_full
     links.close()
-    assert not links.full
+    assert not links.queue_full
     assert len(sent) == 2
 
 
@@ -69,6 +69,6 @@ def test_delayed_messages_keep_their_order_and_are_sent_at_once_when_healed():
 def test_a_share_is_lost_and_never_the_part_of_a_snapshot():
     links = Impairment()
     links.add(Impair(loss=0.2))
-    lost = sum(links.loses_incoming(PING) for _ in range(5000))
+    lost = sum(links.drops_incoming_message(PING) for _ in range(5000))
     assert 700 < lost < 1300  # ten standard deviations are 283
-    assert not any(links.loses_incoming({"type": "append_entries", "serialized": None}) for _ in range(500))
+    assert not any(links.drops_incoming_message({"type": "append_entries", "serialized": None}) for _ in range(500))

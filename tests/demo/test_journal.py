@@ -90,7 +90,7 @@ class JournalMachine(RuleBasedStateMachine):
             return
         assert self.journal[:] == self.entries
         assert len(self.journal) == len(self.entries)
-        assert self.journal.size == (self.folder / "journal").stat().st_size
+        assert self.journal.file_size_bytes == (self.folder / "journal").stat().st_size
         assert self.journal.largest_command_bytes >= max((len(command) for command, _, _ in self.entries), default=0)
         assert self.journal.getCurrentTerm() == self.term
         assert self.journal.getVotedForNodeId() == self.vote
@@ -186,10 +186,10 @@ def test_a_store_knows_how_much_it_holds(commands):
             "delete_namespace": (space,),
         }[name]
         store._COMMANDS[name](store, *arguments)
-        assert store.characters == sum(len(entry.value) for _, _, entry in store.entries())
-    namespaces, entries = store.rows()
+        assert store.total_value_chars == sum(len(entry.value) for _, _, entry in store.entries())
+    namespaces, entries = store.snapshot_rows()
     copy.load(namespaces, [(*place, *entry) for place, entry in entries])
-    assert copy.characters == store.characters
+    assert copy.total_value_chars == store.total_value_chars
 
 
 def test_snapshot_slices_are_bounded():
@@ -197,10 +197,10 @@ def test_snapshot_slices_are_bounded():
     store = Store()
     for number in range(12):
         store._COMMANDS["put_entry"](store, "n", f"k{number}", "v" * (SLICE_CHARACTERS // 3), "string", "t", "me")
-    parts = list(row_slices(store.rows()[1]))
+    parts = list(row_slices(store.snapshot_rows()[1]))
     assert [row[1] for rows in parts for row in rows] == [f"k{number}" for number in range(12)]
     assert max(map(len, parts)) == 4, "up to the value that reaches the limit"
-    assert [len(rows) for rows in row_slices(filled(SLICE_ROWS + 1).rows()[1])] == [SLICE_ROWS, 1]
+    assert [len(rows) for rows in row_slices(filled(SLICE_ROWS + 1).snapshot_rows()[1])] == [SLICE_ROWS, 1]
 
 
 async def test_writes_meanwhile_are_not_in_the_snapshot(tmp_path):

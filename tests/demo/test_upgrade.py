@@ -30,7 +30,7 @@ def contents(folder):
     for node in sorted(folder.glob("node-*")):
         store = Store()
         journal, _ = open_storage(node, store, fsync=False)
-        found.append((store.rows(), journal[:], journal.getCurrentTerm(), journal.getVotedForNodeId()))
+        found.append((store.snapshot_rows(), journal[:], journal.getCurrentTerm(), journal.getVotedForNodeId()))
         journal._destroy()
     return found
 

@@ -13,7 +13,7 @@ from confman_tui.clients.discovery.diagnosis import diagnose
 from confman_tui.clients.tls import TlsOptions, make_context, plain_context
 from confman_tui.demo.processes.etcd import EtcdCluster
 from confman_tui.session.running import changes
-from confman_tui.session.running.series import run_series
+from confman_tui.session.running.series import run_scenarios_in_turn
 from confman_tui.session.session import Session
 from confman_tui.systems import SYSTEMS
 from tests.support.etcd_members import etcd_members
@@ -182,9 +182,9 @@ async def test_the_dashboard_writes_nothing_until_a_scenario_starts(tmp_path):
             await session.open()
             await changes.choose_tier(session, "small")
             await changes.reset_data(session)
-            await events.until(lambda: session.cluster.monitor.polling_load().polls > 5)
+            await events.until(lambda: session.cluster.monitor.monitoring_overhead().polls > 5)
             assert cluster.revision() == 1
-            (result,) = await run_series(session, ["mixed-10u"])
+            (result,) = await run_scenarios_in_turn(session, ["mixed-10u"])
         finally:
             await session.close()
         assert (result.tier, result.outcome.failures) == ("small", 0)

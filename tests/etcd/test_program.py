@@ -99,10 +99,10 @@ async def test_on_the_screen_a_killed_leader_is_followed_by_another_and_comes_ba
             await until(lambda: leader() not in (None, before), "another leader")
             await pilot.press("r")
             await until(lambda: state.view is not None and len(state.view.ready) == 3, "all three again")
-            await until(lambda: state.last is not None, "the run's end")
-            assert state.last is not None
-            assert state.last.verification is not None
-            assert (state.last.verification.conclusive, state.last.verification.lost) == (True, 0)
+            await until(lambda: state.last_result is not None, "the run's end")
+            assert state.last_result is not None
+            assert state.last_result.verification is not None
+            assert (state.last_result.verification.conclusive, state.last_result.verification.lost) == (True, 0)
     finally:
         session.quit()
         ended = await asyncio.to_thread(session.join, DEADLINE_S)

@@ -16,7 +16,7 @@ from confman_tui.core.clock import now
 from confman_tui.demo.processes.etcd import EtcdCluster
 from confman_tui.history.log import OperationLog
 from confman_tui.history.operation import Kind
-from confman_tui.history.stream_records import announcement
+from confman_tui.history.stream_records import client_count_marker
 from confman_tui.systems.interface import Access
 from confman_tui.workloads.streams.calls import Caller
 from confman_tui.workloads.streams.watchers import Watchers
@@ -151,7 +151,7 @@ def test_a_resumed_leader_is_blamed_exactly_when_it_revokes_leases(etcd, tmp_pat
 
 @pytest.mark.parametrize("tampering", ["missing", "duplicated", "compacted"])
 async def test_a_tampered_stream_is_caught(etcd, tampering):
-    operations, seen = [announcement(Kind.WATCH_OPEN, 1, now(), every_event=True)], []
+    operations, seen = [client_count_marker(Kind.WATCH_OPEN, 1, now(), every_event=True)], []
 
     def written():
         return sorted(one.revision for one in operations if one.kind is Kind.WATCH_PUT and one.ok)

@@ -5,7 +5,7 @@ from confman_tui.faults.confirmation import preview_drill
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.session.running.fault_plan import check_faults
 from confman_tui.settings import resolve
-from confman_tui.settings.fault_means import FAULT_CMD_KINDS, FaultMeans
+from confman_tui.settings.fault_injection import FAULT_CMD_KINDS, FaultInjectionMethods
 from tests.support.simulation import NODES, SimulatedHost
 
 
@@ -16,7 +16,7 @@ async def injector_with(means):
 
 
 async def test_later_rounds_show_the_command_for_any_leader():
-    injector = await injector_with(FaultMeans(commands=dict.fromkeys(FAULT_CMD_KINDS, "do {fault} {port}")))
+    injector = await injector_with(FaultInjectionMethods(commands=dict.fromkeys(FAULT_CMD_KINDS, "do {fault} {port}")))
     assert preview_drill(injector, "pause", 3).commands == (
         f"pause-it {NODES[0]}",
         f"resume-it {NODES[0]}",
@@ -27,7 +27,7 @@ async def test_later_rounds_show_the_command_for_any_leader():
 
 
 async def test_an_undo_that_is_impossible_is_named():
-    kill, restart = preview_drill(await injector_with(FaultMeans(signals=True)), "kill", 1).commands
+    kill, restart = preview_drill(await injector_with(FaultInjectionMethods(signals=True)), "kill", 1).commands
     assert kill.startswith("kill :6100 (")
     assert restart == "# no restart: no --restart-cmd says how to start a node again"
 

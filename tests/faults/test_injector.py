@@ -10,18 +10,18 @@ from confman_tui.cluster.elections import FaultKind
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.injector import FaultInjector
-from confman_tui.settings.fault_means import FaultMeans
+from confman_tui.settings.fault_injection import FaultInjectionMethods
 from tests.support.recording_nodes import NODES, A, B, C, Nodes, view_of
 
 KILL, PAUSE, RESUME = FaultKind.KILL, FaultKind.PAUSE, FaultKind.RESUME
 ISOLATE, HEAL, RESTART = FaultKind.ISOLATE, FaultKind.HEAL, FaultKind.RESTART
 
 
-DEMO = FaultMeans(demo=True)
+DEMO = FaultInjectionMethods(demo=True)
 
 
 def means(allow=True, restart=True):
-    return FaultMeans(signals=allow, commands={RESTART: "run {port}"} if restart else {})
+    return FaultInjectionMethods(signals=allow, commands={RESTART: "run {port}"} if restart else {})
 
 
 class Time:
@@ -117,7 +117,7 @@ def test_a_foreign_kill_without_a_restart_command_is_described_as_such():
     assert "can't be undone" in injector.preview(KILL, A).warning
     assert "be undone" not in injector.preview(PAUSE, A).warning
     injector.inject(KILL, A)
-    done, failed = injector.revive()
+    done, failed = injector.undo_all()
     assert done == ()
     assert "--restart-cmd" in failed[0]
     assert ":6100" in failed[0]
@@ -161,7 +161,7 @@ def test_revive_undoes_everything_once():
     injector.inject(KILL, A)
     injector.inject(PAUSE, B, keep_quorum=False)
     injector.inject(ISOLATE, B)
-    done, failed = injector.revive("drill")
+    done, failed = injector.undo_all("drill")
     assert failed == ()
     assert {(fault.kind, fault.node, fault.by) for fault in done} == {
         (RESTART, A, "drill"),
@@ -169,18 +169,18 @@ def test_revive_undoes_everything_once():
         (HEAL, B, "drill"),
     }
     assert control.dead | control.paused | control.cut == set()
-    assert injector.revive() == ((), ())
+    assert injector.undo_all() == ((), ())
 
 
 def test_a_failed_revival_is_reported_and_the_fault_remains():
     injector, control = demo()
     injector.inject(KILL, A)
     control.fails = "no such program"
-    assert injector.revive() == ((), ("no such program",))
+    assert injector.undo_all() == ((), ("no such program",))
     with pytest.raises(FaultRefusedError, match="no such program"):
         injector.preview(KILL, B)
     control.fails = ""
-    assert len(injector.revive()[0]) == 1
+    assert len(injector.undo_all()[0]) == 1
 
 
 def test_resume_all_resumes_and_does_nothing_else():
@@ -219,7 +219,7 @@ def test_one_node_always_stays_up_and_all_others_return(asked, is_demo):
         assert left
         if len(unhurt) >= 2 > len(left):
             assert plan.needs_confirmation
-    injector.revive()
+    injector.undo_all()
     assert control.dead | control.paused | control.cut == set()
     assert injector.active_faults() == ()
 
@@ -235,7 +235,7 @@ def test_worse_links_take_no_node_away_and_one_healing_undoes_all_of_them():
     assert not injector.preview(KILL, C).needs_confirmation
     injector.inject(FaultKind.MUTE, A)
     assert injector.preview(KILL, C).needs_confirmation
-    assert [fault.kind for fault in injector.revive()[0]] == [HEAL, HEAL]
+    assert [fault.kind for fault in injector.undo_all()[0]] == [HEAL, HEAL]
     assert injector.active_faults() == ()
 
 

@@ -11,7 +11,7 @@ from tests.support.recording_nodes import NODES, A, B, C, view_of
 
 
 def applied(log, node, index):
-    log.polled(Poll(node, 0.0, 0.0, PollKind.ANSWER, vitals=Vitals(commit_index=index, applied_index=index)))
+    log.record_poll(Poll(node, 0.0, 0.0, PollKind.ANSWER, vitals=Vitals(commit_index=index, applied_index=index)))
 
 
 def restarted():
@@ -46,6 +46,6 @@ def test_a_voter_must_get_its_vote_back():
     demoted = replace(log.view.membership, members=(*others, replace(last, voter=False)))
     for at, overdue in ((120.0, ""), (149.0, ""), (151.0, "still without a vote after 49 s")):
         log.observe(replace(view_of(NODES, NODES, at), known_membership=demoted))
-        assert (cycle.caught_up_at, cycle.recovered_at, cycle.overdue) == (120.0, None, overdue)
+        assert (cycle.caught_up_at, cycle.recovered_at, cycle.overdue_reason) == (120.0, None, overdue)
     log.observe(view_of(NODES, NODES, 152.0))
-    assert (cycle.recovered_at, cycle.overdue) == (152.0, "")
+    assert (cycle.recovered_at, cycle.overdue_reason) == (152.0, "")

@@ -7,16 +7,16 @@ from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.external_nodes import ExternalNodes
 from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.injector import FaultInjector
-from confman_tui.session.running.fault_conductor import nodes_of_step, peer_of_step
+from confman_tui.session.running.fault_scheduler import peer_of_step, target_nodes_of_step
 from confman_tui.settings import resolve
+from confman_tui.settings.fault_injection import FaultInjectionMethods
 from confman_tui.settings.fault_kinds import FaultKind
-from confman_tui.settings.fault_means import FaultMeans
 from confman_tui.settings.fault_schedule import ScheduleError, check, parse
 from tests.support.recording_nodes import NODES, A, B, C, Nodes, view_of
 from tests.support.waiting import wait_for
 
 PARTITION, HEAL, KILL = FaultKind.PARTITION, FaultKind.HEAL, FaultKind.KILL
-DEMO = FaultMeans(demo=True)
+DEMO = FaultInjectionMethods(demo=True)
 
 
 @pytest.fixture
@@ -53,7 +53,7 @@ def test_an_impossible_step_is_refused(text, nodes, message):
 )
 def test_the_targets_of_a_step_are_two_different_nodes(injector, ends, link):
     (step,) = parse(f"partition {ends} @1s")
-    assert [*nodes_of_step(injector.log, step), peer_of_step(injector.log, step)] == link
+    assert [*target_nodes_of_step(injector.log, step), peer_of_step(injector.log, step)] == link
 
 
 def test_it_needs_confirmation_only_if_the_quorum_depends_on_the_link(injector):
@@ -99,7 +99,7 @@ def test_incomplete_commands_are_refused(commands, message):
 def test_both_commands_get_both_nodes_and_the_heal_runs_once(tmp_path, healed_by):
     log = tmp_path / "log"
     commands = {kind: f"sh -c 'echo {kind} {{number}} {{peer_number}} >> {log}'" for kind in (PARTITION, HEAL)}
-    control = ExternalNodes(NODES, FaultMeans(commands=commands))
+    control = ExternalNodes(NODES, FaultInjectionMethods(commands=commands))
     try:
         ran = [control.partition(C, A), *([control.heal(C)] if healed_by == "heal" else [])]
         wait_for(lambda: all(command.returned for command in ran), "the commands finished")

@@ -36,7 +36,7 @@ class Story:
     def poll(self, node, sent, role, leader, term, took=FAST):
         poll = answer(node, sent, role, leader, term, took=took)
         self.machine.apply(poll)
-        self.meter.polled(poll, self.machine.view(poll.answered))
+        self.meter.record_poll(poll, self.machine.view(poll.answered))
 
     def resume(self):
         self.meter.on_fault(Fault(FaultKind.RESUME, A, AT, "schedule"))
@@ -125,7 +125,7 @@ def test_a_node_that_follows_and_refuses_reads_has_not_caught_up():
         story.meter.on_operation(register_read(KEY, A, A, start, start + 0.9, WriteOutcome.REFUSED))
     story.run(AT + 10.0)
     assert story.returned == []
-    so_far = story.meter.so_far(Fault(FaultKind.RESUME, A, AT))
+    so_far = story.meter.partial_recovery(Fault(FaultKind.RESUME, A, AT))
     assert so_far is not None
     assert so_far.follows_s == pytest.approx(0.1 + FAST)
     assert so_far.caught_up_s is None
@@ -183,10 +183,10 @@ def lost(origin, fault, first_write_s):
 def test_an_unexplained_election_is_attributed_to_the_recovery():
     story = Story()
     story.caught_up()
-    story.meter.on_election(lost(AT + 1.2, None, None), over=False)
+    story.meter.on_election(lost(AT + 1.2, None, None), finished=False)
     story.run(AT + 4.0)
     assert not story.returned[-1].over, "it goes on"
-    story.meter.on_election(lost(AT + 1.2, None, 3.0), over=True)
+    story.meter.on_election(lost(AT + 1.2, None, 3.0), finished=True)
     story.run(AT + 4.5)
     assert not story.returned[-1].over, "what follows it belongs to it"
     story.run(AT + 4.2 + ATTRIBUTION_WINDOW_S + 0.5)
@@ -200,9 +200,9 @@ def test_the_next_fault_ends_the_measurement_of_a_recoverys_impact():
     story.run(AT + 0.5)
     kill = Fault(FaultKind.KILL, B, AT + 0.6)
     story.meter.on_fault(kill)
-    story.meter.on_election(lost(AT + 0.6, kill, None), over=False)
-    story.writes.evidence.failed(AT + 0.3, B)
-    story.writes.evidence.failed(AT + 0.7, B)
+    story.meter.on_election(lost(AT + 0.6, kill, None), finished=False)
+    story.writes.evidence.record_failed_write(AT + 0.3, B)
+    story.writes.evidence.record_failed_write(AT + 0.7, B)
     story.tick(AT + 0.8)
     cost = story.returned[-1]
     assert (cost.over, cost.writes_failed, cost.election_s) == (True, 1, None)

@@ -13,9 +13,9 @@ from confman_tui.faults import external_nodes, local_process
 from confman_tui.faults.control import FaultRefusedError, NodeControl
 from confman_tui.faults.external_nodes import LOOKUP_VALID_S, ExternalNodes
 from confman_tui.faults.local_process import Listener, find_listener, format_command
+from confman_tui.settings.fault_injection import FAULT_CMD_KINDS as COMMANDED_KINDS
+from confman_tui.settings.fault_injection import FaultInjectionMethods
 from confman_tui.settings.fault_kinds import FaultKind
-from confman_tui.settings.fault_means import FAULT_CMD_KINDS as COMMANDED_KINDS
-from confman_tui.settings.fault_means import FaultMeans
 from tests.support.odd_servers import free_port
 from tests.support.port_listener import SOURCE, answering_pid, listener, restart_command
 from tests.support.waiting import DEADLINE_S, wait_for
@@ -151,7 +151,7 @@ def test_a_killed_guard_is_replaced_before_the_next_pause(control):
 
 
 def restarts(command):
-    return FaultMeans(signals=True, commands={FaultKind.RESTART: command})
+    return FaultInjectionMethods(signals=True, commands={FaultKind.RESTART: command})
 
 
 def test_killed_and_started_again_by_the_restart_command(tmp_path, monkeypatch):
@@ -384,7 +384,7 @@ NODE = "http://10.0.0.7:2379"
 COMMANDED = """
 import sys, time
 from confman_tui.faults.external_nodes import ExternalNodes
-from confman_tui.settings.fault_means import FaultKind, FaultMeans
+from confman_tui.settings.fault_injection import FaultKind, FaultMeans
 commands = {FaultKind.PAUSE: sys.argv[1] + " pause {port}", FaultKind.RESUME: sys.argv[1] + " resume {port}"}
 ExternalNodes((sys.argv[2],), FaultMeans(commands=commands)).pause(sys.argv[2])
 print("asked", flush=True)
@@ -401,7 +401,7 @@ def script(folder, text):
 
 
 def by_command(folder, text=""):
-    means = FaultMeans(commands=dict.fromkeys(COMMANDED_KINDS, script(folder, text) + " {fault} {port}"))
+    means = FaultInjectionMethods(commands=dict.fromkeys(COMMANDED_KINDS, script(folder, text) + " {fault} {port}"))
     return ExternalNodes((NODE,), means)
 
 
@@ -442,7 +442,7 @@ def test_a_command_that_fails_is_named_and_what_can_not_be_resumed_too(tmp_path)
     wait_for(lambda: command.returned is not None)
     assert command.problem == "ended with code 7: no route"
     (left,) = control.close()
-    assert left.sentence == (
+    assert left.warning_text == (
         f"{NODE} may still be paused: the command that ends that ended with code 7: no route. Run it yourself: "
         f"{tmp_path}/fault resume 2379"
     )

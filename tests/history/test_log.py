@@ -51,9 +51,9 @@ def test_operations_of_every_kind_come_back_as_they_were(added):
         writes = [one for one in theirs if one.kind in READ_BACK]
         assert list(log.writes(namespace)) == writes
         assert log.count(namespace) == len(writes)
-        assert log.outcomes(namespace) == tuple(sum(one.outcome is kind for one in writes) for kind in OUTCOMES)
+        assert log.outcome_counts(namespace) == tuple(sum(one.outcome is kind for one in writes) for kind in OUTCOMES)
         for kind in Kind:
-            assert list(log.of(kind, namespace=namespace)) == [one for one in theirs if one.kind is kind]
+            assert list(log.of_kinds(kind, namespace=namespace)) == [one for one in theirs if one.kind is kind]
 
 
 def test_no_write_is_lost_when_two_threads_use_the_recorder(monkeypatch):
@@ -91,7 +91,7 @@ def test_a_full_disk_keeps_the_writes_in_memory(monkeypatch):
     kinds = {type(chunk) for chunk in log.parts[True, "shared"]}
     assert kinds == {bytearray, Spilled}
     assert [write.value for write in log.writes("shared")] == list(range(10_000))
-    assert log.outcomes() == (10_000, 0, 0)
+    assert log.outcome_counts() == (10_000, 0, 0)
 
 
 def test_spilled_blocks_come_back_and_their_file_goes():
@@ -128,7 +128,7 @@ def test_the_recorder_feeds_stream_and_log_and_starts_a_new_log():
     drained = book.drain(200.0)
     assert drained.counts == ((100.5, 1),)
     finished = book.take_log()
-    assert finished.outcomes() == (1, 1, 1)
+    assert finished.outcome_counts() == (1, 1, 1)
     assert len(book.log) == 0
     observer.ended(put("bench", "key-0000000000ff", 1, 1.0, 2.0, NODES[0], WriteOutcome.ACKNOWLEDGED))
     assert len(finished) == 3

@@ -18,7 +18,7 @@ from confman_tui.load import users
 from confman_tui.load.context import context_of
 from confman_tui.load.engine import Engine, EngineBusyError, EngineClosedError
 from confman_tui.load.run_model import Cause, RunOutcome, SecondSample
-from confman_tui.settings.scenarios import Reads, Target
+from confman_tui.settings.scenarios import ReadRouting, Target
 from tests.support.confman_server import Server
 from tests.support.load_agreement import check_bookings, check_locust_files, check_totals, rows
 from tests.support.load_runs import KEYS, Book, plan, run, wait_until
@@ -202,10 +202,10 @@ def test_readers_are_spread_over_the_ready_nodes(engine, server):
 @pytest.mark.parametrize(
     ("reads", "read", "written"),
     [
-        (Reads.ALL, {0, 1, 2}, {0, 1, 2}),
-        (Reads.ENTRY, {0}, {0}),
-        (Reads.LEADER, {1}, {1}),
-        (Reads.FOLLOWERS, {0, 2}, {1}),
+        (ReadRouting.ALL, {0, 1, 2}, {0, 1, 2}),
+        (ReadRouting.ENTRY, {0}, {0}),
+        (ReadRouting.LEADER, {1}, {1}),
+        (ReadRouting.FOLLOWERS, {0, 2}, {1}),
     ],
 )
 def test_reads_and_mixed_writes_go_to_their_targets(engine, server, reads, read, written):

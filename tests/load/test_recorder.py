@@ -10,7 +10,7 @@ from hdrh.histogram import HdrHistogram
 from hypothesis import given
 from hypothesis import strategies as st
 
-from confman_tui.core.percentiles import nearest_ranks
+from confman_tui.core.percentiles import histogram_percentiles
 from confman_tui.load.context import RunContext
 from confman_tui.load.metrics.histogram import LatencyCounts, decode, encode, percentiles_us
 from confman_tui.load.metrics.recorder import Recorder
@@ -36,17 +36,17 @@ def test_nearest_ranks_are_what_their_definition_says(values, thousandths):
     ordered = sorted(values)
     percents = [Fraction(each, 1000) for each in thousandths]
     expected = [ordered[max(1, ceil(percent * len(ordered) / 100)) - 1] for percent in percents]
-    assert nearest_ranks(Counter(values), [float(percent) for percent in percents]) == expected
+    assert histogram_percentiles(Counter(values), [float(percent) for percent in percents]) == expected
 
 
 def test_nearest_ranks_are_not_misled_by_floating_point():
-    assert nearest_ranks(Counter(range(1000)), [99.9, 100]) == [998, 999]
-    assert nearest_ranks(Counter([5]), [0]) == [5]
+    assert histogram_percentiles(Counter(range(1000)), [99.9, 100]) == [998, 999]
+    assert histogram_percentiles(Counter([5]), [0]) == [5]
 
 
 def test_no_values_have_no_percentiles():
     with pytest.raises(ValueError, match="no values"):
-        nearest_ranks(Counter(), [50])
+        histogram_percentiles(Counter(), [50])
 
 
 @given(st.lists(st.integers(1, 59_000_000), min_size=1, max_size=500), st.sampled_from([50.0, 90.0, 99.0, 99.9]))
@@ -136,7 +136,7 @@ def test_the_seconds_add_up_to_the_run(seconds, tick):
         samples.append(totals.add(recorder.close_second(101.0 + number, context, users=3)))
         good = Counter(int(ms * 1000) for _method, ms, cause in second if cause is None)
         figures = (samples[-1].p50_us, samples[-1].p99_us, samples[-1].max_us)
-        assert figures == (tuple(nearest_ranks(good, [50, 99, 100])) if good else (None, None, None))
+        assert figures == (tuple(histogram_percentiles(good, [50, 99, 100])) if good else (None, None, None))
     outcome = totals.outcome(101.0 + len(seconds), stopped_early=False)
     everything = [each for second in seconds for each in second]
     assert outcome.requests == len(everything) == sum(sample.ok + sample.failures for sample in samples)
@@ -160,7 +160,7 @@ def test_the_seconds_add_up_to_the_run(seconds, tick):
             continue
         assert found.p50_us is not None
         assert found.p99_us is not None
-        for figure, exact in zip((found.p50_us, found.p99_us), nearest_ranks(good, [50, 99]), strict=True):
+        for figure, exact in zip((found.p50_us, found.p99_us), histogram_percentiles(good, [50, 99]), strict=True):
             assert exact <= figure <= exact * 1.001
     assert sum(outcome.per_node.values()) == outcome.requests
     assert sum(outcome.error_texts.values()) == outcome.failures

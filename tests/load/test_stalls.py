@@ -65,10 +65,10 @@ def test_a_stall_counts_to_its_end_for_the_period_it_began_in():
         log.add(
             totals.add(second_of(at, at + 1, users=5, client_stall_s=stall_s, stalled=users, still_stalled=ongoing))
         )
-    assert log.between(1.1, 1.5) == (2.5, 2)
-    assert log.between(4.1, 4.5) == (0.1, 0)
-    assert log.between(10, 11) is None
-    assert (log.settled_after(1.5), log.settled_after(5.5)) == (True, False)
+    assert log.stall_between(1.1, 1.5) == (2.5, 2)
+    assert log.stall_between(4.1, 4.5) == (0.1, 0)
+    assert log.stall_between(10, 11) is None
+    assert (log.all_stalls_over(1.5), log.all_stalls_over(5.5)) == (True, False)
 
 
 @pytest.mark.heavy

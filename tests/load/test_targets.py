@@ -5,7 +5,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from confman_tui.load.targets import TargetBoard
-from confman_tui.settings.scenarios import Reads, Target
+from confman_tui.settings.scenarios import ReadRouting, Target
 from confman_tui.systems.interface import Access
 from tests.support.load_runs import plan, replace
 
@@ -137,12 +137,12 @@ def test_without_a_follower_that_serves_the_leader_does():
 @pytest.mark.parametrize(
     ("system", "target", "reads", "writes", "expected"),
     [
-        ("confman", Target.LEADER, Reads.ALL, None, Reads.LEADER),
-        ("etcd", Target.LEADER, Reads.ENTRY, None, Reads.ALL),
-        ("etcd", Target.LEADER, Reads.ALL, Reads.LEADER, Reads.LEADER),
-        ("confman", Target.ANY, Reads.ENTRY, None, Reads.ENTRY),
-        ("confman", Target.ANY, Reads.FOLLOWERS, None, Reads.LEADER),
-        ("confman", Target.ANY, Reads.ALL, Reads.FOLLOWERS, Reads.FOLLOWERS),
+        ("confman", Target.LEADER, ReadRouting.ALL, None, ReadRouting.LEADER),
+        ("etcd", Target.LEADER, ReadRouting.ENTRY, None, ReadRouting.ALL),
+        ("etcd", Target.LEADER, ReadRouting.ALL, ReadRouting.LEADER, ReadRouting.LEADER),
+        ("confman", Target.ANY, ReadRouting.ENTRY, None, ReadRouting.ENTRY),
+        ("confman", Target.ANY, ReadRouting.FOLLOWERS, None, ReadRouting.LEADER),
+        ("confman", Target.ANY, ReadRouting.ALL, ReadRouting.FOLLOWERS, ReadRouting.FOLLOWERS),
     ],
 )
 def test_writes_go_where_they_were_asked_for_or_where_the_systems_clients_write(

@@ -154,7 +154,7 @@ async def test_it_polls_and_probes_and_the_writes_are_there(demo):
         keys = keys_of(watched.book)
         assert len(set(keys)) == len(keys)
         assert all(watched.observer.is_retired_probe_key(key) for key in keys)
-        assert watched.book.log.outcomes()[0] == len(keys)
+        assert watched.book.log.outcome_counts()[0] == len(keys)
         async with ClusterClient(ADMIN, nodes=demo.urls) as client:
             kept = {entry.key for entry in await client.list_entries(demo.urls[0], PROBE_NAMESPACE)}
         assert kept >= set(keys)

@@ -9,7 +9,7 @@ from math import ceil
 
 import pytest
 
-from confman_tui.core.percentiles import nearest_ranks
+from confman_tui.core.percentiles import histogram_percentiles
 from confman_tui.load.metrics.histogram import decode
 from confman_tui.results.formatting import milliseconds
 from tests.support.confman_server import Server
@@ -49,7 +49,7 @@ def test_planned_delays_come_out_everywhere_as_planned(rate, tmp_path):
     assert outcome["failures"] == 0
     assert outcome["requests"] > 100
     delays_us = Counter(delay * 1000 for delay in planned())
-    for name, meant in zip(PERCENTS, nearest_ranks(delays_us, PERCENTS.values()), strict=True):
+    for name, meant in zip(PERCENTS, histogram_percentiles(delays_us, PERCENTS.values()), strict=True):
         assert meant - EARLY_US <= outcome[name], name
         if rate:
             assert meant - EARLY_US <= outcome["uncorrected"][name] <= outcome[name], name
@@ -88,7 +88,7 @@ def _agree_with_the_histogram(outcome, histograms):
         assert counted.get_total_count() == outcome["requests"]
         # the greatest value of each slot, so that ranks come out as the program's do
         held = {item.value_iterated_to: item.count_at_value_iterated_to for item in counted.get_recorded_iterator()}
-        for name, exact in zip(PERCENTS, nearest_ranks(held, PERCENTS.values()), strict=True):
+        for name, exact in zip(PERCENTS, histogram_percentiles(held, PERCENTS.values()), strict=True):
             assert figures_[name] == min(exact, figures_["max_us"]), name
 
 

@@ -7,8 +7,8 @@ import threading
 import psutil
 import pytest
 
-from confman_tui.results.reports.building import report_of
-from confman_tui.results.reports.sources import data_of
+from confman_tui.results.reports.building import build_report
+from confman_tui.results.reports.sources import load_run_data
 from confman_tui.results.store.run_store import RunStore
 from confman_tui.results.timeline.run_timeline import IncidentKind, incidents_of, outage_text
 from confman_tui.tui.run_history.graph_data import load_graph_data
@@ -53,14 +53,14 @@ def test_each_outage_has_its_own_cause_and_time_in_all_views(tmp_path):
     done = run([*slower, *arguments], tmp_path)
     assert done.returncode == 0, done.stderr
     [held] = RunStore(tmp_path / "results").runs()
-    data = data_of(RunStore(tmp_path / "results").find(held.id))
+    data = load_run_data(RunStore(tmp_path / "results").find(held.id))
     assert data.result is not None
     outages, faults = data.result.outages, [one for one in incidents_of(data.result) if one.kind is IncidentKind.FAULT]
     assert [one.fault.kind for one in outages if one.fault is not None] == ["kill", "pause"]
     report = (tmp_path / "results" / "runs" / held.id / "report.md").read_text()
-    story = report_of(data).story
+    story = build_report(data).time_chart_data
     assert story is not None
-    for outage, fault, gap in zip(outages, (faults[0], faults[2]), story.gaps, strict=True):
+    for outage, fault, gap in zip(outages, (faults[0], faults[2]), story.downtime_spans, strict=True):
         assert abs(outage.start - fault.at) <= outage.uncertainty_s + 0.05
         assert gap.start_s + story.origin == pytest.approx(outage.start, abs=0.001)
         length = f"{outage.seconds:.2f} ± {outage.uncertainty_s:.2f} s"

@@ -12,7 +12,7 @@ from confman_tui.load.metrics.histogram import HIGHEST_US, LOWEST_US, SIGNIFICAN
 from confman_tui.results.store.commands import run_runs
 from confman_tui.results.store.run_store import RunStore
 from confman_tui.session.event_log.event_reader import EventsReader
-from confman_tui.session.event_log.recording import EVENTS
+from confman_tui.session.event_log.recording import EVENT_LOG_NAME
 from confman_tui.session.events import SampleRecorded
 from confman_tui.settings import resolve
 from tests.support import result_samples
@@ -29,7 +29,7 @@ def seconds_in(path):
 
 def listed(home, *words):
     """What ``confman-tui runs`` prints."""
-    settings = resolve("runs", {"output-dir": str(home / "results")}, {}, words=words).settings
+    settings = resolve("runs", {"output-dir": str(home / "results")}, {}, arguments=words).settings
     return run_runs(settings)[0]
 
 
@@ -63,7 +63,7 @@ def test_the_files_of_a_killed_run_stay_readable_and_are_marked(tmp_path):
     reader = HistogramLogReader(str(killed.path("write.hlog")), HdrHistogram(LOWEST_US, HIGHEST_US, SIGNIFICANT_DIGITS))
     assert reader.get_next_interval_histogram().total_count > 0
     reader.close()
-    assert any(isinstance(event, SampleRecorded) for _, event in EventsReader(killed.path(EVENTS)))
+    assert any(isinstance(event, SampleRecorded) for _, event in EventsReader(killed.path(EVENT_LOG_NAME)))
     assert killed.result() is None
     assert "aborted" in listed(tmp_path, "show", "latest")
     assert not [path.name for path in (tmp_path / "results").glob("small-write-1u_*")], "nothing was published"

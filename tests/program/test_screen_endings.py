@@ -13,7 +13,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from confman_tui.core.errors import EXIT_INTERRUPTED, EXIT_OK, EXIT_WORKERS
+from confman_tui.core.errors import EXIT_INTERRUPTED, EXIT_OK, EXIT_WORKER_FAILED
 from tests.support.confman_server import Server
 from tests.support.terminal import SCREEN_DEMO, TerminalProgram
 from tests.support.waiting import wait_for
@@ -209,10 +209,10 @@ def test_a_run_that_lost_its_workers_gives_the_code_of_that(keys, tmp_path):
                 screen.wait_shows("ended by signal 9")
                 with contextlib.suppress(OSError):
                     screen.press(keys)
-                assert screen.wait_end() in (EXIT_WORKERS, EXIT_INTERRUPTED)
+                assert screen.wait_end() in (EXIT_WORKER_FAILED, EXIT_INTERRUPTED)
             else:
                 assert screen.summary("write-10u")["invalid"].startswith("worker-")
-                assert screen.leave() == EXIT_WORKERS
+                assert screen.leave() == EXIT_WORKER_FAILED
                 assert screen.shows("exit code 7: write-10u: the results are invalid: worker-")
         finally:
             screen.end()

@@ -20,7 +20,7 @@ SECRETS = dict.fromkeys(("CONSUL_HTTP_TOKEN", "ETCDCTL_PASSWORD", "ETCDCTL_USER"
 
 
 def test_every_secret_setting_is_a_secret_variable():
-    assert {setting.env for setting in SETTINGS if setting.secret} <= {*SECRET_VARIABLES}
+    assert {setting.env_variable for setting in SETTINGS if setting.secret} <= {*SECRET_VARIABLES}
 
 
 @pytest.mark.heavy

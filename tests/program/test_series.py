@@ -22,7 +22,7 @@ from confman_tui.session.events import (
     SeriesStepEnded,
     SweepRefused,
 )
-from confman_tui.session.running.series import run_series, run_sweep
+from confman_tui.session.running.series import run_scenarios_in_turn, run_sweep
 from confman_tui.session.session import Session
 from tests.support.confman_server import Server
 from tests.support.keys import ADMIN
@@ -64,7 +64,7 @@ def document(path):
 
 async def test_a_series_of_users_finds_the_same_data_at_each_step(node, tmp_path):
     async with benchmark(node, tmp_path, user_steps=(1, 3), step_s=0.5) as (session, recorded):
-        await run_series(session, ["write-stress-10u"])
+        await run_scenarios_in_turn(session, ["write-stress-10u"])
         (series,) = session.series
         assert session.results == ()
         started = [event for event in recorded.events if isinstance(event, ScenarioStarted)]
@@ -109,7 +109,7 @@ async def test_a_series_of_payloads_reads_values_of_that_size(node, tmp_path):
                 watch()
 
             watch()
-            await run_series(session, ["read-1u"])
+            await run_scenarios_in_turn(session, ["read-1u"])
             await asyncio.gather(*waiting)
             assert (sizes[0], sizes[-1]) == (10, 3000)
             (series,) = session.series
@@ -176,14 +176,14 @@ async def test_a_sweep_that_is_stopped_keeps_its_figures_and_takes_its_entries_a
         assert await count_entries(node) <= 101
         assert (tmp_path / "results" / "small-sweep.csv").exists()
         session.settings = replace(session.settings, duration_s=0.3)
-        (result,) = await run_series(session, ["read-1u"])
+        (result,) = await run_scenarios_in_turn(session, ["read-1u"])
         assert result.outcome.failures == 0, "every seeded key is there"
 
 
 @pytest.mark.slow
 async def test_repeats_start_from_the_same_data_and_are_compared_with_the_kept_run(node, tmp_path):
     async with benchmark(node, tmp_path, repeat=2, duration_s=0.5, warmup_s=1.0) as (session, recorded):
-        (first,) = await run_series(session, ["write-10u"])
+        (first,) = await run_scenarios_in_turn(session, ["write-10u"])
         assert session.results == (first,)
         assert [run.entries_before for run in first.repeats] == pytest.approx([100, 100], abs=1)
         assert [event.run for event in recorded.events if isinstance(event, ScenarioStarted)] == [1, 2]
@@ -203,7 +203,7 @@ async def test_repeats_start_from_the_same_data_and_are_compared_with_the_kept_r
         assert len(written["repeats"]) == 2
         assert written["repeated"]["rps"]["ci95_low"] <= written["repeated"]["rps"]["ci95_high"]
         session.settings = replace(session.settings, repeat=1)
-        (second,) = await run_series(session, ["write-10u"])
+        (second,) = await run_scenarios_in_turn(session, ["write-10u"])
         assert second.comparison is not None
         assert (second.comparison.runs_before, second.comparison.runs_after) == (2, 1)
     written = document(tmp_path / "results" / "small-write-10u_summary.json")
@@ -215,7 +215,7 @@ async def test_repeats_start_from_the_same_data_and_are_compared_with_the_kept_r
 async def test_a_stop_between_repeats_keeps_those_before(node, tmp_path):
     async with benchmark(node, tmp_path, repeat=5, duration_s=0.4) as (session, recorded):
         recorded.when(lambda event: isinstance(event, ScenarioEnded) and len(event.result.repeats) == 2, session.stop)
-        (result,) = await run_series(session, ["read-1u"])
+        (result,) = await run_scenarios_in_turn(session, ["read-1u"])
         assert len(result.repeats) == 2
         assert session.results == (result,)
 

@@ -10,7 +10,7 @@ import pytest
 
 from confman_tui.core.errors import EXIT_INTERRUPTED
 from confman_tui.core.signals import EXIT_SIGNALS
-from confman_tui.settings.worker_token import VARIABLE
+from confman_tui.settings.worker_token import TOKEN_VARIABLE
 from tests.support.confman_server import Server
 from tests.support.odd_servers import free_port
 from tests.support.program import PROGRAM, StartedProgram, environment
@@ -135,7 +135,7 @@ def test_the_second_signal_ends_it_even_if_its_output_is_not_read(cluster, tmp_p
 
 def test_the_second_ends_a_worker(tmp_path):
     """It waits for its requests in flight, and their node answers nothing any more."""
-    given = {VARIABLE: "00112233445566778899aabbccddeeff"}
+    given = {TOKEN_VARIABLE: "00112233445566778899aabbccddeeff"}
     address = f"127.0.0.1:{free_port()}"
     homes = [tmp_path / name for name in ("master", "worker")]
     with Server() as server:

@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 
 from confman_tui.core.errors import UsageError
-from confman_tui.results.reports.sources import data_of
+from confman_tui.results.reports.sources import load_run_data
 from confman_tui.results.store.run_store import RunStore
 from confman_tui.settings import resolve
 from tests.support.program import HEADLESS_DEMO, PROGRAM, StartedProgram, environment
@@ -52,16 +52,16 @@ def test_files_follow_the_umask_and_truncated_ones_are_reported(tmp_path):
     assert {path: mode for path, mode in modes.items() if mode != 0o660} == {private: 0o600}
 
     run = RunStore(private.parent).find("latest")
-    assert data_of(run).problems == ()
+    assert load_run_data(run).problems == ()
     timeline, events = run.path("timeline.csv"), run.path("events.ndjson.gz")
     lines = timeline.read_text().splitlines(keepends=True)
     for rest in (lines[:1], lines[:2], lines[:1] + lines[3:]):
         timeline.write_text("".join(rest))
-        assert "timeline file is incomplete" in data_of(run).problems[0]
+        assert "timeline file is incomplete" in load_run_data(run).problems[0]
     timeline.write_text("".join(lines))
     packed = events.read_bytes()
     events.write_bytes(packed[: packed.index(b"\0\0\xff\xff") + 4])  # after a flush, so between two lines
-    assert "events.ndjson.gz is truncated" in data_of(run).problems[0]
+    assert "events.ndjson.gz is truncated" in load_run_data(run).problems[0]
 
 
 @pytest.mark.heavy

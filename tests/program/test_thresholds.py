@@ -9,7 +9,7 @@ from confman_tui.cli import make_demo
 from confman_tui.results.model import ThresholdState
 from confman_tui.results.results_only import load
 from confman_tui.session.events import Phase, PhaseChanged, ScenarioEnded, ThresholdsChanged
-from confman_tui.session.running.series import run_series
+from confman_tui.session.running.series import run_scenarios_in_turn
 from confman_tui.session.session import Session
 from tests.support.program import run
 from tests.support.session_events import RecordedEvents, settings_for
@@ -37,25 +37,25 @@ async def test_abort_ends_a_run_and_its_repeats_but_no_other_scenario(node, tmp_
             lambda event: isinstance(event, ScenarioEnded),
             lambda: setattr(session, "settings", replace(session.settings, duration_s=0.6)),
         )
-        aborted, other = await run_series(session, ["write-1u", "read-1u"])
+        aborted, other = await run_scenarios_in_turn(session, ["write-1u", "read-1u"])
     finally:
         await session.close()
-    assert [one.state for one in aborted.thresholds] == [ThresholdState.BROKEN, ThresholdState.HELD]
+    assert [one.state for one in aborted.thresholds] == [ThresholdState.FAILED, ThresholdState.PASSED]
     assert aborted.thresholds[0].aborted
     assert aborted.outcome.stopped_early
     assert aborted.note.startswith(f"stopped early; threshold write-1u: {ABORT} failed: ")
     assert aborted.repeats == ()
-    assert [one.state for one in other.thresholds] == [ThresholdState.HELD]
+    assert [one.state for one in other.thresholds] == [ThresholdState.PASSED]
     assert len(other.repeats) == 2
     assert aborted.verification is not None
     assert aborted.verification.passed, "what was written is verified all the same"
     changes = [event for event in recorded.of(ThresholdsChanged) if event.scenario == "write-1u"]
-    assert [one.state for one in changes[0].thresholds] == [ThresholdState.OPEN, ThresholdState.OPEN]
+    assert [one.state for one in changes[0].thresholds] == [ThresholdState.PENDING, ThresholdState.PENDING]
     assert [one.expression for event in changes for one in event.broken] == [f"write-1u: {ABORT}"]
     stops = [event for event in recorded.of(PhaseChanged) if event.phase is Phase.STOPPING]
     assert len(stops) == 1
     assert "and ended the run" in stops[0].detail
-    assert session.exit_reasons.code == 9
+    assert session.exit_reasons.exit_code == 9
     kept = {result.name: result.thresholds for result in load(tmp_path / "results").results}
     for result in (aborted, other):
         assert [(one.expression, one.state, one.aborted) for one in kept[result.name]] == [

@@ -5,7 +5,7 @@ import json
 import pytest
 
 from confman_tui.core.errors import EXIT_NO_CLUSTER, EXIT_OK, EXIT_USAGE
-from confman_tui.settings.worker_token import VARIABLE
+from confman_tui.settings.worker_token import TOKEN_VARIABLE
 from tests.support.odd_servers import free_port
 from tests.support.program import StartedProgram, run
 from tests.support.tls_cluster import Authority, tls_cluster
@@ -42,7 +42,7 @@ def test_a_run_over_tls(cluster, more, tmp_path):
 @pytest.mark.slow
 def test_a_worker_from_elsewhere_and_the_cleaning_afterwards(cluster, tmp_path):
     """Each is given the CA itself."""
-    trusting, given = ["--ca-file", str(cluster.authority.file)], {VARIABLE: TOKEN}
+    trusting, given = ["--ca-file", str(cluster.authority.file)], {TOKEN_VARIABLE: TOKEN}
     address = f"127.0.0.1:{free_port()}"
     master, worker = (tmp_path / name for name in ("master", "worker"))
     master.mkdir()

@@ -15,9 +15,9 @@ import zmq
 from confman_tui.cli import make_demo
 from confman_tui.load.workers.plan import WorkerError
 from confman_tui.session.events import Phase, PhaseChanged
-from confman_tui.session.running.series import run_series
+from confman_tui.session.running.series import run_scenarios_in_turn
 from confman_tui.session.session import Session
-from confman_tui.settings.worker_token import VARIABLE
+from confman_tui.settings.worker_token import TOKEN_VARIABLE
 from tests.support.confman_server import Server
 from tests.support.kept_files import contents
 from tests.support.odd_servers import free_port
@@ -27,7 +27,7 @@ from tests.support.session_events import RecordedEvents, settings_for
 from tests.support.waiting import DEADLINE_S, wait_for
 
 TOKEN = "00112233445566778899aabbccddeeff"
-GIVEN = {VARIABLE: TOKEN}
+GIVEN = {TOKEN_VARIABLE: TOKEN}
 WORKER = "confman_tui.load.workers.local_worker"
 SERVED = ["--headless", "--no-cleanup", "--probe", "0", "--scenario", "write-10u"]
 
@@ -47,7 +47,7 @@ def place(home, name):
 def invitation_of(started):
     """Where workers join, and the variable that they need, as the program says."""
     started.wait_said("workers join: ")
-    match = re.search(rf"({VARIABLE})=([0-9a-f]{{32}}) confman-tui worker --master (\S+)", started.said())
+    match = re.search(rf"({TOKEN_VARIABLE})=([0-9a-f]{{32}}) confman-tui worker --master (\S+)", started.said())
     assert match is not None, started.said()
     return match[3], {match[1]: match[2]}
 
@@ -94,7 +94,10 @@ def test_workers_from_elsewhere_join_and_make_the_load_unless_they_are_of_anothe
             (other / "sitecustomize.py").write_text("import confman_tui\nconfman_tui.__version__ = '0.0.7'\n")
             path = os.pathsep.join([str(other), os.environ.get("PYTHONPATH", "")])
             refused = run_program(
-                ["worker", "--master", address], other, PYTHONPATH=path, CONFMAN_BENCH_WORKER_TOKEN=variables[VARIABLE]
+                ["worker", "--master", address],
+                other,
+                PYTHONPATH=path,
+                CONFMAN_BENCH_WORKER_TOKEN=variables[TOKEN_VARIABLE],
             )
             assert refused.returncode == 3, refused.stderr
             assert re.search(r"the master runs confman-tui \d\S+, and this is 0\.0\.7\n", refused.stderr)
@@ -112,10 +115,10 @@ def test_workers_from_elsewhere_join_and_make_the_load_unless_they_are_of_anothe
                 assert "write-10u: share " in worker.said()
                 assert "worker ends: the master has ended" in worker.said()
                 assert "Traceback" not in worker.said()
-                assert variables[VARIABLE] not in worker.said()
+                assert variables[TOKEN_VARIABLE] not in worker.said()
             for file, held in contents(tmp_path / "master" / "results"):
-                assert variables[VARIABLE].encode() not in held, file
-            assert variables[VARIABLE] not in master.output.read_text()
+                assert variables[TOKEN_VARIABLE].encode() not in held, file
+            assert variables[TOKEN_VARIABLE] not in master.output.read_text()
         finally:
             for program in programs:
                 program.process.kill()
@@ -183,7 +186,9 @@ def test_a_worker_without_a_master_gives_up(tmp_path):
             ["worker", "--master", address, "--wait", "1s"], tmp_path, CONFMAN_BENCH_WORKER_TOKEN=TOKEN
         )
     assert refused.returncode == 3
-    assert f"what answers at {address} is not a master, or has another {VARIABLE} than this worker" in refused.stderr
+    assert (
+        f"what answers at {address} is not a master, or has another {TOKEN_VARIABLE} than this worker" in refused.stderr
+    )
     nowhere = run_program(["worker", "--master", "nowhere.invalid:5557"], tmp_path, CONFMAN_BENCH_WORKER_TOKEN=TOKEN)
     assert nowhere.returncode == 3
     assert "host 'nowhere.invalid' is not known" in nowhere.stderr
@@ -203,7 +208,7 @@ def test_workers_that_do_not_come_end_the_program_with_a_sentence(tmp_path):
     ("arguments", "said"),
     [
         (["worker"], "a worker needs --master HOST:PORT"),
-        (["worker", "--master", "here:5"], f"a worker needs {VARIABLE}: copy it from"),
+        (["worker", "--master", "here:5"], f"a worker needs {TOKEN_VARIABLE}: copy it from"),
         (["worker", "--master", "here:5", "--worker-token", "x"], "--worker-token is not a flag, because other users"),
         (["worker", "--master", "here"], "--master: 'here' must be HOST:PORT"),
         (["worker", "--master", "here:0"], "--master: 'here:0' must be HOST:PORT"),
@@ -272,7 +277,7 @@ def test_no_worker_outlives_a_killed_program(tmp_path):
             master.process.kill()
             worker.process.kill()
         assert "Traceback" not in worker.said()
-        assert f"workers join: confman-tui worker --master {address} (with {VARIABLE} as" in master.said()
+        assert f"workers join: confman-tui worker --master {address} (with {TOKEN_VARIABLE} as" in master.said()
         assert TOKEN not in worker.said() + master.said()
         worker.assert_nothing_left()
 
@@ -281,7 +286,7 @@ def test_no_worker_outlives_a_killed_program(tmp_path):
 def test_a_worker_sends_to_its_own_nodes_only_and_who_has_another_token_does_not_join(tmp_path):
     with Server() as server:
         address = f"127.0.0.1:{free_port()}"
-        other = {VARIABLE: "0f1e2d3c4b5a69788796a5b4c3d2e1f0"}
+        other = {TOKEN_VARIABLE: "0f1e2d3c4b5a69788796a5b4c3d2e1f0"}
         arguments = [*served(server), "--workers", "1", "--expect-workers", "1", "--duration", "2s", "--json"]
         master = StartedProgram([*arguments, "--master-bind", address], place(tmp_path, "master"), **GIVEN)
         strict = ["worker", "--master", address, "--nodes", "http://127.0.0.1:1"]
@@ -297,7 +302,7 @@ def test_a_worker_sends_to_its_own_nodes_only_and_who_has_another_token_does_not
             assert programs[2].wait_end() == 2, programs[2].said()
             assert f"the master sends to {server.url}, which this worker's --nodes do not name" in programs[2].said()
             assert stranger.wait_end() == 3, stranger.said()
-            assert f"is not a master, or has another {VARIABLE} than this worker" in stranger.said()
+            assert f"is not a master, or has another {TOKEN_VARIABLE} than this worker" in stranger.said()
             assert master.wait_end() == 7, master.said()
         finally:
             for program in programs:
@@ -329,12 +334,12 @@ async def test_the_cluster_is_shown_even_if_the_workers_do_not_join(tmp_path):
 
             recorded.when(waits, session.stop)
             async with asyncio.timeout(DEADLINE_S):
-                assert await run_series(session, ("write-1u",)) == ()
+                assert await run_scenarios_in_turn(session, ("write-1u",)) == ()
             assert isinstance(recorded.events[-1], PhaseChanged)
             assert recorded.events[-1].phase is Phase.IDLE
             session.settings = settings
             with pytest.raises(WorkerError, match="0 of 1 remote workers"):
-                await run_series(session, ("write-1u",))
+                await run_scenarios_in_turn(session, ("write-1u",))
         finally:
             await session.close()
 

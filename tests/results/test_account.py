@@ -60,9 +60,9 @@ def test_the_account_is_in_order_and_names_nodes_as_asked():
         (1.0, IncidentKind.FAULT),
         (4.98, IncidentKind.OUTAGE),
         (5.0, IncidentKind.FAULT),
-        (5.12, IncidentKind.LOST),
+        (5.12, IncidentKind.LEADER_LOST),
         (6.43, IncidentKind.ELECTION),
-        (9.11, IncidentKind.RETURN),
+        (9.11, IncidentKind.RECOVERY),
     ]
     assert found[0].text == "mute a node (schedule) was not possible: no node leads"
     assert found[4].text == ":6200 elected in term 7 after 1.43 s; kill :6100 (drill)"

@@ -11,15 +11,15 @@ from confman_tui.results.files.scenario_json import scenario_document
 from confman_tui.results.files.series_files import save_series
 from confman_tui.results.files.summary import read_summary, save_result
 from confman_tui.results.findings import findings_of
+from confman_tui.results.tables.result_notes import read_distribution_notes
 from confman_tui.results.tables.results_table import results_table
-from confman_tui.results.tables.sentences import nodes_notes
-from confman_tui.settings.scenarios import Reads
+from confman_tui.settings.scenarios import ReadRouting
 from tests.support import result_samples
 
 
 def test_each_node_has_its_figures_and_they_add_up():
     document = scenario_document(
-        result_samples.result("mixed-10u", outcome=result_samples.read_by_node(), reads=Reads.FOLLOWERS)
+        result_samples.result("mixed-10u", outcome=result_samples.read_by_node(), reads=ReadRouting.FOLLOWERS)
     )
     assert document["reads"] == "followers"
     first, second, third = document["by_node"]
@@ -41,7 +41,7 @@ def test_each_node_has_its_figures_and_they_add_up():
 
 
 def test_saved_results_are_read_back(tmp_path):
-    for name, reads in (("read-10u", Reads.ENTRY), ("write-10u", None)):
+    for name, reads in (("read-10u", ReadRouting.ENTRY), ("write-10u", None)):
         saved = save_result(
             result_samples.result(name, outcome=result_samples.read_by_node(), reads=reads),
             result_samples.settings_for(tmp_path),
@@ -53,7 +53,9 @@ def test_saved_results_are_read_back(tmp_path):
 
 
 def test_a_summary_of_an_earlier_version_has_none(tmp_path):
-    save_result(result_samples.result(reads=Reads.ALL), result_samples.settings_for(tmp_path), result_samples.CLUSTER)
+    save_result(
+        result_samples.result(reads=ReadRouting.ALL), result_samples.settings_for(tmp_path), result_samples.CLUSTER
+    )
     path = tmp_path / "small-write-10u_summary.json"
     document = json.loads(path.read_text())
     del document["reads"], document["by_node"]
@@ -82,17 +84,19 @@ def test_a_summary_with_other_things_there_is_refused(tmp_path, name, value):
 
 def test_the_table_names_the_nodes_where_it_matters():
     def note(reads, users):
-        return nodes_notes(result_samples.result("r", outcome=result_samples.read_by_node(), reads=reads, users=users))
+        return read_distribution_notes(
+            result_samples.result("r", outcome=result_samples.read_by_node(), reads=reads, users=users)
+        )
 
     shares = "127.0.0.1:6100 75.0 %, 127.0.0.1:6300 25.0 %"
-    assert note(Reads.ALL, 10) == note(None, 1) == []
-    assert note(Reads.ALL, 1) == [f"reads from {shares}"]
-    assert note(Reads.FOLLOWERS, 10) == [f"reads from the followers: {shares}"]
+    assert note(ReadRouting.ALL, 10) == note(None, 1) == []
+    assert note(ReadRouting.ALL, 1) == [f"reads from {shares}"]
+    assert note(ReadRouting.FOLLOWERS, 10) == [f"reads from the followers: {shares}"]
     assert "r: reads from the leader: " + shares in results_table(
-        [result_samples.result("r", outcome=result_samples.read_by_node(), reads=Reads.LEADER)]
+        [result_samples.result("r", outcome=result_samples.read_by_node(), reads=ReadRouting.LEADER)]
     )
     one = replace(result_samples.read_by_node(), by_node=result_samples.read_by_node().by_node[:1])
-    assert nodes_notes(result_samples.result("r", outcome=one, reads=Reads.ALL, users=1)) == [
+    assert read_distribution_notes(result_samples.result("r", outcome=one, reads=ReadRouting.ALL, users=1)) == [
         "reads from 127.0.0.1:6100"
     ]
 
@@ -100,7 +104,7 @@ def test_the_table_names_the_nodes_where_it_matters():
 def test_a_series_rows_say_where_reads_went(tmp_path):
     series = result_samples.user_series({1: 100, 10: 800})
     points = tuple(
-        replace(point, results=tuple(replace(result, reads=Reads.LEADER) for result in point.results))
+        replace(point, results=tuple(replace(result, reads=ReadRouting.LEADER) for result in point.results))
         for point in series.points
     )
     save_series(replace(series, points=points), result_samples.settings_for(tmp_path), result_samples.CLUSTER)

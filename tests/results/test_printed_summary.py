@@ -10,7 +10,7 @@ from confman_tui.history.finding import Evidence, Finding, FindingStatus
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.results.printed_summary import runs_summary
-from confman_tui.session.saving.run_recorder import INTERRUPTED
+from confman_tui.session.saving.run_recorder import INTERRUPTED_EXIT_REASON
 from confman_tui.settings.scenarios import GROUPS
 from tests.support import result_samples
 
@@ -74,7 +74,10 @@ def test_a_violation_comes_with_evidence():
 @pytest.mark.parametrize("finished", [1, 3])
 @pytest.mark.parametrize(
     ("reason", "said"),
-    [(INTERRUPTED, "inconclusive (interrupted)"), (ExitReason(EXIT_NO_CLUSTER, "x", "aborted"), "failed (aborted)")],
+    [
+        (INTERRUPTED_EXIT_REASON, "inconclusive (interrupted)"),
+        (ExitReason(EXIT_NO_CLUSTER, "x", "aborted"), "failed (aborted)"),
+    ],
 )
 def test_what_happens_between_two_scenarios_counts(reason, said, finished):
     assert first_line(suite()[:finished], reason).startswith(f"{said}: {finished} scenario")

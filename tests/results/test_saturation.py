@@ -13,7 +13,7 @@ from confman_tui.results.files.scenario_json import scenario_document
 from confman_tui.results.files.summary import read_summary, save_result
 from confman_tui.results.files.timeline_csv import TimelineWriter, generator_bound_mark
 from confman_tui.results.results_only import results_only
-from confman_tui.results.tables.model import WIDTH
+from confman_tui.results.tables.model import MAX_TABLE_WIDTH
 from confman_tui.results.tables.results_table import results_table
 from tests.support import result_samples
 
@@ -73,7 +73,7 @@ def test_the_table_says_whose_limit_it_was_and_what_to_do():
         "--workers 1 or more, or fewer users"
     ) in note
     assert "write-1u: generator-bound" not in note
-    assert max(map(len, lines)) <= WIDTH
+    assert max(map(len, lines)) <= MAX_TABLE_WIDTH
 
 
 def test_the_json_holds_the_verdict_and_the_means():

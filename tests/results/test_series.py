@@ -17,7 +17,7 @@ from confman_tui.results.results_only import results_only
 from confman_tui.results.statistics.series_shape import knee_of, slope_of
 from confman_tui.results.tables.series_table import (
     insignificant_change_lines,
-    series_metric_texts,
+    series_headline_texts,
     series_table,
     step_value_text,
     text_bar,
@@ -40,14 +40,14 @@ def test_the_table_of_a_series_of_users():
 
 def test_a_missing_knee_is_stated():
     growing = result_samples.user_series({1: 100, 10: 990, 20: 1950})
-    assert series_metric_texts(growing) == ["no knee: throughput keeps growing with users"]
+    assert series_headline_texts(growing) == ["no knee: throughput keeps growing with users"]
 
 
 def test_two_points_have_no_knee_and_the_reason_is_stated():
     level = result_samples.user_series({1: 900, 10: 900})
-    assert series_metric_texts(level) == ["no knee: 2 whole steps, and a bend shows with 3 or more"]
+    assert series_headline_texts(level) == ["no knee: 2 whole steps, and a bend shows with 3 or more"]
     assert knee_of(level) is None
-    assert series_metric_texts(result_samples.user_series({1: 100})) == [
+    assert series_headline_texts(result_samples.user_series({1: 100})) == [
         "no knee: 1 whole step, and a bend shows with 3 or more"
     ]
 
@@ -62,7 +62,7 @@ def test_steps_that_the_generator_limited_make_no_knee():
     assert knee_of(series) is not None
     limited = replace(series, points=tuple(points))
     assert knee_of(limited) is None
-    assert series_metric_texts(limited) == [
+    assert series_headline_texts(limited) == [
         "no knee: 2 whole steps, since the generator was the limit of 2, and a bend shows with 3 or more"
     ]
 
@@ -77,7 +77,7 @@ def test_steps_that_the_generator_limited_make_no_knee():
 def test_the_verdict_of_a_series_of_payloads(rates, said):
     sizes = (10, 1024, 102_400)
     points = tuple(SeriesPoint(size, (result_samples.run(rate),)) for size, rate in zip(sizes, rates, strict=True))
-    assert series_metric_texts(RunSeries(SeriesKind.PAYLOAD, ("read-10u",), "small", 5.0, sizes, points)) == [said]
+    assert series_headline_texts(RunSeries(SeriesKind.PAYLOAD, ("read-10u",), "small", 5.0, sizes, points)) == [said]
 
 
 def test_a_step_that_was_stopped_is_shown_but_bends_no_curve():
@@ -100,7 +100,7 @@ def test_the_table_of_a_sweep_shows_the_slopes():
     assert "read-1u, ms per 1,000 keys: p50 +0.600 ± 0.000, p99 +1.800 ± 0.000" in text
     assert "write-1u, ms per 1,000 keys: p50 +0.000 ± 0.000 (within the noise)" in text
     assert text.index("10,000") < text.index("\nwrite-1u\n")
-    assert series_metric_texts(result_samples.sweep((1000, 4000)))[0] == (
+    assert series_headline_texts(result_samples.sweep((1000, 4000)))[0] == (
         "read-1u, ms per 1,000 keys: p50 +0.600, p99 +1.800 (of 2 steps: noise not known)"
     )
     assert slope_of(result_samples.sweep((100,)), "read-1u") is None
@@ -133,7 +133,7 @@ def test_repeated_steps_show_which_changes_are_noise():
     (line,) = insignificant_change_lines(series)
     assert line.startswith("read-10u, 2 users to 4 users: req/s +0.0 %, within the noise (± ")
     assert "± 95 %" in series_table(series)
-    assert series_metric_texts(series)[0].startswith("knee at 2 users: 199.0 req/s")
+    assert series_headline_texts(series)[0].startswith("knee at 2 users: 199.0 req/s")
 
 
 def test_files_and_documents_hold_every_step(tmp_path):

@@ -8,7 +8,7 @@ from confman_tui.cluster.elections import ElectionCause, Fault, FaultKind
 from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.history.write_verdict import Breach, BrokenKey, UnreadNode, Verification
 from confman_tui.load.metrics.saturation import GeneratorBound
-from confman_tui.session.event_text import Topic, line_of
+from confman_tui.session.event_text import Topic, log_line_of
 from confman_tui.session.events import (
     DeferredRunDropped,
     DrillRound,
@@ -28,7 +28,7 @@ from confman_tui.session.events import (
     ScenarioStarted,
     VerificationEnded,
 )
-from confman_tui.settings.scenarios import Reads
+from confman_tui.settings.scenarios import ReadRouting
 from tests.support import result_samples, screen_story
 
 NODES = screen_story.NODES
@@ -41,7 +41,7 @@ def port(node):
 
 
 def line(event, *known):
-    found = line_of(event, port, known, 160.0)
+    found = log_line_of(event, port, known, 160.0)
     assert found is not None
     return found
 
@@ -56,7 +56,18 @@ def line(event, *known):
         (ScenarioStarted("read-1u", 100.0, 1, 15.0, 1234, 1024), "read-1u started: 1 user, 15 s, 1,234 keys"),
         (
             ScenarioStarted(
-                "drill", 100.0, 10, None, 100, 1024, 500.0, 2.0, run=2, runs=3, step="step 1 of 2", reads=Reads.LEADER
+                "drill",
+                100.0,
+                10,
+                None,
+                100,
+                1024,
+                500.0,
+                2.0,
+                run=2,
+                runs=3,
+                step="step 1 of 2",
+                reads=ReadRouting.LEADER,
             ),
             "drill started: 10 users, 500/s, until stopped, 100 keys, reads from the leader, step 1 of 2, run 2 of 3, "
             "after 2 s of warm-up",
@@ -94,8 +105,8 @@ def test_the_words_of_an_event(event, text):
 
 
 def test_events_without_news_have_no_line():
-    assert line_of(LeftoversFound(()), port, (), 160.0) is None
-    assert line_of(screen_story.acknowledgements(100.0, 20), port, (), 160.0) is None
+    assert log_line_of(LeftoversFound(()), port, (), 160.0) is None
+    assert log_line_of(screen_story.acknowledgements(100.0, 20), port, (), 160.0) is None
 
 
 def test_a_result_states_the_reasons_against_its_figures():
@@ -116,7 +127,7 @@ def test_an_election_that_has_a_line_gets_another_about_its_recovery_only():
     election = measured()
     assert line(ElectionMeasured(election)).text.startswith(":6200 elected in term 7 after 1.50 s; ")
     assert line(ElectionMeasured(election), election.origin).text == "back at 90 % after 2.40 s"
-    assert line_of(ElectionMeasured(replace(election, recover90_s=None)), port, (election.origin,), 160.0) is None
+    assert log_line_of(ElectionMeasured(replace(election, recover90_s=None)), port, (election.origin,), 160.0) is None
     assert line(ElectionMeasured(replace(election, new_leader=None))).text.startswith("election without a winner")
 
 
@@ -152,7 +163,7 @@ def test_a_recovery_has_one_line_for_its_steps_and_one_for_its_cost():
     cost = "writes at 62 % for 1.4 s, 3 writes failed, leader lost again after 0.31 s"
     assert line(ReturnMeasured(found)).text == f"recovery of :6100: {cost}"
     free = replace(found, dip_s=0.0, writes_failed=0, election_s=None)
-    assert line_of(ReturnMeasured(free), port, (), 160.0) is None
+    assert log_line_of(ReturnMeasured(free), port, (), 160.0) is None
     away = line(ReturnMeasured(replace(found, over=False, follows_s=None, caught_up_s=None)))
     assert (away.text, away.level) == ("recovery of :6100: responds after 0.02 s, does not follow", Level.WARNING)
 

@@ -28,7 +28,7 @@ def after(*results, strict=False):
     """The reasons after these runs."""
     reasons = ExitReasons()
     for result in results:
-        reasons.take(ScenarioEnded(replace(result, strict=strict)))
+        reasons.add_from_event(ScenarioEnded(replace(result, strict=strict)))
     return reasons
 
 
@@ -49,7 +49,7 @@ def after(*results, strict=False):
     ],
 )
 def test_the_most_severe_exit_code_wins(results, strict, code):
-    assert after(*results, strict=strict).code == code
+    assert after(*results, strict=strict).exit_code == code
 
 
 def test_the_order_holds_each_code_once_and_the_worst_first():
@@ -82,15 +82,15 @@ def test_the_order_holds_each_code_once_and_the_worst_first():
 )
 def test_exit_code_of_an_inconclusive_verification(verification, code):
     reasons = ExitReasons()
-    reasons.take(ScenarioEnded(replace(GOOD, verification=verification)))
-    assert reasons.code == code
+    reasons.add_from_event(ScenarioEnded(replace(GOOD, verification=verification)))
+    assert reasons.exit_code == code
     assert verification.note in "".join(reasons.lines()) or code == 0
 
 
 def test_all_reasons_are_printed_once_the_deciding_one_first():
     reasons = after(replace(FAILED, verification=STOPPED), FAILED)
-    reasons.take(NoticeGiven(Level.ERROR, "small-x_summary.json can't be written: the disk is full", 1.0, 12))
-    reasons.take(DrillEnded((), None, "broken", (ExitReason(4, "drill: the limit was broken"),)))
+    reasons.add_from_event(NoticeGiven(Level.ERROR, "small-x_summary.json can't be written: the disk is full", 1.0, 12))
+    reasons.add_from_event(DrillEnded((), None, "broken", (ExitReason(4, "drill: the limit was broken"),)))
     assert reasons.lines() == [
         "exit code 12: small-x_summary.json can't be written: the disk is full",
         "also (by itself exit code 11): write-10u: acknowledged writes could not be checked: stopped after 80 of "
@@ -104,7 +104,7 @@ def test_a_reason_that_was_printed_is_not_repeated():
     reasons = ExitReasons()
     assert reasons.lines() == []
     reasons.add(errors.EXIT_INTERRUPTED, "interrupted", printed=True)
-    assert (reasons.code, reasons.lines()) == (130, [])
-    reasons.take(ScenarioEnded(replace(GOOD, verification=STOPPED)))
-    assert reasons.code == 130
+    assert (reasons.exit_code, reasons.lines()) == (130, [])
+    reasons.add_from_event(ScenarioEnded(replace(GOOD, verification=STOPPED)))
+    assert reasons.exit_code == 130
     assert len(reasons.lines()) == 2

@@ -5,7 +5,7 @@ from types import SimpleNamespace
 import pytest
 
 from confman_tui.session.cluster_access import dataset
-from confman_tui.session.cluster_access.dataset import Progress
+from confman_tui.session.cluster_access.dataset import ProgressReporter
 from confman_tui.session.events import Event, Phase, ProgressMade
 
 
@@ -18,7 +18,7 @@ def clock(monkeypatch):
 
 def test_the_time_left_is_given_once_the_rate_is_known(clock):
     events: list[Event] = []
-    progress = Progress(Phase.SEEDING, events.append)
+    progress = ProgressReporter(Phase.SEEDING, events.append)
     progress(0, 100)
     clock[0] += 0.15
     progress(1, 100)

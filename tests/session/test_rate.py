@@ -10,7 +10,7 @@ import pytest
 from confman_tui.cli import make_demo
 from confman_tui.session.events import Level, NoticeGiven, RateChanged, SampleRecorded, ScenarioStarted
 from confman_tui.session.running import changes
-from confman_tui.session.running.series import run_series
+from confman_tui.session.running.series import run_scenarios_in_turn
 from confman_tui.session.session import Session
 from confman_tui.settings import resolve
 from tests.support.confman_server import Server
@@ -34,7 +34,7 @@ async def test_the_rate_changes_while_it_runs_and_all_of_them_say_so(tmp_path):
             changes.change_rate(session, 1.1)
             assert [notice.level for notice in recorded.of(NoticeGiven)] == [Level.WARNING]
             assert recorded.of(NoticeGiven)[0].text == "no fixed-rate run is in progress"
-            series = asyncio.create_task(run_series(session, ["read-1u"]))
+            series = asyncio.create_task(run_scenarios_in_turn(session, ["read-1u"]))
             await recorded.until(lambda: bool(recorded.of(SampleRecorded)))
             # up and down again is where it was, to the digit
             for factor in (1.1, 1 / 1.1, 2.0):
@@ -73,15 +73,15 @@ async def test_the_rate_stops_at_its_limits(tmp_path):
         )
         try:
             await session.open()
-            series = asyncio.create_task(run_series(session, ["read-1u"]))
+            series = asyncio.create_task(run_scenarios_in_turn(session, ["read-1u"]))
             await recorded.until(lambda: bool(recorded.of(ScenarioStarted)))
             changes.change_rate(session, 1 / 1.1)
             assert recorded.of(NoticeGiven)[-1].text == "0.5 requests/s is the limit of --rate"
             session.stop()
             await series
             # a closed loop has none
-            changes.override(session, 1, 1.0, None, None)
-            series = asyncio.create_task(run_series(session, ["read-1u"]))
+            changes.override_run_settings(session, 1, 1.0, None, None)
+            series = asyncio.create_task(run_scenarios_in_turn(session, ["read-1u"]))
             await recorded.until(lambda: len(recorded.of(ScenarioStarted)) == 2)
             changes.change_rate(session, 1.1)
             assert recorded.of(NoticeGiven)[-1].text == "no fixed-rate run is in progress"

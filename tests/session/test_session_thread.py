@@ -167,8 +167,8 @@ def test_a_run_whose_verification_is_stopped_is_inconclusive(home):
         True,
     )
     reasons = ExitReasons()
-    reasons.take(last)
-    assert reasons.code == EXIT_INCONCLUSIVE
+    reasons.add_from_event(last)
+    assert reasons.exit_code == EXIT_INCONCLUSIVE
     summary = json.loads((home / "results" / "small-write-1u_summary.json").read_text())
     assert (summary["verification"]["judged"], summary["verification"]["passed"]) == (False, False)
     assert "inconclusive: acknowledged writes" in results_only(home / "results")
@@ -302,7 +302,7 @@ def test_a_defect_of_a_command_is_a_notice(home, server, monkeypatch):
     def broken(*_, **__):
         raise ZeroDivisionError("a defect")
 
-    monkeypatch.setattr("confman_tui.session.monitors.fault_tracker.FaultTracker.revive", broken)
+    monkeypatch.setattr("confman_tui.session.monitors.fault_tracker.FaultTracker.undo_all", broken)
     session, events = session_of(home, *of(server))
     session.start(events.put)
     until(events, phase(Phase.IDLE))

@@ -19,7 +19,7 @@ from confman_tui.core.errors import EXIT_DATA_LEFT_BEHIND
 from confman_tui.session.events import DrillEnded, FaultCaused, Phase, PhaseChanged
 from confman_tui.session.running import changes
 from confman_tui.session.running.drill import run_drill
-from confman_tui.session.running.series import run_series, run_sweep
+from confman_tui.session.running.series import run_scenarios_in_turn, run_sweep
 from confman_tui.session.session import Session
 from tests.support.ready_cluster import ready_cluster
 from tests.support.session_events import RecordedEvents, settings_for
@@ -124,8 +124,8 @@ async def test_while_it_waits_for_workers(cluster, tmp_path):
 
 
 RUNNING: dict[str, tuple[Stalls, Work]] = {
-    "counting": (counting, lambda session: run_series(session, ["write-1u"])),
-    "requests in flight": (entries, lambda session: run_series(session, ["write-1u"])),
+    "counting": (counting, lambda session: run_scenarios_in_turn(session, ["write-1u"])),
+    "requests in flight": (entries, lambda session: run_scenarios_in_turn(session, ["write-1u"])),
     "putting back": (listing, changes.reset_data),
     "removing": (removal, lambda session: changes.choose_tier(session, "large")),
     "claiming another tier": (all_but_health, lambda session: changes.choose_tier(session, "large")),
@@ -159,7 +159,7 @@ async def test_while_it_verifies(cluster, tmp_path):
     session.settings = replace(session.settings, duration_s=0.3)
     await open_and_seed(session)
     cluster.stall(lambda method, path: method == "GET" and "/config" in path and "configs" not in path, drips=True)
-    await interrupted_in(session, run_series(session, ["write-1u"]), lambda: cluster.stalled)
+    await interrupted_in(session, run_scenarios_in_turn(session, ["write-1u"]), lambda: cluster.stalled)
     (result,) = session.results
     assert result.verification is not None
     assert result.verification.inconclusive or result.verification.unread
@@ -172,7 +172,9 @@ async def test_while_no_node_leads(cluster, tmp_path):
     cluster.stalling.leader = None
     cluster.stalling.not_ready = {0, 1, 2}
     await until(lambda: session.cluster.monitor.view.leader is None)
-    await interrupted_in(session, run_series(session, ["write-1u"]), lambda: in_phase(recorded, Phase.WAITING))
+    await interrupted_in(
+        session, run_scenarios_in_turn(session, ["write-1u"]), lambda: in_phase(recorded, Phase.WAITING)
+    )
 
 
 @pytest.mark.slow
@@ -201,7 +203,7 @@ async def test_while_it_cleans(cluster, tmp_path):
     async with asyncio.timeout(DEADLINE_S):
         await task
     assert "cleaning failed (stopped): " in recorded.texts()
-    assert session.exit_reasons.code == EXIT_DATA_LEFT_BEHIND
+    assert session.exit_reasons.exit_code == EXIT_DATA_LEFT_BEHIND
 
 
 @pytest.mark.heavy

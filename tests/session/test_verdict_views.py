@@ -7,7 +7,7 @@ from dataclasses import replace
 import pytest
 
 from confman_tui.checks.reads.analysis import ReadsVerdict
-from confman_tui.core.errors import EXIT_CODES, EXIT_UNAVAILABLE, EXIT_UNWRITTEN, ExitReason
+from confman_tui.core.errors import EXIT_CODES, EXIT_SAVE_FAILED, EXIT_UNAVAILABLE, ExitReason
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.results.files.drill_files import save_drill
@@ -16,7 +16,7 @@ from confman_tui.results.model import DrillEnded, ScenarioResult, ThresholdResul
 from confman_tui.results.store.manifest_fields import manifest_fields_of, verdict_fields_of_result
 from confman_tui.session.events import ScenarioEnded
 from confman_tui.session.exit_reasons import ExitReasons
-from confman_tui.session.saving.run_recorder import INTERRUPTED
+from confman_tui.session.saving.run_recorder import INTERRUPTED_EXIT_REASON
 from tests.support import result_samples
 from tests.support.kept_runs import kept
 from tests.support.verdict_views import said_by_all
@@ -24,9 +24,9 @@ from tests.support.verdict_views import said_by_all
 KEPT = Verification(acknowledged=1320, checked=1320, nodes_read=3, nodes=3)
 GOOD = result_samples.result(verification=KEPT)
 BOUND = GeneratorBound(3, "the load thread used 97 % of a core", "--workers 1 or more")
-BROKEN = ThresholdResult("write.p(99)<50ms", ThresholdState.BROKEN, Unit.MICROSECONDS, 50_000, 110_400)
+BROKEN = ThresholdResult("write.p(99)<50ms", ThresholdState.FAILED, Unit.MICROSECONDS, 50_000, 110_400)
 UNEXPLAINED = ReadsVerdict(reads=711, registers=3, linearizable=False, enough=True)
-UNWRITTEN = ExitReason(EXIT_UNWRITTEN, "the disk is full", "files not written")
+UNWRITTEN = ExitReason(EXIT_SAVE_FAILED, "the disk is full", "files not written")
 ENDS: dict[str, tuple[int, ScenarioResult]] = {
     "passed": (0, GOOD),
     "passed with warnings: generator-bound": (0, replace(GOOD, generator_bound=BOUND)),
@@ -42,7 +42,7 @@ ENDS: dict[str, tuple[int, ScenarioResult]] = {
         12,
         replace(GOOD, troubles=(UNWRITTEN,)),
     ),
-    "inconclusive: interrupted": (130, replace(GOOD, troubles=(INTERRUPTED,))),
+    "inconclusive: interrupted": (130, replace(GOOD, troubles=(INTERRUPTED_EXIT_REASON,))),
 }
 NO_RUN = {2, 3, 8, 13, 14, 70}
 """Exit codes that say nothing of a single run."""
@@ -56,9 +56,9 @@ def test_every_view_of_a_run_says_how_it_ended(said, tmp_path):
     state, _, why = said.partition(": ")
     assert headline(result).startswith(f"{state} ({why}): " if why else f"{state}: ")
     reasons = ExitReasons()
-    reasons.take(ScenarioEnded(result))
+    reasons.add_from_event(ScenarioEnded(result))
     # what comes from the files and the end of the program itself is reported by the session
-    assert reasons.code == (0 if code in (EXIT_UNWRITTEN, 130) else code)
+    assert reasons.exit_code == (0 if code in (EXIT_SAVE_FAILED, 130) else code)
 
 
 def test_a_drill_says_it_too(tmp_path):

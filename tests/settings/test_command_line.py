@@ -132,8 +132,8 @@ def test_help_names_every_flag_variable_and_exit_code(capsys, monkeypatch):
     for setting in SETTINGS:
         if "bench" in setting.commands:
             assert (setting.flag in text) is not setting.env_only
-        if setting.env is not None:
-            assert setting.env in text
+        if setting.env_variable is not None:
+            assert setting.env_variable in text
     assert "\n  --keep " not in text
     for code in EXIT_CODES:
         assert f"\n  {code:>3}  " in text
@@ -160,7 +160,7 @@ def test_help_of_a_command_names_its_flags_only(command, capsys):
         parse([command, "--help-all"])
     text = capsys.readouterr().out
     for setting in SETTINGS:
-        written = setting.env if setting.env_only else setting.flag
+        written = setting.env_variable if setting.env_only else setting.flag
         listed = re.search(rf"^  (-\w, )?{written}( |$)", text, re.MULTILINE) is not None
         assert listed == (command in setting.commands), setting.flag
 

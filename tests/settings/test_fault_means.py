@@ -6,8 +6,13 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from confman_tui.settings.fault_injection import (
+    CommandTarget,
+    FaultInjectionMethods,
+    parse_fault_command,
+    parse_node_command,
+)
 from confman_tui.settings.fault_kinds import FaultKind
-from confman_tui.settings.fault_means import CommandTarget, FaultMeans, fault_command, node_command
 from confman_tui.settings.options import BY_NAME
 
 KILL, PAUSE, RESTART, ISOLATE = FaultKind.KILL, FaultKind.PAUSE, FaultKind.RESTART, FaultKind.ISOLATE
@@ -16,7 +21,7 @@ NONE = {name.replace("-", "_"): None for name in BY_NAME if name.endswith("-cmd"
 
 
 def of(**commands):
-    return FaultMeans.of({**NONE, "allow_faults": False, **commands})
+    return FaultInjectionMethods.from_settings({**NONE, "allow_faults": False, **commands})
 
 
 @pytest.mark.parametrize(
@@ -29,16 +34,16 @@ def of(**commands):
     ],
 )
 def test_placeholders_stand_for_the_node_and_the_fault(command, words):
-    assert list(of(pause_cmd=node_command(command)).command_line(PAUSE, NODE)) == words
+    assert list(of(pause_cmd=parse_node_command(command)).command_line(PAUSE, NODE)) == words
 
 
 @pytest.mark.parametrize(
     ("check", "text", "said"),
     [
-        (node_command, "", "is empty"),
-        (node_command, "run '{port}", "quote"),
-        (node_command, "systemctl restart x", "{port}"),
-        (fault_command, "ssh {host} reboot", "{signal}"),
+        (parse_node_command, "", "is empty"),
+        (parse_node_command, "run '{port}", "quote"),
+        (parse_node_command, "systemctl restart x", "{port}"),
+        (parse_fault_command, "ssh {host} reboot", "{signal}"),
     ],
 )
 def test_a_command_that_says_too_little_is_refused(check, text, said):
@@ -69,15 +74,15 @@ def test_what_is_possible_by_which_means():
     assert every.command_line(KILL, NODE) == ("own", "10.0.0.7")
     assert not every.why_unsupported(ISOLATE)
     assert "demo cluster only" in every.why_unsupported(FaultKind.SLOW)
-    local = FaultMeans.of({**NONE, "allow_faults": True, "restart_cmd": "run {port}"})
+    local = FaultInjectionMethods.from_settings({**NONE, "allow_faults": True, "restart_cmd": "run {port}"})
     assert [local.injects_by_command, local.why_unsupported(PAUSE), local.why_unsupported(RESTART)] == [False, "", ""]
     assert "--isolate-cmd" in local.why_unsupported(ISOLATE)
     assert "--allow-faults" in of(restart_cmd="run {port}").why_unsupported(KILL)
-    assert not any(map(FaultMeans(demo=True).why_unsupported, FaultKind))
+    assert not any(map(FaultInjectionMethods(demo=True).why_unsupported, FaultKind))
 
 
 def test_the_demo_of_etcd_refuses_by_name_what_a_byte_stream_cannot_imitate():
-    means = FaultMeans.of({"demo": True, "system": "etcd"})
+    means = FaultInjectionMethods.from_settings({"demo": True, "system": "etcd"})
     assert not means.why_unsupported(FaultKind.PAUSE)
     refused = {kind: why for kind in FaultKind if (why := means.why_unsupported(kind))}
     assert set(refused) == {"mute", "deafen", "lose"}

@@ -9,8 +9,8 @@ from hypothesis import strategies as st
 
 from confman_tui.core.errors import UsageError
 from confman_tui.settings import resolve
+from confman_tui.settings.fault_injection import FaultInjectionMethods
 from confman_tui.settings.fault_kinds import ALL_FAULTS, REMOVES_NODE, FaultKind, format_fault
-from confman_tui.settings.fault_means import FaultMeans
 from confman_tui.settings.fault_schedule import (
     ALL,
     REVIVE,
@@ -60,7 +60,7 @@ def test_the_schedule_of_the_manual():
     schedule = parse(text)
     assert isinstance(schedule, tuple)
     assert format_schedule(schedule) == text
-    check(schedule, FaultMeans(demo=True), nodes=3, ends_s=60)
+    check(schedule, FaultInjectionMethods(demo=True), nodes=3, ends_s=60)
     assert parse("Lose 20 % to LEADER @ 1m for 500ms") == (FaultStep("lose", "leader", 60.0, 0.5, 0.2),)
     assert parse("revive all @9;kill leader@2") == (
         FaultStep("kill", "leader", 2.0),
@@ -105,7 +105,7 @@ def test_any_text_is_a_schedule_or_one_error(text):
 
 
 def means_of(demo, allow, restart):
-    return FaultMeans(demo, allow, {FaultKind.RESTART: "run {port}"} if restart else {})
+    return FaultInjectionMethods(demo, allow, {FaultKind.RESTART: "run {port}"} if restart else {})
 
 
 def checked(
@@ -178,10 +178,10 @@ def test_random_faults_can_always_be_done_and_repeated(count, seed, demo, restar
 
 
 def test_a_seed_means_the_same_in_every_version():
-    drawn = format_schedule(random_schedule(3, 7, 60.0, 3, FaultMeans(demo=True)))
+    drawn = format_schedule(random_schedule(3, 7, 60.0, 3, FaultInjectionMethods(demo=True)))
     assert drawn == DRAWN
     with pytest.raises(ScheduleError, match="random:61 needs a run of at least 61 s"):
-        random_schedule(61, 7, 60.0, 3, FaultMeans(demo=True))
+        random_schedule(61, 7, 60.0, 3, FaultInjectionMethods(demo=True))
 
 
 DRAWN = "isolate leader @5.6s for 4.4s; mute leader @21.4s for 7s; pause leader @41.5s for 4.5s"

@@ -24,7 +24,7 @@ def settings(tmp_path, monkeypatch):
 def test_each_file_is_a_scenario_with_a_key(settings):
     found = settings("--headless", "-f", "Read_Heavy.py", "--locustfile", "drill.py")
     assert found.scenario_names == ("read-heavy", "workload-drill")
-    assert [(one.key, one.users, one.duration_s) for one in found.own_scenarios] == [("A", 10, 15), ("B", 10, 15)]
+    assert [(one.key, one.users, one.duration_s) for one in found.custom_scenarios] == [("A", 10, 15), ("B", 10, 15)]
     assert settings("--headless", "-f", "a.py", "--scenario", "read-1u").scenario_names == ("read-1u", "a")
     assert settings("drill", "--demo", "-f", "a.py").drill_scenario.name == "a"
 

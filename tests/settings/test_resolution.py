@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from confman_tui.core.errors import UsageError
-from confman_tui.settings import Rank, Settings, check_keys, resolve, themes
+from confman_tui.settings import Rank, Settings, check_key_bindings, resolve, themes
 from confman_tui.settings.options import SETTINGS
 
 _SECRET = "s3cret-of-the-test"
@@ -470,10 +470,10 @@ def test_print_config_shows_value_and_source(tmp_path):
 
 def test_unknown_actions_in_the_keys_table(tmp_path):
     resolved = _bench(file=_file(tmp_path, '[keys]\nstopp = "x"\n'))
-    check_keys(resolved, {"stopp"})
+    check_key_bindings(resolved, {"stopp"})
     said = r"config.toml: \[keys\]: the action 'stopp' is not known; did you mean stop\? Known actions: quit, stop"
     with pytest.raises(UsageError, match=said):
-        check_keys(resolved, {"stop", "quit"})
+        check_key_bindings(resolved, {"stop", "quit"})
 
 
 def test_the_theme_chosen_last_is_kept_and_yields_to_the_file(tmp_path):

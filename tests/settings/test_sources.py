@@ -61,7 +61,7 @@ def _in_file(name, toml):
 def test_every_source_reads_a_text_alike(name, text):
     setting = BY_NAME[name]
     said = _asked(name, lambda: resolve("bench", parse([f"--{name}={text}"]).flags, {}).settings)
-    assert _asked(name, lambda: resolve("bench", {}, {str(setting.env): text}).settings) == said
+    assert _asked(name, lambda: resolve("bench", {}, {str(setting.env_variable): text}).settings) == said
     assert _asked(name, lambda: _in_file(name, json.dumps(text, ensure_ascii=False))) == said
     if name in IN_DIALOGS:
         assert _asked(name, lambda: from_fields({name: text})) == said

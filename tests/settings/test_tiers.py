@@ -2,7 +2,14 @@
 
 import pytest
 
-from confman_tui.settings.tiers import TIERS, is_of_tier, is_ours, namespaces_of, owner_namespace, split_tier_prefix
+from confman_tui.settings.tiers import (
+    TIERS,
+    is_benchmark_namespace,
+    is_of_tier,
+    namespaces_of,
+    owner_namespace,
+    split_tier_prefix,
+)
 
 
 def test_the_tiers_are_those_of_the_suite():
@@ -28,14 +35,14 @@ def test_the_tiers_are_those_of_the_suite():
     ],
 )
 def test_our_namespaces_are_known_by_their_whole_name(name):
-    assert is_ours(name)
+    assert is_benchmark_namespace(name)
     for other in (name + "0", "x" + name, name + "\n", name.upper(), name.replace("bench", "branch")):
-        assert not is_ours(other)
+        assert not is_benchmark_namespace(other)
 
 
 @pytest.mark.parametrize("name", ["bench-mine", "bench-small-1", "bench-small-٠٠٠", "bench-tiny-000", "bench-", "prod"])
 def test_others_namespaces_are_not_ours(name):
-    assert not is_ours(name)
+    assert not is_benchmark_namespace(name)
 
 
 def test_a_namespace_belongs_to_one_tier():

@@ -9,7 +9,7 @@ from hypothesis import strategies as st
 from confman_tui.settings import values
 from confman_tui.settings.options import SETTINGS
 from confman_tui.settings.themes import THEMES
-from confman_tui.settings.values import MAX_PAYLOAD, Verify
+from confman_tui.settings.values import MAX_PAYLOAD, VerifyMode
 
 _duration = values.seconds(0.0, 86_400.0, "more than 0 and at most 24 h")
 _poll = values.seconds(0.02, 10.0, "20 ms to 10 s", bare="ms")
@@ -66,7 +66,7 @@ def test_wrong_sizes_name_the_range(text):
 
 @given(st.sets(st.integers(1, 1000), min_size=1, max_size=32))
 def test_steps_in_ascending_order_are_taken_and_in_any_other_refused(steps):
-    parse = values.ascending(values.integer(1, 1000), "1,10")
+    parse = values.ascending(values.integer_parser(1, 1000), "1,10")
     ordered = sorted(steps)
     assert parse(", ".join(map(str, ordered))) == tuple(ordered)
     if len(ordered) > 1:
@@ -159,7 +159,7 @@ def test_zero_is_off_where_it_is_allowed():
 @pytest.mark.parametrize("text", ["0", "1000000", "-1", "1.5", "ten", "", "9" * 30, "²"])
 def test_users_out_of_range_name_the_range(text):
     with pytest.raises(ValueError, match="1 to 100000"):
-        values.integer(1, values.MAX_USERS)(text)
+        values.integer_parser(1, values.MAX_USERS)(text)
 
 
 @pytest.mark.parametrize(
@@ -175,8 +175,8 @@ def test_users_out_of_range_name_the_range(text):
         (values.election_timeout, "10-20", "50 to 60000"),
         (values.address(0), "::1:5557", "HOST:PORT"),
         (values.address(1), "[::1]:0", "from 1 to 65535"),
-        (values.verify, "sample:0", "sample:N"),
-        (values.verify, "some", "all, off"),
+        (values.parse_verify, "sample:0", "sample:N"),
+        (values.parse_verify, "some", "all, off"),
         (values.folder, "", "folder"),
         (values.folder, "a\0b", "folder"),
         (values.text, "  ", "empty"),
@@ -198,11 +198,11 @@ def test_right_values():
     assert values.ports("7001, 7002") == (7001, 7002)
     assert values.address(0)("[::1]:0") == ("::1", 0)
     assert values.address(1)("10.0.0.1:5557") == ("10.0.0.1", 5557)
-    assert values.host_port("::1", 5557) == "[::1]:5557"
+    assert values.format_host_port("::1", 5557) == "[::1]:5557"
     assert values.election_timeout("150-300") == values.election_timeout("150ms-300ms") == (150, 300)
-    assert values.verify("sample:50") == Verify("sample", 50)
-    assert str(values.verify("sample:50")) == "sample:50"
-    assert str(values.verify("off")) == "off"
+    assert values.parse_verify("sample:50") == VerifyMode("sample", 50)
+    assert str(values.parse_verify("sample:50")) == "sample:50"
+    assert str(values.parse_verify("off")) == "off"
     assert values.key_list("a, f5") == "a,f5"
     assert values.folder("~/x") == Path.home() / "x"
     assert values.boolean("ON")

@@ -16,7 +16,7 @@ def _check(line, confirmed=0):
 def test_no_tier_comes_near_the_bound_by_itself():
     for tier in TIERS:
         settings = resolve("bench", {"tier": tier}, {}).settings
-        assert peak_volume(settings).size * 4 <= MAX_UNCONFIRMED_BYTES
+        assert peak_volume(settings).total_bytes * 4 <= MAX_UNCONFIRMED_BYTES
 
 
 @pytest.mark.parametrize(
@@ -32,9 +32,9 @@ def test_more_than_the_bound_has_to_be_confirmed(line, size):
     with pytest.raises(UnconfirmedVolumeError, match=size) as refused:
         _check(line)
     _check(f"{line} --yes")
-    _check(line, refused.value.volume.size)
+    _check(line, refused.value.volume.total_bytes)
     with pytest.raises(UnconfirmedVolumeError):
-        _check(line, refused.value.volume.size - 1)
+        _check(line, refused.value.volume.total_bytes - 1)
 
 
 @pytest.mark.parametrize(

@@ -8,7 +8,7 @@ from hypothesis import strategies as st
 
 from confman_tui.core.errors import UsageError
 from confman_tui.settings import resolve
-from confman_tui.settings.worker_token import VARIABLE, generated_token, parse
+from confman_tui.settings.worker_token import TOKEN_VARIABLE, generate_token, parse
 
 TOKEN = "00112233445566778899aabbccddeeff"
 good = st.binary(min_size=16, max_size=64).filter(lambda token: len(set(token)) >= 8)
@@ -36,9 +36,9 @@ def test_each_form_of_a_token_is_the_same_token(token):
 )
 def test_a_malformed_token_is_refused_and_not_repeated(text, why):
     with pytest.raises(UsageError) as caught:
-        resolve("bench", {}, {VARIABLE: text}, None)
+        resolve("bench", {}, {TOKEN_VARIABLE: text}, None)
     said = str(caught.value)
-    assert said.startswith(f"{VARIABLE}: ")
+    assert said.startswith(f"{TOKEN_VARIABLE}: ")
     assert why in said
     assert "must be at least 128 random bits: 32 or more hex digits" in said
     assert text not in said
@@ -46,7 +46,7 @@ def test_a_malformed_token_is_refused_and_not_repeated(text, why):
 
 
 def test_the_token_is_never_shown(tmp_path):
-    resolved = resolve("worker", {"master": "here:1"}, {VARIABLE: TOKEN}, tmp_path / "config.toml")
+    resolved = resolve("worker", {"master": "here:1"}, {TOKEN_VARIABLE: TOKEN}, tmp_path / "config.toml")
     assert resolved.settings.worker_token == TOKEN
     assert TOKEN not in resolved.explain() + repr(resolved) + repr(resolved.settings) + str(resolved.settings.public())
     assert "worker-token" in resolved.explain()
@@ -60,7 +60,7 @@ def test_the_settings_file_cannot_set_the_token(tmp_path):
 
 
 def test_a_token_is_generated_by_default():
-    assert parse(generated_token()) == generated_token()
+    assert parse(generate_token()) == generate_token()
 
 
 def test_a_workers_nodes_are_its_own_setting():

@@ -9,7 +9,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from confman_tui.core.errors import UsageError
-from confman_tui.results.thresholds.selection import check
+from confman_tui.results.thresholds.selection import validate_thresholds
 from confman_tui.settings import resolve
 from confman_tui.settings.workload_file import PARSER_BY_FIELD, load_workload, parse_workload
 from tests.support.workloads import SAMPLE
@@ -86,7 +86,7 @@ VALUES = SCALARS | st.lists(SCALARS, max_size=3) | st.dictionaries(st.sampled_fr
 def test_any_value_is_accepted_or_refused(field, value):
     with suppress(ValueError):
         workload = parse_workload({"operations": {"get": 1}, field: value}, "w").workload
-        assert 0 <= workload.write_share <= 1 <= workload.mean_bytes(1)
+        assert 0 <= workload.write_share <= 1 <= workload.mean_value_bytes(1)
         assert workload.description.isprintable()
 
 
@@ -97,7 +97,7 @@ def test_what_runs_and_what_overrides_the_file():
     assert settings({}, workload="ycsb-a").scenario_names == ("ycsb-a",)
     assert settings({}, workload=str(SAMPLE), scenario=["read-1u"]).scenario_names == ("read-1u", "config-store")
     assert settings({"CONFMAN_BENCH_WORKLOAD": "ycsb-a"}, scenario=["read-1u"]).scenario_names == ("read-1u",)
-    assert settings({}, workload=str(SAMPLE), payload="1KB").drill_scenario.workload.sizes(1024) == {1024: 1}
+    assert settings({}, workload=str(SAMPLE), payload="1KB").drill_scenario.workload.size_weights(1024) == {1024: 1}
     with pytest.raises(UsageError, match="neither a file nor a preset"):
         settings({}, workload="ycsb-z")
 
@@ -105,4 +105,4 @@ def test_what_runs_and_what_overrides_the_file():
 def test_a_threshold_on_an_operation_that_is_not_sent_is_refused():
     flags = {"workload": str(SAMPLE), "threshold": ["config-store: cas.p(99)<1s"]}
     with pytest.raises(UsageError, match="sends no cas request"):
-        check(resolve("bench", flags, {}))
+        validate_thresholds(resolve("bench", flags, {}))

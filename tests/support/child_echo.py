@@ -12,7 +12,7 @@ import time
 import msgspec
 
 from confman_tui.core.child_process.inside import STDIN, end_with_program, reserve_stdout_for_messages
-from confman_tui.core.child_process.pipes import incoming, receive, send
+from confman_tui.core.child_process.pipes import receive, receive_all, send
 
 
 class Echo(msgspec.Struct, frozen=True, tag=True):
@@ -37,7 +37,7 @@ def main() -> None:
     sys.stdout.flush()
     send(sink, receive(STDIN, Echo))
     send(sink, Seen(arguments, sorted(os.environ), sys.path))
-    for message in incoming(STDIN, Echo):
+    for message in receive_all(STDIN, Echo):
         send(sink, message)
     while "stubborn" in arguments:
         time.sleep(1)

@@ -17,5 +17,5 @@ def record(folder: Path, story: Iterable[tuple[float, Event]], started: float = 
         writer.write(at, event)
     writer.close()
     assert not writer.error
-    assert writer.lost == 0
+    assert writer.dropped_events == 0
     return path

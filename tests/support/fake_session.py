@@ -8,7 +8,7 @@ from confman_tui.cluster.elections import FaultKind
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.injector import FaultPlan
 from confman_tui.session.events import Event, Level, NoticeGiven, Phase, PhaseChanged, Sink
-from confman_tui.settings.volume import Volume
+from confman_tui.settings.volume import SeedVolume
 
 
 class FakeSession:
@@ -85,7 +85,7 @@ class FakeSession:
     def report_tui_lag(self, seconds: float) -> None:
         self.screen_lag_s = seconds
 
-    def confirm_seeding(self, volume: Volume) -> None:
+    def confirm_seeding(self, volume: SeedVolume) -> None:
         self.calls.append(("confirm_seeding", volume))
 
     def remove_leftovers(self) -> None:

@@ -9,7 +9,7 @@ from pathlib import Path
 
 from confman_tui.clients.client import ClusterClient
 from confman_tui.core.errors import ConfmanTuiError
-from confman_tui.workloads.data.lease import Lease
+from confman_tui.workloads.data.lease import TierLease
 from tests.support.keys import ADMIN
 from tests.support.watched_cluster import watched_client
 
@@ -17,7 +17,7 @@ from tests.support.watched_cluster import watched_client
 async def main(tier: str, folder: Path, nodes: tuple[str, ...]) -> None:
     async with watched_client(nodes, ADMIN) as (client, watch):
         try:
-            lease = await Lease.acquire(client, watch.leader, nodes, tier, folder)
+            lease = await TierLease.acquire(client, watch.leader, nodes, tier, folder)
         except ConfmanTuiError as error:
             say(f"refused: {error}")
             return
@@ -26,7 +26,7 @@ async def main(tier: str, folder: Path, nodes: tuple[str, ...]) -> None:
         await release(lease, client, watch.leader())
 
 
-async def release(lease: Lease, client: ClusterClient, leader: str | None) -> None:
+async def release(lease: TierLease, client: ClusterClient, leader: str | None) -> None:
     say(f"released: {await lease.release(client, lambda: leader)}")
 
 

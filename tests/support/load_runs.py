@@ -13,7 +13,7 @@ from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load.engine import Engine
 from confman_tui.load.metrics.second_counts import OperationCounts, SecondCounts
 from confman_tui.load.run_model import RunOutcome, RunPlan, SecondSample
-from confman_tui.settings.scenarios import Reads, Target
+from confman_tui.settings.scenarios import ReadRouting, Target
 from confman_tui.settings.workload import OperationKind, Workload
 from tests.support.keys import ADMIN
 from tests.support.waiting import DEADLINE_S, wait_for
@@ -34,7 +34,7 @@ def plan(
     csv_prefix: Path | None = None,
     rate: float | None = None,
     warmup_s: float = 0.0,
-    reads: Reads = Reads.ALL,
+    reads: ReadRouting = ReadRouting.ALL,
     workload: Workload | None = None,
 ) -> RunPlan:
     """A short run."""

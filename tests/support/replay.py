@@ -66,13 +66,13 @@ class Replay:
             elif kind == 2:
                 log.record(what)
             elif kind == 3:
-                self.stream.evidence.polled(what.sent, what.answered, what.node, what.role == "leader")
+                self.stream.evidence.record_poll(what.sent, what.answered, what.node, what.role == "leader")
                 facts = view.apply(what)
                 log.observe(view.view(at))
                 for fact in facts:
                     self.facts.append(fact)
                     reported += self.meter.on_fact(fact)
-                self.meter.polled(what)
+                self.meter.record_poll(what)
                 self.meter.on_agreement(view.agreed_on, view.agreed_since)
                 self.meter.on_view(view.view(at))
             elif kind == 4:

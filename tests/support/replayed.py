@@ -50,7 +50,7 @@ class ReplayUnderTest:
     @property
     def position(self) -> float:
         """Seconds from the start."""
-        return self.app.clock.position
+        return self.app.clock.elapsed_s
 
     def lines(self) -> list[str]:
         """The screen as text."""

@@ -125,7 +125,7 @@ def timeline(path: Path, *, seconds: int = 60, reads: bool = False, mark: str = 
         marks += [election_mark(event)] if second == 22 else []
         marks += ["restart 127.0.0.1:6100 (drill)"] if second == 38 else []
         marks += [mark] if mark and second == 5 else []
-        writer.append_row(sample, _view(second), marks, without_writes=20 <= second <= 22)
+        writer.append_row(sample, _view(second), marks, has_write_downtime=20 <= second <= 22)
     writer.close()
     return whole, counts[0], counts[1]
 

@@ -24,13 +24,13 @@ from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.history.write_verdict import Verification
 from confman_tui.session.events import DrillRound, Event
 from confman_tui.session.monitors.fault_tracker import FaultTracker
+from confman_tui.settings.fault_injection import FaultInjectionMethods
 from confman_tui.settings.fault_kinds import DEGRADES_LINKS, ENDS_PROCESS, UNDONE_BY
-from confman_tui.settings.fault_means import FaultMeans
 from tests.support.operations import register_read, register_write
 
 NODES = tuple(f"http://127.0.0.1:{port}" for port in (6100, 6200, 6300))
 STEP = 0.01
-DEMO = FaultMeans(demo=True)
+DEMO = FaultInjectionMethods(demo=True)
 
 
 class Command(NamedTuple):
@@ -51,7 +51,7 @@ class SimulatedHost:
         return_s: float = 0.5,
         write_s: float = 0.02,
         wait_s: float = 30.0,
-        means: FaultMeans = DEMO,
+        means: FaultInjectionMethods = DEMO,
     ) -> None:
         self.outages: Callable[[int], float] = lambda number: outage_s
         self.return_s = return_s
@@ -83,7 +83,7 @@ class SimulatedHost:
         self.commands: dict[FaultKind, Command] = {FaultKind.STOP: Command(0.1, 0.05)}
         self.events: list[Event] = []
         self.most_down = 0
-        self.open_window = None
+        self.open_downtime = None
         self.observer = SimpleNamespace(poll_faster=lambda reason: None, track_recovery=lambda node: None)
         injector = FaultInjector(self.log, cast(Any, self), means, clock=self.now)
         self.tracker = FaultTracker(cast(Any, self), injector, self.returns, self.events.append)
@@ -173,7 +173,9 @@ class SimulatedHost:
 
     async def finish(self, skipped: list[str]) -> tuple[Verification | None, Finding | None]:
         self.finished += 1
-        return self.verification, faults_finding(self.log.cycles, skipped, self.elections, self.tracker.injector.remedy)
+        return self.verification, faults_finding(
+            self.log.cycles, skipped, self.elections, self.tracker.injector.recovery_advice
+        )
 
     def _elect(self) -> None:
         if len(self.down) > 1:
@@ -197,7 +199,7 @@ class SimulatedHost:
             for node in NODES:
                 self._poll(node)
         if self.steps % 20 == 0:
-            self.open_window = self.writes.drain(self.clock).open_window
+            self.open_downtime = self.writes.drain(self.clock).open_window
             self._record(self.meter.tick(self.clock))
             self.node_returns += self.returns.tick(self.clock)
 
@@ -217,7 +219,7 @@ class SimulatedHost:
         for fact in facts:
             self._record(self.meter.on_fact(fact))
         self.meter.on_agreement(self.machine.agreed_on, self.machine.agreed_since)
-        self.returns.polled(poll, self.view)
+        self.returns.record_poll(poll, self.view)
         if poll.ready and self.leader is not None:
             self._read(node, self.leader)
 
@@ -233,4 +235,4 @@ class SimulatedHost:
         for election in elections:
             self.elections = [one for one in self.elections if one.origin != election.origin]
             self.elections.append(election)
-            self.returns.on_election(election, over=True)
+            self.returns.on_election(election, finished=True)

@@ -11,7 +11,7 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
-from confman_tui.cluster.polling import DEADLINE_S, parse_response
+from confman_tui.cluster.polling import POLL_TIMEOUT_S, parse_response
 from confman_tui.cluster.states import Fact, Poll, PollKind
 
 DATA = Path(__file__).parent.parent / "data"
@@ -31,7 +31,7 @@ def answer(node: str, sent: float, role: str, leader: str | None, term: int, *, 
 
 def failure(node: str, sent: float, kind: PollKind, detail: str = "") -> Poll:
     """A poll without an answer."""
-    return Poll(node, sent, sent + (DEADLINE_S if kind is PollKind.TIMEOUT else FAST), kind, detail=detail)
+    return Poll(node, sent, sent + (POLL_TIMEOUT_S if kind is PollKind.TIMEOUT else FAST), kind, detail=detail)
 
 
 def _poll(node: str, sent: float, recorded: Any) -> Poll:

@@ -23,9 +23,11 @@ def said_by_all(output_dir: Path, run: str = LATEST) -> tuple[str, int]:
     document = held.document(kind)
     reason = next(iter(document["reasons"]), None)
     whole = document["state"] if reason is None else f"{document['state']}: {reason['word']}"
-    listed = run_runs(resolve("runs", {"output-dir": str(output_dir)}, {}, words=("list",)).settings)[0]
+    listed = run_runs(resolve("runs", {"output-dir": str(output_dir)}, {}, arguments=("list",)).settings)[0]
     [row] = [line for line in listed.splitlines() if line.startswith(f"{held.id} ")]
-    as_json = run_runs(resolve("runs", {"output-dir": str(output_dir), "json": True}, {}, words=("list",)).settings)[0]
+    as_json = run_runs(
+        resolve("runs", {"output-dir": str(output_dir), "json": True}, {}, arguments=("list",)).settings
+    )[0]
     [figures] = [one["figures"] for one in json.loads(as_json)["runs"] if one["id"] == held.id]
     badge = re.search(r'class="verdict \w+">(?:. )?([^<]*)<', report_text(store, [held], HTML))
     suite = next(ElementTree.fromstring(report_text(store, [held], JUNIT)).iter("testsuite"))

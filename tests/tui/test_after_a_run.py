@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 
 from confman_tui.cluster.elections import Fault, FaultKind
-from confman_tui.core.errors import EXIT_LOST
+from confman_tui.core.errors import EXIT_DATA_LOSS
 from confman_tui.history.write_verdict import Breach, BrokenKey, Verification
 from confman_tui.results.timeline.run_timeline import outages_by_elections
 from confman_tui.session.events import (
@@ -84,7 +84,7 @@ async def test_a_late_phantom_changes_the_verdict_the_row_and_the_exit_code(tmp_
         text = board.text()
         assert "✗ write-10u failed (1 refused write present)" in text
         assert "1 refused write is present, applied late: bench-small-000/key-a" in board.app.state.log.lines[-1].text
-        assert board.app.state.exit_code == EXIT_LOST
+        assert board.app.state.exit_code == EXIT_DATA_LOSS
 
 
 @pytest.mark.heavy

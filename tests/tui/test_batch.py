@@ -8,7 +8,7 @@ from confman_tui.cluster.elections import Fault, FaultKind
 from confman_tui.history.write_verdict import Verification
 from confman_tui.results.timeline.run_timeline import outages_by_elections
 from confman_tui.session.events import Phase, PhaseChanged, ScenarioEnded, ScenarioStarted
-from confman_tui.settings.scenarios import CATALOGUE, suite
+from confman_tui.settings.scenarios import CATALOGUE, default_scenarios
 from confman_tui.systems import CONFMAN, ETCD
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.state import updates
@@ -19,7 +19,7 @@ from tests.support import screen_story
 from tests.support.screen import open_screen
 
 START = screen_story.START
-NAMES = [one.name for one in suite()]
+NAMES = [one.name for one in default_scenarios()]
 
 
 def banner(count=5, **first):
@@ -65,7 +65,7 @@ async def test_the_dashboard_offers_only_what_the_system_can_run(tmp_path):
         assert "cas-10u" not in board.text()
         assert "1–6" in board.lines()[-1]
         await board.pilot.press("7")
-        assert board.app.state.queue == []
+        assert board.app.state.queued_scenarios == []
 
 
 @pytest.mark.heavy

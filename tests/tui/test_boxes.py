@@ -18,7 +18,7 @@ def panes(board):
     dashboard = board.app.dashboard
     every = (
         dashboard.header, *dashboard.cards.children, dashboard.timeline, dashboard.throughput, dashboard.latency,
-        dashboard.table, dashboard.log_pane, dashboard.running_row, dashboard.last_event, dashboard.keys,
+        dashboard.table, dashboard.log_pane, dashboard.running_row, dashboard.last_event, dashboard.key_bar,
         dashboard.offline, dashboard.histogram, dashboard.elections,
     )  # fmt: skip
     return {str(pane.id or f"card{index}"): pane for index, pane in enumerate(every) if shown(pane)}
@@ -86,7 +86,7 @@ async def test_every_size_keeps_its_boxes_apart_and_its_words_whole(tmp_path):
         vocabulary = words(board) | SHORT_FORMS
         # Every line of the log and every card in full, wherever it may be cut.
         for line in board.app.state.log.lines:
-            vocabulary |= set(_WORD.findall(line.plain))
+            vocabulary |= set(_WORD.findall(line.plain_text))
         for width, height in SIZES:
             await board.pilot.resize_terminal(width, height)
             await board.pilot.pause()

@@ -7,7 +7,7 @@ from textual.widgets import Input
 
 from confman_tui.results.capacity import Capacity, Trial, TrialOutcome
 from confman_tui.results.model import RunSeries, SeriesKind, SeriesPoint
-from confman_tui.results.reports.building import report_of
+from confman_tui.results.reports.building import build_report
 from confman_tui.results.reports.model import RunData
 from confman_tui.results.thresholds.evaluation import check_value
 from confman_tui.results.thresholds.grammar import parse
@@ -62,11 +62,11 @@ async def test_z_starts_a_search_whose_curve_grows(tmp_path):
         await board.emit(last, SeriesEnded(ended), replace(running, phase=Phase.IDLE))
         await board.press("escape")
         assert "capacity passed · sustains 100 writes/s at p99 < 50 ms; 200 does not" in board.text()
-        assert board.app.state.exit_reasons.code == 0
+        assert board.app.state.exit_reasons.exit_code == 0
 
 
 def test_its_report_begins_with_the_rate():
-    first = report_of(RunData("search", series=search([100, 100, 200], None))).facts[0]
+    first = build_report(RunData("search", series=search([100, 100, 200], None))).facts[0]
     assert (first.name, first.value, first.unit, first.about) == ("Capacity", "100", "writes/s", "at p99 < 50 ms")
 
 

@@ -61,7 +61,7 @@ async def test_the_table_or_the_row_in_its_place_shows_it(tmp_path):
 @pytest.mark.parametrize("width", [52, 72, 120])
 def test_the_column_fits_and_comes_only_when_there_is_something_to_compare(width):
     assert "change" not in [column.title for column in columns_for(width)]
-    chosen = columns_for(width, compared=True)
+    chosen = columns_for(width, with_change=True)
     assert 3 + sum(column.width + 1 for column in chosen) <= width
     titles = [column.title for column in chosen]
     assert width < 60 or titles.index("change") == titles.index("req/s") + 1

@@ -53,7 +53,7 @@ def test_every_colour_can_be_read_on_its_ground(dark):
     for color in colors | {term_color(term, dark) for term in range(6)}:
         assert contrast(color, GROUNDS[dark]) >= READABLE, f"{color} on {GROUNDS[dark]}"
     for color in (look.good, look.alarm, look.warn, look.dim):
-        ground, ink = look.pill(color).split(" on ")[1], look.pill(color).split()[1]
+        ground, ink = look.badge(color).split(" on ")[1], look.badge(color).split()[1]
         assert contrast(ink, ground) >= READABLE, f"pill of {color}"
 
 

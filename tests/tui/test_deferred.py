@@ -22,7 +22,7 @@ async def test_a_key_for_a_run_is_kept_until_the_data_is_there(tmp_path):
         assert "next: write-10u and 1 more" in board.text()
         await board.emit(DeferredRunDropped(("write-10u", "read-1u"), board.clock.now, "stopped"))
         assert board.app.state.pending_scenarios == ()
-        assert [row.status] == [RowStatus.NEVER]
+        assert [row.status] == [RowStatus.NOT_RUN]
         assert board.toasts()[-1] == "2 scenarios will not start: stopped."
         assert "2 scenarios will not start: stopped" in board.text()
 
@@ -33,11 +33,11 @@ async def test_a_run_that_waits_stays_in_its_row_when_its_turn_comes(tmp_path):
         await board.press("a")
         assert board.asked("run_scenarios")
         await board.emit(RunDeferred(("read-1u", "read-10u"), board.clock.now), *screen_story.found())
-        assert board.app.state.queue == ["read-1u", "read-10u"]
+        assert board.app.state.queued_scenarios == ["read-1u", "read-10u"]
         assert board.app.state.deferred is None
         await board.emit(PhaseChanged(Phase.IDLE, board.clock.now))
-        assert board.app.state.queue == []
-        assert board.app.state.rows["read-1u"].status is RowStatus.NEVER
+        assert board.app.state.queued_scenarios == []
+        assert board.app.state.rows["read-1u"].status is RowStatus.NOT_RUN
 
 
 async def test_keys_for_runs_wait_for_whatever_goes_on(tmp_path):
@@ -56,4 +56,4 @@ async def test_keys_for_runs_wait_for_whatever_goes_on(tmp_path):
         assert "next: write-10u" in board.text()
         assert "cancels" not in board.text()
         await board.emit(PhaseChanged(Phase.IDLE, now))
-        assert board.app.state.queue == ["write-10u"]
+        assert board.app.state.queued_scenarios == ["write-10u"]

@@ -92,7 +92,7 @@ def test_no_line_of_a_card_is_wider_than_its_place():
     for width in range(24, 130):
         for line in election_card.card(measured(), NAMES, width, LOOK):
             assert line.cell_length <= width
-        assert election_card.one_line(measured(), NAMES, width, LOOK).cell_length <= width
+        assert election_card.one_line_card(measured(), NAMES, width, LOOK).cell_length <= width
 
 
 def test_the_steps_are_distinct_without_colour():

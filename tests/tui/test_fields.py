@@ -13,7 +13,7 @@ from textual.widgets import Input
 from confman_tui.core.errors import UsageError
 from confman_tui.settings import Settings, resolve
 from confman_tui.settings.options import BY_NAME
-from confman_tui.tui.screens.forms import AskDialog
+from confman_tui.tui.screens.forms import FormDialog
 from tests.support.screen import open_screen
 
 pytestmark = pytest.mark.heavy
@@ -63,7 +63,7 @@ def read_alike(dialog, key, file):
     def hold(name, text):
         for other, field in fields.items():
             field.value = text if other == name else ""
-        variable = str(BY_NAME[name].env)
+        variable = str(BY_NAME[name].env_variable)
         file.write_text(f"{name} = {json.dumps(text)}\n")
         flag = read(f"--{name}", lambda: resolve("bench", {name: text}, {}).settings)
         assert read(variable, lambda: resolve("bench", {}, {variable: text}).settings) == flag
@@ -77,6 +77,6 @@ async def test_flag_environment_file_and_dialog_read_each_value_alike(tmp_path):
     async with open_screen(tmp_path) as board:
         for key in DIALOGS:
             await board.press(key)
-            assert isinstance(board.app.screen, AskDialog)
+            assert isinstance(board.app.screen, FormDialog)
             read_alike(board.app.screen, key, tmp_path / "settings.toml")
             await board.press("escape")

@@ -26,10 +26,10 @@ def assessed(now, alarms=()):
     for second in range(3):
         at = now - 2 + second
         for place in range(3):
-            monitor.tracker.take_poll(
+            monitor.tracker.record_poll(
                 poll_of(place, Vitals("3.5", 100 * second, 100 * second, 2**30, alarms=alarms), at)
             )
-            monitor.tracker.take_scrape(NodeScrape(URLS[place], at, health=HealthMetrics(2.0, 50, 2.0, 2**31)))
+            monitor.tracker.record_scrape(NodeScrape(URLS[place], at, health=HealthMetrics(2.0, 50, 2.0, 2**31)))
         monitor.refresh(view_of("Lff", at))
     return events
 
@@ -84,7 +84,7 @@ def test_a_watch_fits_every_screen():
     for width in (40, 60, 80, 120, 200):
         for height in range(8, 70):
             for nodes, members in ((1, 0), (1, 5), (3, 3), (5, 5), (9, 0), (9, 9), (3, 64)):
-                assert watch_plan(width, height, nodes, members).total <= height, (width, height, nodes, members)
+                assert watch_plan(width, height, nodes, members).total_rows <= height, (width, height, nodes, members)
 
 
 @pytest.mark.parametrize(("members", "cleared"), [("Lff", True), ("Lfx", False)])
@@ -93,7 +93,7 @@ def test_a_slow_disk_is_not_called_cleared_when_its_member_goes_down(members, cl
     monitor, state = HealthMonitor(LIMITS, events.append), initial_state([])
     record = HealthRecord()
     for at, fsync_ms, view in ((100.0, 40.0, "Lff"), (101.0, 2.0 if cleared else 40.0, members)):
-        monitor.tracker.take_scrape(NodeScrape(URLS[2], at, health=HealthMetrics(fsync_ms, 50, fsync_ms, 2**31)))
+        monitor.tracker.record_scrape(NodeScrape(URLS[2], at, health=HealthMetrics(fsync_ms, 50, fsync_ms, 2**31)))
         record.add(monitor.refresh(view_of(view, at)))
         apply(state, events[-1], at)
     assert findings_history_table(record).rows[0][3] == ("cleared" if cleared else "not seen to clear")

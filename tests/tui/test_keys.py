@@ -25,9 +25,9 @@ from confman_tui.session.events import (
     ScenarioStarted,
 )
 from confman_tui.settings.fault_kinds import ALL_FAULTS
-from confman_tui.settings.scenarios import CATALOGUE, suite
+from confman_tui.settings.scenarios import CATALOGUE, default_scenarios
 from confman_tui.tui.app import ConfmanApp
-from confman_tui.tui.keys.availability import FAULTS_NOT_ALLOWED
+from confman_tui.tui.keys.availability import FAULTS_NOT_ALLOWED_TEXT
 from confman_tui.tui.keys.table import ACTIONS, BY_ID, binding_ids
 from confman_tui.tui.screens.choice import ChoiceDialog
 from confman_tui.tui.screens.confirm import ConfirmDialog
@@ -69,7 +69,7 @@ async def test_each_scenarios_key_starts_it(tmp_path):
 async def test_a_starts_the_suite_in_turn(tmp_path):
     async with open_screen(tmp_path) as board:
         await board.press("a")
-        assert board.asked("run_scenarios") == [("run_scenarios", tuple(s.name for s in suite()))]
+        assert board.asked("run_scenarios") == [("run_scenarios", tuple(s.name for s in default_scenarios()))]
         assert "5 to go" in board.text()
 
 
@@ -192,7 +192,7 @@ async def test_faults_on_a_cluster_that_is_no_demo_need_the_flag(tmp_path):
     async with open_screen(tmp_path, found=False) as board:
         await board.emit(*screen_story.found(demo=False))
         await board.press("k")
-        assert board.toasts() == [FAULTS_NOT_ALLOWED]
+        assert board.toasts() == [FAULTS_NOT_ALLOWED_TEXT]
 
 
 async def test_p_pauses_the_leader_and_resumes_it(tmp_path):
@@ -312,7 +312,7 @@ async def test_the_drill_is_not_offered_where_it_is_refused(change, why, tmp_pat
 async def test_a_click_on_the_keys_of_all_scenarios_starts_nothing_by_itself(tmp_path):
     async with open_screen(tmp_path) as board:
         place = board.lines()[-1].index("1–9 run")
-        await board.pilot.click(board.app.dashboard.keys, offset=(place, 0))
+        await board.pilot.click(board.app.dashboard.key_bar, offset=(place, 0))
         await board.pilot.pause()
         assert board.asked("run_scenarios") == []
         assert isinstance(board.app.screen, ChoiceDialog)
@@ -427,15 +427,15 @@ async def test_the_log_is_filtered_scrolled_and_copied(tmp_path):
         await board.play(screen_story.election_run(screen_story.START))
         await board.press("tab", "tab", "tab", "down", "down", "c")
         pane = board.app.dashboard.log_pane
-        chosen = pane.chosen
+        chosen = pane.selected_line
         assert chosen is not None
-        assert copied == [chosen.plain]
+        assert copied == [chosen.plain_text]
         before = chosen.text
         await board.emit(NoticeGiven(Level.INFO, "something new", board.clock.now))
-        assert pane.chosen is not None
-        assert pane.chosen.text == before, "new lines do not move the cursor off its line"
+        assert pane.selected_line is not None
+        assert pane.selected_line.text == before, "new lines do not move the cursor off its line"
         await board.emit(NoticeGiven(Level.INFO, "came late", chosen.at - 0.001))
-        assert pane.chosen is chosen, "nor do those that stand below it"
+        assert pane.selected_line is chosen, "nor do those that stand below it"
         await board.press("l", "l")
         assert pane.topic is Topic.FAULTS
         assert "events · faults only" in board.text()
@@ -539,7 +539,7 @@ async def test_keys_and_rows_are_clicked(tmp_path):
         await board.pilot.click(table, offset=(8, len(CATALOGUE) + 2))
         await board.pilot.pause()
         assert len(board.asked("run_scenarios")) == 2
-        keys = board.app.dashboard.keys
+        keys = board.app.dashboard.key_bar
         place = board.lines()[-1].index("? help")
         await board.pilot.hover(keys, offset=(place, 0))
         await board.pilot.pause()

@@ -20,14 +20,14 @@ from confman_tui.tui.layout import (
 @given(st.integers(20, 300), st.integers(6, 120), st.integers(1, 9), st.integers(1, 12))
 def test_no_plan_exceeds_the_screen(width, height, nodes, scenarios):
     made = plan(width, height, nodes, scenarios)
-    assert made.total <= height
+    assert made.total_rows <= height
     assert made.header >= 1
     if height >= nodes + 4:
         assert made.timeline >= nodes + 2
-        assert made.running or made.table
+        assert made.running_row or made.table
     if made.graph_count:
         frames = 2 if made.framed else 0
-        rows = made.graphs if made.graphs_beside else made.graphs // made.graph_count
+        rows = made.graphs if made.graphs_side_by_side else made.graphs // made.graph_count
         assert rows - frames >= MIN_GRAPH_ROWS
 
 
@@ -35,7 +35,7 @@ def test_no_plan_exceeds_the_screen(width, height, nodes, scenarios):
 def test_the_row_of_thresholds_takes_no_more_than_there_is(width, height, nodes, scenarios):
     without = plan(width, height, nodes, scenarios)
     made = with_thresholds(without)
-    assert made.total <= height
+    assert made.total_rows <= height
     assert made.thresholds == (1 if without.cards else 0)
     assert made.log or made.last_event or not without.log
     assert made.graph_count == without.graph_count
@@ -46,7 +46,7 @@ def test_essential_panes_are_shown_from_the_minimum_size(width, height, nodes):
     made = plan(width, height, nodes, 6)
     assert made.cards >= 1
     assert made.graph_count >= 1
-    assert made.keys >= 1
+    assert made.key_bar >= 1
     assert made.log or made.last_event
 
 
@@ -62,21 +62,21 @@ def test_the_sketch_of_120_columns():
     made = plan(120, 40, 3, 6)
     assert (made.card_style, made.card_columns) == (CardStyle.FULL, 3)
     assert made.graph_count == 2
-    assert made.graphs_beside
+    assert made.graphs_side_by_side
     assert made.log_beside
-    assert made.total == 40
+    assert made.total_rows == 40
 
 
 def test_the_sketch_of_80_columns():
     made = plan(80, 24, 3, 6)
     assert (made.card_style, made.cards) == (CardStyle.LINE, 3)
-    assert (made.graph_count, made.table, made.running, made.last_event) == (1, 0, 2, 1)
-    assert made.total == 24
+    assert (made.graph_count, made.table, made.running_row, made.last_event) == (1, 0, 2, 1)
+    assert made.total_rows == 24
 
 
 def test_the_table_scrolls_before_the_graphs_get_flat():
     crowded = with_metrics(with_reads(plan(120, 40, 3, 10)), 120)
     made = with_readable_graphs(crowded, taken_rows=1)
     assert (crowded.graphs, made.graphs) == (11, 13)
-    assert made.total == crowded.total
+    assert made.total_rows == crowded.total_rows
     assert with_readable_graphs(plan(200, 60, 3, 10), taken_rows=1) == plan(200, 60, 3, 10)

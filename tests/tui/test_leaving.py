@@ -5,7 +5,14 @@ from dataclasses import replace
 
 import pytest
 
-from confman_tui.core.errors import EXIT_CRASH, EXIT_INTERRUPTED, EXIT_LOST, EXIT_NO_CLUSTER, EXIT_OK, EXIT_WORKERS
+from confman_tui.core.errors import (
+    EXIT_CRASH,
+    EXIT_DATA_LOSS,
+    EXIT_INTERRUPTED,
+    EXIT_NO_CLUSTER,
+    EXIT_OK,
+    EXIT_WORKER_FAILED,
+)
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.history.write_verdict import Verification
 from confman_tui.session.events import (
@@ -153,7 +160,7 @@ async def test_a_signal_ends_it_from_any_thread_without_a_question(tmp_path):
 async def test_the_code_is_that_of_the_one_function_whatever_ends_it(tmp_path):
     """Problems count on the screen as they do without one, and all of them are reported."""
     lost = Verification(acknowledged=5, checked=5, lost=1, nodes_read=3, nodes=3)
-    for more, code in (((), EXIT_LOST), ((EXIT_INTERRUPTED,), EXIT_INTERRUPTED)):
+    for more, code in (((), EXIT_DATA_LOSS), ((EXIT_INTERRUPTED,), EXIT_INTERRUPTED)):
         async with open_screen(tmp_path) as board:
             await board.emit(
                 NoticeGiven(Level.ERROR, "no leader within 30 s", board.clock.now, EXIT_NO_CLUSTER),
@@ -161,10 +168,10 @@ async def test_the_code_is_that_of_the_one_function_whatever_ends_it(tmp_path):
             )
             board.app.request_quit(*more)
             assert await left(board) == code
-            assert board.app.state.exit_reasons.code == code
+            assert board.app.state.exit_reasons.exit_code == code
             lines = board.app.state.exit_reasons.lines()
             assert [line.partition(":")[0].rpartition(" ")[2].rstrip(")") for line in lines] == [
-                str(one) for one in (*more, EXIT_LOST, EXIT_NO_CLUSTER)
+                str(one) for one in (*more, EXIT_DATA_LOSS, EXIT_NO_CLUSTER)
             ]
 
 
@@ -245,6 +252,6 @@ async def test_reasons_noted_after_the_screen_closed_count_too(tmp_path, capsys)
         await board.press("q")
         await board.pilot.press("q")
         assert await left(board) == EXIT_OK
-        noted.add(EXIT_WORKERS, "write-10u: the results are invalid")
-        assert report_exit_code(board.app.state, noted) == EXIT_WORKERS
+        noted.add(EXIT_WORKER_FAILED, "write-10u: the results are invalid")
+        assert report_exit_code(board.app.state, noted) == EXIT_WORKER_FAILED
     assert capsys.readouterr().err == "confman-tui: exit code 7: write-10u: the results are invalid\n"

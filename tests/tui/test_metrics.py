@@ -67,7 +67,9 @@ def test_the_graph_has_a_level_for_each_span_and_marks_elections():
     spec = plot.spec(axis, history, 100, 12)
     assert spec is not None
     assert spec.log
-    lines = {layer.role: [(round(xs[0] + axis.start - START), ys[0]) for xs, ys in layer.runs] for layer in spec.layers}
+    lines = {
+        layer.role: [(round(xs[0] + axis.start - START), ys[0]) for xs, ys in layer.segments] for layer in spec.layers
+    }
     assert lines["good"] == [(5, 10.0), (10, 750.0)]
     assert lines["member-0"] == [(5, 50.0), (10, 50.0)]
     assert [word for _, word, _ in plot.legend] == ["fsync :1", "fsync :2", "heartbeat"]
@@ -81,7 +83,7 @@ def test_cards_get_a_line_more_where_there_is_room(size, more):
     before = plan(*size, 3, 6)
     made = with_metrics(before, size[0])
     assert made.cards - before.cards == more
-    assert made.total == before.total
+    assert made.total_rows == before.total_rows
 
 
 @pytest.mark.heavy

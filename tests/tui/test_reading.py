@@ -215,7 +215,7 @@ def test_large_screens_have_more_columns_and_panes():
     roomy = plan(200, 50, 3, 6)
     assert roomy.histogram
     assert roomy.elections == 5
-    assert roomy.total <= 50
+    assert roomy.total_rows <= 50
     assert not plan(120, 40, 3, 6).histogram
 
 

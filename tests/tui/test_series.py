@@ -16,7 +16,7 @@ from confman_tui.session.events import (
     SeriesStepEnded,
     SweepRefused,
 )
-from confman_tui.settings.volume import Volume
+from confman_tui.settings.volume import SeedVolume
 from confman_tui.tui.screens.details import DetailsDialog
 from confman_tui.tui.screens.forms import SweepDialog
 from confman_tui.tui.screens.overrides import OverridesDialog
@@ -136,7 +136,7 @@ async def test_a_sweep_that_cannot_start_offers_a_key_that_puts_the_data_back(tm
             "No sweep: the cluster holds 5,812 keys, 100 of them seeded, and 5,000 is the largest size requested: z "
             "resets the data, n takes larger sizes."
         ]
-        assert "no sweep: the cluster holds 5,812" in " ".join(line.plain for line in board.app.state.log.lines)
+        assert "no sweep: the cluster holds 5,812" in " ".join(line.plain_text for line in board.app.state.log.lines)
         await board.press("z")
         assert board.asked("put_back") == [("put_back",)]
         await board.emit(SweepRefused(5812, 5812, 5000, board.clock.now))
@@ -145,7 +145,7 @@ async def test_a_sweep_that_cannot_start_offers_a_key_that_puts_the_data_back(tm
 
 async def test_much_data_is_seeded_only_after_a_yes(tmp_path):
     async with open_screen(tmp_path) as board:
-        volume = Volume(10_000, 1024**2)
+        volume = SeedVolume(10_000, 1024**2)
         for key in ("n", "y"):
             await board.emit(ConfirmationNeeded(volume, board.clock.now))
             assert "This writes 10,000 keys of 1 MB, 9.8 GB on each node." in board.text()

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 from confman_tui.cluster.elections import FaultKind, WriteWindow
 from confman_tui.cluster.states import NodeState
-from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_LOST, EXIT_NO_CLUSTER, EXIT_OK
+from confman_tui.core.errors import EXIT_DATA_LOSS, EXIT_INCONCLUSIVE, EXIT_NO_CLUSTER, EXIT_OK
 from confman_tui.history.write_verdict import Verification
 from confman_tui.session.events import (
     ClusterChanged,
@@ -101,13 +101,15 @@ def test_the_rate_of_acknowledged_writes_is_that_of_the_last_known_second():
 def test_scenarios_asked_for_wait_in_a_queue_that_ends_with_the_series():
     state = played(until=29)
     queue_scenarios(state, ("read-1u", "read-10u"))
-    assert [row.scenario.name for row in state.rows.values() if row.status is RowStatus.QUEUED] == state.queue
+    assert [
+        row.scenario.name for row in state.rows.values() if row.status is RowStatus.QUEUED
+    ] == state.queued_scenarios
     apply(state, ScenarioStarted("read-1u", T + 30, 1, 15.0, 100, 1024), T + 30)
-    assert state.queue == ["read-10u"]
+    assert state.queued_scenarios == ["read-10u"]
     apply(state, ScenarioEnded(screen_story.result("read-1u", 1, T + 30, T + 45)), T + 45)
     apply(state, PhaseChanged(Phase.IDLE, T + 46), T + 46)
-    assert state.queue == []
-    assert state.rows["read-10u"].status is RowStatus.NEVER
+    assert state.queued_scenarios == []
+    assert state.rows["read-10u"].status is RowStatus.NOT_RUN
     assert state.rows["read-1u"].status is RowStatus.DONE
 
 
@@ -118,9 +120,9 @@ def test_the_exit_code_speaks_of_lost_writes_for_good():
     assert state.exit_code == EXIT_OK
     lost = Verification(acknowledged=10, checked=10, lost=1)
     apply(state, ScenarioEnded(replace(screen_story.result("write-1u", 1, T, T + 9), verification=lost)), T)
-    assert state.exit_code == EXIT_LOST
+    assert state.exit_code == EXIT_DATA_LOSS
     apply(state, DrillEnded((), None, "all good"), T)
-    assert state.exit_code == EXIT_LOST
+    assert state.exit_code == EXIT_DATA_LOSS
 
 
 def test_a_verification_that_was_stopped_is_no_pass_anywhere():

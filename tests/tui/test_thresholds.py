@@ -20,11 +20,11 @@ from tests.support.screen import open_screen
 START = screen_story.START + 3
 SIZES = [(60, 20), (60, 24), (80, 24), (100, 24), (120, 40), (160, 50), (200, 60)]
 
-FAST = ThresholdResult("write.p(99)<50ms", ThresholdState.HELD, Unit.MICROSECONDS, 50_000, 48_100)
-SLOW = replace(FAST, state=ThresholdState.BROKEN, value=61_200)
-WINDOW = ThresholdResult("write.p(99)[10s]<80ms", ThresholdState.OPEN, Unit.MICROSECONDS, 80_000)
-LOST = ThresholdResult("lost.count==0", ThresholdState.OPEN, Unit.COUNT, 0)
-NONE_LOST = replace(LOST, state=ThresholdState.HELD, value=0)
+FAST = ThresholdResult("write.p(99)<50ms", ThresholdState.PASSED, Unit.MICROSECONDS, 50_000, 48_100)
+SLOW = replace(FAST, state=ThresholdState.FAILED, value=61_200)
+WINDOW = ThresholdResult("write.p(99)[10s]<80ms", ThresholdState.PENDING, Unit.MICROSECONDS, 80_000)
+LOST = ThresholdResult("lost.count==0", ThresholdState.PENDING, Unit.COUNT, 0)
+NONE_LOST = replace(LOST, state=ThresholdState.PASSED, value=0)
 UNKNOWN = replace(LOST, state=ThresholdState.UNKNOWN, why="no writes were verified")
 
 

@@ -7,7 +7,7 @@ import pytest
 
 from confman_tui.core.errors import UsageError
 from confman_tui.settings.payload_kinds import PayloadKind
-from confman_tui.settings.tiers import is_of_tier, is_ours, workload_namespaces
+from confman_tui.settings.tiers import is_benchmark_namespace, is_of_tier, workload_namespaces
 from confman_tui.settings.workload import Distribution
 from confman_tui.settings.workload_file import parse_workload
 from confman_tui.systems import SYSTEMS
@@ -30,7 +30,7 @@ def test_keys_are_ours_and_belong_to_one_run():
     assert Counter(namespace for namespace, _ in keys) == {names.items: 26, names.listed: 4}
     assert all(space.contains(*key) and not other.contains(*key) for key in keys)
     assert not space.contains(*space.key(30))
-    assert all(is_ours(name) and is_of_tier(name, "small") for name in names)
+    assert all(is_benchmark_namespace(name) and is_of_tier(name, "small") for name in names)
 
 
 @pytest.mark.parametrize(

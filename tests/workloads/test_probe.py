@@ -33,7 +33,7 @@ async def test_each_node_gets_its_turn_and_every_write_is_recorded():
         assert took >= 29 * 0.02
         writes = list(book.log.writes(PROBE_NAMESPACE))
         assert len(writes) == probe.sent
-        assert book.log.outcomes() == (probe.sent, 0, 0)
+        assert book.log.outcome_counts() == (probe.sent, 0, 0)
         assert len({write.key for write in writes}) == probe.sent
         for node in trio.nodes:
             for write in writes:
@@ -93,7 +93,7 @@ async def test_it_goes_on_while_earlier_ones_hang_but_not_beyond_its_bound():
         assert probe.in_flight == 8
         await probe.stop()
         assert probe.in_flight == 0
-        assert book.log.outcomes() == (0, 0, probe.sent)
+        assert book.log.outcome_counts() == (0, 0, probe.sent)
 
 
 def test_a_node_with_a_write_in_flight_is_skipped():
@@ -156,7 +156,7 @@ async def test_a_cancelled_stop_records_the_writes_in_flight():
     probe.start()
     await until(lambda: probe.in_flight > 0)
     await probe.stop()
-    assert book.log.outcomes() == (0, 0, probe.sent)
+    assert book.log.outcome_counts() == (0, 0, probe.sent)
 
 
 @pytest.mark.parametrize("nobody_leads", [True, False])
@@ -168,7 +168,7 @@ async def test_outcomes_are_recorded_as_the_node_reports_them(nobody_leads):
         probe.start()
         await until(lambda: probe.sent > 5)
         await probe.stop()
-        assert book.log.outcomes() == ((0, probe.sent, 0) if nobody_leads else (0, 0, probe.sent))
+        assert book.log.outcome_counts() == ((0, probe.sent, 0) if nobody_leads else (0, 0, probe.sent))
 
 
 async def test_a_node_that_was_just_seen_to_lead_is_written_to_at_once():
@@ -180,6 +180,6 @@ async def test_a_node_that_was_just_seen_to_lead_is_written_to_at_once():
         book.started(now())
         probe.start()
         probe.write_now(trio.urls[0])
-        await until(lambda: book.log.outcomes() == (1, 0, 0))
+        await until(lambda: book.log.outcome_counts() == (1, 0, 0))
         assert [node.puts for node in trio.nodes] == [1, 0, 0]
         await probe.stop()

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from confman_tui.checks.fault_context import host
+from confman_tui.checks.fault_context import without_scheme
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.history.finding import Bar, Evidence
 from confman_tui.history.operation import Operation
@@ -44,7 +44,7 @@ class Violations:
             how = "refused" if one.breach is Breach.PHANTOM else "acknowledged"
             when = f"{one.start - history.started:.2f} to {one.end - history.started:.2f} s into the run"
             cause = _nearest_cause(one, history)
-            notes.append(f"{what}: {how} by {host(one.node)} {when}; {_timing_text(one, cause)}.")
+            notes.append(f"{what}: {how} by {without_scheme(one.node)} {when}; {_timing_text(one, cause)}.")
             bars += [Bar(one.node, one.start, one.end, what, violation=True), *filter(None, [cause])]
         if more := periods[_MAX_PERIODS:]:
             notes.append(f"{sum(one.count for one in more):,} more in {len(more):,} later periods.")
@@ -76,4 +76,5 @@ def _timing_text(period: _ViolationPeriod, cause: Bar | None) -> str:
     if cause is None:
         return "no fault was injected and no election seen"
     gap_s = cause.start - period.end
-    return f"the last {abs(gap_s):.2f} s {'before' if gap_s >= 0 else 'after'} the {cause.label} of {host(cause.lane)}"
+    side = "before" if gap_s >= 0 else "after"
+    return f"the last {abs(gap_s):.2f} s {side} the {cause.label} of {without_scheme(cause.lane)}"

@@ -15,7 +15,7 @@ from msgspec.structs import replace
 
 from confman_tui.checks.durability.node_reader import EntryReader, NodeReader
 from confman_tui.checks.durability.rules import KeyState, broken_key
-from confman_tui.checks.durability.slices import Slice, cooperatively, slices_of
+from confman_tui.checks.durability.slices import KeySlice, cooperatively, slices_of
 from confman_tui.history.log import OperationLog
 from confman_tui.history.operation import Kind
 from confman_tui.history.write_outcome import WriteOutcome
@@ -26,9 +26,9 @@ from confman_tui.history.write_verdict import Breach, BrokenKey
 class LatePhantomResult:
     """The result of reading the refused writes once more."""
 
-    total: int = 0
-    read: int = 0
-    found: dict[str, list[BrokenKey]] = field(default_factory=dict)
+    write_count: int = 0
+    read_count: int = 0
+    phantoms_by_run: dict[str, list[BrokenKey]] = field(default_factory=dict)
 
 
 class RefusedWrites:
@@ -71,32 +71,33 @@ class RefusedWrites:
         self,
         client: EntryReader,
         nodes: Sequence[str],
-        configured: Sequence[str],
+        all_nodes: Sequence[str],
         stop: asyncio.Event,
-        reading: LatePhantomResult,
+        result: LatePhantomResult,
     ) -> None:
-        """Read all refused writes again from the responding ``nodes``, and fill in ``reading`` as results arrive."""
-        reading.total = self._log.count()
+        """Read all refused writes again from the responding ``nodes``, and fill in ``result`` as results arrive."""
+        result.write_count = self._log.count()
         reader = NodeReader(client, nodes, self._payload_bytes, stop)
         others = self._max_cluster_keys // max(1, len(self._log.namespaces))
         for namespace in self._log.namespaces:
             async with aclosing(slices_of(self._log, namespace, None, others)) as works:
                 async for work in works:
-                    await self._read_slice(reader, work, configured, reading)
-        if reading.read == reading.total:
+                    await self._read_slice(reader, work, all_nodes, result)
+        if result.read_count == result.write_count:
             self.unread = 0
 
     async def _read_slice(
-        self, reader: NodeReader, key_slice: Slice, all_nodes: Sequence[str], result: LatePhantomResult
+        self, reader: NodeReader, key_slice: KeySlice, all_nodes: Sequence[str], result: LatePhantomResult
     ) -> None:
         await asyncio.gather(*(reader.read(key_slice, node, key_slice.expectations) for node in reader.nodes))
         async for key, expected in cooperatively(key_slice.expectations.items()):
             states = {
-                node: expected.classify(digest) for node, digest in key_slice.digests_of(key, key_slice.seen).items()
+                node: expected.classify(digest)
+                for node, digest in key_slice.digests_of(key, key_slice.digests_by_node).items()
             }
             name = f"{key_slice.namespace}/{key}"
             if KeyState.PHANTOM in states.values() and name not in self._known_phantoms:
                 self._known_phantoms.add(name)
                 broken = broken_key(key_slice.namespace, key, Breach.LATE_PHANTOM, all_nodes, states)
-                result.found.setdefault(expected.write.node, []).append(broken)
-            result.read += bool(states) and all(node in states for node in reader.nodes)
+                result.phantoms_by_run.setdefault(expected.write.node, []).append(broken)
+            result.read_count += bool(states) and all(node in states for node in reader.nodes)

@@ -9,7 +9,7 @@ from contextlib import aclosing, suppress
 from functools import partial
 from typing import Protocol, TypeVar
 
-from confman_tui.checks.durability.slices import Slice
+from confman_tui.checks.durability.slices import KeySlice
 from confman_tui.clients.errors import RETRYABLE, Entry
 from confman_tui.clients.leader_requests import StoppedError
 from confman_tui.clients.stopping import unless_stopped
@@ -68,9 +68,9 @@ class NodeReader:
         with suppress(StoppedError):
             await unless_stopped(asyncio.gather(*reads), self._stop)
 
-    async def read(self, key_slice: Slice, node: str, keys: Collection[str]) -> None:
+    async def read(self, key_slice: KeySlice, node: str, keys: Collection[str]) -> None:
         """Read the keys' digests from a node into ``key_slice``; incomplete if stopped or if the node is dropped."""
-        entries, seen = key_slice.entries, key_slice.seen.setdefault(node, {})
+        entries, seen = key_slice.namespace_key_count, key_slice.digests_by_node.setdefault(node, {})
         bulk = entries * self._payload <= MAX_LISTING_BYTES and self._payload < BLOB_BYTES
         bulk = bulk and not getattr(self._client, "key_by_key", False)
         try:
@@ -84,7 +84,7 @@ class NodeReader:
             return
 
     async def _read_listing(
-        self, key_slice: Slice, node: str, keys: Collection[str], digests: dict[str, int]
+        self, key_slice: KeySlice, node: str, keys: Collection[str], digests: dict[str, int]
     ) -> set[str]:
         """Record the digests of the keys in a node's listing, and return the missing keys. Ends early after a stop."""
         absent, found = set(keys), 0
@@ -102,7 +102,9 @@ class NodeReader:
                         self.on_found(found)
         return absent
 
-    async def _read_key_by_key(self, key_slice: Slice, node: str, keys: Iterator[str], digests: dict[str, int]) -> None:
+    async def _read_key_by_key(
+        self, key_slice: KeySlice, node: str, keys: Iterator[str], digests: dict[str, int]
+    ) -> None:
         for key in keys:
             async with self._request_slots:
                 entry = await self._with_retries(

@@ -37,7 +37,7 @@ def read_back_keys(log: OperationLog) -> Iterator[tuple[KeyExpectation, list[Ope
         writes: dict[str, list[Operation]] = {}
         for write in log.writes(namespace):
             writes.setdefault(write.key, []).append(write)
-        for key, reads in groupby(log.of(Kind.VERIFY, namespace=namespace), lambda read: read.key):
+        for key, reads in groupby(log.of_kinds(Kind.VERIFY, namespace=namespace), lambda read: read.key):
             if key in writes:
                 yield expectation_of(writes[key]), list(reads)
 
@@ -52,4 +52,4 @@ def verify_again(log: OperationLog, recorded: Verification, violations: Violatio
         counts.count(reads[0].namespace, reads[0].key, wanted, states, behind, healed=bool(reads[0].revision & HEALED))
     counts.phantom += recorded.late
     unread = recorded.unread + max(0, recorded.checked - counts.checked)
-    return replace(counts.apply_to(recorded, log.outcomes()), unread=unread, broken=recorded.broken)
+    return replace(counts.apply_to(recorded, log.outcome_counts()), unread=unread, broken=recorded.broken)

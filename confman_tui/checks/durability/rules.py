@@ -95,20 +95,20 @@ def expectation_of(writes: Iterable[Operation]) -> KeyExpectation:
 class WriteFate(Enum):
     """What the nodes' responses prove about an acknowledged write; see the module's docstring."""
 
-    KEPT = "kept"
+    DURABLE = "kept"
     LOST = "lost"
     DIVERGED = "diverged"
     NOT_CAUGHT_UP = "not caught up"
     UNPROVEN = "unproven"
 
 
-def write_fate(nodes: int, node_states: Mapping[str, KeyState], behind: Collection[str] = ()) -> WriteFate:
-    """Classify an acknowledged write by its state on the nodes that were read, of ``nodes`` configured nodes."""
+def write_fate(node_count: int, node_states: Mapping[str, KeyState], lagging_nodes: Collection[str] = ()) -> WriteFate:
+    """Classify an acknowledged write by its state on the nodes that were read, of ``node_count`` configured nodes."""
     good = list(node_states.values()).count(KeyState.GOOD)
     if good == len(node_states):  # the usual case, which must be fast for a million keys
-        return WriteFate.KEPT if good >= quorum_of(nodes) else WriteFate.UNPROVEN
-    wrong = sum(state is not KeyState.GOOD and node not in behind for node, state in node_states.items())
-    if wrong >= quorum_of(nodes):
+        return WriteFate.DURABLE if good >= quorum_of(node_count) else WriteFate.UNPROVEN
+    wrong = sum(state is not KeyState.GOOD and node not in lagging_nodes for node, state in node_states.items())
+    if wrong >= quorum_of(node_count):
         return WriteFate.LOST
     return WriteFate.DIVERGED if wrong else WriteFate.NOT_CAUGHT_UP
 
@@ -130,14 +130,14 @@ def broken_key(
     namespace: str,
     key: str,
     breach: Breach,
-    configured: Iterable[str],
+    all_nodes: Iterable[str],
     node_states: Mapping[str, KeyState],
-    behind: Collection[str] = (),
+    lagging_nodes: Collection[str] = (),
 ) -> BrokenKey:
     holds = {}
-    for node in configured:
+    for node in all_nodes:
         text = _STATE_TEXT[node_states[node]] if node in node_states else "not read"
-        late = node in node_states and node in behind and node_states[node] is not KeyState.GOOD
+        late = node in node_states and node in lagging_nodes and node_states[node] is not KeyState.GOOD
         holds[node] = text + " (not caught up)" * late
     return BrokenKey(f"{namespace}/{key}", breach, holds)
 
@@ -195,7 +195,7 @@ class VerificationCounts:
         self.diverged += fate is WriteFate.DIVERGED
         self.not_caught_up += fate is WriteFate.NOT_CAUGHT_UP
         self.unproven += fate is WriteFate.UNPROVEN
-        self.stale += healed and fate in (WriteFate.KEPT, WriteFate.UNPROVEN)
+        self.stale += healed and fate in (WriteFate.DURABLE, WriteFate.UNPROVEN)
         if expected.outcome is WriteOutcome.UNKNOWN and KeyState.GOOD in states:
             self.recovered += 1
         if breach is not None:

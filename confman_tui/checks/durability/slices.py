@@ -34,21 +34,25 @@ async def cooperatively(items: Iterable[_T]) -> AsyncGenerator[_T, None]:
 
 
 @dataclass(frozen=True, slots=True)
-class Slice:
+class KeySlice:
     """Keys of one namespace that are read together, with their expected and their read values."""
 
     namespace: str
-    entries: int
+    namespace_key_count: int
     """An estimate for the whole namespace, not only this slice."""
     expectations: dict[str, KeyExpectation] = field(default_factory=dict)
-    seen: dict[str, dict[str, int]] = field(default_factory=dict)
+    digests_by_node: dict[str, dict[str, int]] = field(default_factory=dict)
     """The latest digests, by node and key."""
 
     def digests_of(self, key: str, nodes: Iterable[str]) -> dict[str, int]:
-        return {node: self.seen[node][key] for node in nodes if key in self.seen.get(node, ())}
+        return {node: self.digests_by_node[node][key] for node in nodes if key in self.digests_by_node.get(node, ())}
 
-    def wrong_keys(self, node: str) -> list[str]:
-        return [key for key, digest in self.seen.get(node, {}).items() if self.expectations[key].violated_by(digest)]
+    def mismatched_keys(self, node: str) -> list[str]:
+        return [
+            key
+            for key, digest in self.digests_by_node.get(node, {}).items()
+            if self.expectations[key].violated_by(digest)
+        ]
 
 
 def sample_writes(log: OperationLog, sample: int) -> dict[str, set[int]]:
@@ -72,15 +76,17 @@ def sample_writes(log: OperationLog, sample: int) -> dict[str, set[int]]:
 
 
 async def slices_of(
-    log: OperationLog, namespace: str, positions: Collection[int] | None, other_keys: int
-) -> AsyncGenerator[Slice, None]:
+    log: OperationLog, namespace: str, sampled_positions: Collection[int] | None, unlogged_key_count: int
+) -> AsyncGenerator[KeySlice, None]:
     """Yield a namespace's expectations in slices of at most `MAX_SLICE_KEYS` keys, which bounds memory use."""
     several, repeats = await _rewritten_keys(log, namespace)
-    work = Slice(namespace, other_keys + log.count(namespace) - repeats)
+    work = KeySlice(namespace, unlogged_key_count + log.count(namespace) - repeats)
     chosen = None
-    if positions is not None:
+    if sampled_positions is not None:
         chosen = {
-            write.key async for place, write in cooperatively(enumerate(log.writes(namespace))) if place in positions
+            write.key
+            async for place, write in cooperatively(enumerate(log.writes(namespace)))
+            if place in sampled_positions
         }
     once = ([] if write.key in several else [write] for write in log.writes(namespace))
     async for writes in cooperatively(chain(several.values(), once)):
@@ -88,7 +94,7 @@ async def slices_of(
             work.expectations[writes[0].key] = expectation_of(writes)
         if len(work.expectations) >= MAX_SLICE_KEYS:
             yield work
-            work = Slice(namespace, work.entries)
+            work = KeySlice(namespace, work.namespace_key_count)
     if work.expectations:
         yield work
 

@@ -17,7 +17,7 @@ from confman_tui.checks.durability.evidence import Violations
 from confman_tui.checks.durability.node_reader import RETRY_DELAYS_S, EntryReader, NodeReader
 from confman_tui.checks.durability.read_back import read_back_operations
 from confman_tui.checks.durability.rules import VerificationCounts
-from confman_tui.checks.durability.slices import MAX_SLICE_KEYS, Slice, cooperatively, sample_writes, slices_of
+from confman_tui.checks.durability.slices import MAX_SLICE_KEYS, KeySlice, cooperatively, sample_writes, slices_of
 from confman_tui.clients.leader_requests import Progress
 from confman_tui.clients.node_names import short_names
 from confman_tui.core.clock import Clock, now
@@ -62,7 +62,7 @@ async def verify(
     reread_s: float = REREAD_S,
     wait_s: float = 0.0,
     clock: Clock = now,
-    without: Sequence[UnreadNode] = (),
+    skipped_nodes: Sequence[UnreadNode] = (),
     catch_up_status: CatchUpStatus | None = None,
     phantoms: set[str] | None = None,
     violations: Violations | None = None,
@@ -76,18 +76,18 @@ async def verify(
     ``payload_bytes`` and ``entries_before`` (the cluster's unlogged keys) inform that choice.
 
     A difference is permanent once its node has been caught up for ``reread_s``. Nodes that fall behind meanwhile get up
-    to ``wait_s``; without ``catch_up_status`` all count as caught up. ``without`` lists the other configured nodes.
-    ``phantoms`` receives each phantom's ``namespace/key``, and ``violations`` each violated write.
+    to ``wait_s``; without ``catch_up_status`` all count as caught up. ``skipped_nodes`` lists the other configured
+    nodes. ``phantoms`` receives each phantom's ``namespace/key``, and ``violations`` each violated write.
     """
     begun = clock()
-    counts, by_probe = log.outcomes(), log.outcomes(PROBE_NAMESPACE)[0]
+    counts, by_probe = log.outcome_counts(), log.outcome_counts(PROBE_NAMESPACE)[0]
     if mode == "off" or not log.count():
         note = "not verified (--verify off)" if mode == "off" else "nothing to check: no write was recorded"
-        configured = len(nodes) + len(without)
+        configured = len(nodes) + len(skipped_nodes)
         return Verification(*counts, note=note, asked=mode != "off", by_probe=by_probe, nodes=configured)
     run = _ReadBack(
         NodeReader(client, nodes, payload_bytes, stop or asyncio.Event()),
-        tuple(without),
+        tuple(skipped_nodes),
         catch_up_status or _AllCaughtUp(),
         reread_s,
         wait_s,
@@ -130,7 +130,7 @@ class _ReadBack:
         self._reread_s = reread_s
         self._wait_s = catch_up_wait_s
         self._progress = progress
-        self._mismatched: dict[str, Slice] = {}
+        self._mismatched: dict[str, KeySlice] = {}
         """By namespace, the keys that were missing or wrong on a node and will be read again."""
         self._first_wrong_nodes: dict[tuple[str, str], list[str]] = {}
         """For each mismatched key, the nodes on which it was wrong at first."""
@@ -157,7 +157,7 @@ class _ReadBack:
                     if self._reader.aborted:
                         return
 
-    async def check(self, key_slice: Slice) -> None:
+    async def check(self, key_slice: KeySlice) -> None:
         """Read one slice from all nodes and count the correct keys; the rest wait for `recheck_mismatches`."""
         reader = self._reader
         await reader.gather(reader.read(key_slice, node, key_slice.expectations) for node in reader.nodes)
@@ -167,10 +167,12 @@ class _ReadBack:
             if not observed or len(observed) != len(reader.nodes):
                 continue
             if wrong := [node for node, digest in observed.items() if expected.violated_by(digest)]:
-                again = self._mismatched.setdefault(key_slice.namespace, Slice(key_slice.namespace, key_slice.entries))
+                again = self._mismatched.setdefault(
+                    key_slice.namespace, KeySlice(key_slice.namespace, key_slice.namespace_key_count)
+                )
                 again.expectations[key], self._first_wrong_nodes[key_slice.namespace, key] = expected, wrong
                 for node, digest in observed.items():
-                    again.seen.setdefault(node, {})[key] = digest
+                    again.digests_by_node.setdefault(node, {})[key] = digest
             else:
                 self._count_key(key_slice, key, observed)
         self._report_progress(self._keys_read)
@@ -195,7 +197,13 @@ class _ReadBack:
         self._report_progress(self._keys_read)
 
     def _count_key(
-        self, batch: Slice, key: str, digests: Mapping[str, int], behind: Collection[str] = (), *, healed: bool = False
+        self,
+        batch: KeySlice,
+        key: str,
+        digests: Mapping[str, int],
+        behind: Collection[str] = (),
+        *,
+        healed: bool = False,
     ) -> None:
         """Log and count a key. ``behind`` are the lagging nodes; ``healed``: the key was correct only when reread."""
         expected = batch.expectations[key]
@@ -204,14 +212,14 @@ class _ReadBack:
         observed = {node: expected.classify(digest) for node, digest in digests.items()}
         self.counts.count(batch.namespace, key, expected, observed, behind, healed=healed)
 
-    async def _reread_until_settled(self, mismatched: Collection[Slice]) -> dict[str, str] | None:
+    async def _reread_until_settled(self, mismatched: Collection[KeySlice]) -> dict[str, str] | None:
         """Reread with back-off while a mismatch may resolve. Return each lagging node's reason; None if aborted."""
         loop, reader, pauses = asyncio.get_running_loop(), self._reader, iter(RETRY_DELAYS_S)
         until = loop.time() + self._reread_s + self._wait_s
         since: dict[str, float] = {}
         diverged = set[str]()
         while not reader.aborted:
-            wrong = {node for node in reader.nodes if any(part.wrong_keys(node) for part in mismatched)}
+            wrong = {node for node in reader.nodes if any(part.mismatched_keys(node) for part in mismatched)}
             at, late, left = loop.time(), dict[str, str](), dict[str, float]()
             for node in wrong - diverged:
                 if why := self._catch_up_status.why_behind(node):
@@ -228,7 +236,9 @@ class _ReadBack:
                 return late
             await reader.pause(min(next(pauses, RETRY_DELAYS_S[-1]), *left.values()))
             for part in mismatched:
-                await reader.gather(reader.read(part, node, keys) for node in left if (keys := part.wrong_keys(node)))
+                await reader.gather(
+                    reader.read(part, node, keys) for node in left if (keys := part.mismatched_keys(node))
+                )
         return None
 
     def _report_progress(self, done: int) -> None:

@@ -23,7 +23,7 @@ from enum import StrEnum
 from confman_tui.cluster.elections import Fault
 from confman_tui.history.linearizability import MAX_STEPS, Search
 from confman_tui.history.operation import Operation
-from confman_tui.history.register import GARBAGE, NOT_READY, WRITER, apply, reader_name, register_history
+from confman_tui.history.register import INVALID_VALUE, NOT_READY, WRITER, apply, reader_name, register_history
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.settings.fault_kinds import ALL_FAULTS
 
@@ -116,7 +116,7 @@ def analyse_reads(
     *,
     min_reads: int = MIN_READS,
     max_steps: int = MAX_STEPS,
-    on_unexplained: Callable[[Operation], None] = lambda read: None,
+    on_not_linearizable: Callable[[Operation], None] = lambda read: None,
 ) -> ReadsVerdict:
     """Check all registers. Each register's writes must be in sending order; ``max_steps`` is shared by all."""
     broken: list[StaleRead] = []
@@ -135,7 +135,7 @@ def analyse_reads(
         broken += [one for read in successful if (one := register.check_read(read, faults)) is not None]
         search = Search(register_history([*of_writes, *successful]), 0, apply)
         if (verdict := search.run(max_steps // len(by_key))) is False:
-            on_unexplained(search.culprit)
+            on_not_linearizable(search.culprit)
         # a violation counts however few reads there were
         if len(successful) < min_reads and verdict is not False:
             few, verdict = few + 1, None
@@ -222,7 +222,7 @@ class Register:
             return None
         place = bisect_left(self._acknowledged, read.start, key=lambda write: write.end)
         newest = max(seen, self._acknowledged[place - 1].value if place else 0)
-        value = 0 if read.value == GARBAGE else read.value
+        value = 0 if read.value == INVALID_VALUE else read.value
         stale = StaleRead(read.key, client, read.node, read.start, value, newest, tuple(broke))
         if overwriting is not None:
             half = (overwriting.end - overwriting.start) / 2
@@ -246,7 +246,7 @@ class Register:
         return write is None or write.outcome is WriteOutcome.ACKNOWLEDGED
 
     def _value_is_possible(self, read: Operation) -> bool:
-        if read.value == GARBAGE:
+        if read.value == INVALID_VALUE:
             return False
         if read.value == 0:
             return True

@@ -7,14 +7,14 @@ from collections.abc import Callable, Sequence
 from confman_tui.history.finding import Bar, Evidence
 from confman_tui.history.jepsen import JEPSEN_FUNCTIONS
 from confman_tui.history.operation import NO_VALUE, Kind, Operation
-from confman_tui.history.register import GARBAGE
+from confman_tui.history.register import INVALID_VALUE
 from confman_tui.history.write_outcome import WriteOutcome
 
 _MAX_CONCURRENT = 8
 
 
 def _value_text(value: int) -> str:
-    return {NO_VALUE: "null", GARBAGE: "garbage"}.get(value, str(value))
+    return {NO_VALUE: "null", INVALID_VALUE: "garbage"}.get(value, str(value))
 
 
 def violation_evidence(

@@ -34,11 +34,11 @@ def check_reads(
     history: RunHistory, *, strict: bool = False, promise: tuple[bool | None, str] = UNKNOWN_PROMISE
 ) -> tuple[ReadsVerdict, Finding]:
     """Check the reads of a run's registers. ``promise`` is the result of `read_promise`."""
-    every, culprits = history.log.of(Kind.REGISTER_READ), list[Operation]()
+    every, culprits = history.log.of_kinds(Kind.REGISTER_READ), list[Operation]()
     reads = list(islice(every, MAX_CHECKED_READS))
     dropped = sum(1 for _ in every)
-    writes = [one for one in history.log.of(Kind.REGISTER_WRITE) if not dropped or one.start <= reads[-1].end]
-    verdict = analyse_reads(writes, reads, history.faults, on_unexplained=culprits.append)
+    writes = [one for one in history.log.of_kinds(Kind.REGISTER_WRITE) if not dropped or one.start <= reads[-1].end]
+    verdict = analyse_reads(writes, reads, history.faults, on_not_linearizable=culprits.append)
     verdict = replace(verdict, promised=promise[0], promise=promise[1])
     if dropped:
         note = "; ".join(filter(None, (verdict.note, f"the last {dropped:,} reads were not checked")))

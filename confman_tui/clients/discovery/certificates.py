@@ -31,7 +31,7 @@ class Expiry(NamedTuple):
     """Names the certificate for the user, such as "the client certificate"."""
     at: float
 
-    def text(self, now: float) -> str:
+    def describe(self, now: float) -> str:
         verb = "has expired: it was valid until" if self.at <= now else "expires on"
         return f"{self.certificate} {verb} {datetime.fromtimestamp(self.at, UTC):%Y-%m-%d %H:%M} UTC"
 

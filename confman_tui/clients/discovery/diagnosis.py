@@ -15,7 +15,7 @@ from typing import NamedTuple
 from confman_tui.clients.addresses import host_of, port_of
 from confman_tui.clients.bounds import MAX_METRICS_BYTES
 from confman_tui.clients.http_failures import printable_line
-from confman_tui.clients.tls import TlsOptions, make_context, wants_certificate
+from confman_tui.clients.tls import TlsOptions, make_context, requires_client_certificate
 from confman_tui.systems import ETCD, SYSTEMS
 from confman_tui.systems.interface import Request, StatusError, System
 
@@ -174,7 +174,7 @@ async def _send(node: str, context: ssl.SSLContext | None, request: Request) -> 
             finally:
                 writer.transport.abort()
     except ssl.SSLError as error:
-        if isinstance(error, ssl.SSLCertVerificationError) or wants_certificate(error):
+        if isinstance(error, ssl.SSLCertVerificationError) or requires_client_certificate(error):
             raise
     except (ConnectionResetError, BrokenPipeError):
         pass

@@ -16,7 +16,7 @@ import hpack
 
 from confman_tui.clients.grpc.errors import InterruptedCallError, MalformedError, NotProcessedError, TooLargeError
 
-PREFIX: Final = Struct(">BI")
+MESSAGE_PREFIX: Final = Struct(">BI")
 """The five bytes before each gRPC message: whether it is compressed, and its length."""
 MAX_HEADER_BYTES: Final = 32 * 1024
 MAX_CONTROL_FRAMES: Final = 10_000
@@ -131,7 +131,7 @@ class Channel:
         """The latest call's status; None while the call is in progress."""
         self.headers: Mapping[bytes, bytes] = {}
         self.body = bytearray()
-        """Response messages that have not been taken, each behind its `PREFIX`."""
+        """Response messages that have not been taken, each behind its `MESSAGE_PREFIX`."""
         self._max_body_bytes = max_body_bytes
         self._partial_frame = b""
         self._stream_id = -1
@@ -172,7 +172,7 @@ class Channel:
         out = _frame(_HEADERS, _END_HEADERS, stream, headers)
         if stream % (2 * _CALLS_PER_BANDWIDTH_PING) == 1:
             out, self._delayed_ping_ack = self._delayed_ping_ack + out, b""
-        data = PREFIX.pack(0, len(message)) + message
+        data = MESSAGE_PREFIX.pack(0, len(message)) + message
         size = len(data)
         if size <= self._max_frame_bytes and size <= self._connection_window and size <= self._stream_window:
             self._connection_window -= size
@@ -203,13 +203,13 @@ class Channel:
     def take_message(self) -> bytes | None:
         """Remove and return the next response message; None if it is incomplete."""
         body = self.body
-        if len(body) >= PREFIX.size:
-            compressed, size = PREFIX.unpack_from(body)
+        if len(body) >= MESSAGE_PREFIX.size:
+            compressed, size = MESSAGE_PREFIX.unpack_from(body)
             if compressed:
                 raise MalformedError("an unrequested compressed message")
-            end = PREFIX.size + size
+            end = MESSAGE_PREFIX.size + size
             if len(body) >= end:
-                message = bytes(body[PREFIX.size : end])
+                message = bytes(body[MESSAGE_PREFIX.size : end])
                 del body[:end]
                 return message
         if body and self.status is not None and not self.status.code:

@@ -7,7 +7,7 @@ from typing import Final
 
 from confman_tui.clients.grpc.codec import CODECS, complete_fields_size, to_json
 from confman_tui.clients.grpc.errors import MalformedError
-from confman_tui.clients.grpc.framing import PREFIX, Channel, GrpcStatus, request_headers
+from confman_tui.clients.grpc.framing import MESSAGE_PREFIX, Channel, GrpcStatus, request_headers
 from confman_tui.systems.etcd_messages import METADATA, METHODS, PACKAGE
 
 _HTTP_STATUS: Final = {
@@ -69,13 +69,13 @@ def _error_json(status: GrpcStatus) -> bytes:
     return to_json({"code": status.code, "message": status.message})
 
 
-class LongRange:
+class RangeStreamTranslator:
     """Translates a range response as it arrives: one page of large values can have hundreds of megabytes."""
 
     def __init__(self, route: Route, channel: Channel) -> None:
         self._decode = route.decode
-        self._compressed, self._remaining_bytes = PREFIX.unpack_from(channel.body)
-        del channel.body[: PREFIX.size]
+        self._compressed, self._remaining_bytes = MESSAGE_PREFIX.unpack_from(channel.body)
+        del channel.body[: MESSAGE_PREFIX.size]
         self._unwritten_fields: dict[str, object] = {}
         self._kvs_list_started = False
 

@@ -14,7 +14,7 @@ import httpx
 from confman_tui.clients.bounds import MAX_BUFFERED_BYTES, MB
 from confman_tui.clients.grpc.errors import GrpcError, InterruptedCallError
 from confman_tui.clients.grpc.framing import Channel
-from confman_tui.clients.grpc.gateway import LongRange, Route
+from confman_tui.clients.grpc.gateway import RangeStreamTranslator, Route
 from confman_tui.clients.light_transport import LightTransport, Origin, origin_of
 from confman_tui.clients.tls import http2_context
 
@@ -141,7 +141,7 @@ class GrpcTransport(LightTransport):
             elif (route.streaming and channel.body) or (
                 route.is_range and len(channel.body) > STREAMING_THRESHOLD_BYTES
             ):
-                more = route.lines if route.streaming else LongRange(route, channel).next_part
+                more = route.lines if route.streaming else RangeStreamTranslator(route, channel).next_part
                 return httpx.Response(
                     200, stream=_StreamedBody(connection, more, lambda: self._release(origin, connection))
                 )

@@ -19,17 +19,17 @@ class Gap:
 
     __slots__ = ("bounds", "end", "intended", "is_downtime", "longest_wait", "start")
 
-    def __init__(self, start: float, end: float | None, bounds: Bounds, intended: int, counts: bool) -> None:
+    def __init__(self, start: float, end: float | None, bounds: Bounds, intended: int, is_downtime: bool) -> None:
         self.start = start
         self.end = end
         self.bounds = bounds
         self.intended = intended
         """The number of writes started within the gap."""
-        self.is_downtime = counts
+        self.is_downtime = is_downtime
         self.longest_wait = 0.0
 
     @property
-    def length(self) -> float:
+    def duration_s(self) -> float:
         return 0.0 if self.end is None else self.end - self.start
 
     def window(self) -> WriteWindow:
@@ -61,7 +61,7 @@ class AckHistory:
         assert gap.end is not None
         index = floor(gap.end * BINS_PER_SECOND)
         longest = self._longest_gap_by_bin.get(index)
-        if longest is None or gap.length > longest.length:
+        if longest is None or gap.duration_s > longest.duration_s:
             self._longest_gap_by_bin[index] = gap
 
     def forget_old(self, now: float) -> None:
@@ -90,6 +90,6 @@ class AckHistory:
         for gap in self._longest_gap_by_bin.values():
             if gap.end is None or not (gap.end > since and gap.start < until):
                 continue
-            if found is None or gap.length > found.length:
+            if found is None or gap.duration_s > found.duration_s:
                 found = gap
         return None if found is None else (found.window(), found.is_downtime)

@@ -21,7 +21,7 @@ from confman_tui.cluster.elections import WriteWindow
 SLOTS_PER_SECOND = 20
 IDLE_S = 5.0
 """A time this long without write attempts (or the downtime threshold, if longer) is idle, not downtime."""
-SETTLE_S = 0.15
+LATE_REPORT_WAIT_S = 0.15
 """How long to wait for late reports before processing: other processes batch them for up to 50 ms."""
 
 _MAX_RECENT_STARTS = 256
@@ -70,7 +70,7 @@ class WriteStream:
         """When the last write was acknowledged, as reported; may be later than `last_processed_ack`."""
         self.latest_write_by_node: Mapping[str, tuple[float, float]] = {}
         """When each node's last write was sent and acknowledged, as of the last `drain`."""
-        self.settle_s = SETTLE_S
+        self.late_report_wait_s = LATE_REPORT_WAIT_S
         """How long to wait for late reports; longer if other processes report writes."""
         self._bounds = OutageBounds()
         self.evidence = self._bounds.evidence
@@ -83,7 +83,7 @@ class WriteStream:
         self._pending_acks: list[_Ack] = []
         self._recent_starts: deque[float] = deque(maxlen=_MAX_RECENT_STARTS)
         self.history = AckHistory()
-        self.usual = UsualGap()
+        self.usual_gap = UsualGap()
         self._last_processed_ack: float | None = None
         self._gap_start: float | None = None
         self._first_attempt_in_gap: float | None = None
@@ -99,7 +99,7 @@ class WriteStream:
         self.last_started = at
         self._report_start(at)
 
-    def withdraw(self, started_at: float) -> None:
+    def withdraw_start(self, started_at: float) -> None:
         """Retract the start of a write that never left this machine, from any thread."""
         self._withdrawn.append(started_at)
 
@@ -117,7 +117,7 @@ class WriteStream:
             self._ack_queue.extend(acks)
 
     def drain(self, now: float) -> WriteActivity:
-        """Process the reports older than `settle_s`. Call several times a second, from one thread only."""
+        """Process the reports older than `late_report_wait_s`. Call several times a second, from one thread only."""
         take = self._ack_queue.popleft
         acks = [take() for _ in range(len(self._ack_queue))]
         self.latest_write_by_node = {node: (started, at) for at, started, _, node in acks}
@@ -131,7 +131,7 @@ class WriteStream:
         self._pending_acks.sort()
         self._pending_starts.sort()
         self.evidence.process_reports()
-        closed = list(self._process_until(now - self.settle_s))
+        closed = list(self._process_until(now - self.late_report_wait_s))
         self.history.forget_old(now)
         return WriteActivity(
             at=now,
@@ -202,9 +202,9 @@ class WriteStream:
         # a start is processed only after a later one
         newest = self._recent_starts[-1] if self._recent_starts else float("-inf")
         self._recent_starts.extend(sorted({start for start in starts[-_MAX_RECENT_STARTS:] if start > newest}))
-        self._bounds.waits.add([(ack[0], ack[0] - ack[1]) for ack in acks])
+        self._bounds.usual_latency.add([(ack[0], ack[0] - ack[1]) for ack in acks])
         times = sorted({ack[0] for ack in acks})
-        self.usual.add_between([before, *times])
+        self.usual_gap.add_between([before, *times])
         self._last_processed_ack = self._gap_start = last
         self._first_attempt_in_gap = self._first_attempt_since_ack = None
         self._attempt_spacing_s = 0.0
@@ -220,9 +220,9 @@ class WriteStream:
         if self._first_attempt_in_gap is None:
             self._first_attempt_in_gap = at
             self._attempt_spacing_s = at - before if before is not None else 0.0
-            if self._last_processed_ack is None or self.usual.is_exceeded_by(at - self._last_processed_ack):
+            if self._last_processed_ack is None or self.usual_gap.exceeds_threshold(at - self._last_processed_ack):
                 self._gap_start = at
-        elif before is not None and at - before > IDLE_S and self.usual.is_exceeded_by(at - before):
+        elif before is not None and at - before > IDLE_S and self.usual_gap.exceeds_threshold(at - before):
             self._record_unfinished_window(before)
             self._first_attempt_in_gap = self._gap_start = at
             self._attempt_spacing_s = at - before
@@ -233,16 +233,16 @@ class WriteStream:
 
     def _record_unfinished_window(self, last_attempt_at: float) -> None:
         """Record an outage whose end is unknown, because the load ended first."""
-        if self._gap_start is not None and self.usual.is_exceeded_by(last_attempt_at - self._gap_start):
+        if self._gap_start is not None and self.usual_gap.exceeds_threshold(last_attempt_at - self._gap_start):
             self._windows.append(
-                Gap(self._gap_start, None, Bounds(0.0, self._attempt_spacing_s), self._starts_in_gap, counts=True)
+                Gap(self._gap_start, None, Bounds(0.0, self._attempt_spacing_s), self._starts_in_gap, is_downtime=True)
             )
 
     def _on_ack(self, acked_at: float, sent_at: float, scheduled_at: float, node: str) -> Gap | None:
         self.history.add((acked_at,))
         before = self._last_processed_ack
         if before is not None and acked_at <= before:
-            self._bounds.waits.add([(acked_at, acked_at - sent_at)])
+            self._bounds.usual_latency.add([(acked_at, acked_at - sent_at)])
             self._record_wait(acked_at, scheduled_at)
             return None
         self._last_processed_ack = acked_at
@@ -254,8 +254,8 @@ class WriteStream:
                 if worth and self._first_attempt_since_ack is not None and sent_at > before
                 else before
             )
-            self.usual.add(acked_at, acked_at - tried)
-        self._bounds.waits.add([(acked_at, acked_at - sent_at)])
+            self.usual_gap.add(acked_at, acked_at - tried)
+        self._bounds.usual_latency.add([(acked_at, acked_at - sent_at)])
         self._record_wait(acked_at, scheduled_at)
         self._gap_start = acked_at
         self._first_attempt_in_gap = self._first_attempt_since_ack = None
@@ -264,7 +264,7 @@ class WriteStream:
         return closed
 
     def _close_gap(self, acked_at: float, sent_at: float, previous_ack: float | None, node: str) -> Gap | None:
-        beginning = self._bounds.beginning(
+        beginning = self._bounds.find_gap_start(
             self._gap_start, sent_at, previous_ack, self._first_attempt_in_gap, self._attempt_spacing_s
         )
         begin = beginning.start
@@ -272,11 +272,11 @@ class WriteStream:
             return None
         earlier = next((start for start in reversed(self._recent_starts) if start < sent_at), None)
         bounds = self._bounds.bounds(beginning, acked_at, sent_at, node, earlier)
-        counts = bounds.proven and self.usual.is_exceeded_by(acked_at - begin)
+        counts = bounds.proven and self.usual_gap.exceeds_threshold(acked_at - begin)
         if (
             not counts
             and acked_at - begin > MIN_WINDOW_S
-            and (lost := self.evidence.leader_lost(begin, acked_at)) is not None
+            and (lost := self.evidence.leader_lost_at(begin, acked_at)) is not None
         ):
             # However slow the cluster usually is, it accepts no write without a leader.
             bounds = self._bounds.bounds(
@@ -306,8 +306,8 @@ class WriteStream:
             return None
         quiet = now - self._recent_starts[-1]
         if (
-            not self.usual.is_exceeded_by(now - self._gap_start)
-            or (quiet > IDLE_S and self.usual.is_exceeded_by(quiet))
+            not self.usual_gap.exceeds_threshold(now - self._gap_start)
+            or (quiet > IDLE_S and self.usual_gap.exceeds_threshold(quiet))
             or self._pending_acks
             or not (
                 self._bounds.is_overdue(now - self._first_attempt_in_gap)

@@ -41,7 +41,7 @@ class Bounds:
 
 
 @dataclass(frozen=True, slots=True)
-class Beginning:
+class GapStart:
     """The start of a period without acknowledgements. ``from_poll``: ``start`` is the time of a poll of the leader,
     because there was no write attempt."""
 
@@ -59,23 +59,23 @@ class OutageBounds:
 
     def __init__(self) -> None:
         self.evidence = ServiceEvidence()
-        self.waits = UsualWait()
+        self.usual_latency = UsualWait()
 
     def is_overdue(self, waited_s: float) -> bool:
         """Return whether a write that has waited this long proves an outage by itself."""
-        usual_s = self.waits.longest_s
+        usual_s = self.usual_latency.longest_s
         return waited_s > usual_s + max(
-            SLOW_WRITE_S if self.waits.known else SLOW_FIRST_WRITE_S, SLOW_WRITE_FACTOR * usual_s
+            SLOW_WRITE_S if self.usual_latency.known else SLOW_FIRST_WRITE_S, SLOW_WRITE_FACTOR * usual_s
         )
 
-    def beginning(
+    def find_gap_start(
         self,
         assumed_start: float | None,
         last_write_sent: float,
         previous_ack: float | None,
         first_attempt: float | None,
         attempt_spacing_s: float,
-    ) -> Beginning:
+    ) -> GapStart:
         """Find the beginning of a gap that has just ended.
 
         ``assumed_start`` is ``previous_ack``, the first attempt after an idle time, or None without attempts.
@@ -86,21 +86,23 @@ class OutageBounds:
         if last_write_sent < assumed_start:
             # it was in flight all the time, so this counts as an attempt even if no other write was started
             assumed_start = max(last_write_sent, previous_ack) if previous_ack is not None else last_write_sent
-            return Beginning(assumed_start, assumed_start + self.waits.longest_s)
+            return GapStart(assumed_start, assumed_start + self.usual_latency.longest_s)
         if previous_ack is None:
-            return Beginning(assumed_start, assumed_start)
+            return GapStart(assumed_start, assumed_start)
         if assumed_start == previous_ack:
             latest = assumed_start if first_attempt is None else first_attempt
-            seen = self.evidence.last_leading(previous_ack, latest)
-            return Beginning(assumed_start, latest + self.waits.longest_s, leader_last_seen=seen)
+            seen = self.evidence.lost_leader_last_seen_at(previous_ack, latest)
+            return GapStart(assumed_start, latest + self.usual_latency.longest_s, leader_last_seen=seen)
         # there was no attempt for long: use the polls of the leader instead
-        seen = self.evidence.last_leading(max(previous_ack, assumed_start - attempt_spacing_s), assumed_start)
+        seen = self.evidence.lost_leader_last_seen_at(
+            max(previous_ack, assumed_start - attempt_spacing_s), assumed_start
+        )
         if seen is not None:
-            return Beginning(seen, assumed_start + self.waits.longest_s, from_poll=True)
-        return Beginning(assumed_start, assumed_start, cold=True)
+            return GapStart(seen, assumed_start + self.usual_latency.longest_s, from_poll=True)
+        return GapStart(assumed_start, assumed_start, cold=True)
 
     def bounds(
-        self, beginning: Beginning, at: float, last_write_sent: float, node: str, attempt_before: float | None
+        self, beginning: GapStart, at: float, last_write_sent: float, node: str, attempt_before: float | None
     ) -> Bounds:
         """Return the bounds of the gap that ``node`` ended by an acknowledgement at ``at``.
 
@@ -108,12 +110,14 @@ class OutageBounds:
         """
         latest = min(beginning.latest, at)
         denied = self.evidence.last_unwritable_at(node, latest, at) if node else attempt_before
-        slow = max(SLOW_WRITE_S, SLOW_WRITE_FACTOR * self.waits.longest_s)
+        slow = max(SLOW_WRITE_S, SLOW_WRITE_FACTOR * self.usual_latency.longest_s)
         possible = max(latest, denied or latest, at - slow if at - last_write_sent > slow else latest)
         longest, shortest = at - (beginning.leader_last_seen or beginning.start) + 2 * EDGE_MARGIN_S, possible - latest
         uncertainty = (longest - shortest) / 2
         # The very first write has nothing to be compared with.
-        overdue = not self.waits.known and self.waits.longest_s > 0 and self.is_overdue(at - last_write_sent)
-        comparable = self.waits.known and not (beginning.cold and longest < SLOW_FIRST_WRITE_S)
+        overdue = (
+            not self.usual_latency.known and self.usual_latency.longest_s > 0 and self.is_overdue(at - last_write_sent)
+        )
+        comparable = self.usual_latency.known and not (beginning.cold and longest < SLOW_FIRST_WRITE_S)
         proven = shortest > EDGE_MARGIN_S and (comparable or denied is not None or overdue)
         return Bounds((longest + shortest) / 2, uncertainty, beginning.from_poll, proven)

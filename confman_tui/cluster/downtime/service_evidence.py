@@ -27,11 +27,11 @@ class ServiceEvidence:
         self._polls_by_node: dict[str, deque[tuple[float, bool]]] = {}
         self._failed_write_times: deque[float] = deque(maxlen=_MAX_FAILURES)
 
-    def failed(self, started: float, node: str) -> None:
+    def record_failed_write(self, started: float, node: str) -> None:
         """Record that a write sent to ``node`` at time ``started`` was not acknowledged."""
         self._report((started, node, False, False))
 
-    def polled(self, sent: float, received: float, node: str, leads: bool) -> None:
+    def record_poll(self, sent: float, received: float, node: str, leads: bool) -> None:
         """Record a poll's result; ``leads`` is false if there was no response."""
         if not leads or received - sent <= _MAX_RESPONSE_S:
             self._report((sent, node, True, leads))
@@ -60,7 +60,7 @@ class ServiceEvidence:
             found += [at for at, leads in self._polls_by_node.get(node, ()) if not leads and since <= at <= until]
         return max(found, default=None)
 
-    def leader_lost(self, since: float, until: float) -> float | None:
+    def leader_lost_at(self, since: float, until: float) -> float | None:
         """Return when a poll first showed a leader loss that lasted to ``until``, ignoring one late response."""
         found = []
         for polls in self._polls_by_node.values():
@@ -73,14 +73,14 @@ class ServiceEvidence:
     def trouble_since(self, since: float) -> bool:
         """Return whether a write has failed or a leader was lost since about the time ``since``."""
         failed = any(starts[-1] >= since for starts in self._failed_writes_by_node.values())
-        return failed or self.last_leading(since - _MAX_POLL_INTERVAL_S, float("inf")) is not None
+        return failed or self.lost_leader_last_seen_at(since - _MAX_POLL_INTERVAL_S, float("inf")) is not None
 
     def _had_stable_leader(self, since: float, until: float) -> bool:
         """Return whether one node led at each of its polls in this period, and no other node at any."""
         roles = [{leads for at, leads in polls if since <= at <= until} for polls in self._polls_by_node.values()]
         return [role for role in roles if True in role] == [{True}]
 
-    def last_leading(self, since: float, until: float) -> float | None:
+    def lost_leader_last_seen_at(self, since: float, until: float) -> float | None:
         """Return the last poll time in [since, until] of a leader that no longer led at its next poll. A node that
         still claims to lead is ignored: it may have been cut off from the others."""
         found = [

@@ -40,11 +40,11 @@ class UsualGap:
         self._cached_median = None
 
     @property
-    def threshold_s(self) -> float:
+    def downtime_threshold_s(self) -> float:
         if self._cached_median is None:
             self._cached_median = median(seconds for _, seconds in self._gaps) if self._gaps else 0.0
         return max(MIN_WINDOW_S, USUAL_GAP_FACTOR * self._cached_median)
 
-    def is_exceeded_by(self, seconds: float) -> bool:
+    def exceeds_threshold(self, seconds: float) -> bool:
         # Computing the median costs far more than this comparison, and nearly every gap is short.
-        return seconds > MIN_WINDOW_S and seconds > self.threshold_s
+        return seconds > MIN_WINDOW_S and seconds > self.downtime_threshold_s

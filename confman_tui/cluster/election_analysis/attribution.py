@@ -6,7 +6,7 @@ from typing import Protocol
 
 from confman_tui.cluster.elections import Fault
 
-SLACK_S = 0.5
+POLL_TOLERANCE_S = 0.5
 """A poll sent up to this long before a fault may still be affected by it. This equals the poll timeout."""
 
 

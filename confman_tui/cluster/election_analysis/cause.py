@@ -20,13 +20,13 @@ from confman_tui.cluster.elections import ElectionCause
 from confman_tui.cluster.states import Poll, PollKind
 from confman_tui.core.quorum import quorum_of
 
-GONE_S = 1.0
+GONE_AFTER_SILENCE_S = 1.0
 """A node that is silent for this long counts as gone. This is the shortest usual election timeout."""
-TOO_LATE_S = 0.5
+MIN_SILENCE_BEFORE_CAMPAIGN_S = 0.5
 """A silence that began less than this long before another node campaigned cannot have caused the election."""
 LOOK_BACK_S = 3.0
 """The longest usual election timeout: the missed message was due within this time before the election."""
-CUT_OFF_S = 1.0
+PARTITIONED_AFTER_S = 1.0
 """An old leader that takes longer than this to follow its successor counts as partitioned."""
 RESPONSE_HISTORY_S = 15.0
 _MAX_POLLS = 4_000
@@ -81,16 +81,16 @@ class ElectionEvidence:
     lost_at: float
     campaigned_at: float
     successor_served_at: float
-    joined: float | None
+    old_leader_rejoined_at: float | None
     """When the old leader first reported a leader of a higher term; None if it has not yet."""
     responses: RecentResponses
     """The polls and writes from `LOOK_BACK_S` before ``campaigned_at`` until shortly after it."""
-    suspect: str = ""
+    suspected_action: str = ""
     """Describes a recent action of this program that may have caused the election; empty if none."""
     look_back_s: float = LOOK_BACK_S
     stepped_down: bool = False
     """Whether the old leader gave up in its own term, as it does without a quorum."""
-    left: bool = False
+    old_leader_left: bool = False
     """Whether the old leader left the cluster, or exited after stepping down."""
 
 
@@ -129,7 +129,7 @@ class _Silence:
     @property
     def gone(self) -> bool:
         """Whether the node had died or stopped responding."""
-        return self.refused or (self.seconds >= GONE_S and self.confirmed_by_polls)
+        return self.refused or (self.seconds >= GONE_AFTER_SILENCE_S and self.confirmed_by_polls)
 
 
 def diagnose_cause(evidence: ElectionEvidence) -> CauseDiagnosis:
@@ -144,14 +144,14 @@ def diagnose_cause(evidence: ElectionEvidence) -> CauseDiagnosis:
         return _unknown_cause(f"no node answered the polls, which may have been held up themselves: {silent}")
     if own.gone:
         return CauseDiagnosis(ElectionCause.NODE_GONE, f"the old leader {_format_silence(evidence, own)}")
-    if evidence.left:
+    if evidence.old_leader_left:
         return CauseDiagnosis(ElectionCause.NODE_GONE, "the old leader stepped down and left the cluster")
     gone = [silence for silence in silences.values() if silence is not None and silence.gone]
     away = len(gone) if gone and not _had_quorum_during(evidence, gone) else 0
     if evidence.voter_count - away < quorum_of(evidence.voter_count):
         text = f"{away} of {evidence.voter_count} nodes did not answer: the old leader had no majority"
         return CauseDiagnosis(ElectionCause.NODE_GONE, text)
-    if own.seconds >= GONE_S:
+    if own.seconds >= GONE_AFTER_SILENCE_S:
         return _unknown_cause(f"the old leader's state is unknown: it was not polled for {own.seconds:.1f} s")
     return _cause_of_live_leader(evidence, _format_responses(evidence, own), len(gone), len(silences) - len(gone))
 
@@ -160,16 +160,16 @@ def _cause_of_live_leader(
     evidence: ElectionEvidence, responses_text: str, down_count: int, responding_count: int
 ) -> CauseDiagnosis:
     """Determine why a leader that kept responding was replaced. ``responses_text`` describes its responses."""
-    if evidence.suspect:
-        return _unknown_cause(f"{responses_text}, but {evidence.suspect}")
-    if evidence.joined is None and any(
+    if evidence.suspected_action:
+        return _unknown_cause(f"{responses_text}, but {evidence.suspected_action}")
+    if evidence.old_leader_rejoined_at is None and any(
         poll.node == evidence.old_leader and poll.kind is not PollKind.ANSWER and poll.answered >= evidence.lost_at
         for poll in evidence.responses.polls
     ):
         return _unknown_cause(f"{responses_text}, but stopped responding as it was replaced")
-    if evidence.joined is None:
+    if evidence.old_leader_rejoined_at is None:
         return CauseDiagnosis(ElectionCause.PARTITION, f"{responses_text}, but did not follow its successor")
-    if (late_s := evidence.joined - evidence.successor_served_at) > CUT_OFF_S:
+    if (late_s := evidence.old_leader_rejoined_at - evidence.successor_served_at) > PARTITIONED_AFTER_S:
         return CauseDiagnosis(
             ElectionCause.PARTITION, f"{responses_text}, but followed its successor {late_s:.1f} s late"
         )
@@ -228,7 +228,7 @@ def _worst_silence(evidence: ElectionEvidence, node: str) -> _Silence | None:
         (
             one
             for one in _silences(replies, failed, ends)
-            if one.until > begins and one.since <= evidence.campaigned_at - TOO_LATE_S
+            if one.until > begins and one.since <= evidence.campaigned_at - MIN_SILENCE_BEFORE_CAMPAIGN_S
         ),
         key=lambda one: (one.refused, one.gone, one.seconds),
         default=None,

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections import deque
 from dataclasses import replace
 
-from confman_tui.cluster.downtime.gaps import SETTLE_S, WriteStream
-from confman_tui.cluster.election_analysis.attribution import SLACK_S, InjectedFaults
+from confman_tui.cluster.downtime.gaps import LATE_REPORT_WAIT_S, WriteStream
+from confman_tui.cluster.election_analysis.attribution import POLL_TOLERANCE_S, InjectedFaults
 from confman_tui.cluster.election_analysis.cause import ResponseLog
 from confman_tui.cluster.election_analysis.open_election import ElectionStep, OpenElection
 from confman_tui.cluster.elections import Election
-from confman_tui.cluster.recovery import MAX_SPAN_S, rate_before, recovered_at
+from confman_tui.cluster.recovery import MAX_MEASURING_SPAN_S, rate_before, recovered_at
 from confman_tui.cluster.states import NO_RESPONSE_STATES, ClusterView, Fact, FactKind, Poll
 from confman_tui.settings.fault_kinds import LINK_FAULTS
 
@@ -54,7 +54,7 @@ class ElectionMeter:
         self._undisturbed_since = float("-inf")
 
     @property
-    def under_way(self) -> bool:
+    def election_in_progress(self) -> bool:
         return self._open_election is not None and self._open_election.ended is None
 
     def load_changed(self, at: float) -> None:
@@ -63,17 +63,17 @@ class ElectionMeter:
         if self._open_election is not None and self._open_election.ended is not None:
             self._open_election = None
         elif self._open_election is not None:
-            self._open_election.load_since = at
+            self._open_election.steady_load_since = at
 
     def add_reads(self, start: float, end: float, ok: int, failed: int) -> None:
         """Record the reads that ended in [start, end). They count toward an election by their overlap."""
         self._reads.append((start, end, ok, failed))
 
-    def polled(self, poll: Poll) -> None:
+    def record_poll(self, poll: Poll) -> None:
         """Record a poll. Call this after `on_fact` for the cluster changes that the poll revealed."""
         self._responses.add_poll(poll)
         if self._open_election is not None:
-            self._open_election.polled(poll, self._responses)
+            self._open_election.record_poll(poll, self._responses)
 
     def on_agreement(self, leader: str | None, since: float | None) -> None:
         """Record the leader that all nodes report (None if they differ), and since when. Call after each poll."""
@@ -157,7 +157,7 @@ class ElectionMeter:
         ended: tuple[Election, ...] = ()
         opened = self._open_election
         if opened is not None and opened.ended is None:
-            if opened.serving is None or not opened.has_new_write(self._writes):
+            if opened.serving is None or not opened.has_write_since_serving(self._writes):
                 opened.serving = opened.agree = opened.new_leader = opened.term_after = None
                 opened.last_lost_at = step.at if node == opened.old_leader else opened.last_lost_at
                 return ()
@@ -167,8 +167,8 @@ class ElectionMeter:
         if self._view is not None and all(one.node != node for one in self._view.nodes):
             step = ElectionStep(step.at, step.at - self._unpolled_leader_last_alive_at(step.at - step.uncertainty))
         self._open_election = opened = OpenElection(None, step.at - step.uncertainty, node, known, step, lost_seen)
-        opened.load_since = max(self._load_since, self._undisturbed_since)
-        opened.last_lost_at, opened.leading_since = step.at, self._leading_since
+        opened.steady_load_since = max(self._load_since, self._undisturbed_since)
+        opened.last_lost_at, opened.old_leader_since = step.at, self._leading_since
         self._attribute_to_fault(opened)
         return ended
 
@@ -186,7 +186,7 @@ class ElectionMeter:
             # a leader that is cut off may still claim to lead after its successor's first write
             election.origin = min(election.origin, election.fault.command.returned or election.origin)
         for seen, term in self._term_increases:
-            if seen.at >= election.origin - SLACK_S:
+            if seen.at >= election.origin - POLL_TOLERANCE_S:
                 self._on_term_seen(seen, term)
 
     def _on_term_seen(self, step: ElectionStep, term: int) -> None:
@@ -208,7 +208,7 @@ class ElectionMeter:
         if opened is None or opened.ended is not None:
             return
         self._on_leadership_claim(step, fact.term)
-        opened.serving, opened.serving_seen = step, fact.seen or fact.at
+        opened.serving, opened.serving_seen_at = step, fact.seen or fact.at
         opened.new_leader, opened.term_after = fact.node, fact.term
         self._note_agreement()
 
@@ -226,12 +226,12 @@ class ElectionMeter:
             opened.agree = ElectionStep(max(since, claimed.at), opened.serving.uncertainty)
 
     def _is_over(self, open_election: OpenElection, now: float) -> bool:
-        given_up = now - open_election.serving_seen > FOLLOWING_LIMIT_S
+        given_up = now - open_election.serving_seen_at > FOLLOWING_LIMIT_S
         tried = self._writes.last_started
-        unwritten = tried is None or tried < open_election.origin - SLACK_S
-        quiet = unwritten and now - open_election.serving_seen > 1.0
+        unwritten = tried is None or tried < open_election.origin - POLL_TOLERANCE_S
+        quiet = unwritten and now - open_election.serving_seen_at > 1.0
         settled = open_election.agree is not None or bool(self._faults.isolated) or open_election.term_after is None
-        return given_up or (settled and (quiet or open_election.has_new_write(self._writes)))
+        return given_up or (settled and (quiet or open_election.has_write_since_serving(self._writes)))
 
     def _finish_election(self, open_election: OpenElection, now: float) -> tuple[Election, ...]:
         open_election.ended = self._measure(open_election)
@@ -243,16 +243,16 @@ class ElectionMeter:
         ended = open_election.ended
         assert ended is not None
         first = ended.first_write_s
-        if first is None or now - (open_election.origin + first) > RECOVERY_LIMIT_S + MAX_SPAN_S:
+        if first is None or now - (open_election.origin + first) > RECOVERY_LIMIT_S + MAX_MEASURING_SPAN_S:
             self._open_election = None
             return ()
         history = self._writes.history
         outage = open_election.origin + min(0.0, first - (ended.without_writes_s or 0.0))
-        rate = rate_before(history, outage, open_election.load_since)
+        rate = rate_before(history, outage, open_election.steady_load_since)
         if rate is None:
             self._open_election = None
             return ()
-        at = recovered_at(history, open_election.origin + first, rate, now - SETTLE_S)
+        at = recovered_at(history, open_election.origin + first, rate, now - LATE_REPORT_WAIT_S)
         if at is None:
             return ()
         self._open_election = None

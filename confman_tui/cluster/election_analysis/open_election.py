@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 
 from confman_tui.cluster.downtime.gaps import WriteStream
 from confman_tui.cluster.election_analysis.cause import (
-    GONE_S,
+    GONE_AFTER_SILENCE_S,
     ElectionEvidence,
     RecentResponses,
     ResponseLog,
@@ -41,38 +41,44 @@ class OpenElection:
     old_leader: str
     term_before: int | None
     lost: ElectionStep
-    lost_seen: float
+    lost_seen_at: float
     term: ElectionStep | None = None
     claim: ElectionStep | None = None
     serving: ElectionStep | None = None
-    serving_seen: float = 0.0
+    serving_seen_at: float = 0.0
     agree: ElectionStep | None = None
     new_leader: str | None = None
     term_after: int | None = None
     ended: Election | None = None
     """The measured election, set when it is over and only the throughput recovery is still unknown."""
-    load_since: float = 0.0
+    steady_load_since: float = 0.0
     """Since when the load had been constant when the leader was lost."""
     last_lost_at: float = 0.0
     """When the old leader was last lost: it may lead again for a moment without serving a write."""
-    leading_since: float = 0.0
-    joined: float | None = None
+    old_leader_since: float = 0.0
+    old_leader_rejoined_at: float | None = None
     """When the old leader first named a leader in a higher term. A cut-off node may raise its term alone."""
-    stepped_down: bool = False
-    left: bool = False
+    old_leader_stepped_down: bool = False
+    old_leader_left: bool = False
     """Whether the old leader left the cluster, or exited after stepping down."""
     responses: RecentResponses | None = None
     """The polls and writes around the successor's `campaign`; None until they are all collected."""
 
-    def polled(self, poll: Poll, log: ResponseLog) -> None:
-        if poll.node == self.old_leader and self.joined is None:
+    def record_poll(self, poll: Poll, log: ResponseLog) -> None:
+        if poll.node == self.old_leader and self.old_leader_rejoined_at is None:
             if poll.kind is not PollKind.ANSWER:
-                self.left = self.left or (self.stepped_down and poll.kind is PollKind.REFUSED and self.ended is None)
+                self.old_leader_left = self.old_leader_left or (
+                    self.old_leader_stepped_down and poll.kind is PollKind.REFUSED and self.ended is None
+                )
             elif poll.ready and self._is_past_old_term(poll):
-                self.joined = poll.sent
+                self.old_leader_rejoined_at = poll.sent
             elif not poll.ready and poll.term == self.term_before:
-                self.stepped_down = True
-        if self.responses is None and self.campaign is not None and poll.answered >= self.campaign.at + GONE_S:
+                self.old_leader_stepped_down = True
+        if (
+            self.responses is None
+            and self.campaign is not None
+            and poll.answered >= self.campaign.at + GONE_AFTER_SILENCE_S
+        ):
             self.responses = log.snapshot()
 
     def _is_past_old_term(self, poll: Poll) -> bool:
@@ -85,9 +91,9 @@ class OpenElection:
         return self.term or (self.claim if self.term_before is None else None)
 
     def on_old_leader_removed(self, at: float) -> None:
-        self.left = self.left or self.serving is None or at - self.serving.at < LEFT_WITHIN_S
+        self.old_leader_left = self.old_leader_left or self.serving is None or at - self.serving.at < LEFT_WITHIN_S
 
-    def has_new_write(self, writes: WriteStream) -> bool:
+    def has_write_since_serving(self, writes: WriteStream) -> bool:
         until = writes.last_processed_ack
         return self.serving is not None and until is not None and until > self.serving.at
 
@@ -101,7 +107,7 @@ class OpenElection:
             return None if step is None else max(0.0, step.at - self.origin)
 
         gap = writes.history.longest_gap(self.origin, serving.at) if serving is not None else None
-        window, counts = gap if gap is not None and self.has_new_write(writes) else (None, False)
+        window, counts = gap if gap is not None and self.has_write_since_serving(writes) else (None, False)
         first = None if window is None or window.end is None else max(0.0, window.end - self.origin)
         rounds = 0
         if self.term_before is not None and self.term_after is not None:
@@ -125,7 +131,7 @@ class OpenElection:
             without_writes_s=window.seconds if window is not None and counts else None,
             uncertainty_s=max(step.uncertainty for step in steps if step is not None),
             write_uncertainty_s=window.uncertainty_s if window is not None else 0.0,
-            detected_s=max(0.0, self.lost_seen - self.origin),
+            detected_s=max(0.0, self.lost_seen_at - self.origin),
             writes_from_poll=window is not None and window.from_poll,
             intended_writes=window.intended if window is not None and counts else 0,
             longest_wait_s=window.longest_wait_s if window is not None and counts else 0.0,
@@ -161,16 +167,16 @@ class OpenElection:
         return ElectionEvidence(
             self.old_leader,
             len({*voters, self.old_leader}),
-            self.leading_since,
+            self.old_leader_since,
             self.last_lost_at,
             self.campaign.at,
             self.serving.at,
-            self.joined,
+            self.old_leader_rejoined_at,
             replace(recent, polls=polls),
             suspected_action,
             log.look_back_s,
-            self.stepped_down,
-            self.left,
+            self.old_leader_stepped_down,
+            self.old_leader_left,
         )
 
 

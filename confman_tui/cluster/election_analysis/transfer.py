@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from itertools import pairwise
 
-from confman_tui.cluster.election_analysis.cause import GONE_S, ElectionEvidence
+from confman_tui.cluster.election_analysis.cause import GONE_AFTER_SILENCE_S, ElectionEvidence
 from confman_tui.cluster.elections import Election
 from confman_tui.cluster.states import Poll, PollKind
 from confman_tui.settings.fault_kinds import ENDS_PROCESS, FaultKind
@@ -54,8 +54,13 @@ def transfer_evidence(evidence: ElectionEvidence, election: Election) -> str:
         if poll.node == evidence.old_leader and poll.sent >= evidence.campaigned_at - evidence.look_back_s
     ]
     responsive = all(poll.kind is PollKind.ANSWER for poll in own)
-    responsive = responsive and all(later.answered - one.sent < GONE_S for one, later in pairwise(own))
-    if quick and responsive and evidence.joined is not None and (election.without_writes_s or 0.0) < MAX_TRANSFER_S:
+    responsive = responsive and all(later.answered - one.sent < GONE_AFTER_SILENCE_S for one, later in pairwise(own))
+    if (
+        quick
+        and responsive
+        and evidence.old_leader_rejoined_at is not None
+        and (election.without_writes_s or 0.0) < MAX_TRANSFER_S
+    ):
         return "the old leader kept responding and followed its successor at once"
     return ""
 

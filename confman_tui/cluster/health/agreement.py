@@ -8,18 +8,18 @@ from itertools import combinations
 
 from confman_tui.cluster.health.member_lists import ListComparison
 from confman_tui.cluster.health.model import Problem
-from confman_tui.cluster.health.reports import DOUBT_S, EndpointReports
+from confman_tui.cluster.health.reports import FAILURE_GRACE_S, EndpointReports
 from confman_tui.cluster.membership import Membership
 
 Conflict = tuple[Problem, str]
 
 
-class Agreement:
+class ContradictionFinder:
     """Finds contradictions between members. A data divergence is remembered until the members agree again, because
     their data can't be compared under load."""
 
     def __init__(self) -> None:
-        self.lists = ListComparison()
+        self.member_lists = ListComparison()
         self.hashes: Mapping[str, int] = {}
         """Each member's hash of the data at one revision, by member name."""
         self._revisions: dict[tuple[str, str], tuple[int | None, int | None, int | None]] = {}
@@ -41,24 +41,24 @@ class Agreement:
             assert other.poll is not None
             if one.poll.leader != other.poll.leader:
                 # In one cluster, no read can succeed through a leader after its successor was elected.
-                since = max(one.named_since, other.named_since)
-                if min(one.served_at, other.served_at) > since + DOUBT_S:
+                since = max(one.leader_reported_since, other.leader_reported_since)
+                if min(one.served_at, other.served_at) > since + FAILURE_GRACE_S:
                     split.update(pair)
                 elif all(member.serves(now, since) for member in (one, other)):
                     serving_apart.update(pair)
             elif one.vitals.applied_index == other.vitals.applied_index:
                 # A status reads the two numbers one after the other, so they count only once both are stable.
-                still_s = min(member.vitals_at - member.applied_since for member in (one, other))
+                still_s = min(member.vitals_at - member.applied_unchanged_since for member in (one, other))
                 if one.vitals.revision == other.vitals.revision:
                     if still_s > 0:
                         self._revisions.pop(pair, None)
-                elif still_s >= DOUBT_S:
+                elif still_s >= FAILURE_GRACE_S:
                     self._revisions[pair] = one.vitals.applied_index, one.vitals.revision, other.vitals.revision
                 elif still_s > 0:
                     suspects.update(pair)
         lists = {
             name: (Problem.MEMBERS_DISAGREE, f"the member lists disagree: {text}")
-            for name, text in self.lists.compare(members, membership, now).items()
+            for name, text in self.member_lists.compare(members, membership, now).items()
         }
         # Two leaders that serve under contradicting lists are no momentary difference, and one finding is enough.
         (split if lists else suspects).update(serving_apart)

@@ -37,12 +37,12 @@ def assess(
         at,
         tuple(members),
         tuple(sorted(findings, key=lambda one: (list(Severity).index(one.severity), one.kind is not Problem.ALARM))),
-        tolerates=max(0, spare_failures(members)) * operating,
-        tolerates_at_most=max(0, spare_failures(members, optimistic=True)) * operating,
+        tolerates=max(0, failure_tolerance(members)) * operating,
+        tolerates_at_most=max(0, failure_tolerance(members, optimistic=True)) * operating,
     )
 
 
-def spare_failures(
+def failure_tolerance(
     members: Sequence[MemberHealth], assumed_failed: Collection[str] = (), *, optimistic: bool = False
 ) -> int:
     """Return how many more voters may fail and leave a working, fully connected quorum; -1 if there is none. Fewer

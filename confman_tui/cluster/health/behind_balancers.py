@@ -29,14 +29,14 @@ class BalancedMembers:
     def add_response(self, response: Poll) -> None:
         self.endpoints.add(response.node)
         self._first_at = self._first_at or response.sent
-        self._reports.setdefault(response.own_name or "", EndpointReports()).take_poll(response)
+        self._reports.setdefault(response.own_name or "", EndpointReports()).record_poll(response)
 
     def recent(self, membership: Membership, now: float) -> dict[Member, EndpointReports]:
         """Return the reports of each member that has responded within `RECENT_S`."""
         self._reports = {key: one for key, one in self._reports.items() if one.poll and now - one.poll.sent < RECENT_S}
         return {one: self._reports[one.raft_id] for one in membership.members if one.raft_id in self._reports}
 
-    def awaits(self, members: Iterable[MemberHealth], now: float) -> bool:
+    def expects_first_responses(self, members: Iterable[MemberHealth], now: float) -> bool:
         """Return whether some member has not responded yet, and `FIRST_ROUND_S` is not over."""
         early = self._first_at is not None and now - self._first_at < FIRST_ROUND_S
         return early and any(member.evidence.responds is None for member in members)

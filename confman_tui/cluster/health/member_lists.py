@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from itertools import permutations
 
-from confman_tui.cluster.health.reports import DOUBT_S, EndpointReports
+from confman_tui.cluster.health.reports import FAILURE_GRACE_S, EndpointReports
 from confman_tui.cluster.membership import Membership
 from confman_tui.core.quorum import quorum_of
 
@@ -26,15 +26,19 @@ class ListComparison:
         self._track_departures({member.raft_id for member in membership.voters if membership.reported})
         listing = [member for member in members if member.poll and member.poll.listed]
         found = {
-            (one.name, other.name): (min(one.listed.at, other.listed.at), text)
+            (one.name, other.name): (min(one.listed_voters.at, other.listed_voters.at), text)
             for one, other in permutations(listing, 2)
-            if one.listed.raft_ids and other.listed.raft_ids and (text := self._contradiction(one, other, now))
+            if one.listed_voters.raft_ids
+            and other.listed_voters.raft_ids
+            and (text := self._contradiction(one, other, now))
         }
         self._contradicting_since = {pair: self._contradicting_since.get(pair, now) for pair in found}
         lasting = {
-            pair: text for pair, (read_at, text) in found.items() if read_at > self._contradicting_since[pair] + DOUBT_S
+            pair: text
+            for pair, (read_at, text) in found.items()
+            if read_at > self._contradicting_since[pair] + FAILURE_GRACE_S
         }
-        self.pending = not lasting and (bool(found) or any(not member.listed.at for member in listing))
+        self.pending = not lasting and (bool(found) or any(not member.listed_voters.at for member in listing))
         return {name: lasting[min(lasting)] for pair in lasting for name in pair}
 
     def _track_departures(self, voters: set[str]) -> None:
@@ -47,11 +51,11 @@ class ListComparison:
         """Describe how serving member ``one`` contradicts ``other``; empty if ``other`` may just be lagging."""
         assert one.poll is not None
         assert other.poll is not None
-        own, others = set(one.listed.raft_ids), set(other.listed.raft_ids)
-        if own == others or not one.poll.leader or not one.serves(now, one.named_since):
+        own, others = set(one.listed_voters.raft_ids), set(other.listed_voters.raft_ids)
+        if own == others or not one.poll.leader or not one.serves(now, one.leader_reported_since):
             return ""
         if one.poll.leader == other.poll.leader:
-            if one.has_applied(other.listed_index) and other.has_applied(one.listed_index):
+            if one.has_applied(other.voters_commit_index) and other.has_applied(one.voters_commit_index):
                 return f"{one.name} and {other.name} have applied the same log, but list different voters"
             return ""
         # Raft removes one voter at a time. Those dropped all at once could elect a leader of their own.

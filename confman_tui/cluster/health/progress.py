@@ -30,7 +30,7 @@ class CommitCounter:
                 return (latest - count) / (latest_at - at)
         return None
 
-    def passed_at(self, index: int) -> float:
+    def first_exceeded_at(self, index: int) -> float:
         """Return the time of the earliest reading above this index; infinite if there is none."""
         return next((at for at, count in self._readings if count > index), inf)
 

@@ -13,7 +13,7 @@ from confman_tui.systems.vitals import Vitals
 
 STALE_S: Final = 30.0
 """Polls, checks and scrapes older than this are not used as evidence, and not shown."""
-DOUBT_S: Final = 1.5
+FAILURE_GRACE_S: Final = 1.5
 """How long a health signal must look bad before it counts as failed: busy machines have brief hiccups."""
 STALLED_S: Final = 4.0
 """A lagging member that applies nothing for this long counts as stalled."""
@@ -26,8 +26,8 @@ class EndpointReports:
 
     name: str = ""
     poll: Poll | None = None
-    named_since: float = inf
-    failed_at: float = -inf
+    leader_reported_since: float = inf
+    poll_failed_at: float = -inf
     failing_since: float = -inf
     """When the first poll of the latest series of failed ones ended."""
     check: MemberCheck = field(default_factory=MemberCheck)
@@ -37,7 +37,7 @@ class EndpointReports:
     """When the last two failed checks were sent."""
     vitals: Vitals = field(default_factory=Vitals)
     vitals_at: float = -inf
-    applied_since: float = inf
+    applied_unchanged_since: float = inf
     """Since when it has reported its present applied index and revision."""
     has_advanced: bool = False
     """Whether its applied index or revision was seen to change."""
@@ -45,19 +45,19 @@ class EndpointReports:
     metrics_at: float = -inf
     metrics_hint: str = ""
     scraped: bool = False
-    missing_since: dict[str, float] = field(default_factory=dict)
+    peer_missing_since: dict[str, float] = field(default_factory=dict)
     """For each peer's member ID, when the node first reported the connection as lost."""
-    peers_since: float = inf
+    peers_first_listed_at: float = inf
     live_peers: tuple[str, ...] = ()
     live_peers_at: float = -inf
-    listed: ListedVoters = field(default_factory=ListedVoters)
-    listed_index: int | None = None
+    listed_voters: ListedVoters = field(default_factory=ListedVoters)
+    voters_commit_index: int | None = None
     """The first commit index that it reported together with its present list of voters."""
     commits: CommitCounter = field(default_factory=CommitCounter)
 
-    def take_poll(self, poll: Poll) -> None:
+    def record_poll(self, poll: Poll) -> None:
         if self.poll is None or self.poll.leader != poll.leader:
-            self.named_since = poll.sent
+            self.leader_reported_since = poll.sent
         if poll.kind is not PollKind.ANSWER and (self.poll is None or self.poll.kind is PollKind.ANSWER):
             self.failing_since = poll.answered
         self.poll = poll
@@ -70,22 +70,22 @@ class EndpointReports:
                 self.failed_checks = (*self.failed_checks[-1:], check.at)
             self.check = check
         if poll.kind is not PollKind.ANSWER:
-            self.failed_at = poll.answered
+            self.poll_failed_at = poll.answered
             if poll.kind is not PollKind.TIMEOUT:
                 self.served_at, self.failed_checks = -inf, ()
         listed = poll.listed or ListedVoters()
-        if listed.raft_ids != self.listed.raft_ids:
-            self.listed_index = None
-        self.listed = listed
+        if listed.raft_ids != self.listed_voters.raft_ids:
+            self.voters_commit_index = None
+        self.listed_voters = listed
         if (vitals := poll.vitals) is not None:
-            self.listed_index = self.listed_index or vitals.commit_index
+            self.voters_commit_index = self.voters_commit_index or vitals.commit_index
             if (vitals.applied_index, vitals.revision) != (self.vitals.applied_index, self.vitals.revision):
-                self.applied_since, self.has_advanced = poll.sent, self.vitals.applied_index is not None
+                self.applied_unchanged_since, self.has_advanced = poll.sent, self.vitals.applied_index is not None
             self.vitals, self.vitals_at = vitals, poll.sent
             if vitals.commit_index is not None:
                 self.commits.add(poll.answered, vitals.commit_index)
 
-    def take_scrape(self, scrape: NodeScrape) -> None:
+    def record_scrape(self, scrape: NodeScrape) -> None:
         self.metrics_hint, self.scraped = scrape.hint, True
         if (metrics := scrape.health) is None:
             return
@@ -93,12 +93,12 @@ class EndpointReports:
         if metrics.commits is not None:
             self.commits.add(scrape.at, metrics.commits)
         if metrics.live_peers is not None:
-            self.missing_since |= dict.fromkeys(set(self.live_peers).difference(metrics.live_peers), scrape.at)
+            self.peer_missing_since |= dict.fromkeys(set(self.live_peers).difference(metrics.live_peers), scrape.at)
             self.live_peers, self.live_peers_at = metrics.live_peers, scrape.at
-            self.peers_since = min(self.peers_since, scrape.at)
+            self.peers_first_listed_at = min(self.peers_first_listed_at, scrape.at)
 
     @property
-    def checks_show_nothing(self) -> bool:
+    def checks_inconclusive(self) -> bool:
         """Whether the node was checked, but no linearizable request has clearly succeeded or failed."""
         return self.check.at > 0 and self.check.serves is None and self.served_at == -inf and not self.failed_checks
 
@@ -106,8 +106,8 @@ class EndpointReports:
         return index is not None and (self.vitals.applied_index or 0) >= index
 
     def responds_without_status(self) -> bool | None:
-        """Return whether a node whose polls time out responds to other requests; None within `DOUBT_S`."""
-        if self.failed_at - self.failing_since < DOUBT_S:
+        """Return whether a node whose polls time out responds to other requests; None within `FAILURE_GRACE_S`."""
+        if self.poll_failed_at - self.failing_since < FAILURE_GRACE_S:
             return None
         return self.check.responded_at >= max(self.check.at, self.failing_since)
 
@@ -122,18 +122,20 @@ class EndpointReports:
         applied = self.vitals.applied_index
         if applied is None or (lag := leaders_commits.lag_of(applied, self.vitals_at)) is None:
             return None
-        still_s = self.vitals_at - max(self.applied_since, leaders_commits.passed_at(applied))
-        if not lag or (self.has_advanced and still_s < DOUBT_S):
+        still_s = self.vitals_at - max(self.applied_unchanged_since, leaders_commits.first_exceeded_at(applied))
+        if not lag or (self.has_advanced and still_s < FAILURE_GRACE_S):
             return True
         return False if still_s >= STALLED_S else None
 
     def reaches(self, peer_id: str, now: float, peer_failed_at: float) -> bool | None:
         """Return whether the metrics show a link to the peer; None if they predate either node's last failure."""
-        up_since = max(self.failed_at, peer_failed_at)
+        up_since = max(self.poll_failed_at, peer_failed_at)
         if self.metrics.live_peers is None or self.metrics_at < max(up_since, now - STALE_S):
             return None
         return peer_id in self.metrics.live_peers
 
     def link_down_s(self, peer_id: str, peer_failed_at: float) -> float:
         """Return how long the metrics have shown no link to the peer while both nodes were up."""
-        return self.metrics_at - max(self.failed_at, peer_failed_at, self.missing_since.get(peer_id, self.peers_since))
+        return self.metrics_at - max(
+            self.poll_failed_at, peer_failed_at, self.peer_missing_since.get(peer_id, self.peers_first_listed_at)
+        )

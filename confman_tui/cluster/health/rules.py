@@ -51,7 +51,7 @@ def check_certificates(expiries: Sequence[Expiry], now: float) -> Iterator[Healt
     for one in expiries:
         if one.at - now < EXPIRY_WARNING_S:
             yield HealthFinding(
-                Problem.CERTIFICATE_EXPIRY, Severity.WARNING, one.text(now), "Renew it.", one.certificate
+                Problem.CERTIFICATE_EXPIRY, Severity.WARNING, one.describe(now), "Renew it.", one.certificate
             )
 
 
@@ -68,7 +68,7 @@ def check_setup(members: Sequence[MemberHealth], membership: Membership) -> Iter
         yield HealthFinding(Problem.EVEN_VOTERS, Severity.WARNING, text, advice)
 
 
-def blind_spots(
+def unobserved_findings(
     members: Sequence[MemberHealth], membership: Membership, metrics_hints: Mapping[str, str]
 ) -> Iterator[HealthFinding]:
     """Yield what could not be checked. ``metrics_hints``: how to get the missing metrics, by endpoint."""

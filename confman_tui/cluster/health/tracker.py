@@ -13,7 +13,7 @@ from confman_tui.clients.discovery.certificates import Expiry
 from confman_tui.clients.metrics.activity import HealthMetrics, NodeScrape
 from confman_tui.clients.node_names import short_names
 from confman_tui.cluster.health import rules
-from confman_tui.cluster.health.agreement import Agreement
+from confman_tui.cluster.health.agreement import ContradictionFinder
 from confman_tui.cluster.health.assessment import assess
 from confman_tui.cluster.health.behind_balancers import BalancedMembers, with_response
 from confman_tui.cluster.health.model import (
@@ -27,7 +27,7 @@ from confman_tui.cluster.health.model import (
     Severity,
 )
 from confman_tui.cluster.health.progress import CommitCounter
-from confman_tui.cluster.health.reports import DOUBT_S, STALE_S, EndpointReports
+from confman_tui.cluster.health.reports import FAILURE_GRACE_S, STALE_S, EndpointReports
 from confman_tui.cluster.membership import Member
 from confman_tui.cluster.states import (
     FAILED_STATES,
@@ -65,9 +65,9 @@ class HealthTracker:
         """``checks``: whether polls carry a `MemberCheck`. ``links``: whether scrapes list the connected peers."""
         self.cut_links: Callable[[], Iterable[tuple[str, str]]] = tuple
         """Returns the pairs of endpoints whose link our own fault has cut, whatever the members report."""
-        self.agreement = Agreement()
-        self.data_comparison = ""
-        self.expiries: Sequence[Expiry] = ()
+        self.agreement = ContradictionFinder()
+        self.hash_comparison_text = ""
+        self.certificate_expiries: Sequence[Expiry] = ()
         self._limits = limits
         self._has_checks, self._reports_links = checks, links
         self._reports: defaultdict[str, EndpointReports] = defaultdict(EndpointReports)
@@ -75,27 +75,27 @@ class HealthTracker:
         self._balanced_members = BalancedMembers()
         self._lock = RLock()
 
-    def take_poll(self, poll: Poll) -> bool:
+    def record_poll(self, poll: Poll) -> bool:
         """Record a poll; return whether the node's alarms or the result of its linearizable read changed."""
         with self._lock:
             reports = self._reports[poll.node]
             alarms, served = set(reports.vitals.alarms or ()), reports.check.serves
-            reports.take_poll(poll)
+            reports.record_poll(poll)
             if poll.response is not None:
                 self._balanced_members.add_response(poll.response)
             return alarms != set(reports.vitals.alarms or ()) or served != reports.check.serves
 
-    def take_scrape(self, scrape: NodeScrape) -> None:
+    def record_scrape(self, scrape: NodeScrape) -> None:
         with self._lock:
-            self._reports[scrape.node].take_scrape(scrape)
+            self._reports[scrape.node].record_scrape(scrape)
 
-    def take_successes(self, sent_at: Mapping[str, float]) -> None:
+    def record_acknowledged_writes(self, sent_at: Mapping[str, float]) -> None:
         """Record when each endpoint's latest acknowledged write was sent."""
         with self._lock:
             for endpoint in sent_at.keys() & self._reports.keys():
                 self._reports[endpoint].served_at = max(self._reports[endpoint].served_at, sent_at[endpoint])
 
-    def take_live_peers(self, endpoint: str, member_ids: tuple[str, ...], at: float) -> None:
+    def record_live_peers(self, endpoint: str, member_ids: tuple[str, ...], at: float) -> None:
         """Record the members that an endpoint is connected to: the only evidence about members without an endpoint."""
         with self._lock:
             reports = self._reports[endpoint]
@@ -118,31 +118,33 @@ class HealthTracker:
             members = self._assess_members(view, up, commits, served or awaited)
             hints = {url: reports.metrics_hint for url, reports in self._reports.items() if reports.metrics_hint}
             ready = [self._reports[url] for url in view.ready]
-            refused = bool(ready) and all(one.checks_show_nothing for one in ready)
+            refused = bool(ready) and all(one.checks_inconclusive for one in ready)
             findings = [
                 *([_ALL_CHECKS_REFUSED_FINDING] if refused and has_leader else ()),
                 *rules.check_alarms(self._alarms, members, self._limits),
                 *(finding for member in members for finding in rules.check_limits(member, self._limits)),
-                *rules.check_certificates(self.expiries, view.at),
+                *rules.check_certificates(self.certificate_expiries, view.at),
                 *rules.check_setup(members, membership),
                 *self._balanced_members.findings(membership),
-                *rules.blind_spots(members, membership, hints),
+                *rules.unobserved_findings(members, membership, hints),
             ]
         health = assess(view.at, members, has_leader=has_leader, may_serve=served or awaited, other_findings=findings)
-        outstanding = self._balanced_members.awaits(members, view.at) or any(
+        outstanding = self._balanced_members.expects_first_responses(members, view.at) or any(
             member.endpoint and ((member.works is None and not member.error) or member.evidence.unconfirmed_links)
             for member in members
         )
         # Two leaders are an election that is about to end, or a split brain that the next checks will show.
         leaders = {node.names_leader for node in view.nodes if node.ready}
         outstanding |= self._has_checks and len(leaders) > 1 and not health.contradictions
-        outstanding |= self.agreement.lists.pending
-        outstanding &= not (refused and all(one.check.at > one.named_since + DOUBT_S for one in ready))
+        outstanding |= self.agreement.member_lists.pending
+        outstanding &= not (
+            refused and all(one.check.at > one.leader_reported_since + FAILURE_GRACE_S for one in ready)
+        )
         return replace(
             health,
             commits_per_s=commits.rate() if has_leader else None,
             settled=not (outstanding or awaited),
-            data_comparison=self.data_comparison,
+            data_comparison=self.hash_comparison_text,
         )
 
     def _served_or_pending(self, view: ClusterView) -> tuple[bool, bool]:
@@ -151,11 +153,11 @@ class HealthTracker:
         if not any(node.state in FAILED_STATES for node in view.nodes):
             return False, False
         reports = [self._reports[node.node] for node in view.nodes]
-        since = max(view.changed_at, view.at - STALE_S)
+        since = max(view.last_change_at, view.at - STALE_S)
         served = any(one.served_at >= max((since, *one.failed_checks)) for one in reports)
         checked = [self._reports[one.node] for one in view.nodes if one.ready or one.state is NodeState.SILENT]
-        recent = self._has_checks and view.at - max((since, *(one.failing_since for one in reports))) < DOUBT_S
-        return served, recent and not served and any(one.check.at < view.changed_at for one in checked)
+        recent = self._has_checks and view.at - max((since, *(one.failing_since for one in reports))) < FAILURE_GRACE_S
+        return served, recent and not served and any(one.check.at < view.last_change_at for one in checked)
 
     def _assess_members(
         self, view: ClusterView, up: Sequence[EndpointReports], commits: CommitCounter, may_serve: bool
@@ -277,16 +279,20 @@ class HealthTracker:
                 (one, self._reports.get(one.endpoint or "", EndpointReports(scraped=True))) for one in (member, peer)
             ]
             said = [
-                (own.reaches(other.id, now, others.failed_at), own.link_down_s(other.id, others.failed_at))
+                (own.reaches(other.id, now, others.poll_failed_at), own.link_down_s(other.id, others.poll_failed_at))
                 for (_, own), (other, others) in (ends, ends[::-1])
                 if other.id and other.id != other.endpoint  # without a member list, the IDs are not known
             ]
             missed_s = [seconds for reaches, seconds in said if reaches is False]
-            if {member.endpoint, peer.endpoint} in cut_links or max(missed_s, default=0.0) >= DOUBT_S:
+            if {member.endpoint, peer.endpoint} in cut_links or max(missed_s, default=0.0) >= FAILURE_GRACE_S:
                 links[peer.name] = False
             elif not missed_s and any(reaches for reaches, _ in said):
                 links[peer.name] = True
-            elif self._reports_links and said and any(not one.scraped or one.peers_since < inf for _, one in ends):
+            elif (
+                self._reports_links
+                and said
+                and any(not one.scraped or one.peers_first_listed_at < inf for _, one in ends)
+            ):
                 awaited += [peer.name] * (False not in (member.works, peer.works) and not (member.error or peer.error))
         cut_from = tuple(name for name, is_up in links.items() if not is_up)
         connected = False if cut_from else len(links) == len(voters) - 1 or None

@@ -15,7 +15,7 @@ from confman_tui.cluster.health.model import ClusterHealth, Health, MemberHealth
 from confman_tui.cluster.watch_summary import WatchSummary
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import UsageError
-from confman_tui.settings.values import host_port
+from confman_tui.settings.values import format_host_port
 
 _PREFIX = "confman_tui"
 _MEMBER_GAUGES: dict[str, tuple[str, Callable[[MemberHealth], float | None]]] = {
@@ -102,8 +102,10 @@ class MetricsEndpoint:
         try:
             self._server, self._thread = start_http_server(port, "0.0.0.0" if host == "*" else host, registry)
         except OSError as error:
-            raise UsageError(f"--listen {host_port(host, port)} can't be used: {error.strerror or error}") from error
-        self.url = f"http://{host_port(host, self._server.server_port)}/metrics"
+            raise UsageError(
+                f"--listen {format_host_port(host, port)} can't be used: {error.strerror or error}"
+            ) from error
+        self.url = f"http://{format_host_port(host, self._server.server_port)}/metrics"
 
     def close(self) -> None:
         self._server.shutdown()

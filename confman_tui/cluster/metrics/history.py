@@ -19,7 +19,7 @@ SLOW_MS: Final = 250.0
 
 
 @dataclass(frozen=True, slots=True)
-class Strain:
+class SlowdownCauses:
     """Slow heartbeats, slow WAL fsyncs and snapshots that may have delayed a node; false if there were none."""
 
     slow_heartbeats: Durations | None = None
@@ -55,7 +55,7 @@ class MetricsHistory:
         if scrape.activity is not None:
             self._spans[scrape.node].append(scrape.activity)
 
-    def known_until(self, node: str) -> float | None:
+    def last_span_end(self, node: str) -> float | None:
         spans = self._spans.get(node)
         return spans[-1].until if spans else None
 
@@ -75,12 +75,12 @@ class MetricsHistory:
     def _spans_ending_after(self, node: str, since: float) -> Iterable[NodeActivity]:
         return takewhile(lambda span: span.until > since, reversed(self._spans.get(node, ())))
 
-    def strain(self, node: str, since: float, until: float, slow_ms: float = SLOW_MS) -> Strain | None:
+    def slowdown_causes(self, node: str, since: float, until: float, slow_ms: float = SLOW_MS) -> SlowdownCauses | None:
         """Return what may have slowed the node in the spans that overlap the period; None if there are no spans."""
         found = self.activity(node, since, until)
         if found is None:
             return None
-        return Strain(
+        return SlowdownCauses(
             slow_heartbeats=found.heartbeats if found.heartbeats.slowest_over_ms >= slow_ms else None,
             slow_flushes=found.flushes if found.flushes.slowest_over_ms >= slow_ms else None,
             snapshot_bytes=found.deleted_bytes,

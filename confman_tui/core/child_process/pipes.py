@@ -1,7 +1,7 @@
 """Messages between the program and a child: one JSON document per line, checked against its type.
 
 A message is a `msgspec.Struct` with its own tag, or a dataclass; the reader names the expected type or union of types.
-Both sides use the same functions: `receive` and `incoming` without an event loop, a `MessagePipe` with one.
+Both sides use the same functions: `receive` and `receive_all` without an event loop, a `MessagePipe` with one.
 """
 
 from __future__ import annotations
@@ -55,7 +55,7 @@ def receive(source: int, kind: type[_T], within_s: float | None = None) -> _T:
     return msgspec.json.decode(line, type=kind)
 
 
-def incoming(source: int, kind: Any) -> Iterator[Any]:
+def receive_all(source: int, kind: Any) -> Iterator[Any]:
     """Yield the messages from a descriptor until its end. Raises OSError."""
     decoder = MessageDecoder(kind)
     while data := os.read(source, READ_BYTES):

@@ -48,7 +48,7 @@ class ChildProcess(subprocess.Popen[bytes]):
         assert self.stdin is not None
         pipes.send(self.stdin.fileno(), message)
 
-    def exit_text(self) -> str:
+    def exit_status_text(self) -> str:
         with contextlib.suppress(subprocess.TimeoutExpired):
             self.wait(_EXIT_CODE_WAIT_S)
         code = self.returncode

@@ -36,12 +36,12 @@ class DataFolder:
     """A demo cluster's locked data folder. It holds ``cluster.json`` with the node count, and a subfolder for each
     node's files (``node-1``, ``node-2`` …)."""
 
-    def __init__(self, path: Path, nodes: int, *, temporary: bool, lock: int) -> None:
+    def __init__(self, path: Path, nodes: int, *, temporary: bool, lock_fd: int) -> None:
         self.path = path
         self._temporary = temporary
-        self._lock = lock
+        self._lock = lock_fd
         self._remover: ChildProcess | None = None
-        self.nodes = [path / f"node-{number}" for number in range(1, nodes + 1)]
+        self.node_folders = [path / f"node-{number}" for number in range(1, nodes + 1)]
 
     @classmethod
     def temporary(cls, nodes: int, system: str = "confman") -> DataFolder:
@@ -87,9 +87,9 @@ class DataFolder:
                 ) from None
             os.ftruncate(lock, 0)
             os.pwrite(lock, str(os.getpid()).encode(), 0)
-            folder = cls(path, nodes, temporary=temporary, lock=lock)
-            _check_or_create_cluster_info(path, folder.nodes, system)
-            for node in folder.nodes:
+            folder = cls(path, nodes, temporary=temporary, lock_fd=lock)
+            _check_or_create_cluster_info(path, folder.node_folders, system)
+            for node in folder.node_folders:
                 node.mkdir(mode=0o700, exist_ok=True)
         except BaseException:
             os.close(lock)

@@ -68,7 +68,7 @@ class EtcdCluster(ProcessCluster):
     def _launch(self, node: NodeProcess, folder: DataFolder, log: int, *, first: bool) -> ChildProcess:
         try:
             if self._links is None:
-                self._links = EtcdLinks(folder.path, [path.name for path in folder.nodes], self._rtt_ms / 1000)
+                self._links = EtcdLinks(folder.path, [path.name for path in folder.node_folders], self._rtt_ms / 1000)
                 if self._uses_relay:
                     self._links.start_relay()
             self._links.heal(node.name)
@@ -116,7 +116,8 @@ class EtcdCluster(ProcessCluster):
         if relay is None or relay.poll() is None or self._relay_end_reported:
             return super().take_ended()
         self._relay_end_reported = True
-        why = f"is cut off because the demo cluster's relay has ended ({relay.exit_text()}); start the program again"
+        status = relay.exit_status_text()
+        why = f"is cut off because the demo cluster's relay has ended ({status}); start the program again"
         return tuple(EndedNode(url, "relay ended", f"{url} {why}") for url in self.urls)
 
     # -- faults of Raft links (NodeControl)

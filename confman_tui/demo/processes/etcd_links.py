@@ -80,4 +80,4 @@ class EtcdLinks:
             self.relay.send(Network(delays, frozenset(self._cut_pairs)))
             receive(self.relay.stdout.fileno(), bool, _RELAY_TIMEOUT_S)
         except (OSError, EOFError):
-            raise FaultRefusedError(f"the demo cluster's relay has failed: {self.relay.exit_text()}") from None
+            raise FaultRefusedError(f"the demo cluster's relay has failed: {self.relay.exit_status_text()}") from None

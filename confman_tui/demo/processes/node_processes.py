@@ -28,7 +28,7 @@ from confman_tui.demo.processes.exit_text import LOG_FILE, exit_reason, recovery
 from confman_tui.demo.storage import disk
 from confman_tui.demo.storage.disk import DamagedError
 from confman_tui.faults.control import EndedNode, FaultRefusedError
-from confman_tui.faults.shutdown import shutdown_of
+from confman_tui.faults.shutdown import track_shutdown
 from confman_tui.systems import CONFMAN
 from confman_tui.systems.interface import StatusError, System
 
@@ -47,7 +47,7 @@ class NodeProcess:
     """Whether the node's Raft links are delayed, lossy or partly cut."""
     killed: bool = False
     """Whether this program killed or stopped the process."""
-    end_reported: bool = False
+    exit_reported: bool = False
 
     @property
     def exit_code(self) -> int | None:
@@ -124,7 +124,7 @@ class ProcessCluster:
             atexit.register(self.stop)
             self._nodes = {
                 url: NodeProcess(folder.name, url, folder)
-                for url, folder in zip(self.urls, self._folder.nodes, strict=True)
+                for url, folder in zip(self.urls, self._folder.node_folders, strict=True)
             }
             try:
                 for node in self._nodes.values():
@@ -145,7 +145,7 @@ class ProcessCluster:
         except (OSError, DamagedError) as error:
             why = error.strerror if isinstance(error, OSError) else error
             raise UsageError(f"The demo cluster's {node.name} can't be started: {why}.") from None
-        node.paused = node.isolated = node.impaired = node.killed = node.end_reported = False
+        node.paused = node.isolated = node.impaired = node.killed = node.exit_reported = False
 
     def wait_ready(self, deadline_s: float = 6.0) -> bool:
         """Wait until there is a leader and all nodes are ready; return False on timeout.
@@ -205,8 +205,8 @@ class ProcessCluster:
             found = []
             for node in self._nodes.values():
                 code = node.exit_code
-                if code is not None and not (node.killed or node.end_reported):
-                    node.end_reported = True
+                if code is not None and not (node.killed or node.exit_reported):
+                    node.exit_reported = True
                     why, way = exit_reason(node.folder, code), recovery_advice(node.folder, code)
                     sentence = f"{node.url} exited unexpectedly: {why}; {way}"
                     found.append(EndedNode(node.url, short_exit_reason(code), sentence))
@@ -262,7 +262,7 @@ class ProcessCluster:
             process = self._running_process(node)
             self._find(node).killed = True
             process.send_signal(signal.SIGTERM)
-            return shutdown_of(process.pid, lambda: process.poll() is None)
+            return track_shutdown(process.pid, lambda: process.poll() is None)
 
     def pause(self, node: str) -> None:
         with self._lock:

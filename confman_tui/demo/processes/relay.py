@@ -59,7 +59,7 @@ class _Side(asyncio.Protocol):
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         self._transport = cast(asyncio.Transport, transport)
-        if self not in self._relay.ends:
+        if self not in self._relay.open_sides:
             # The other end is gone already. Left open, this connection would keep the member from dialing again.
             self.close()
             return
@@ -83,7 +83,7 @@ class _Side(asyncio.Protocol):
     def connection_lost(self, exc: Exception | None) -> None:
         self._transport = None
         # Members keep reconnecting over a cut link: what they have given up on must not pile up.
-        if self._cut or self.other not in self._relay.ends:
+        if self._cut or self.other not in self._relay.open_sides:
             self.close()
         else:
             self.data_received(b"")
@@ -119,7 +119,7 @@ class _Side(asyncio.Protocol):
     def close(self) -> None:
         """Close the connections with both members, and drop the buffered data."""
         for end in (self, self.other):
-            self._relay.ends.discard(end)
+            self._relay.open_sides.discard(end)
             end._buffer.clear()
             transport, end._transport = end._transport, None
             if transport is not None:
@@ -131,7 +131,7 @@ class Relay:
 
     def __init__(self, network: Network) -> None:
         self.network = network
-        self.ends: set[_Side] = set()
+        self.open_sides: set[_Side] = set()
         self._servers: list[asyncio.Server] = []
         """Kept only as references, because uvloop closes a Unix server that nothing refers to."""
         self._connect_tasks: set[asyncio.Task[None]] = set()
@@ -143,13 +143,13 @@ class Relay:
 
     def apply(self, network: Network) -> None:
         self.network = network
-        for end in tuple(self.ends):
+        for end in tuple(self.open_sides):
             end.apply_network()
 
     def _accept(self, caller: str, callee: str) -> _Side:
         near, far = _Side(self, caller), _Side(self, callee)
         near.other, far.other = far, near
-        self.ends.update((near, far))
+        self.open_sides.update((near, far))
         task = asyncio.get_running_loop().create_task(self._dial(far, f"../{callee}/{callee}:0"))
         self._connect_tasks.add(task)
         task.add_done_callback(self._connect_tasks.discard)

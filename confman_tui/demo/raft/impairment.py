@@ -53,7 +53,7 @@ class Impairment:
         self._flush(float("inf"))
 
     @property
-    def full(self) -> bool:
+    def queue_full(self) -> bool:
         """Whether so many messages are delayed that messages with log entries should be dropped."""
         return len(self._delayed) >= MAX_DELAYED_MESSAGES
 
@@ -84,7 +84,7 @@ class Impairment:
             _, send, message = self._delayed.popleft()
             send(message)
 
-    def loses_incoming(self, message: Message) -> bool:
+    def drops_incoming_message(self, message: Message) -> bool:
         """Decide whether to drop a peer's message. Random loss never drops parts of a snapshot, because PySyncObj
         concatenates them without checking for gaps."""
         if self._drops_incoming:

@@ -87,7 +87,7 @@ class Links(Transport):  # type: ignore[misc]  # the library has no types
     The working directory must be the node's folder: socket paths are relative, being limited to about 100 characters.
     """
 
-    def __init__(self, name: str, peers: tuple[str, ...], silent_after_s: float, rtt_s: float = 0.0) -> None:
+    def __init__(self, name: str, peers: tuple[str, ...], silence_timeout_s: float, rtt_s: float = 0.0) -> None:
         super().__init__(None, None, [])
         self.node = Node(name)
         self.peers = {peer: Node(peer) for peer in peers}
@@ -95,7 +95,7 @@ class Links(Transport):  # type: ignore[misc]  # the library has no types
         self.before_sending: Callable[[Node, Message], Message] = lambda _node, message: message
         self.on_link_lost: Callable[[Node], None] = lambda _node: None
         """Called when an outgoing link closes; messages in transit may have been lost."""
-        self._silence_timeout_s = silent_after_s
+        self._silence_timeout_s = silence_timeout_s
         self._outgoing: dict[str, _FramedConnection] = {}
         """Links that the peer has accepted."""
         self._incoming: set[_FramedConnection] = set()
@@ -214,7 +214,7 @@ class Links(Transport):  # type: ignore[misc]  # the library has no types
             return
         name = link.peer.id
         assert self._loop is not None
-        if name in self._blocked_peers or self.impairment.loses_incoming(message):
+        if name in self._blocked_peers or self.impairment.drops_incoming_message(message):
             return
         self._last_message_at[name] = self._loop.time()
         if name in self._outgoing:
@@ -245,14 +245,14 @@ class Links(Transport):  # type: ignore[misc]  # the library has no types
         for node in self.peers.values():
             self.send(node, {"type": "ping"})
 
-    def disconnect_silent_peers(self, *, restart_wait: bool) -> None:
+    def disconnect_silent_peers(self, *, reset_timers: bool) -> None:
         """Count peers as disconnected after a long silence, which is needed because a paused node's sockets stay open.
-        A node that sees no peer starts no elections, so terms don't rise while the others are paused. ``restart_wait``
+        A node that sees no peer starts no elections, so terms don't rise while the others are paused. ``reset_timers``
         resets the silence timers instead; pass it when this process itself was paused."""
         assert self._loop is not None
         now = self._loop.time()
         for name in tuple(self._connected):
-            if restart_wait:
+            if reset_timers:
                 self._last_message_at[name] = now
             elif now - self._last_message_at[name] > self._silence_timeout_s:
                 self._set_connected(name, False)
@@ -264,7 +264,7 @@ class Links(Transport):  # type: ignore[misc]  # the library has no types
         link = self._outgoing.get(node.id)
         if link is None:
             return False
-        if (link.queued_bytes > MAX_QUEUED_BYTES or self.impairment.full) and "prevLogIdx" in message:
+        if (link.queued_bytes > MAX_QUEUED_BYTES or self.impairment.queue_full) and "prevLogIdx" in message:
             return False
         self.impairment.send(link.send, self.before_sending(node, message))
         return True

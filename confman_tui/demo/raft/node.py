@@ -32,8 +32,8 @@ from confman_tui.demo.raft.pysyncobj_hacks import SyncObjInternals, clock
 from confman_tui.demo.raft.read_barrier import ReadBarrier
 from confman_tui.demo.raft.replication import Replicator
 from confman_tui.demo.raft.values import LogGapError, RaftSettings, RaftStatus, WriteResult
-from confman_tui.demo.storage.journal import JOURNAL
-from confman_tui.demo.storage.startup import SNAPSHOT, open_storage
+from confman_tui.demo.storage.journal import JOURNAL_FILE
+from confman_tui.demo.storage.startup import SNAPSHOT_FILE, open_storage
 from confman_tui.demo.storage.store import Store
 from confman_tui.systems import confman_metrics as names
 
@@ -61,7 +61,7 @@ class RaftNode:
         low, high = settings.election_timeout_s
         self._settings = settings
         self._store = store
-        self._links = Links(settings.name, settings.peers, silent_after_s=high, rtt_s=settings.rtt_ms / 1000)
+        self._links = Links(settings.name, settings.peers, silence_timeout_s=high, rtt_s=settings.rtt_ms / 1000)
         self._links.on_message = self._on_message
         self._links.before_sending = self._prepare_outgoing
         self._heartbeat_interval_s = (
@@ -101,8 +101,8 @@ class RaftNode:
                 appendEntriesBatchSizeBytes=max(BATCH_BYTES, journal.largest_command_bytes + 1),
                 logCompactionMinEntries=settings.compact_after,
                 logCompactionMinTime=3600,
-                journalFile=JOURNAL,
-                fullDumpFile=SNAPSHOT,
+                journalFile=JOURNAL_FILE,
+                fullDumpFile=SNAPSHOT_FILE,
                 onStateChanged=lambda _old, new: metrics.record_transition(pysyncobj_hacks.TRANSITIONS[new]),
             ),
             consumers=[store],
@@ -208,7 +208,7 @@ class RaftNode:
 
         def replicate(done: CommitCallback) -> None:
             self._store.apply(command, *args, callback=done)
-            self.wake()
+            self.schedule_tick()
 
         return await self._writes.result_of(replicate)
 
@@ -221,7 +221,7 @@ class RaftNode:
             self._exit_on_disk_error()
         except Exception:
             log.exception("a message of type %s from %s failed", message.get("type"), node.id)
-        self.wake()
+        self.schedule_tick()
 
     def _handle(self, node: Node, message: Message) -> None:
         current = message["type"] == "append_entries" and message["term"] >= self._core.raftCurrentTerm
@@ -289,7 +289,7 @@ class RaftNode:
 
     # -- ticks
 
-    def wake(self) -> None:
+    def schedule_tick(self) -> None:
         """Schedule a tick for the event loop's next iteration."""
         if not self._tick_scheduled and not self._closed:
             assert self._loop is not None
@@ -322,14 +322,14 @@ class RaftNode:
             )
         if now >= self._next_ping or stalled:
             self._next_ping = now + self._ping_every
-            self._links.disconnect_silent_peers(restart_wait=stalled)
+            self._links.disconnect_silent_peers(reset_timers=stalled)
             self._links.ping()
         if self._may_start_first_election:
             self._start_first_election(now)
         if not self.leads:
             self._pre_vote.before_tick(now)
         self._core.conf.logCompactionMinEntries = self._entries_before_compaction()
-        self._heap_trimmer.tick(self._internals.log.size + self._store.characters, now)
+        self._heap_trimmer.tick(self._internals.log.file_size_bytes + self._store.total_value_chars, now)
         sent_at = self._internals.next_heartbeat
         # A leader counts itself for every entry in its log, so they must be stored first. Those of the last tick are
         # already in transit to the others.
@@ -342,13 +342,13 @@ class RaftNode:
         else:
             self._writes.abandon_all()
         self._reads.after_tick()
-        if self._journal.unsynced:
-            self.wake()
+        if self._journal.needs_fsync:
+            self.schedule_tick()
 
     def _entries_before_compaction(self) -> int:
         """Return the log length that triggers compaction. It grows with the store, like a snapshot's cost, so that the
         cost per write stays constant."""
-        if self._internals.log.size > max(COMPACT_AT_JOURNAL_BYTES, self._store.characters // 2):
+        if self._internals.log.file_size_bytes > max(COMPACT_AT_JOURNAL_BYTES, self._store.total_value_chars // 2):
             return 0
         return max(self._settings.compact_after, len(self._store))
 
@@ -374,7 +374,7 @@ class RaftNode:
             if self._replicator.commit_notice_at is not None:
                 due.append(self._replicator.commit_notice_at - now)
         else:
-            due.append(self._pre_vote.next_tick() - now)
+            due.append(self._pre_vote.next_tick_at() - now)
         seconds: float = max(min(due), 0.001)
         return seconds
 

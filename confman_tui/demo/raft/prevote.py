@@ -71,7 +71,7 @@ class PreVote:
             self._request_pre_votes(now)
         self._postponed_deadline = self._internals.election_deadline = now + self._max_election_timeout_s
 
-    def next_tick(self) -> float:
+    def next_tick_at(self) -> float:
         return self._next_round_at if self.in_progress else self._internals.election_deadline
 
     def _request_pre_votes(self, now: float) -> None:

@@ -41,7 +41,7 @@ class RaftView(Protocol):
     def send_commit_index(self) -> int:
         """Send the followers the commit index ahead of any later message, and return the index. Leader only."""
 
-    def wake(self) -> None: ...
+    def schedule_tick(self) -> None: ...
 
 
 class ReadBarrier:
@@ -100,7 +100,7 @@ class ReadBarrier:
             _unblock_read(read)
         else:
             self._awaiting_apply.append((message["index"], read))
-            self._raft.wake()
+            self._raft.schedule_tick()
 
     def after_tick(self) -> None:
         """Unblock the reads that can be served after a Raft tick."""

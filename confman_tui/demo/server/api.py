@@ -101,20 +101,20 @@ class Api:
 
     async def _get_namespace(self, request: AsgiRequest) -> AsgiResponse:
         await self._raft.read_barrier()
-        path = request.params["ns"]
+        path = request.path_params["ns"]
         namespace = self._store.namespace(path)
         return _namespace_not_found(path) if namespace is None else responses.ok(_namespace_json(path, namespace))
 
     async def _list_entries(self, request: AsgiRequest) -> StreamedList:
         await self._raft.read_barrier()
-        ns = request.params["ns"]
+        ns = request.path_params["ns"]
         # A list contains a blob's entry, but not its value.
         rows = self._store.entries_of(ns)
         return StreamedList(_entry_json(ns, key, entry, "" if entry.is_blob else entry.value) for key, entry in rows)
 
     async def _get_entry(self, request: AsgiRequest) -> AsgiResponse:
         await self._raft.read_barrier()
-        ns, key = request.params["ns"], request.params["key"]
+        ns, key = request.path_params["ns"], request.path_params["key"]
         entry = self._store.entry(ns, key)
         return _entry_not_found(ns, key) if entry is None else responses.ok(_entry_json(ns, key, entry, entry.value))
 
@@ -127,16 +127,16 @@ class Api:
         try:
             int(limit)
         except ValueError:
-            return responses.invalid({"limit": [f"The value '{limit}' is not valid."]})
+            return responses.validation_failed({"limit": [f"The value '{limit}' is not valid."]})
         return responses.ok([])  # audit is off by default
 
     # -- writes
 
     async def _put_namespace(self, request: AsgiRequest) -> AsgiResponse:
-        fields = await self._parse_body(request, body.NAMESPACE)
+        fields = await self._parse_body(request, body.NAMESPACE_SCHEMA)
         if isinstance(fields, AsgiResponse):
             return fields
-        path, ticks = request.params["ns"], dotnet.now_ticks()
+        path, ticks = request.path_params["ns"], dotnet.now_ticks()
         made = StoredNamespace(fields["description"], fields["owner"] or request.user, dotnet.format_time(ticks))
         refused = await self._write(
             request,
@@ -147,17 +147,17 @@ class Api:
         return refused or responses.ok(_namespace_json(path, made))
 
     async def _delete_namespace(self, request: AsgiRequest) -> AsgiResponse:
-        path = request.params["ns"]
+        path = request.path_params["ns"]
         refused = await self._write(
             request, NAMESPACE_NOT_REPLICATED, lambda: _namespace_not_found(path), ("delete_namespace", path)
         )
         return refused or responses.no_content()
 
     async def _put_entry(self, request: AsgiRequest) -> AsgiResponse:
-        fields = await self._parse_body(request, body.ENTRY)
+        fields = await self._parse_body(request, body.ENTRY_SCHEMA)
         if isinstance(fields, AsgiResponse):
             return fields
-        ns, key, ticks = request.params["ns"], request.params["key"], dotnet.now_ticks()
+        ns, key, ticks = request.path_params["ns"], request.path_params["key"], dotnet.now_ticks()
         value, type_ = fields["value"] or "", fields["type"] or "string"
         # The response has version 0, as Confman's does: only a later read shows the real version.
         made = StoredEntry(value, type_, 0, dotnet.format_time(ticks), request.user)
@@ -170,7 +170,7 @@ class Api:
         return refused or responses.ok(_entry_json(ns, key, made, value))
 
     async def _delete_entry(self, request: AsgiRequest) -> AsgiResponse:
-        ns, key = request.params["ns"], request.params["key"]
+        ns, key = request.path_params["ns"], request.path_params["key"]
         refused = await self._write(
             request, ENTRY_NOT_REPLICATED, lambda: _entry_not_found(ns, key), ("delete_entry", ns, key)
         )
@@ -178,7 +178,7 @@ class Api:
 
     async def _parse_body(self, request: AsgiRequest, schema: body.BodySchema) -> dict[str, str | None] | AsgiResponse:
         content_type = request.header(b"content-type")
-        if content_type is None or not body.JSON_TYPE.match(content_type.decode("latin-1")):
+        if content_type is None or not body.JSON_CONTENT_TYPE.match(content_type.decode("latin-1")):
             return responses.unsupported_media_type()
         data = await request.body()
         if data is None:
@@ -186,7 +186,7 @@ class Api:
         try:
             return body.read(data, schema)
         except body.InvalidBodyError as error:
-            return responses.invalid(error.errors)
+            return responses.validation_failed(error.errors)
 
     async def _write(
         self,
@@ -237,12 +237,12 @@ def _entry_json_with_blob_info(ns: str, key: str, entry: StoredEntry) -> dict[st
 
 
 def _namespace_not_found(path: str) -> AsgiResponse:
-    return responses.problem(404, "Namespace not found", f"No namespace found with path '{path}'")
+    return responses.problem_details(404, "Namespace not found", f"No namespace found with path '{path}'")
 
 
 def _entry_not_found(ns: str, key: str) -> AsgiResponse:
     detail = f"No configuration entry found with key '{key}' in namespace '{ns}'"
-    return responses.problem(404, "Configuration not found", detail)
+    return responses.problem_details(404, "Configuration not found", detail)
 
 
 def application(raft: RaftNode, store: Store, addresses: Mapping[str, str]) -> ASGIApp:

@@ -6,13 +6,13 @@ import json
 import re
 from typing import Any, NamedTuple
 
-JSON_TYPE = re.compile(r"\s*(application/json|text/json|application/[^;\s]+\+json)\s*(;|$)", re.IGNORECASE)
+JSON_CONTENT_TYPE = re.compile(r"\s*(application/json|text/json|application/[^;\s]+\+json)\s*(;|$)", re.IGNORECASE)
 
 _NO_REQUEST_ERROR = {"request": ["The request field is required."]}
 _JSON_STRING_PATTERN = r'"(?:[^"\\]|\\.)*"'
 _PROPERTY_NAME = re.compile(rf"[{{,]\s*({_JSON_STRING_PATTERN})\s*:")
 
-Errors = dict[str, list[str]]
+ErrorsByField = dict[str, list[str]]
 
 
 class Field(NamedTuple):
@@ -26,14 +26,14 @@ class BodySchema(NamedTuple):
     fields: tuple[Field, ...]
 
 
-ENTRY = BodySchema("Confman.Api.Controllers.SetConfigRequest", (Field("value", required=True), Field("type")))
-NAMESPACE = BodySchema("Confman.Api.Controllers.SetNamespaceRequest", (Field("description"), Field("owner")))
+ENTRY_SCHEMA = BodySchema("Confman.Api.Controllers.SetConfigRequest", (Field("value", required=True), Field("type")))
+NAMESPACE_SCHEMA = BodySchema("Confman.Api.Controllers.SetNamespaceRequest", (Field("description"), Field("owner")))
 
 
 class InvalidBodyError(Exception):
     """The body is invalid; `errors` becomes part of the response."""
 
-    def __init__(self, errors: Errors) -> None:
+    def __init__(self, errors: ErrorsByField) -> None:
         super().__init__("invalid body")
         self.errors = errors
 

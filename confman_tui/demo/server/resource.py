@@ -30,7 +30,7 @@ class AsgiRequest:
         """The name of the API key's owner."""
 
     @property
-    def params(self) -> Mapping[str, str]:
+    def path_params(self) -> Mapping[str, str]:
         params: Mapping[str, str] = self._scope["path_params"]
         return params
 
@@ -86,7 +86,7 @@ class Resource:
         method = scope["method"]
         handler = self._handlers.get(method)
         if handler is None:
-            return responses.method_not_allowed(self._allow_header, head=method == "HEAD")
+            return responses.method_not_allowed(self._allow_header, is_head_request=method == "HEAD")
         request = AsgiRequest(scope, receive)
         if not self._open_to_all:
             who = _authenticate(request.header(b"x-api-key"))

@@ -78,8 +78,10 @@ def empty(status: int, *headers: tuple[bytes, bytes]) -> AsgiResponse:
     return AsgiResponse(status, [_NO_BODY, *headers])
 
 
-def method_not_allowed(allowed_methods: bytes, *, head: bool) -> AsgiResponse:
-    return AsgiResponse(405, [(b"allow", allowed_methods)] if head else [_NO_BODY, (b"allow", allowed_methods)])
+def method_not_allowed(allowed_methods: bytes, *, is_head_request: bool) -> AsgiResponse:
+    return AsgiResponse(
+        405, [(b"allow", allowed_methods)] if is_head_request else [_NO_BODY, (b"allow", allowed_methods)]
+    )
 
 
 def preflight(headers: Iterable[tuple[bytes, bytes]]) -> AsgiResponse | None:
@@ -98,7 +100,7 @@ def redirect(address: str) -> AsgiResponse:
     return empty(307, (b"location", address.encode("ascii")))
 
 
-def problem(
+def problem_details(
     status: int, title: str, detail: str | None = None, errors: dict[str, list[str]] | None = None
 ) -> AsgiResponse:
     data: dict[str, Any] = {
@@ -114,22 +116,22 @@ def problem(
     return AsgiResponse(status, [_PROBLEM], _encode(data).encode("utf-8", "replace"))
 
 
-def invalid(errors: dict[str, list[str]]) -> AsgiResponse:
-    return problem(400, "One or more validation errors occurred.", errors=errors)
+def validation_failed(errors: dict[str, list[str]]) -> AsgiResponse:
+    return problem_details(400, "One or more validation errors occurred.", errors=errors)
 
 
 def unsupported_media_type() -> AsgiResponse:
-    return problem(415, "Unsupported Media Type")
+    return problem_details(415, "Unsupported Media Type")
 
 
 def no_leader() -> AsgiResponse:
     detail = "The cluster does not have a leader. Please try again later."
-    return problem(503, "No leader available", detail)
+    return problem_details(503, "No leader available", detail)
 
 
 def read_barrier_failed() -> AsgiResponse:
     """Return the 503 of a node that lacks log entries and so can't serve consistent reads."""
-    response = problem(
+    response = problem_details(
         503, "Read barrier failed", "This node can't serve consistent reads now. Please try again later."
     )
     response.add_header(b"retry-after", b"2")
@@ -138,4 +140,4 @@ def read_barrier_failed() -> AsgiResponse:
 
 def replication_failed(detail: str) -> AsgiResponse:
     """Return the 503 of an indeterminate write, which may still be committed."""
-    return problem(503, "Replication failed", detail)
+    return problem_details(503, "Replication failed", detail)

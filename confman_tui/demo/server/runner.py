@@ -43,7 +43,7 @@ from confman_tui.demo.storage.store import Store
 
 log = logging.getLogger(__name__)
 
-BACKLOG = 2048
+LISTEN_BACKLOG = 2048
 KEEP_ALIVE_S = 130
 """The HTTP keep-alive timeout: the default of Kestrel, Confman's web server."""
 FOLDER_WAIT_S = 2.0
@@ -98,7 +98,7 @@ def _listen(url: str) -> socket.socket:
     try:
         listening.bind((parts.hostname, parts.port))
         # Two programs may have bound the port at once; only one can listen.
-        listening.listen(BACKLOG)
+        listening.listen(LISTEN_BACKLOG)
     except OSError:
         listening.close()
         raise
@@ -135,7 +135,7 @@ async def _serve(options: NodeOptions, listening_socket: socket.socket) -> int:
         server_header=False,
         headers=[("Server", "Kestrel")],
         timeout_keep_alive=KEEP_ALIVE_S,
-        backlog=BACKLOG,
+        backlog=LISTEN_BACKLOG,
     )
     server = _Server(config)
     loop = asyncio.get_running_loop()

@@ -15,11 +15,11 @@ import msgspec
 
 from confman_tui.demo.storage import disk, journal_file, log_entries, meta
 from confman_tui.demo.storage.disk import DamagedError
-from confman_tui.demo.storage.journal import JOURNAL, META
+from confman_tui.demo.storage.journal import JOURNAL_FILE, META_FILE
 from confman_tui.demo.storage.journal_file import RaftEntry
 from confman_tui.demo.storage.snapshot import row_slices
-from confman_tui.demo.storage.snapshot_file import Head, SnapshotReader, SnapshotWriter
-from confman_tui.demo.storage.startup import SNAPSHOT
+from confman_tui.demo.storage.snapshot_file import SnapshotHeader, SnapshotReader, SnapshotWriter
+from confman_tui.demo.storage.startup import SNAPSHOT_FILE
 from confman_tui.demo.storage.store import Store
 
 _V1_JOURNAL_MAGIC = b"confman-demo-journal-1\n"
@@ -36,25 +36,25 @@ class _MetaV1(msgspec.Struct):
 
 def rewrite(node_folder: Path, new_path: Callable[[Path], Path]) -> None:
     """Write a node's files in the current format, each to ``new_path(file)``. Raises DamagedError or OSError."""
-    if not (node_folder / JOURNAL).exists():
+    if not (node_folder / JOURNAL_FILE).exists():
         return
-    entries = _read_journal(node_folder / JOURNAL)
-    if (node_folder / SNAPSHOT).exists():
-        _write_snapshot(node_folder / SNAPSHOT, new_path(node_folder / SNAPSHOT))
-    old = _read_meta(node_folder / META)
+    entries = _read_journal(node_folder / JOURNAL_FILE)
+    if (node_folder / SNAPSHOT_FILE).exists():
+        _write_snapshot(node_folder / SNAPSHOT_FILE, new_path(node_folder / SNAPSHOT_FILE))
+    old = _read_meta(node_folder / META_FILE)
     # As version 1 did at its start: what a loss of power took from the log does not count as committed.
     last = entries[-1][1] if entries else 1
     term = max([old.term, *(entry[2] for entry in entries)])
     new = meta.Meta(term, old.vote if term == old.term else None, max(1, min(old.commit, last)))
-    meta.save(new_path(node_folder / META), new, fsync=True)
-    _write_journal(new_path(node_folder / JOURNAL), entries)
+    meta.save(new_path(node_folder / META_FILE), new, fsync=True)
+    _write_journal(new_path(node_folder / JOURNAL_FILE), entries)
 
 
 def _write_journal(path: Path, entries: Sequence[RaftEntry]) -> None:
     records = b"".join(map(journal_file.encode_record, entries))
     fd = disk.create(path)
     try:
-        disk.write_all(fd, journal_file.new_head(len(records)) + records)
+        disk.write_all(fd, journal_file.encode_file_header(len(records)) + records)
         disk.sync_file(fd)
     finally:
         os.close(fd)
@@ -68,12 +68,14 @@ def _write_snapshot(old_path: Path, new_path: Path) -> None:
         try:
             last, previous, namespaces = _PlainUnpickler(file).load()
             store.load(namespaces, _read_rows(file))
-            head = Head(_convert_entry(*last), _convert_entry(*previous), store.rows()[0], len(store))
+            head = SnapshotHeader(
+                _convert_entry(*last), _convert_entry(*previous), store.snapshot_rows()[0], len(store)
+            )
         except _UNPICKLING_ERRORS as error:
             raise DamagedError(old_path, f"it is no whole snapshot ({error})", file.tell()) from None
     with os.fdopen(disk.create(new_path), "wb") as written:
         writer = SnapshotWriter(written, head)
-        for rows in row_slices(store.rows()[1]):
+        for rows in row_slices(store.snapshot_rows()[1]):
             writer.write_slice(rows)
         written.flush()
         disk.sync_file(written.fileno())

@@ -26,7 +26,7 @@ from confman_tui.demo.storage.journal_file import RaftEntry as RaftEntry
 
 log = logging.getLogger(__name__)
 
-JOURNAL, META = "journal", "meta.json"
+JOURNAL_FILE, META_FILE = "journal", "meta.json"
 _COPY_CHUNK_BYTES = 1024 * 1024
 
 
@@ -37,8 +37,8 @@ class NodeJournal(Journal):  # type: ignore[misc]  # the library has no types
     """
 
     def __init__(self, folder: Path, *, fsync: bool = False) -> None:
-        self._path = folder / JOURNAL
-        self._meta_path = folder / META
+        self._path = folder / JOURNAL_FILE
+        self._meta_path = folder / META_FILE
         self._fsync = fsync
         self.on_largest_command: Callable[[int], None] = lambda _bytes: None
         """Called with the size of a command that is the largest so far, before the command can be sent."""
@@ -53,21 +53,21 @@ class NodeJournal(Journal):  # type: ignore[misc]  # the library has no types
         self._fd = disk.open_regular_file(self._path, os.O_RDWR | os.O_APPEND)
         contents = journal_file.read(disk.read_regular_file(self._path), self._path)
         self._entries = contents.entries
-        self._record_end_offsets = contents.ends
+        self._record_end_offsets = contents.end_offsets
         self._largest_command_bytes = max((len(command) for command, _, _ in self._entries), default=0)
         if contents.torn_tail:
             log.warning("%s: cut off %s", self._path.absolute(), contents.torn_tail)
-            os.ftruncate(self._fd, self.size)
+            os.ftruncate(self._fd, self.file_size_bytes)
         self._end_mark = EndMark(self._path, self._fd)
         self._unsynced = fsync
         self.sync()
-        self._end_mark.set(self.size)
+        self._end_mark.set(self.file_size_bytes)
 
     def _create_file(self) -> None:
         fresh = self._path.with_suffix(".new")
         fd = disk.create(fresh)
         try:
-            disk.write_all(fd, journal_file.new_head())
+            disk.write_all(fd, journal_file.encode_file_header())
             if self._fsync:
                 disk.sync_file(fd)
         finally:
@@ -102,14 +102,14 @@ class NodeJournal(Journal):  # type: ignore[misc]  # the library has no types
             disk.sync_file(self._fd)
             self.on_synced(perf_counter() - began)
             self._unsynced = False
-            self._end_mark.set(self.size)
+            self._end_mark.set(self.file_size_bytes)
 
     @property
-    def unsynced(self) -> bool:
+    def needs_fsync(self) -> bool:
         return self._unsynced
 
     @property
-    def size(self) -> int:
+    def file_size_bytes(self) -> int:
         return self._record_end_offsets[-1] if self._record_end_offsets else HEAD_BYTES
 
     @property
@@ -154,7 +154,7 @@ class NodeJournal(Journal):  # type: ignore[misc]  # the library has no types
         remaining = self._entries[entryTo:]
         fresh = self._path.with_suffix(".new")
         fd = disk.create(fresh, os.O_APPEND)
-        disk.write_all(fd, journal_file.new_head())
+        disk.write_all(fd, journal_file.encode_file_header())
         ends, part, size = [], bytearray(), HEAD_BYTES
         for entry in remaining:
             part += encode_record(entry)
@@ -169,11 +169,11 @@ class NodeJournal(Journal):  # type: ignore[misc]  # the library has no types
         mark.set(ends[-1] if ends else HEAD_BYTES)
         self._replace_with(fresh)
         self._close_file()
-        before = self.size
+        before = self.file_size_bytes
         self._fd, self._end_mark, self._unsynced = fd, mark, False
         self._entries, self._record_end_offsets = remaining, ends
         self._set_largest_command_bytes(max((len(command) for command, _, _ in remaining), default=0))
-        self.on_compacted(before - self.size)
+        self.on_compacted(before - self.file_size_bytes)
 
     @overload
     def __getitem__(self, item: int) -> RaftEntry: ...
@@ -215,7 +215,7 @@ class NodeJournal(Journal):  # type: ignore[misc]  # the library has no types
             self._meta_saved = False
 
     @property
-    def stored_commit(self) -> int:
+    def stored_commit_index(self) -> int:
         return self._meta.commit
 
     def getRaftCommitIndex(self) -> int:

@@ -71,9 +71,9 @@ class EndMark:
             os.close(self._fd)
 
 
-def new_head(records: int = 0) -> bytes:
-    """Return the header of a journal that has ``records`` bytes of complete records."""
-    return MAGIC + struct.pack("=Q", encode_mark(HEAD_BYTES + records))
+def encode_file_header(record_bytes: int = 0) -> bytes:
+    """Return the header of a journal that has ``record_bytes`` bytes of complete records."""
+    return MAGIC + struct.pack("=Q", encode_mark(HEAD_BYTES + record_bytes))
 
 
 def encode_record(entry: RaftEntry) -> bytes:
@@ -82,9 +82,9 @@ def encode_record(entry: RaftEntry) -> bytes:
     return head + _RECORD_HEADER_CHECKSUM.pack(zlib.crc32(head)) + command
 
 
-class Contents(NamedTuple):
+class JournalContents(NamedTuple):
     entries: list[RaftEntry]
-    ends: list[int]
+    end_offsets: list[int]
     """The byte offset at which each entry's record ends."""
     torn_tail: str
     """A description of the incomplete end that must be cut off; empty if there is none."""
@@ -99,7 +99,7 @@ class _BadRecordError(Exception):
         """Whether the record is valid up to the end of the file, but incomplete."""
 
 
-def read(data: bytes, path: Path) -> Contents:
+def read(data: bytes, path: Path) -> JournalContents:
     """Parse a journal's file. Raises DamagedError."""
     mark = _read_mark(data, path)
     entries: list[RaftEntry] = []
@@ -110,7 +110,7 @@ def read(data: bytes, path: Path) -> Contents:
             entry, end = _read_record_and_end(data, at)
         except _BadRecordError as bad:
             _check_is_torn_tail(data, path, at, mark, entries, bad)
-            return Contents(entries, ends, _torn_tail_text(data, at, bad))
+            return JournalContents(entries, ends, _torn_tail_text(data, at, bad))
         if entries and entry[1] != entries[-1][1] + 1:
             raise DamagedError(path, f"entry {entry[1]} follows entry {entries[-1][1]}", at)
         try:
@@ -122,7 +122,7 @@ def read(data: bytes, path: Path) -> Contents:
         at = end
     if at < mark:
         raise DamagedError(path, f"it ends there, {mark - at} bytes too soon, {_after_last_entry_text(entries)}", at)
-    return Contents(entries, ends, "")
+    return JournalContents(entries, ends, "")
 
 
 def _read_mark(data: bytes, path: Path) -> int:

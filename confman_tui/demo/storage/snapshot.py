@@ -22,7 +22,7 @@ from pysyncobj.config import SERIALIZER_STATE
 from confman_tui.demo.storage import disk
 from confman_tui.demo.storage.disk import DamagedError
 from confman_tui.demo.storage.journal_file import RaftEntry
-from confman_tui.demo.storage.snapshot_file import Head, SnapshotReader, SnapshotWriter
+from confman_tui.demo.storage.snapshot_file import SnapshotHeader, SnapshotReader, SnapshotWriter
 from confman_tui.demo.storage.store import Store, StoredEntry
 
 log = logging.getLogger(__name__)
@@ -92,10 +92,10 @@ class Snapshots:
             return
         self._entry_id = id
         _, last, previous, _ = data
-        namespaces, entries = self._store.rows()
+        namespaces, entries = self._store.snapshot_rows()
         try:
             file = os.fdopen(disk.create(self._new_file), "wb")
-            writer = SnapshotWriter(file, Head(last, previous, namespaces, len(entries)))
+            writer = SnapshotWriter(file, SnapshotHeader(last, previous, namespaces, len(entries)))
         except OSError as error:
             self._on_write_error(error)
             return

@@ -27,23 +27,23 @@ EntryRow = tuple[str, str, str, str, int, str, str]
 """Namespace and key, then the fields of `StoredEntry`."""
 
 
-class Head(msgspec.Struct, frozen=True, array_like=True, forbid_unknown_fields=True):
+class SnapshotHeader(msgspec.Struct, frozen=True, array_like=True, forbid_unknown_fields=True):
     last: RaftEntry
     previous: RaftEntry
     """The last two log entries that the snapshot includes."""
     namespaces: list[NamespaceRow]
-    rows: Annotated[int, msgspec.Meta(ge=0)]
+    row_count: Annotated[int, msgspec.Meta(ge=0)]
     """The number of key-value pairs after this header."""
 
 
-_decode_head = msgspec.msgpack.Decoder(Head).decode
+_decode_head = msgspec.msgpack.Decoder(SnapshotHeader).decode
 _decode_slice = msgspec.msgpack.Decoder(list[EntryRow]).decode
 
 
 class SnapshotWriter:
     """Writes a snapshot into an open file. Raises OSError."""
 
-    def __init__(self, file: BinaryIO, head: Head) -> None:
+    def __init__(self, file: BinaryIO, head: SnapshotHeader) -> None:
         self._file = file
         self._crc = zlib.crc32(MAGIC)
         file.write(MAGIC)
@@ -76,7 +76,7 @@ class SnapshotReader:
                 raise DamagedError(
                     path, "another version of this program wrote it" if other else "it is no snapshot", 0
                 )
-            self.head: Head = self._read_frame(_decode_head)
+            self.head: SnapshotHeader = self._read_frame(_decode_head)
             for command, index, _ in (self.head.previous, self.head.last):
                 self._validate_log_entry(command, index)
         except BaseException:
@@ -91,13 +91,13 @@ class SnapshotReader:
 
     def entries(self) -> Iterator[EntryRow]:
         with self._file:
-            missing = self.head.rows
+            missing = self.head.row_count
             while missing:
                 rows: list[EntryRow] = self._read_frame(_decode_slice)
                 missing -= len(rows)
                 if missing < 0 or not rows:
                     raise DamagedError(
-                        self._path, f"it holds other entries than the {self.head.rows} of its head", self._offset
+                        self._path, f"it holds other entries than the {self.head.row_count} of its head", self._offset
                     )
                 yield from rows
             if self._unread_bytes:

@@ -10,11 +10,11 @@ from pathlib import Path
 from typing import NamedTuple
 
 from confman_tui.demo.storage.disk import DamagedError
-from confman_tui.demo.storage.journal import JOURNAL, META, NodeJournal
+from confman_tui.demo.storage.journal import JOURNAL_FILE, META_FILE, NodeJournal
 from confman_tui.demo.storage.snapshot import LastEntries, Snapshots
 from confman_tui.demo.storage.store import Store
 
-SNAPSHOT = "snapshot"
+SNAPSHOT_FILE = "snapshot"
 
 
 class Storage(NamedTuple):
@@ -24,10 +24,10 @@ class Storage(NamedTuple):
 
 def open_storage(folder: Path, store: Store, *, fsync: bool) -> Storage:
     """Load the snapshot into the store and open the journal. Raises DamagedError or OSError."""
-    snapshots = Snapshots(store, folder / SNAPSHOT, fsync=fsync)
+    snapshots = Snapshots(store, folder / SNAPSHOT_FILE, fsync=fsync)
     snapshot_end = snapshots.load()
-    journal_file = folder / JOURNAL
-    if not journal_file.exists() and (snapshot_end is not None or (folder / META).exists()):
+    journal_file = folder / JOURNAL_FILE
+    if not journal_file.exists() and (snapshot_end is not None or (folder / META_FILE).exists()):
         raise DamagedError(journal_file, "it is missing, and other files of the node are there")
     journal = NodeJournal(folder, fsync=fsync)
     if snapshot_end is not None:
@@ -49,21 +49,26 @@ def align_journal(journal: NodeJournal, snapshot_end: LastEntries) -> None:
 
 def _check_no_gap(folder: Path, journal: NodeJournal, snapshot_end: LastEntries | None) -> None:
     """Raise DamagedError when journal, snapshot and ``meta.json`` leave a gap between them."""
-    path = folder / JOURNAL
+    path = folder / JOURNAL_FILE
     upto = snapshot_end.last[1] if snapshot_end is not None else 1  # the entry that every log begins with
     if len(journal):
         first = journal[0][1]
         if snapshot_end is None and first > 1:
-            raise DamagedError(folder / SNAPSHOT, f"it is missing, and the journal begins with entry {first}")
+            raise DamagedError(folder / SNAPSHOT_FILE, f"it is missing, and the journal begins with entry {first}")
         if snapshot_end is not None and first > snapshot_end.previous[1]:
-            raise DamagedError(folder / SNAPSHOT, f"it ends with entry {upto}, and the journal begins with {first}")
+            raise DamagedError(
+                folder / SNAPSHOT_FILE, f"it ends with entry {upto}, and the journal begins with {first}"
+            )
         upto = max(upto, journal[-1][1])
         newest = max(term for _, _, term in journal[:])
         if newest > journal.getCurrentTerm():
             raise DamagedError(
-                folder / META, f"it says term {journal.getCurrentTerm()}, and the journal has entries of term {newest}"
+                folder / META_FILE,
+                f"it says term {journal.getCurrentTerm()}, and the journal has entries of term {newest}",
             )
     elif snapshot_end is None and journal.getCurrentTerm():
         raise DamagedError(path, f"it has no entry, and the node has been in term {journal.getCurrentTerm()}")
-    if upto < journal.stored_commit:
-        raise DamagedError(path, f"it ends with entry {upto}, and entry {journal.stored_commit} was committed here")
+    if upto < journal.stored_commit_index:
+        raise DamagedError(
+            path, f"it ends with entry {upto}, and entry {journal.stored_commit_index} was committed here"
+        )

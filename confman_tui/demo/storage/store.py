@@ -42,7 +42,7 @@ class StoredEntry(NamedTuple):
 
 class Store(SyncObjConsumer):  # type: ignore[misc]  # the library has no types
     """The replicated state. Reads are plain method calls on the state that this node has applied. PySyncObj gets this
-    object as a consumer. Snapshots use `rows` and `load`."""
+    object as a consumer. Snapshots use `snapshot_rows` and `load`."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -51,7 +51,7 @@ class Store(SyncObjConsumer):  # type: ignore[misc]  # the library has no types
         """The entries by namespace and key, in the order in which the keys were created."""
         self._keys: dict[str, dict[str, None]] = {}
         """The keys of each namespace, so that listing or deleting one doesn't walk them all."""
-        self.characters = 0
+        self.total_value_chars = 0
         """The total length of all values: about the size of a snapshot in bytes."""
 
     # -- commands: applied on every node in the same order, so they must not depend on a clock or on chance
@@ -70,13 +70,13 @@ class Store(SyncObjConsumer):  # type: ignore[misc]  # the library has no types
         if self._namespaces.pop(path, None) is None:
             return False
         for key in self._keys.pop(path, ()):
-            self.characters -= len(self._entries.pop((path, key)).value)
+            self.total_value_chars -= len(self._entries.pop((path, key)).value)
         return True
 
     def _put_entry(self, namespace: str, key: str, value: str, type_: str, updated_at: str, updated_by: str) -> bool:
         old = self._entries.get((namespace, key))
         self._entries[namespace, key] = StoredEntry(value, type_, old.version + 1 if old else 1, updated_at, updated_by)
-        self.characters += len(value) - (len(old.value) if old else 0)
+        self.total_value_chars += len(value) - (len(old.value) if old else 0)
         if old is None:
             self._keys.setdefault(namespace, {})[key] = None
         return True
@@ -85,7 +85,7 @@ class Store(SyncObjConsumer):  # type: ignore[misc]  # the library has no types
         old = self._entries.pop((namespace, key), None)
         if old is None:
             return False
-        self.characters -= len(old.value)
+        self.total_value_chars -= len(old.value)
         keys = self._keys[namespace]
         del keys[key]
         if not keys:
@@ -125,7 +125,7 @@ class Store(SyncObjConsumer):  # type: ignore[misc]  # the library has no types
     def __len__(self) -> int:
         return len(self._entries)
 
-    def rows(self) -> tuple[list[tuple[Any, ...]], list[tuple[tuple[str, str], StoredEntry]]]:
+    def snapshot_rows(self) -> tuple[list[tuple[Any, ...]], list[tuple[tuple[str, str], StoredEntry]]]:
         """Return a snapshot's data: (path, description, owner, time) rows and ((namespace, key), entry) pairs."""
         return [(path, *namespace) for path, namespace in self._namespaces.items()], list(self._entries.items())
 
@@ -135,7 +135,7 @@ class Store(SyncObjConsumer):  # type: ignore[misc]  # the library has no types
         self._namespaces = {path: StoredNamespace(*rest) for path, *rest in namespaces}
         self._entries = loaded
         self._keys = {}
-        self.characters = 0
+        self.total_value_chars = 0
         for (namespace, key), entry in self._entries.items():
             self._keys.setdefault(namespace, {})[key] = None
-            self.characters += len(entry.value)
+            self.total_value_chars += len(entry.value)

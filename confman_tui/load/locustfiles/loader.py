@@ -63,7 +63,7 @@ def _parsed_options(job: LoadLocustfile) -> argparse.Namespace:
     return options
 
 
-def is_library(filename: str) -> bool:
+def is_library_file(filename: str) -> bool:
     """Return whether a source file belongs to Python, an installed package or this worker, and not to the user."""
     return filename.startswith(_LIBRARY_PATH_PREFIXES) or not {"site-packages", "dist-packages"}.isdisjoint(
         Path(filename).parts
@@ -75,7 +75,7 @@ def _format_import_error(error: BaseException, path: str) -> str:
     text = str(error)
     if isinstance(error, SyntaxError) and error.filename:
         places, text = [*places, (error.filename, error.lineno)], error.msg
-    user_places = [f"{file}:{line}" for file, line in places if file == path or not is_library(file)]
+    user_places = [f"{file}:{line}" for file, line in places if file == path or not is_library_file(file)]
     return f"{user_places[-1] if user_places else path}: {type(error).__name__}: {text}"
 
 
@@ -85,7 +85,7 @@ def digest(path: str) -> str:
         getattr(module, "__file__", None) for module in list(sys.modules.values()) if _is_outside_confman_tui(module)
     )
     sibling_files = {
-        file for file in modules if file and Path(file).is_relative_to(Path(path).parent) and not is_library(file)
+        file for file in modules if file and Path(file).is_relative_to(Path(path).parent) and not is_library_file(file)
     }
     hasher = hashlib.sha256()
     for file in (path, *sorted(sibling_files - {path})):

@@ -15,7 +15,7 @@ from locust.stats import RequestStats
 
 from confman_tui.clients.node_names import short_names
 from confman_tui.core.clock import now
-from confman_tui.load.locustfiles.loader import is_library
+from confman_tui.load.locustfiles.loader import is_library_file
 from confman_tui.load.metrics.recorder import Recorder
 from confman_tui.load.metrics.second_counts import MAX_TEXT_LENGTH, OperationCounts, SecondCounts
 from confman_tui.load.metrics.stalls import StallMeter
@@ -50,7 +50,7 @@ class Meter:
         """Each user's number and `User` object, by its greenlet."""
         self.nodes: dict[str, str] = {}
         """Each node's short name for error texts, by its base URL."""
-        self.trouble = ""
+        self.outage_text = ""
         """The text of the latest failure that suggests an outage; empty once the worker has reported it."""
         self.errors: dict[tuple[str, ...], TaskError] = {}
         """The exceptions of the locustfile's code, by type and traceback."""
@@ -155,7 +155,7 @@ class Meter:
         else:
             self._error_texts.add(failure.text)
         if failure.cause in _OUTAGE_CAUSES or status in (503, 504):
-            self.trouble = f"a request failed: {failure}"
+            self.outage_text = f"a request failed: {failure}"
         return failure
 
     def on_exception(self, exception: BaseException | None, **_: Any) -> None:
@@ -169,7 +169,7 @@ class Meter:
             self.errors.setdefault(key := (OTHER,), TaskError(0, "further exceptions", ()))
         if key not in self.errors:
             frames = traceback.extract_tb(exception.__traceback__)
-            first = next((place for place, frame in enumerate(frames) if not is_library(frame.filename)), 0)
+            first = next((place for place, frame in enumerate(frames) if not is_library_file(frame.filename)), 0)
             shown = frames[first:] if len(frames) - first <= MAX_FRAMES else [frames[first], *frames[1 - MAX_FRAMES :]]
             lines = (self.sanitize(f"{one.filename}:{one.lineno} in {one.name}: {one.line}", 300) for one in shown)
             self.errors[key] = TaskError(0, self.sanitize(f"{kind}: {exception}"), tuple(lines))

@@ -77,7 +77,7 @@ class WorkerProcess:
     def describe_exit(self) -> str:
         self._reader.join(0.5)
         last_line = self.output.strip().rpartition("\n")[2]
-        return self.process.exit_text() + f" ({sanitize_text(last_line, 200)})" * bool(last_line)
+        return self.process.exit_status_text() + f" ({sanitize_text(last_line, 200)})" * bool(last_line)
 
     @property
     def output(self) -> str:

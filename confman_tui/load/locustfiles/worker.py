@@ -122,7 +122,7 @@ class LocustfileWorker:
 
     def _count_logged_exception(self, record: logging.LogRecord) -> bool:
         """Count an exception that Locust logs, and drop the record: there may be thousands per second."""
-        if record.levelno < logging.ERROR or not loader.is_library(record.pathname) or not sys.exception():
+        if record.levelno < logging.ERROR or not loader.is_library_file(record.pathname) or not sys.exception():
             return True
         self._meter.on_exception(sys.exception())
         return False
@@ -166,8 +166,8 @@ class LocustfileWorker:
             if self._stop_requested.is_set() or at >= ends or runner.state == STATE_STOPPED:
                 break
             meter.recorder.mark_reads(at)
-            if trouble := meter.trouble or "a request is stalled" * (meter.oldest_s(at) > STALL_THRESHOLD_S):
-                meter.trouble = ""
+            if trouble := meter.outage_text or "a request is stalled" * (meter.oldest_s(at) > STALL_THRESHOLD_S):
+                meter.outage_text = ""
                 send(self._connection, TroubleSeen(0, sanitize_text(trouble)))
             if at >= started + self._second_number + 1:
                 self._second_number = int(at - started)

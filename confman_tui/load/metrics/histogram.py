@@ -6,7 +6,7 @@ import warnings
 from collections import Counter
 from collections.abc import Iterable, Mapping
 
-from confman_tui.core.percentiles import nearest_ranks
+from confman_tui.core.percentiles import histogram_percentiles
 
 with warnings.catch_warnings():
     # Python 3.14 warns of the layout of hdrhistogram's structures, which is the one that it wants.
@@ -71,7 +71,7 @@ class LatencyCounts:
 
     def nearest_ranks(self, percents: Iterable[float]) -> list[int]:
         """Return nearest-rank percentiles as bucket upper bounds, capped at the maximum. Raises ValueError if empty."""
-        found = nearest_ranks(self._counts, percents)
+        found = histogram_percentiles(self._counts, percents)
         return [min(bucket + (1 << _bucket_width_log2(bucket)) - 1, self._max_us) for bucket in found]
 
     def histogram(self) -> HdrHistogram:

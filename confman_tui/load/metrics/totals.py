@@ -7,7 +7,7 @@ from collections.abc import Collection, Mapping
 from dataclasses import asdict
 
 from confman_tui.cluster.polling_mode import late_write_s
-from confman_tui.core.percentiles import nearest_ranks
+from confman_tui.core.percentiles import histogram_percentiles
 from confman_tui.load.metrics.histogram import LatencyCounts, encode, percentiles_us
 from confman_tui.load.metrics.second_counts import FailureKey, OperationCounts, SecondCounts, add_counts
 from confman_tui.load.run_model import (
@@ -153,12 +153,12 @@ class RunTotals:
             self._add_stalls(second)
         sent = second.by_operation()
         latencies = merged_latencies(counts.latencies for counts in sent.values())
-        p50, p95, p99, greatest = nearest_ranks(latencies, (50, 95, 99, 100)) if latencies else [None] * 4
+        p50, p95, p99, greatest = histogram_percentiles(latencies, (50, 95, 99, 100)) if latencies else [None] * 4
         known = (p50, p99) if len(sent) == 1 else None
         operations = {kind: _operation_sample(counts, known) for kind, counts in sent.items()}
         reads = [part for kind, part in operations.items() if kind in READ_KINDS]
         writes = [part for kind, part in operations.items() if kind in WRITE_KINDS]
-        actual = nearest_ranks(second.uncorrected, (50, 99, 100)) if second.uncorrected else [None] * 3
+        actual = histogram_percentiles(second.uncorrected, (50, 99, 100)) if second.uncorrected else [None] * 3
         if p99 is not None:
             self._recent_p99_us.append(p99)
             self.stall_threshold_s = late_write_s(max(self._recent_p99_us) / 1e6)
@@ -273,7 +273,7 @@ def _operation_sample(counts: OperationCounts, known: tuple[int | None, int | No
     """Return one operation's sample. ``known`` is its p50 and p99 if they are already computed, which saves sorting on
     the load's thread."""
     latencies = counts.latencies
-    p50, p99 = known or (nearest_ranks(latencies, (50, 99)) if latencies else (None, None))
+    p50, p99 = known or (histogram_percentiles(latencies, (50, 99)) if latencies else (None, None))
     return OperationSample(sum(latencies.values()), counts.failed, p50, p99, latencies)
 
 

@@ -104,7 +104,7 @@ class WriteMaker:
         self._writers = tuple((name, system.writer(name, "key-")) for name in plan.namespaces)
         self._token = new_key_token(plan.keys)
         self._sequence = 0
-        sizes = plan.workload.sizes(plan.payload_bytes)
+        sizes = plan.workload.size_weights(plan.payload_bytes)
         makers = [payload_factory(plan.payload_kind, size) for size in sizes]
         draw = weighted_chooser(makers, sizes.values())
         self.payload = makers[0] if len(makers) == 1 else lambda digits: draw()(digits)

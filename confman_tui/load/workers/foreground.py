@@ -14,8 +14,9 @@ from confman_tui.core import errors, signals
 from confman_tui.load.locust_support.locust_logs import LogCapture
 from confman_tui.load.locust_support.locust_setup import prepare_locust
 from confman_tui.load.workers.plan import NoMasterError, WorkerConfig
-from confman_tui.settings import Settings, worker_token
-from confman_tui.settings.values import host_port
+from confman_tui.settings import Settings
+from confman_tui.settings.values import format_host_port
+from confman_tui.settings.worker_token import TOKEN_VARIABLE
 from confman_tui.systems.interface import Account
 
 
@@ -29,8 +30,7 @@ def run_worker(settings: Settings) -> int:
     host, port = settings.master
     if settings.worker_token is None:
         raise errors.UsageError(
-            f"a worker needs {worker_token.VARIABLE}: copy it from the join command that the master prints, or set it "
-            "on both"
+            f"a worker needs {TOKEN_VARIABLE}: copy it from the join command that the master prints, or set it on both"
         )
     nodes = parse_nodes(settings.nodes) if settings.nodes is not None else ()
     prepare_locust()
@@ -38,7 +38,7 @@ def run_worker(settings: Settings) -> int:
     from confman_tui.load.workers.worker import serve_master
 
     name = f"{socket.gethostname()}-{os.getpid()}"
-    _print_status(f"confman-tui {__version__}: worker {name}; looking for the master at {host_port(host, port)}")
+    _print_status(f"confman-tui {__version__}: worker {name}; looking for the master at {format_host_port(host, port)}")
     if settings.insecure:
         _print_status("--insecure: certificates of nodes are not checked, so a man in the middle can read the API key")
     try:

@@ -39,8 +39,8 @@ from confman_tui.load.workers.protocol.messages import (
 from confman_tui.load.workers.protocol.plausibility import check_plan
 from confman_tui.load.workers.protocol.sockets import WorkerSocket
 from confman_tui.load.workers.worker_run import WorkerRun
-from confman_tui.settings import worker_token
-from confman_tui.settings.values import host_port
+from confman_tui.settings.values import format_host_port
+from confman_tui.settings.worker_token import TOKEN_VARIABLE
 from confman_tui.systems.registry import is_file
 
 MASTER_TIMEOUT_S = 3.0
@@ -86,7 +86,7 @@ class LocustWorker(WorkerRunner):
     def _on_handshake_failed(self) -> None:
         first, self.handshake_failed = not self.handshake_failed, True
         if first and not self.connection_event.is_set():
-            where = host_port(self.options.host, self.options.port)
+            where = format_host_port(self.options.host, self.options.port)
             self.print_status(f"what answers at {where} rejects this worker's token; retrying")
 
     # -- joining
@@ -105,9 +105,9 @@ class LocustWorker(WorkerRunner):
             if self.refusal:
                 raise NoMasterError(self.refusal)
             if now() >= until and not self._last_wait_message_at:
-                where = f"{host_port(self.options.host, self.options.port)}"
+                where = f"{format_host_port(self.options.host, self.options.port)}"
                 raise NoMasterError(
-                    f"what answers at {where} is not a master, or has another {worker_token.VARIABLE} than this worker"
+                    f"what answers at {where} is not a master, or has another {TOKEN_VARIABLE} than this worker"
                     if self.handshake_failed
                     else f"no master answered at {where} within {self.options.wait_s:g} s"
                 )
@@ -184,7 +184,7 @@ class LocustWorker(WorkerRunner):
         """Send the master the ``reason`` for refusing a run, and end the worker with ``error``."""
         self.send(RunBroken(run_number, reason, defect=False))
         self.exit_error = error
-        self.leave(str(error))
+        self.request_exit(str(error))
 
     def _prepare_run(self, prepared: PrepareRun) -> None:
         if self._refuse_unlisted_nodes(prepared.targets, prepared.run):
@@ -247,10 +247,10 @@ class LocustWorker(WorkerRunner):
             if now() - self.last_message_at > MASTER_TIMEOUT_S:
                 if self.run is not None:
                     self.run.abort()
-                self.leave(f"the master has not answered for {MASTER_TIMEOUT_S:g} s")
+                self.request_exit(f"the master has not answered for {MASTER_TIMEOUT_S:g} s")
                 return
 
-    def leave(self, reason: str) -> None:
+    def request_exit(self, reason: str) -> None:
         """Make the worker's main loop exit for this reason."""
         self.exit_reason = self.exit_reason or reason
         self.exit_requested.set()

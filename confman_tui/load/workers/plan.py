@@ -5,14 +5,14 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 
 from confman_tui.clients.tls import DEFAULT_TLS_OPTIONS, TlsOptions
-from confman_tui.core.errors import EXIT_INTERRUPTED, EXIT_NO_CLUSTER, EXIT_WORKERS, ConfmanTuiError
+from confman_tui.core.errors import EXIT_INTERRUPTED, EXIT_NO_CLUSTER, EXIT_WORKER_FAILED, ConfmanTuiError
 from confman_tui.systems.interface import Account
 
 
 class WorkerError(ConfmanTuiError):
     """A worker could not be started or did not join."""
 
-    exit_code = EXIT_WORKERS
+    exit_code = EXIT_WORKER_FAILED
 
 
 class WorkerInterruptedError(ConfmanTuiError):

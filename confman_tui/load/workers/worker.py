@@ -22,7 +22,7 @@ from confman_tui.core.signals import schedule_forced_exit, unignored_exit_signal
 from confman_tui.load.run import LONGEST_REQUEST_S, STOP_GRACE_S, USER_CLASSES
 from confman_tui.load.workers.locust_worker import LocustWorker
 from confman_tui.load.workers.plan import NoMasterError, WorkerConfig, WorkerInterruptedError
-from confman_tui.settings.values import host_port
+from confman_tui.settings.values import format_host_port
 
 STATS_REPORT_EVERY_S = 1.0
 _LINGER_MS = 300
@@ -66,7 +66,7 @@ def serve_master(options: WorkerConfig, print_status: Callable[[str], None] = la
             schedule_forced_exit()  # even if it still waits for something
         interrupted.set()
         if runner is not None:
-            runner.leave(f"{number.name} came")
+            runner.request_exit(f"{number.name} came")
 
     for number in unignored_exit_signals():
         signals.append(gevent.signal_handler(number, on_signal, number))
@@ -101,7 +101,7 @@ def _run_until_exit(environment: Any, runner: LocustWorker, options: WorkerConfi
     environment.events.heartbeat_received.add_listener(
         lambda client_id, timestamp, **_: setattr(runner, "last_message_at", now())
     )
-    runner.print_status(f"joined the master at {host_port(options.host, options.port)} as {options.name}")
+    runner.print_status(f"joined the master at {format_host_port(options.host, options.port)} as {options.name}")
     runner.greenlet.spawn(runner.sync_clock)
     asked_to_quit = gevent.spawn(runner.greenlet.join)
     gevent.wait([asked_to_quit, runner.exit_requested], count=1)
@@ -134,4 +134,4 @@ def _drop_warmup_stats(runner: LocustWorker, data: dict[str, Any]) -> None:
         nothing = RequestStats()
         data |= {"stats": [], "errors": {}, "stats_total": nothing.total.get_stripped_report()}
     elif run is not None:
-        run.reported += int(data["stats_total"]["num_requests"])
+        run.requests_in_locust_stats += int(data["stats_total"]["num_requests"])

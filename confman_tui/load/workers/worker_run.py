@@ -81,7 +81,7 @@ class WorkerRun(Run):
         self._last_cpu_wait_s: float | None = None
         self._requests = 0
         self.warmup_over = plan.warmup_s <= 0
-        self.reported = 0
+        self.requests_in_locust_stats = 0
         """The number of requests in the Locust statistics sent to the master, without the warm-up."""
         environment: Any = worker.environment
         chosen = user_class(plan.write_share)
@@ -184,7 +184,9 @@ class WorkerRun(Run):
             self._take_sample(ended, cpu, last=True)
         self._flush_writes()
         locust_hacks.send_stats(self._worker)
-        self._worker.send(WorkerDrained(self.number, ended + self._offset_s, self._requests, self.reported))
+        self._worker.send(
+            WorkerDrained(self.number, ended + self._offset_s, self._requests, self.requests_in_locust_stats)
+        )
 
     def _take_sample(self, at: float, thread_cpu_s: float, *, last: bool = False) -> None:
         recorder = self._recorder

@@ -8,16 +8,16 @@ from collections.abc import Callable, Iterator, Sequence
 from functools import cache
 from pathlib import Path
 
-from confman_tui.core.errors import EXIT_USAGE, EXIT_WORSE, ExitReason, UsageError, exit_code_of
+from confman_tui.core.errors import EXIT_REGRESSION, EXIT_USAGE, ExitReason, UsageError, exit_code_of
 from confman_tui.results.comparison.compare import compare_runs
 from confman_tui.results.comparison.document import comparisons_document
 from confman_tui.results.comparison.model import ComparisonVerdict, NotComparableError, RunComparison
 from confman_tui.results.comparison.table import comparison_markdown, comparison_text
 from confman_tui.results.comparison.text import worse_metrics_text
 from confman_tui.results.formatting import one_line
-from confman_tui.results.store.families import Families
 from confman_tui.results.store.manifest import Manifest
-from confman_tui.results.store.run_store import RunStore, StoredRun, families_in
+from confman_tui.results.store.related_runs import RelatedRuns
+from confman_tui.results.store.run_store import RunStore, StoredRun, related_runs_in
 from confman_tui.settings import Settings
 from confman_tui.settings.setting import COMPARE, PROGRAM
 
@@ -46,8 +46,8 @@ def run_compare(settings: Settings) -> tuple[str, int]:
     reasons = [ExitReason(EXIT_USAGE, problem) for problem in problems]
     if settings.fail_on == "worse":
         if worse := worse_metrics_text(comparisons):
-            reasons.append(ExitReason(EXIT_WORSE, f"worse: {worse}"))
-        unchecked = [one.name for one in comparisons if one.with_verdict(ComparisonVerdict.TOO_FEW)]
+            reasons.append(ExitReason(EXIT_REGRESSION, f"worse: {worse}"))
+        unchecked = [one.name for one in comparisons if one.metrics_with_verdict(ComparisonVerdict.TOO_FEW)]
         if unchecked and not worse:
             _print_error(f"--fail-on worse: too few runs to check every metric of {', '.join(unchecked)}")
     for reason in reasons:
@@ -64,7 +64,7 @@ def compare_all(
 ) -> tuple[list[RunComparison], list[str]]:
     """Compare two sets of runs per scenario, with their repeats and steps; returns the comparisons and a sentence per
     mismatch. Raises UsageError if nothing is comparable."""
-    families = cache(families_in)
+    families = cache(related_runs_in)
     before, after = (_group_by_key(families, side) for side in (old, new))
     if len(before) == 1 and len(after) == 1:
         # whatever they are: if they differ, the error says in what
@@ -89,7 +89,9 @@ def _key_text(key: _PairKey) -> str:
     return f"{scenario or kind}{of}{f' (step {number})' if number > 1 else ''}"
 
 
-def _group_by_key(index_of: Callable[[Path], Families], runs: Sequence[StoredRun]) -> dict[_PairKey, list[StoredRun]]:
+def _group_by_key(
+    index_of: Callable[[Path], RelatedRuns], runs: Sequence[StoredRun]
+) -> dict[_PairKey, list[StoredRun]]:
     whole: dict[str, StoredRun] = {}
     # Two searches try different rates, so only their results are compared.
     searches = {run.id for run in runs if run.manifest.objective}
@@ -115,7 +117,7 @@ def _group_by_key(index_of: Callable[[Path], Families], runs: Sequence[StoredRun
     return found
 
 
-def _repeats_and_steps(families: Families, run: Manifest) -> Iterator[Manifest]:
+def _repeats_and_steps(families: RelatedRuns, run: Manifest) -> Iterator[Manifest]:
     if run.kind not in ("series", "sweep") or run.objective:
         yield from families.repeats(run)
         return
@@ -148,7 +150,7 @@ def sides_of(store: RunStore, args: Sequence[str]) -> tuple[tuple[StoredRun, ...
 def _find_by_id_or_label(store: RunStore, text: str, *, label_first: bool = False) -> tuple[StoredRun, ...]:
     if not text:
         raise UsageError(_USAGE)
-    labelled = store.labelled(text) if store.output_dir.exists() else ()  # a directory needs no output folder
+    labelled = store.runs_with_label(text) if store.output_dir.exists() else ()  # a directory needs no output folder
     if labelled and label_first:
         return labelled
     try:

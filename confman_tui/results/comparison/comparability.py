@@ -98,7 +98,9 @@ _PROPERTIES: dict[DifferenceKind, dict[str, _PropertyGetter]] = {
 }
 
 
-def differences(old: Sequence[Manifest], new: Sequence[Manifest], old_side: Side, new_side: Side) -> tuple[str, ...]:
+def blocking_differences(
+    old: Sequence[Manifest], new: Sequence[Manifest], old_side: Side, new_side: Side
+) -> tuple[str, ...]:
     """Return the differences that make the runs not comparable, such as ``users: 10 against 50``. A property that is
     unknown on one side counts as equal. The runs within one side must also have the same cluster settings."""
     reasons = _load_differences(old, new)

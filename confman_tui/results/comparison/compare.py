@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 
 from confman_tui.core.errors import UsageError
-from confman_tui.results.comparison.comparability import cluster_differences, differences, minor_differences
+from confman_tui.results.comparison.comparability import blocking_differences, cluster_differences, minor_differences
 from confman_tui.results.comparison.metrics import (
     ELECTION_METRICS,
     METRICS,
@@ -58,7 +58,7 @@ def compare_runs(old: Sequence[StoredRun], new: Sequence[StoredRun], *, anyway: 
     old_side, new_side = _summarize_side(before), _summarize_side(after)
     name = _comparison_name(before, after)
     reasons = [
-        *differences(before.manifests, after.manifests, old_side, new_side),
+        *blocking_differences(before.manifests, after.manifests, old_side, new_side),
         *_drill_fault_differences(before, after),
     ]
     if reasons and not anyway:
@@ -159,7 +159,7 @@ def _add_capacity(pooled: _PooledSamples, run: StoredRun) -> None:
     pooled.manifests.append(run.manifest)
     values = {"capacity_rps": found.rps or 0}
     pooled.samples.append(Sample(values, run.manifest.started, results[0].entries_before, not series.stopped_early))
-    pooled.notes += [f"{run.id}: {found.sentence}"] * (found.is_lower_bound or not found.confirmed)
+    pooled.notes += [f"{run.id}: {found.result_text}"] * (found.is_lower_bound or not found.confirmed)
     pooled.lost += sum(one.verification.lost + one.verification.diverged for one in results if one.verification)
 
 

@@ -7,13 +7,13 @@ from dataclasses import dataclass
 from statistics import median
 
 from confman_tui.cluster.elections import Election
-from confman_tui.core.percentiles import nearest_ranks, percentile_is_max
+from confman_tui.core.percentiles import histogram_percentiles, percentile_is_max
 from confman_tui.load.metrics.histogram import decode_buckets
 from confman_tui.load.run_model import RunOutcome
 from confman_tui.results.comparison.model import ComparedMetric, ComparisonUnit, SignificanceTest
 from confman_tui.results.model import DrillRound, Repetition, ScenarioResult
 from confman_tui.results.statistics.drill_rounds import round_metrics
-from confman_tui.results.tables.election_text import STEP_NAMES
+from confman_tui.results.tables.election_text import PHASE_NAMES
 
 MIN_CHANGE = 0.01
 """The smallest relative change of throughput or median that counts, however significant."""
@@ -28,10 +28,10 @@ SECONDARY_WEIGHT = 0.8
 _PERCENTILES = {"p50": 50.0, "p90": 90.0, "p95": 95.0, "p99": 99.0, "p999": 99.9}
 _PERCENTILE_LABELS = {"p999": "p99.9"}
 _ELECTION_STEP_LABELS = {
-    "detect_s": STEP_NAMES["detected_s"],
-    "claim_s": STEP_NAMES["claim_s"],
-    "elect_s": STEP_NAMES["serving_s"],
-    **{name: STEP_NAMES[name] for name in ("agree_s", "first_write_s", "recover90_s")},
+    "detect_s": PHASE_NAMES["detected_s"],
+    "claim_s": PHASE_NAMES["claim_s"],
+    "elect_s": PHASE_NAMES["serving_s"],
+    **{name: PHASE_NAMES[name] for name in ("agree_s", "first_write_s", "recover90_s")},
     "without_writes_s": "write downtime",
     "return_s": "node recovery",
 }
@@ -167,7 +167,7 @@ def _read_write_latencies(outcome: RunOutcome) -> dict[str, float | None]:
             return {}
         if not slots:
             return {}
-        found = nearest_ranks(slots, _PERCENTILES.values())
+        found = histogram_percentiles(slots, _PERCENTILES.values())
         for (name, percent), value in zip(_PERCENTILES.items(), found, strict=True):
             values[f"{kind}_{name}_us"] = None if percentile_is_max(percent, sum(slots.values())) else value
         values[f"{kind}_max_us"] = max(slots)

@@ -71,7 +71,7 @@ class MetricComparison:
     """The 95 % interval of `shift`; it includes 0 unless the verdict is better or worse. None with too few values."""
     p: float | None
     """The p-value of the test of this metric alone; None with too few values."""
-    p_together: float | None
+    adjusted_p: float | None
     """The p-value corrected for testing many metrics, which decides the verdict; None if it can't be computed."""
     verdict: ComparisonVerdict
 
@@ -134,12 +134,12 @@ class RunComparison:
     not_comparable: tuple[str, ...] = ()
     """Differences that ``--anyway`` overrode, such as ``users: 10 against 50``; shown in every output."""
     notes: tuple[str, ...] = ()
-    experiment: tuple[str, ...] = ()
+    cluster_differences: tuple[str, ...] = ()
     """What differs in the cluster under test, such as ``fsync: off against on``."""
     failures: tuple[str, ...] = ()
     """One sentence for each side that has failed runs, with their count and the reasons."""
 
-    def with_verdict(self, verdict: ComparisonVerdict) -> tuple[MetricComparison, ...]:
+    def metrics_with_verdict(self, verdict: ComparisonVerdict) -> tuple[MetricComparison, ...]:
         return tuple(one for one in self.metrics if one.verdict is verdict)
 
     def metric(self, name: str) -> MetricComparison | None:
@@ -147,7 +147,7 @@ class RunComparison:
 
     @property
     def is_worse(self) -> bool:
-        return bool(self.with_verdict(ComparisonVerdict.WORSE))
+        return bool(self.metrics_with_verdict(ComparisonVerdict.WORSE))
 
 
 class NotComparableError(UsageError):

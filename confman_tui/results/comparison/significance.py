@@ -82,7 +82,7 @@ def _compare_metric(
         shift_low=shift.low if shift else None,
         shift_high=shift.high if shift else None,
         p=shift.p if shift else None,
-        p_together=joint_p,
+        adjusted_p=joint_p,
         verdict=ComparisonVerdict.TOO_FEW,
     )
     return _with_verdict(compared, shift)
@@ -97,7 +97,7 @@ def _including_zero(compared: MetricComparison) -> MetricComparison:
 
 
 def _with_verdict(compared: MetricComparison, shift: Shift | None) -> MetricComparison:
-    together, change = compared.p_together, compared.change
+    together, change = compared.adjusted_p, compared.change
     if shift is None or shift.p is None or together is None:
         return _including_zero(compared)
     # a change from zero can't be given as a share, so any change counts

@@ -38,7 +38,7 @@ def _text_block(comparison: RunComparison) -> str:
 
 def intro_lines(comparison: RunComparison) -> list[str]:
     unlike = [f"{NOT_COMPARABLE_WARNING}: {'; '.join(comparison.not_comparable)}"] * bool(comparison.not_comparable)
-    changed = [f"what differed: {'; '.join(comparison.experiment)}"] * bool(comparison.experiment)
+    changed = [f"what differed: {'; '.join(comparison.cluster_differences)}"] * bool(comparison.cluster_differences)
     sides = side_text("old", comparison.old), side_text("new", comparison.new)
     return [summary(comparison), *sides, *changed, *unlike, *comparison.failures]
 

@@ -71,10 +71,12 @@ def summary(comparison: RunComparison) -> str:
         return f"{comparison.name}: {changes}; too few runs to tell"
     parts = []
     for verdict in (ComparisonVerdict.WORSE, ComparisonVerdict.BETTER):
-        if found := sorted(comparison.with_verdict(verdict), key=lambda one: one.metric.name not in _MAIN_METRICS):
+        if found := sorted(
+            comparison.metrics_with_verdict(verdict), key=lambda one: one.metric.name not in _MAIN_METRICS
+        ):
             parts.append(f"{verdict}: {', '.join(f'{one.metric.label} {change_text(one)}' for one in found)}")
     for verdict in (ComparisonVerdict.NO_DIFFERENCE, ComparisonVerdict.TOO_FEW):
-        if count := len(comparison.with_verdict(verdict)):
+        if count := len(comparison.metrics_with_verdict(verdict)):
             whole = count == len(comparison.metrics)
             parts.append(f"{verdict}{'' if whole else f' in {count} of {len(comparison.metrics)}'}")
     return f"{comparison.name}: {'; '.join(parts) or 'nothing to compare'}{_only_tail_latency_changed_note(comparison)}"
@@ -87,8 +89,8 @@ def _only_tail_latency_changed_note(comparison: RunComparison) -> str:
         tail = [
             one
             for one in (
-                *comparison.with_verdict(ComparisonVerdict.WORSE),
-                *comparison.with_verdict(ComparisonVerdict.BETTER),
+                *comparison.metrics_with_verdict(ComparisonVerdict.WORSE),
+                *comparison.metrics_with_verdict(ComparisonVerdict.BETTER),
             )
             if one.metric.name in (f"{prefix}p95_us", f"{prefix}p99_us", f"{prefix}p999_us")
         ]
@@ -106,7 +108,7 @@ def side_text(side_name: str, side: Side) -> str:
 
 def worse_metrics_text(comparisons: Sequence[RunComparison]) -> str:
     return "; ".join(
-        f"{one.name}: {', '.join(found.metric.label for found in one.with_verdict(ComparisonVerdict.WORSE))}"
+        f"{one.name}: {', '.join(found.metric.label for found in one.metrics_with_verdict(ComparisonVerdict.WORSE))}"
         for one in comparisons
         if one.is_worse
     )

@@ -73,7 +73,7 @@ def drill_document(
         "cluster": None if cluster is None else cluster_document(cluster),
         "tier": tier,
         "rounds": [_round_document(round_) for round_ in drill.rounds],
-        "rolling_restart": _rolling_restart_document(drill) if drill.rolling else None,
+        "rolling_restart": _rolling_restart_document(drill) if drill.is_rolling_restart else None,
         "protocol": drill.protocol,
         "requests": drill.requests,
         "failures": drill.failures,

@@ -125,6 +125,6 @@ def _read_log(header: _Header, file: gzip.GzipFile) -> OperationLog:
     # reading to the end verifies the checksum
     if file.read(1) or len(log) != total:
         raise ValueError("its length is not that in its header")
-    if sum(abs(one.start) + abs(one.end) < _MAX_PLAUSIBLE_TIMESTAMP for one in log.of(*Kind)) != total:
+    if sum(abs(one.start) + abs(one.end) < _MAX_PLAUSIBLE_TIMESTAMP for one in log.of_kinds(*Kind)) != total:
         raise ValueError("operations of an unknown kind or time")
     return log

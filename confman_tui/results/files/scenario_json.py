@@ -25,7 +25,7 @@ from confman_tui.results.findings import findings_of
 from confman_tui.results.formatting import from_iso, iso, rounded
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.statistics.first_seconds import first_seconds_differ
-from confman_tui.results.statistics.repeats import spreads
+from confman_tui.results.statistics.repeats import spread_by_metric
 from confman_tui.results.timeline.run_timeline import outages_by_elections
 from confman_tui.results.verdict import short_reason, verdict_of
 
@@ -238,7 +238,7 @@ def _repeats_document(result: ScenarioResult) -> dict[str, Any]:
             {**to_json(run, 3), "client_stall_s": run.client_stall_s, "started": iso(run.started, "microseconds")}
             for run in result.repeats
         ],
-        "repeated": to_json(spreads(result), 3),
+        "repeated": to_json(spread_by_metric(result), 3),
         "comparison": comparison,
     }
 

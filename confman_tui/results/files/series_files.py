@@ -21,9 +21,9 @@ from confman_tui.results.files.output_folder import LeftOutError
 from confman_tui.results.files.scenario_json import result_fields, scenario_document, verdict_document
 from confman_tui.results.formatting import iso, rounded
 from confman_tui.results.model import RunSeries, ScenarioResult, SeriesKind
-from confman_tui.results.statistics.repeats import median_of, runs_of, spreads
+from confman_tui.results.statistics.repeats import median_of, repetitions_of, spread_by_metric
 from confman_tui.results.statistics.series_shape import knee_of, slope_of
-from confman_tui.results.tables.series_table import series_metric_texts
+from confman_tui.results.tables.series_table import series_headline_texts
 from confman_tui.settings import Settings
 
 SERIES_SUFFIXES = ("_users.json", "_payload.json", "_rate.json", "_capacity.json", "-sweep.json")
@@ -47,7 +47,7 @@ def series_document(series: RunSeries) -> dict[str, Any]:
         **(_capacity_document(series.capacity) if series.capacity is not None else {}),
         "knee": _throughput_knee_document(series),
         "slopes": _latency_slopes_document(series) if series.kind is SeriesKind.ENTRIES else {},
-        "verdict": "; ".join(series_metric_texts(series)),
+        "verdict": "; ".join(series_headline_texts(series)),
         **verdict_document(series),
         "points": [
             {"value": point.value, "results": [scenario_document(result) for result in point.results]}
@@ -64,7 +64,7 @@ def _capacity_document(capacity: Capacity) -> dict[str, Any]:
         "unit": capacity.unit,
         "at_least": capacity.is_lower_bound,
         "confirmed": capacity.confirmed,
-        "failing_rps": capacity.failing.rate if capacity.failing is not None else None,
+        "failing_rps": capacity.lowest_failed_trial.rate if capacity.lowest_failed_trial is not None else None,
         "cut_short": capacity.cut_short,
         "unmet": list(capacity.unmet),
         "trials": [to_json(trial) for trial in capacity.trials],
@@ -129,11 +129,11 @@ def read_series(path: Path) -> RunSeries:
 def _csv_rows(series: RunSeries) -> list[dict[str, Any]]:
     """Return one row per scenario and step. Over repeats, rates and latencies are medians, and counts are sums."""
     knee = knee_of(series)
-    first = next((runs_of(result)[0].started for point in series.points for result in point.results), None)
+    first = next((repetitions_of(result)[0].started for point in series.points for result in point.results), None)
     rows = []
     for point in series.points:
         for result in point.results:
-            runs, spread = runs_of(result), spreads(result)
+            runs, spread = repetitions_of(result), spread_by_metric(result)
             rps, p99 = spread.get("rps"), spread.get("p99_us")
             row = (
                 *(

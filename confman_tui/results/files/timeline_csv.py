@@ -65,11 +65,11 @@ def _columns(nodes: Sequence[str]) -> list[str]:
 
 class TimelineWriter:
     """Appends flushed rows to ``<name>.part``, which `close` renames. A write error must not fail the run: later rows
-    are dropped, and `trouble` has the reason."""
+    are dropped, and `write_error` has the reason."""
 
     def __init__(self, path: Path, nodes: Sequence[str]) -> None:
         self.path = path
-        self.trouble = ""
+        self.write_error = ""
         self._partial_path = path.with_name(path.name + ".part")
         self._nodes = tuple(nodes)
         self._columns = _columns(nodes)
@@ -86,7 +86,7 @@ class TimelineWriter:
         sample: SecondSample,
         view: ClusterView | None = None,
         marks: Sequence[str] = (),
-        without_writes: bool = False,
+        has_write_downtime: bool = False,
         generator: GeneratorSample | None = None,
         metrics: Mapping[str, NodeActivity] | None = None,
     ) -> None:
@@ -104,7 +104,7 @@ class TimelineWriter:
             "p95_us": sample.p95_us,
             "p99_us": sample.p99_us,
             "max_us": sample.max_us,
-            "without_writes": int(without_writes),
+            "without_writes": int(has_write_downtime),
             "marks": "; ".join(marks),
             "in_flight": sample.in_flight,
             "oldest_in_flight_s": f"{sample.oldest_in_flight_s:.3f}",
@@ -139,7 +139,7 @@ class TimelineWriter:
             self._abort_on_error(error)
 
     def _abort_on_error(self, error: OSError) -> None:
-        self.trouble = f"{self.path} can't be written: {os_error_text(error)}"
+        self.write_error = f"{self.path} can't be written: {os_error_text(error)}"
         self._close_and_delete()
 
     def _close_and_delete(self) -> None:

@@ -38,7 +38,7 @@ class TimelineRow(SecondsBucket):
     leader: str | None
     """The leader's base URL; None if no leader was known."""
     term: int | None
-    without_writes: bool
+    has_write_downtime: bool
     marks: tuple[str, ...]
     """A text for each fault, election or other incident in this second."""
     warmup: bool
@@ -65,7 +65,7 @@ def merge_rows(rows: Sequence[TimelineRow]) -> TimelineRow:
     return replace(
         merged,
         writes_ok=sum(row.writes_ok for row in rows),
-        without_writes=any(row.without_writes for row in rows),
+        has_write_downtime=any(row.has_write_downtime for row in rows),
         covers_stall=merged.seconds > STALLED_SAMPLE_S * len(rows),
     )
 
@@ -152,7 +152,7 @@ def _parse_row(cells: Row) -> TimelineRow:
         writes_ok=writes_ok,
         leader=one_line(cells.get("leader") or "", 120) or None,
         term=number("term"),
-        without_writes=cells.get("without_writes") == "1",
+        has_write_downtime=cells.get("without_writes") == "1",
         marks=marks,
         warmup=cells.get("warmup") == "1",
         rate=rate if 0 < rate < _MAX_NUMBER else None,

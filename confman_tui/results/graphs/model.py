@@ -41,7 +41,7 @@ class Axis:
         return cls(0.0, math.ceil(highest / step - 1e-9) * step, unit=unit)
 
     @classmethod
-    def log_around(cls, values: Sequence[float]) -> Axis:
+    def log_covering(cls, values: Sequence[float]) -> Axis:
         """Return a logarithmic ms axis with round ends, at least a decade long, that covers all positive values."""
         valid = [value for value in values if value > 0 and math.isfinite(value)] or [1.0]
         low, high = log_floor(min(valid) * 0.98), log_ceil(max(valid))
@@ -83,7 +83,7 @@ class Line:
     """How the points are drawn. ``ranges`` takes pairs of points with one x, ``bars`` pairs of opposite corners."""
     floor: Sequence[Point] = ()
     """The lower edge of an area. If it is empty, the area reaches down to the x axis."""
-    tips: Sequence[str] = ()
+    tooltips: Sequence[str] = ()
     """A tooltip for each point or pair of points."""
 
 
@@ -95,14 +95,14 @@ class Mark:
     text: str
     role: str
     end: float | None = None
-    shorter: tuple[str, ...] = ()
+    short_labels: tuple[str, ...] = ()
     """Shorter labels to use where ``text`` does not fit."""
 
 
 @dataclass(frozen=True, slots=True)
 class Graph:
     title: str
-    about: str
+    caption: str
     x: Axis
     y: Axis
     lines: tuple[Line, ...]

@@ -24,7 +24,9 @@ def capacity_graphs(series: RunSeries, capacity: Capacity) -> list[Graph]:
         scale = 1000 if unit is AxisUnit.MILLISECONDS else 1
         known = {rate: [one for one in map(value, results) if one is not None] for rate, results in by_rate.items()}
         points = [(float(rate), median(values) / scale) for rate, values in sorted(known.items()) if values]
-        return Line(role, name, points, tips=[f"{x:,.0f} {capacity.unit}: {name} {y:,.1f} {unit}" for x, y in points])
+        return Line(
+            role, name, points, tooltips=[f"{x:,.0f} {capacity.unit}: {name} {y:,.1f} {unit}" for x, y in points]
+        )
 
     x = Axis.up_to(max(by_rate), unit=AxisUnit.PER_SECOND)
     limit_ms = next(filter(None, by_rate.values()))[0].thresholds[0].limit / 1000
@@ -38,7 +40,7 @@ def capacity_graphs(series: RunSeries, capacity: Capacity) -> list[Graph]:
         line("ok", "successful", lambda result: result.outcome.rps, AxisUnit.PER_SECOND),
     )
     marks = () if capacity.rps is None else (Mark(capacity.rps, f"{capacity.rps:,}", "knee"),)
-    y = Axis.log_around([point[1] for one in latencies for point in one.points if point])
+    y = Axis.log_covering([point[1] for one in latencies for point in one.points if point])
     return [
         Graph(f"Latency by offered {capacity.unit}", "Milliseconds (logarithmic).", x, y, latencies, marks),
         Graph(f"Throughput by offered {capacity.unit}", "Successful requests per second.", x, x, rates, marks),

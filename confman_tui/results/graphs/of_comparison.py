@@ -46,7 +46,7 @@ def _bar_graph(comparison: MetricComparison, sides: list[tuple[str, str, Side]])
             for corner in ((left + at + 0.1, 0.0), (left + at + 0.9, value / scale))
         ]
         lines.append(
-            Line(role, name, corners, "bars", tips=[f"{format_value(one, metric.unit)} {unit}" for one in values])
+            Line(role, name, corners, "bars", tooltips=[f"{format_value(one, metric.unit)} {unit}" for one in values])
         )
         ticks.append((left + len(values) / 2, f"{average} {format_value(middle, metric.unit)} {unit}"))
         left += len(values) + 1

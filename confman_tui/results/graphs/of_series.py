@@ -8,7 +8,7 @@ from confman_tui.results.formatting import milliseconds, rate
 from confman_tui.results.graphs.model import Axis, AxisUnit, Graph, Line, Mark, Point
 from confman_tui.results.graphs.of_capacity import capacity_graphs
 from confman_tui.results.model import RunSeries, ScenarioResult, SeriesKind
-from confman_tui.results.statistics.repeats import median_of, spreads
+from confman_tui.results.statistics.repeats import median_of, spread_by_metric
 from confman_tui.results.statistics.series_shape import knee_of, slope_of
 from confman_tui.results.tables.series_table import slope_text, step_value_text
 
@@ -28,8 +28,8 @@ def series_graphs(series: RunSeries) -> list[Graph]:
     rates = _metric_lines(series, name, (("ok", "rps"),))
     latencies = _metric_lines(series, name, _LATENCY_LABELS_AND_FIELDS)
     knee = knee_of(series)
-    label = "" if knee is None else value_label(series.kind, knee.value)
-    marks = () if knee is None else (Mark(knee.value, f"knee {label}", "knee", shorter=(label,)),)
+    label = "" if knee is None else step_tick_label(series.kind, knee.value)
+    marks = () if knee is None else (Mark(knee.value, f"knee {label}", "knee", short_labels=(label,)),)
     against = f"against {series.kind}"
     found = []
     if rates:
@@ -38,7 +38,7 @@ def series_graphs(series: RunSeries) -> list[Graph]:
             Graph(f"Throughput {against}", "Successful requests per second.", _x_axis(series), axis, rates, marks)
         )
     if latencies:
-        axis = Axis.log_around(
+        axis = Axis.log_covering(
             [point[1] for line in latencies for point in line.points if point and line.kind == "line"]
         )
         found.append(
@@ -62,7 +62,7 @@ def _latency_by_key_count(series: RunSeries, scenario: str) -> Graph | None:
     return Graph(f"{scenario}: latency", about, axis, Axis.up_to(_y_limit(lines), unit=AxisUnit.MILLISECONDS), lines)
 
 
-def value_label(kind: SeriesKind, value: int) -> str:
+def step_tick_label(kind: SeriesKind, value: int) -> str:
     if kind is SeriesKind.PAYLOAD:
         return step_value_text(kind, value).replace(" ", "")
     return f"{value / 1000:.1f}".removesuffix(".0") + "k" if value >= 1000 else str(value)
@@ -80,7 +80,7 @@ def _step_results(series: RunSeries, scenario: str) -> list[tuple[int, ScenarioR
 
 def _x_axis(series: RunSeries) -> Axis:
     values = [point.value for point in series.points]
-    ticks = tuple((float(value), value_label(series.kind, value)) for value in values)
+    ticks = tuple((float(value), step_tick_label(series.kind, value)) for value in values)
     low, high = float(min(values)), float(max(values))
     if series.kind is SeriesKind.PAYLOAD:
         by = max((high / max(low, 1.0)) ** _AXIS_MARGIN, 1.1)
@@ -105,7 +105,7 @@ def _metric_lines(series: RunSeries, scenario: str, metrics: Sequence[tuple[str,
         ranges: list[Point] = []
         tips, by = [], 1.0 if measure == "rps" else 1000.0
         for place, result in _step_results(series, scenario):
-            value, spread = median_of(result, measure), spreads(result).get(measure)
+            value, spread = median_of(result, measure), spread_by_metric(result).get(measure)
             if value is None:
                 continue
             points.append((place, value / by))
@@ -114,6 +114,6 @@ def _metric_lines(series: RunSeries, scenario: str, metrics: Sequence[tuple[str,
             if spread is not None and spread.ci95_low is not None and spread.ci95_high is not None:
                 ranges += [(place, max(spread.ci95_low, 0.0) / by), (place, spread.ci95_high / by)]
         if points:
-            found.append(Line(role, "successful" if role == "ok" else role, points, tips=tips))
+            found.append(Line(role, "successful" if role == "ok" else role, points, tooltips=tips))
             found += [Line(role, "", ranges, "ranges")] if ranges else []
     return tuple(found)

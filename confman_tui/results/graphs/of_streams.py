@@ -8,15 +8,15 @@ from itertools import cycle
 
 from confman_tui.history.stream_records import StreamSample
 from confman_tui.results.graphs.model import Line
-from confman_tui.results.graphs.over_time import points_of
+from confman_tui.results.graphs.over_time import sample_points
 
 
 @dataclass(frozen=True, slots=True)
-class StreamView:
+class StreamGraphDefinition:
     """Defines the graph of watch events or of lease renewals."""
 
     title: str
-    about: str
+    caption: str
     latencies: Callable[[StreamSample], Mapping[str, float]]
     """Returns a sample's maximum latency in ms for each node."""
     status: Callable[[StreamSample], str]
@@ -29,7 +29,7 @@ class StreamView:
         time ``origin``; ``name_of`` gives a node's display name, and ``roles`` are the lines' colour keys."""
 
         def line(node: str, role: str) -> Line:
-            return Line(role, name_of(node), points_of(samples, origin, lambda one: self.latencies(one).get(node)))
+            return Line(role, name_of(node), sample_points(samples, origin, lambda one: self.latencies(one).get(node)))
 
         return list(map(line, sorted({node for one in samples for node in self.latencies(one)}), cycle(roles)))
 
@@ -40,13 +40,13 @@ def _lease_status(sample: StreamSample) -> str:
     return "" if sample.alive is None else ", ".join([*parts, f"{sample.alive:,} alive"])
 
 
-WATCHES = StreamView(
+WATCH_GRAPH = StreamGraphDefinition(
     "write-to-event",
     "From sending a write to its watch event: the max per second on each member, in ms (logarithmic).",
     lambda sample: sample.event_ms,
     lambda sample: "" if sample.silence_s is None else f"longest silence {sample.silence_s:.2f} s",
 )
-LEASES = StreamView(
+LEASE_GRAPH = StreamGraphDefinition(
     "lease renewal",
     "Acknowledged renewals: the max per second through each member, in ms (logarithmic).",
     lambda sample: sample.renewal_ms,

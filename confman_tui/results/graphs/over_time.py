@@ -12,7 +12,7 @@ MAX_GAP_S = 0.5
 """A line is interrupted between samples that are more than this many seconds apart."""
 
 
-class Seconds(Protocol):
+class TimedSample(Protocol):
     """One second of a run, or several that are merged, with ``p50_us``, ``p95_us``, ``p99_us`` and ``max_us``."""
 
     @property
@@ -28,10 +28,10 @@ class Seconds(Protocol):
         """Whether the load generator was blocked during this sample, which is therefore longer than the others."""
 
 
-_S = TypeVar("_S", bound=Seconds)
+_S = TypeVar("_S", bound=TimedSample)
 
 
-def points_of(
+def sample_points(
     samples: Sequence[_S], origin: float, value: Callable[[_S], float | None], *, edges: bool = False
 ) -> list[Point | None]:
     """Return a point in the middle of each sample, in seconds from ``origin``. None interrupts the line at missing
@@ -52,16 +52,16 @@ def points_of(
     return points[1:]
 
 
-def _needs_gap(previous: Seconds, sample: Seconds) -> bool:
+def _needs_gap(previous: TimedSample, sample: TimedSample) -> bool:
     other = getattr(sample, "scenario", None) != getattr(previous, "scenario", None)
     return other or sample.start - previous.end > MAX_GAP_S or previous.covers_stall or sample.covers_stall
 
 
-def latency_lines(samples: Sequence[Seconds], origin: float) -> list[Line]:
+def latency_lines(samples: Sequence[TimedSample], origin: float) -> list[Line]:
     """Return lines of the percentiles and dots for the maximum, in ms; the highest come last, so peaks stay visible."""
 
     def line(name: str) -> Line:
-        points = points_of(samples, origin, lambda one: (us := getattr(one, f"{name}_us")) and us / 1000)
+        points = sample_points(samples, origin, lambda one: (us := getattr(one, f"{name}_us")) and us / 1000)
         return Line(name, name, points, "dots" if name == "max" else "line")
 
     return [line(name) for name in ("p50", "p95", "p99", "max")]

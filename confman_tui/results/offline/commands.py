@@ -25,10 +25,10 @@ from confman_tui.results.files.history_file import read_history
 from confman_tui.results.files.output_folder import os_error_text, replacing
 from confman_tui.results.formatting import one_line, wrap_for_terminal
 from confman_tui.results.offline.saved_run import check_saved
-from confman_tui.results.store.families import SERIES_KINDS
+from confman_tui.results.store.related_runs import SERIES_KINDS
 from confman_tui.results.store.run_store import RunStore
-from confman_tui.results.tables.evidence import axis_lines
-from confman_tui.results.tables.findings import GLYPHS, finding_line
+from confman_tui.results.tables.evidence import evidence_chart_lines
+from confman_tui.results.tables.findings import STATUS_GLYPHS, finding_line
 from confman_tui.results.verdict import verdict_from_reasons
 from confman_tui.settings import Settings
 
@@ -43,7 +43,7 @@ def run_check(settings: Settings) -> tuple[str, int]:
         raise UsageError("check takes one saved run (an ID, latest or a directory) or one history file")
     word = settings.words[0]
     checked = _check_run_or_file(word, RunStore(settings.output_dir))
-    verdict = verdict_from_reasons(filter(None, (one.reason for findings in checked.values() for one in findings)))
+    verdict = verdict_from_reasons(filter(None, (one.exit_reason for findings in checked.values() for one in findings)))
     if settings.json:
         rows = [{"source": name, **to_json(one)} for name, findings in checked.items() for one in findings]
         document = {"version": __version__, "state": verdict.state, "exit_code": verdict.exit_code, "findings": rows}
@@ -52,9 +52,9 @@ def run_check(settings: Settings) -> tuple[str, int]:
     for name, findings in checked.items():
         lines.append(one_line(name, 300))
         for one in findings:
-            lines.append(wrap_for_terminal(f"{GLYPHS[one.status]} {finding_line(one)}"))
+            lines.append(wrap_for_terminal(f"{STATUS_GLYPHS[one.status]} {finding_line(one)}"))
             lines += [f"  {wrap_for_terminal(one_line(note, 600), 98)}" for note in one.evidence.notes]
-            lines += [f"  {line}" for line, _ in axis_lines(one.evidence, 98)]
+            lines += [f"  {line}" for line, _ in evidence_chart_lines(one.evidence, 98)]
     return "\n".join(lines), verdict.exit_code
 
 
@@ -107,13 +107,13 @@ def export_history(settings: Settings) -> tuple[str, int]:
 
 def _as_registers(log: OperationLog) -> Iterator[Operation]:
     """Yield the log as reads and writes of registers: one per key or counter, with its final value as a last read."""
-    yield from log.of(Kind.REGISTER_READ, Kind.REGISTER_WRITE)
-    yield from log.of(Kind.CAS)
-    for listing in log.of(Kind.LIST):
-        finals = {read.key: read.value for read in log.of(Kind.GET, namespace=listing.namespace)}
-        for key in sorted({swap.key for swap in log.of(Kind.CAS, namespace=listing.namespace)}):
+    yield from log.of_kinds(Kind.REGISTER_READ, Kind.REGISTER_WRITE)
+    yield from log.of_kinds(Kind.CAS)
+    for listing in log.of_kinds(Kind.LIST):
+        finals = {read.key: read.value for read in log.of_kinds(Kind.GET, namespace=listing.namespace)}
+        for key in sorted({swap.key for swap in log.of_kinds(Kind.CAS, namespace=listing.namespace)}):
             yield replace(listing, kind=Kind.REGISTER_READ, key=key, value=finals.get(key, 0))
-    for write in log.of(*READ_BACK):
+    for write in log.of_kinds(*READ_BACK):
         yield replace(write, kind=Kind.REGISTER_WRITE, value=write.value & _JSON_SAFE_MASK)
     for wanted, reads in read_back_keys(log):
         for read in reads:

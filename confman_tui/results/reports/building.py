@@ -12,9 +12,9 @@ from confman_tui.results.formatting import clock_time, milliseconds, one_line, p
 from confman_tui.results.headline import TONE_BY_STATE, headline, verdict_prefix
 from confman_tui.results.model import Outage, RunSeries, ScenarioResult, ThresholdResult
 from confman_tui.results.reports.chart_data import time_chart_data
-from confman_tui.results.reports.conditions import caveats_of, cluster_text, setup_tables, warnings_of
+from confman_tui.results.reports.conditions import caveats_of, cluster_text, run_setup_tables, warnings_of
 from confman_tui.results.reports.model import RunData, RunReport, SummaryTile
-from confman_tui.results.statistics.repeats import median_of, merge_verifications, spreads
+from confman_tui.results.statistics.repeats import median_of, merge_verifications, spread_by_metric
 from confman_tui.results.tables import run_tables as tables
 from confman_tui.results.tables.drill_table import recovery_table, rounds_table
 from confman_tui.results.tables.election_text import elections_table, incidents_table
@@ -23,7 +23,7 @@ from confman_tui.results.tables.model import NO_TABLE, Table
 from confman_tui.results.tables.operations import operations_table
 from confman_tui.results.tables.series_table import (
     insignificant_change_lines,
-    series_metric_texts,
+    series_headline_texts,
     step_value_text,
     steps_table,
 )
@@ -39,7 +39,7 @@ from confman_tui.results.timeline.run_timeline import (
 )
 
 
-def report_of(data: RunData) -> RunReport:
+def build_report(data: RunData) -> RunReport:
     result, name = data.result, data.run_timeline.member_name
     elections = _elections(data)
     chart = time_chart_data(data.timeline, data.run_timeline, _outages(data), _incidents(data))
@@ -64,32 +64,32 @@ def report_of(data: RunData) -> RunReport:
         about=tuple(text for text in about if text),
         verdict=str(verdict),
         tone=TONE_BY_STATE[verdict.state],
-        headline=one_line(headline(data.ended) if data.ended is not None else summary, 600),
+        headline=one_line(headline(data.final_result) if data.final_result is not None else summary, 600),
         facts=_summary_tiles(data, elections, verification),
         warnings=tuple(warnings_of(data)),
         findings=_findings_with_start_time(data),
         thresholds=tables.thresholds_table(thresholds),
         series=data.series,
-        story=chart,
+        time_chart_data=chart,
         result=result,
-        measured=elections,
+        elections=elections,
         wide_tables=[
             *filter(None, (*_series_and_drill_tables(data), elections_table(elections, name), *_health_tables(data)))
         ],
         tables=[
             *filter(None, (happened, tables.verification_table(verification, name), *_metric_tables(result, name)))
         ],
-        small_tables=[*filter(None, setup_tables(data))],
+        small_tables=[*filter(None, run_setup_tables(data))],
         limits=tuple(caveats_of(data)),
     )
 
 
 def _findings_with_start_time(data: RunData) -> tuple[Finding, ...]:
     """Return the findings, adding the run's start time to evidence that earlier releases saved without it."""
-    found, result = findings_of(data.ended) if data.ended is not None else (), data.result
+    found, result = findings_of(data.final_result) if data.final_result is not None else (), data.result
     if result is None or len(result.repeats) > 1:
         return found
-    return tuple(one.timed_from(result.outcome.started - result.warmup_s) for one in found)
+    return tuple(one.with_axis_origin(result.outcome.started - result.warmup_s) for one in found)
 
 
 def _health_tables(data: RunData) -> list[Table]:
@@ -103,7 +103,7 @@ def _health_tables(data: RunData) -> list[Table]:
 
 def _series_and_drill_tables(data: RunData) -> list[Table]:
     if (series := data.series) is not None:
-        shape = Table("Analysis", (), (), (*series_metric_texts(series), *insignificant_change_lines(series)))
+        shape = Table("Analysis", (), (), (*series_headline_texts(series), *insignificant_change_lines(series)))
         return [*(steps_table(series, name) for name in series.scenarios), *[shape] * (series.capacity is None)]
     return [
         table(data.drill.rounds, data.run_timeline.member_name)
@@ -170,7 +170,7 @@ def _incidents(data: RunData) -> Sequence[Incident]:
     timeline, name = data.run_timeline, data.run_timeline.member_name
     found = [Incident(fault.at, IncidentKind.FAULT, fault_text(fault, name)) for fault in timeline.faults]
     found += membership_incidents(timeline.watched.member_changes)
-    found += cluster_incidents(timeline.elections, _outages(data), timeline.returns, name)
+    found += cluster_incidents(timeline.elections, _outages(data), timeline.recoveries, name)
     return sorted(found, key=lambda one: one.at)
 
 
@@ -206,7 +206,7 @@ def _throughput_and_latency_tiles(result: ScenarioResult) -> tuple[SummaryTile, 
         about += f", {result.users:,} user{'s' * (result.users != 1)}"
     rps, p99 = outcome.rps, outcome.p99_us
     if len(result.repeats) > 1:
-        spread = spreads(result).get("rps")
+        spread = spread_by_metric(result).get("rps")
         rps, typical_p99 = median_of(result, "rps") or 0.0, median_of(result, "p99_us")
         p99 = p99 if typical_p99 is None else round(typical_p99)
         about = f"median of {len(result.repeats)} runs"

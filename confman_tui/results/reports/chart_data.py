@@ -33,7 +33,7 @@ class Span:
     kind: str
     """The CSS class that selects the colour: ``node-1``, ``state-leader``, ``no-leader``, ``no-writes``."""
     label: str
-    tip: str
+    tooltip: str
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,15 +53,15 @@ class TimeChartData:
     length_s: float
     rows: tuple[TimelineRow, ...]
     """The samples to draw; for a long run, each covers several seconds."""
-    row_s: float
+    seconds_per_row: float
     lanes: tuple[Lane, ...]
-    gaps: tuple[Span, ...]
-    flags: tuple[Mark, ...]
+    downtime_spans: tuple[Span, ...]
+    incident_marks: tuple[Mark, ...]
     """The incidents, as labelled vertical lines whose `Mark.role` is an `IncidentKind`."""
     warmup_s: float
     streams: tuple[StreamSample, ...] = ()
     """The per-second samples of watch events and lease renewals."""
-    name: NodeNamer = node_display_name
+    name_of: NodeNamer = node_display_name
 
 
 def time_chart_data(
@@ -70,7 +70,7 @@ def time_chart_data(
     """Build the chart data; None if no times are known. Without events, node states come from the per-second rows."""
     rows = timeline.rows
     roles = events.roles if events.roles.nodes else _raft_roles_from_rows(rows)
-    origin, end = (rows[0].at, rows[-1].end) if rows else (events.watched.began, roles.known_until)
+    origin, end = (rows[0].at, rows[-1].end) if rows else (events.watched.started_at, roles.known_until)
     if origin is None or end is None or end <= origin:
         return None
     # a repeated run's result also has the incidents of earlier repeats
@@ -82,13 +82,15 @@ def time_chart_data(
         origin=origin,
         length_s=end - origin,
         rows=rows if step == 1 else tuple(merge_rows(rows[at : at + step]) for at in range(0, len(rows), step)),
-        row_s=step,
+        seconds_per_row=step,
         lanes=(*_leader_term_and_node_lanes(roles, origin, end, events.member_name), *writes),
-        gaps=gaps,
-        flags=tuple(Mark(one.at - origin, one_line(one.text, 200), one.kind) for one in incidents if one.at > since),
+        downtime_spans=gaps,
+        incident_marks=tuple(
+            Mark(one.at - origin, one_line(one.text, 200), one.kind) for one in incidents if one.at > since
+        ),
         warmup_s=sum(row.seconds for row in rows if row.warmup),
         streams=tuple(events.streams),
-        name=events.member_name,
+        name_of=events.member_name,
     )
 
 

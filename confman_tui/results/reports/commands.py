@@ -15,10 +15,10 @@ from confman_tui.results.reports.writing import (
     JUNIT,
     MARKDOWN,
     STEP_SUMMARY_VARIABLE,
-    append_summary,
-    comparison_page,
+    append_github_summary,
+    render_comparison,
     report_text,
-    save,
+    save_report_text,
 )
 from confman_tui.results.store.run_store import RunStore
 from confman_tui.settings import Settings
@@ -42,16 +42,16 @@ def run_report(settings: Settings) -> tuple[str, int]:
         if format == JUNIT:
             raise UsageError(f"a comparison is written as {HTML} or {MARKDOWN}; for CI, use `compare --fail-on worse`")
         comparisons, problems = compare_all(store, old, new, anyway=settings.anyway)
-        text = comparison_page(comparisons, [*problems, *map(str, store.problems)], format)
+        text = render_comparison(comparisons, [*problems, *map(str, store.problems)], format)
     else:
         runs = tuple({run.folder.resolve(): run for run in map(store.find, settings.words)}.values())
         text = report_text(store, runs, format, anyway=settings.anyway)
     lines = [text.rstrip("\n")]
     if settings.output != STDOUT_PATH and (settings.output is not None or format == HTML):
-        lines = [f"report: {save(text, store, runs, format, settings.output)}"]
+        lines = [f"report: {save_report_text(text, store, runs, format, settings.output)}"]
     elif isinstance(sys.stdout, TextIOWrapper) and not sys.stdout.isatty():
         sys.stdout.reconfigure(encoding="utf-8", errors=sys.stdout.errors)  # as the document says of itself
-    if format == MARKDOWN and append_summary(text, os.environ) and settings.output is not None:
+    if format == MARKDOWN and append_github_summary(text, os.environ) and settings.output is not None:
         lines.append(f"report: appended to {STEP_SUMMARY_VARIABLE}")
     return "\n".join(lines), EXIT_OK
 
@@ -59,5 +59,5 @@ def run_report(settings: Settings) -> tuple[str, int]:
 def _is_comparison_request(store: RunStore, args: Sequence[str]) -> bool:
     """Return whether the arguments are two labels or ``A..B``, as opposed to a path such as ``../run``."""
     if len(args) == 2:
-        return all(map(store.labelled, args))
+        return all(map(store.runs_with_label, args))
     return len(args) == 1 and SIDE_SEPARATOR in args[0] and not os.path.isdir(args[0])  # noqa: PTH112 (Path raises for a long name)

@@ -10,19 +10,19 @@ from confman_tui.results.formatting import node_display_name, one_line, seconds
 from confman_tui.results.monitoring_text import polling_text
 from confman_tui.results.reports.model import RunData
 from confman_tui.results.tables.model import Table
-from confman_tui.results.tables.run_tables import resource_usage_table, run_table
-from confman_tui.results.tables.sentences import (
+from confman_tui.results.tables.result_notes import (
     first_seconds_line,
     generator_bound_line,
     monitoring_load_line,
-    nodes_notes,
-    rate_note,
+    read_distribution_notes,
     redirect_notes,
     system_caveat_lines,
+    target_rate_note,
     timeout_note,
     unfollowed_redirects_note,
-    unsent_note,
+    unsent_requests_note,
 )
+from confman_tui.results.tables.run_tables import resource_usage_table, run_overview_table
 
 _LOOPBACK = {"127.0.0.1", "localhost", "::1"}
 _MIN_DOWNTIME_FOR_CAVEAT_S = 0.5
@@ -36,7 +36,7 @@ def section_of(document: Mapping[str, Any], name: str) -> Mapping[str, Any]:
 
 
 def node_urls(data: RunData) -> list[str]:
-    nodes = section_of(data.document, "cluster").get("nodes")
+    nodes = section_of(data.environment, "cluster").get("nodes")
     urls = [node for node in nodes if isinstance(node, str)] if isinstance(nodes, list | tuple) else []
     if not urls and data.result is not None:
         urls = [node.node for node in data.result.outcome.by_node]
@@ -45,14 +45,14 @@ def node_urls(data: RunData) -> list[str]:
 
 def _system_name_and_version(data: RunData) -> str:
     """Return the system's name and version; Confman for runs that name none."""
-    system = section_of(data.document, "cluster").get("system")
+    system = section_of(data.environment, "cluster").get("system")
     return one_line(system, 40) if isinstance(system, str) and system else _CONFMAN
 
 
 def cluster_text(data: RunData) -> str:
     nodes = node_urls(data)
     count = f"{len(nodes)} node{'s' * (len(nodes) != 1)}"
-    if section_of(data.document, "settings").get("demo") is True:
+    if section_of(data.environment, "settings").get("demo") is True:
         return f"{_system_name_and_version(data)} demo cluster" + f" of {count}" * bool(nodes)
     if not nodes:
         return _system_name_and_version(data)
@@ -60,14 +60,14 @@ def cluster_text(data: RunData) -> str:
     return f"{_system_name_and_version(data)} at {node_display_name(nodes[0])}{more}"
 
 
-def setup_tables(data: RunData) -> list[Table]:
+def run_setup_tables(data: RunData) -> list[Table]:
     result = data.result
-    own = [run_table(result), resource_usage_table(result.generator)] if result is not None else []
+    own = [run_overview_table(result), resource_usage_table(result.generator)] if result is not None else []
     return [*own[:1], _settings_table(data), _machine_table(data), *own[1:]]
 
 
 def _settings_table(data: RunData) -> Table:
-    settings, cluster = section_of(data.document, "settings"), section_of(data.document, "cluster")
+    settings, cluster = section_of(data.environment, "settings"), section_of(data.environment, "cluster")
     timeouts = settings.get("demo") is True and settings.get("demo_election_timeout_ms")
     use = data.result.watch if data.result is not None else None
     return Table.of_pairs(
@@ -105,7 +105,7 @@ def _members_text(members: object) -> str:
 
 
 def _machine_table(data: RunData) -> Table:
-    machine, versions = section_of(data.document, "machine"), section_of(data.document, "versions")
+    machine, versions = section_of(data.environment, "machine"), section_of(data.environment, "versions")
     cores, usable, memory = map(machine.get, ("cpu_count", "cpu_usable", "memory_bytes"))
     return Table.of_pairs(
         "Machine and versions",
@@ -144,7 +144,7 @@ def caveats_of(data: RunData) -> list[str]:
     result = data.result
     found: list[str] = []
     nodes = node_urls(data)
-    is_demo = section_of(data.document, "settings").get("demo") is True
+    is_demo = section_of(data.environment, "settings").get("demo") is True
     if is_demo and _system_name_and_version(data).startswith(_CONFMAN) and (result is None or result.fsync is not None):
         found.append("The demo cluster shows how elections behave, not how fast Confman is.")
     if nodes and not data.monitoring_headline and all(_hostname(node) in _LOOPBACK for node in nodes):
@@ -164,9 +164,9 @@ def caveats_of(data: RunData) -> list[str]:
     texts = (
         timeout_note(result),
         unfollowed_redirects_note(result),
-        *nodes_notes(result),
-        rate_note(result),
-        unsent_note(result),
+        *read_distribution_notes(result),
+        target_rate_note(result),
+        unsent_requests_note(result),
     )
     texts = (*texts, *redirect_notes(result), first_seconds_line(result), monitoring_load_line(result))
     found += [text for text in texts if text]

@@ -1,5 +1,6 @@
 """Draws graphs and swimlanes as SVG. Time graphs share one axis, so that the page's script can zoom them together: the
-script narrows the view box of a nested SVG of `WIDTH` units, and moves labels by the time in their ``data-t``."""
+script narrows the view box of a nested SVG of `MAX_TABLE_WIDTH` units, and moves labels by the time in their
+``data-t``."""
 
 from __future__ import annotations
 
@@ -13,7 +14,7 @@ from markupsafe import Markup
 from confman_tui.results.formatting import one_line
 from confman_tui.results.graphs.model import Axis, AxisUnit, Graph, Line, Mark, Point
 from confman_tui.results.reports.chart_data import Lane, Span
-from confman_tui.results.reports.svg import GRID_COLOUR, RED, clock, colour, number, path, tag
+from confman_tui.results.reports.svg import GRID_COLOUR, RED, colour, format_coordinate, format_elapsed, path_data, tag
 
 WIDTH = 1000
 """The width of the plot area in SVG user units."""
@@ -45,7 +46,7 @@ def draw_graph(graph: Graph, height: float = 180, flags: Sequence[tuple[float, s
     still: list[Markup] = []
     for value, text in graph.y.ticks(round(height / 45) * (2 if graph.y.log else 1)):
         y = TOP + above + height * (1 - graph.y.position(value))
-        still.append(tag("path", stroke=GRID_COLOUR, d=f"M{LEFT} {number(y)}h{WIDTH}"))
+        still.append(tag("path", stroke=GRID_COLOUR, d=f"M{LEFT} {format_coordinate(y)}h{WIDTH}"))
         still.append(tag("text", text, x=LEFT - 8, y=y + 4, text_anchor="end"))
     if graph.x.unit is not AxisUnit.SECONDS:
         for mark in graph.marks:
@@ -53,8 +54,8 @@ def draw_graph(graph: Graph, height: float = 180, flags: Sequence[tuple[float, s
             still.append(tag("text", mark.text, x=at, y=TOP + 10, fill=colour(mark.role)))
     marked = {mark.role: _MARK_LABELS[mark.role] for mark in graph.marks if flags and mark.role in _MARK_LABELS}
     legend = tuple((colour(role), word) for role, word in (*graph.legend, *marked.items()))
-    svg = _assemble_svg(graph.title, graph.x, above + height, inside, still, texts=texts)
-    return SvgChart(graph.title, graph.about, legend, svg)
+    svg = _assemble_svg(graph.title, graph.x, above + height, inside, still, overlay=texts)
+    return SvgChart(graph.title, graph.caption, legend, svg)
 
 
 def _assemble_svg(
@@ -64,7 +65,7 @@ def _assemble_svg(
     zoomed: Sequence[Markup],
     fixed: Sequence[Markup],
     left_margin: float = LEFT,
-    texts: Sequence[Markup] = (),
+    overlay: Sequence[Markup] = (),
 ) -> Markup:
     """Assemble a chart from the elements that are ``zoomed``, the ``fixed`` ones, and an ``overlay`` of labels."""
     over_time = x.unit is AxisUnit.SECONDS
@@ -86,7 +87,9 @@ def _assemble_svg(
     for value, text in reversed(x.ticks(10, horizontal=True)):
         at, half = left_margin + x.position(value) * WIDTH, len(text) * _LETTER_WIDTH / 2
         if at + half < free:
-            ticks.append(tag("path", class_="tick", stroke=GRID_COLOUR, d=f"M{number(at)} {TOP + height:g}v4"))
+            ticks.append(
+                tag("path", class_="tick", stroke=GRID_COLOUR, d=f"M{format_coordinate(at)} {TOP + height:g}v4")
+            )
             ticks.append(tag("text", text, x=at, y=TOP + height + 17, text_anchor="middle"))
             free = at - half - _LETTER_WIDTH
     cross = tag("line", class_="cross", stroke="none", x1=-9, x2=-9, y1=TOP, y2=TOP + height)
@@ -97,7 +100,7 @@ def _assemble_svg(
         tag("path", stroke=GRID_COLOUR, d=f"M{left_margin} {TOP + height:g}h{WIDTH}"),
         tag("g", *ticks, class_="ticks", data_y=TOP + height),
         *([cross] if over_time else []),
-        *([tag("g", *texts, class_="labels")] if texts else []),
+        *([tag("g", *overlay, class_="labels")] if overlay else []),
         class_="graph time" if over_time else "graph",
         viewBox=f"0 0 {left_margin + WIDTH + RIGHT:g} {height + TOP + BOTTOM:g}",
         role="img",
@@ -111,7 +114,9 @@ def _assemble_svg(
 def _draw_mark(mark: Mark, x: Axis, height: float) -> Markup:
     start = x.position(mark.x) * WIDTH
     if mark.end is None:
-        return tag("path", stroke=colour(mark.role), stroke_dasharray="4 3", d=f"M{number(start)} 0V{height:g}")
+        return tag(
+            "path", stroke=colour(mark.role), stroke_dasharray="4 3", d=f"M{format_coordinate(start)} 0V{height:g}"
+        )
     size = {"width": max(x.position(mark.end) * WIDTH - start, 0.8), "height": height}
     return tag("rect", tag("title", mark.text), fill=colour(mark.role), fill_opacity=0.16, x=start, y=0, **size)
 
@@ -121,12 +126,17 @@ def _draw_line(line: Line, graph: Graph, height: float) -> Iterator[Markup]:
         return graph.x.position(point[0]) * WIDTH, height * (1 - graph.y.position(point[1]))
 
     tint = colour(line.role)
-    tips = [tag("title", text) for text in line.tips]
+    tips = [tag("title", text) for text in line.tooltips]
     if line.kind in ("bars", "ranges"):
         corners = [place(point) for point in line.points if point is not None]
         for index, ((x, y), (end, top)) in enumerate(list(pairwise(corners))[::2]):
             if line.kind == "ranges":
-                yield tag("path", stroke=tint, stroke_opacity=0.5, d=f"M{number(x)} {number(y)}V{number(top)}")
+                yield tag(
+                    "path",
+                    stroke=tint,
+                    stroke_opacity=0.5,
+                    d=f"M{format_coordinate(x)} {format_coordinate(y)}V{format_coordinate(top)}",
+                )
                 continue
             # a single slow request among thousands must be visible
             size = {"width": max(end - x - 0.6, 0.6), "height": max(y - top, 1.5)}
@@ -135,13 +145,13 @@ def _draw_line(line: Line, graph: Graph, height: float) -> Iterator[Markup]:
     points = [None if point is None else place(point) for point in line.points]
     if line.kind == "area":
         floor = [place(point) for point in line.floor] or [(x, height) for x, _ in filter(None, points)]
-        d = path([*points, *reversed(floor)]).replace("h0", "") + "Z"
+        d = path_data([*points, *reversed(floor)]).replace("h0", "") + "Z"
         yield tag("path", d=d, fill=tint, fill_opacity=0.2)
     if line.kind != "dots":
-        drawn = tag("path", class_=f"line {line.role}", d=path(points), fill="none")
+        drawn = tag("path", class_=f"line {line.role}", d=path_data(points), fill="none")
         yield tag("g", drawn, stroke=tint, stroke_width=1.9, stroke_linejoin="round", stroke_linecap="round")
     elif not tips:
-        d = "".join(f"M{number(x)} {number(y)}h0" for x, y in filter(None, points))
+        d = "".join(f"M{format_coordinate(x)} {format_coordinate(y)}h0" for x, y in filter(None, points))
         yield tag("path", d=d, stroke=tint, stroke_width=3.2, stroke_linecap="round")
     for tip, point in zip(tips, filter(None, points), strict=False):
         yield tag("circle", tip, fill=tint, cx=point[0], cy=point[1], r=4)
@@ -182,7 +192,9 @@ def draw_lanes(
 def _span_rect(span: Span, x: Axis, y: float) -> Markup:
     start = x.position(span.start_s) * WIDTH
     size = {"width": max(x.position(span.end_s) * WIDTH - start, 0.8), "height": _LANE_HEIGHT}
-    tip = tag("title", f"{span.tip}: {clock(round(span.start_s, 3))} to {clock(round(span.end_s, 3))}")
+    tip = tag(
+        "title", f"{span.tooltip}: {format_elapsed(round(span.start_s, 3))} to {format_elapsed(round(span.end_s, 3))}"
+    )
     return tag("rect", tip, class_="span", fill=colour(span.kind), x=start, y=y, **size)
 
 

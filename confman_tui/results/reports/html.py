@@ -25,9 +25,9 @@ from confman_tui.results.latencies import Latencies
 from confman_tui.results.reports.chart_data import TimeChartData
 from confman_tui.results.reports.comparison import ComparisonReport
 from confman_tui.results.reports.drawing import LEFT, WIDTH, SvgChart, draw_graph
-from confman_tui.results.reports.evidence_picture import evidence_picture
+from confman_tui.results.reports.evidence_chart import evidence_chart
 from confman_tui.results.reports.model import RunReport
-from confman_tui.results.reports.time_pictures import time_charts, waterfall
+from confman_tui.results.reports.time_charts import election_waterfall, time_charts
 from confman_tui.results.tables.findings import findings_table
 
 _ASSET_FOLDER = "page"
@@ -56,7 +56,7 @@ class RunSection:
     width: int = WIDTH
 
 
-def html(reports: Sequence[RunReport], comparison: ComparisonReport | None = None) -> str:
+def render_html(reports: Sequence[RunReport], comparison: ComparisonReport | None = None) -> str:
     pages = [_run_section(report, f"run-{number}") for number, report in enumerate(reports, 1)]
     style, script = _read_asset("report.css"), _read_asset("report.js")
     names = " and ".join(dict.fromkeys(report.name for report in reports)) or (comparison and comparison.title)
@@ -104,14 +104,16 @@ def _read_asset(name: str) -> str:
 
 
 def _run_section(report: RunReport, anchor: str) -> RunSection:
-    chart = report.story
+    chart = report.time_chart_data
     return RunSection(
         anchor=anchor,
         report=report,
         time=tuple(time_charts(chart)) if chart is not None else (),
         data=_script_safe_json(_hover_data(chart)) if chart is not None else Markup("null"),
-        evidence=tuple(filter(None, map(evidence_picture, report.findings))),
-        waterfall=waterfall(report.measured, report.story.name if report.story else node_display_name),
+        evidence=tuple(filter(None, map(evidence_chart, report.findings))),
+        waterfall=election_waterfall(
+            report.elections, report.time_chart_data.name_of if report.time_chart_data else node_display_name
+        ),
         latency=_latency_charts(_latencies_to_plot(report)),
         series=tuple(map(draw_graph, series_graphs(report.series))) if report.series is not None else (),
     )

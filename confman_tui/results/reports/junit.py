@@ -33,7 +33,7 @@ _MAX_LISTED_KEYS = 20
 _XML_DECLARATION = '<?xml version="1.0" encoding="UTF-8"?>\n'
 
 
-def junit(runs: Sequence[RunData]) -> str:
+def render_junit(runs: Sequence[RunData]) -> str:
     """Render the runs as a JUnit XML document, without control characters, which XML 1.0 does not allow."""
     document = JUnitXml(_PROGRAM_NAME)
     # CI servers tell cases apart by class and name, and count one of two with the same names
@@ -60,7 +60,7 @@ def _suite(run: RunData) -> TestSuite:
         suite.add_property("label", _xml_safe(run.label))
     verdict = run.verdict
     suite.add_property("state", str(verdict.state))
-    suite.add_property("reason", _xml_safe(verdict.why))
+    suite.add_property("reason", _xml_safe(verdict.main_reason))
     suite.add_property("exit_code", str(verdict.exit_code))
     if run.result is not None:
         outcome = run.result.outcome
@@ -85,7 +85,7 @@ def _cases_by_scenario(run: RunData) -> list[tuple[str, list[TestCase]]]:
         reasons = {short_reason(reason) for reason in run.verdict.reasons}
         only_alarms = alarms and run.verdict.exit_code == EXIT_UNHEALTHY and THRESHOLD_FAILED not in reasons
         if run.verdict.exit_code != EXIT_OK and not only_alarms:
-            case.result = [Failure(f"{run.verdict}: {run.monitoring_headline}", run.verdict.why)]
+            case.result = [Failure(f"{run.verdict}: {run.monitoring_headline}", run.verdict.main_reason)]
         writable = TestCase("no alarm blocked writes")
         writable.result = [Failure(_xml_safe(text), "alarm") for text in alarms]
         return [(run.kind, [case, writable] if alarms else [case])]
@@ -121,7 +121,7 @@ def _drill_limits_case(drill: DrillEnded) -> TestCase:
 def _capacity_search_case(series: RunSeries) -> TestCase:
     """Return one test case for a whole capacity search, since some trials are meant to fail."""
     case, verdict = TestCase("capacity"), verdict_of(series)
-    case.system_out = _xml_safe(series.capacity.sentence if series.capacity else "")
+    case.system_out = _xml_safe(series.capacity.result_text if series.capacity else "")
     return _mark_failed(case, verdict.reasons[0]) if verdict.exit_code else case
 
 
@@ -158,14 +158,18 @@ def _mark_failed(case: TestCase, reason: ExitReason, details: Sequence[str] = ()
 def _finding_case(finding: Finding) -> TestCase:
     case = TestCase(_xml_safe(finding.check))
     case.system_out = _xml_safe(f"{finding.status}: {finding.summary}")
-    return _mark_failed(case, finding.reason, finding.evidence.notes) if finding.exit_code and finding.reason else case
+    return (
+        _mark_failed(case, finding.exit_reason, finding.evidence.notes)
+        if finding.exit_code and finding.exit_reason
+        else case
+    )
 
 
 def _threshold_case(threshold: ThresholdResult, duration_s: float) -> TestCase:
     case = TestCase(_xml_safe(threshold.expression), time=round(duration_s, 3))
     if threshold.failed:
         case.result = [Failure(threshold_failure_text(threshold), str(threshold.state))]
-    elif threshold.state is not ThresholdState.HELD:
+    elif threshold.state is not ThresholdState.PASSED:
         case.result = [Skipped("the run ended before it could be checked")]
     return case
 

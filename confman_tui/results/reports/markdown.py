@@ -18,7 +18,7 @@ _ROW_LIMITS = (60, 20, 8, 3)
 _EMOJI: dict[Tone, str] = {"good": "✅ ", "bad": "❌ ", "warn": "⚠️ ", "plain": ""}
 
 
-def markdown(reports: Sequence[RunReport], comparison: ComparisonReport | None = None) -> str:
+def render_markdown(reports: Sequence[RunReport], comparison: ComparisonReport | None = None) -> str:
     """Render the runs' reports and their comparison within `MAX_BYTES`, cutting long tables."""
     text = ""
     for rows in _ROW_LIMITS:

@@ -33,7 +33,7 @@ class RunData:
     """The per-second samples of throughput, latency and failures."""
     run_timeline: RunTimeline = field(default_factory=RunTimeline)
     """The run's elections, faults and node states, built from its recorded events; empty if they can't be read."""
-    document: Mapping[str, Any] = field(default_factory=dict)
+    environment: Mapping[str, Any] = field(default_factory=dict)
     """How the run was measured: ``settings``, ``machine``, ``versions``, ``cluster``."""
     started: float | None = None
     """The start time in seconds since the epoch; used for runs without a result."""
@@ -45,7 +45,7 @@ class RunData:
     """The verdict to show if the run has no result."""
 
     @property
-    def ended(self) -> ScenarioResult | DrillEnded | RunSeries | None:
+    def final_result(self) -> ScenarioResult | DrillEnded | RunSeries | None:
         """The series, drill or scenario result; None if the run was aborted."""
         return self.series or self.drill or self.result
 
@@ -57,7 +57,7 @@ class RunData:
 
     @property
     def verdict(self) -> Verdict:
-        return self.saved_verdict if self.ended is None else verdict_of(self.ended)
+        return self.saved_verdict if self.final_result is None else verdict_of(self.final_result)
 
 
 @dataclass(frozen=True, slots=True)
@@ -91,10 +91,10 @@ class RunReport:
     """The results of the correctness checks, such as durability."""
     thresholds: Table
     series: RunSeries | None
-    story: TimeChartData | None
+    time_chart_data: TimeChartData | None
     """None if the run recorded no times."""
     result: ScenarioResult | None
-    measured: tuple[Election, ...]
+    elections: tuple[Election, ...]
     """The elections of all repeats and drill rounds."""
     wide_tables: Sequence[Table]
     """The tables that need the full page width: series steps, drill rounds, elections and cluster health."""

@@ -10,7 +10,7 @@ from typing import Any
 from confman_tui.core.errors import ExitReason
 from confman_tui.results.files.series_files import SERIES_SUFFIXES
 from confman_tui.results.formatting import one_line
-from confman_tui.results.monitoring_text import watch_headline
+from confman_tui.results.monitoring_text import monitoring_headline_text
 from confman_tui.results.reports.model import RunData
 from confman_tui.results.statistics.repeats import merge_repeats
 from confman_tui.results.store.loader import open_run
@@ -22,7 +22,7 @@ from confman_tui.results.verdict import ABORTED, Verdict, label_of
 _SERIES_FILES = tuple(ending[1:] for ending in SERIES_SUFFIXES)
 
 
-def data_of(run: StoredRun, earlier: Sequence[StoredRun] = ()) -> RunData:
+def load_run_data(run: StoredRun, earlier: Sequence[StoredRun] = ()) -> RunData:
     """Read a saved run, merging in the results of its ``earlier`` repeats (``--repeat``)."""
     manifest, opened = run.manifest, open_run(run)
     result, drill, series, timeline = opened.result, opened.drill, opened.series, opened.timeline()
@@ -31,10 +31,10 @@ def data_of(run: StoredRun, earlier: Sequence[StoredRun] = ()) -> RunData:
     if result is not None and events.roles.nodes and "outages" not in (run.document("summary.json") or {}):
         began = result.outcome.started - result.warmup_s
         result = replace(result, outages=events.outages(began, result.outcome.ended))
-    repeated = [one for other in earlier if (one := opened.read(other.result, None)) is not None]
+    repeated = [one for other in earlier if (one := opened.read_or_default(other.result, None)) is not None]
     result = reduce(merge_repeats, [*repeated, result]) if result is not None else None
-    document = opened.read(lambda: _read_run_environment(run), _environment_from_manifest(manifest))
-    problems = ["A newer version of confman-tui saved this run: what it adds is not shown."] * manifest.newer
+    document = opened.read_or_default(lambda: _read_run_environment(run), _environment_from_manifest(manifest))
+    problems = ["A newer version of confman-tui saved this run: what it adds is not shown."] * manifest.has_newer_schema
     problems += ["The run is still in progress: these are its results so far."] * is_in_progress(manifest)
     problems += [one_line(problem, 300) for problem in opened.problems]
     if not (result or drill or series or is_watch) and manifest.complete:
@@ -53,10 +53,12 @@ def data_of(run: StoredRun, earlier: Sequence[StoredRun] = ()) -> RunData:
         series=series,
         timeline=timeline,
         run_timeline=events,
-        document=document,
+        environment=document,
         started=manifest.started,
         problems=tuple(problems),
-        monitoring_headline=watch_headline(events.watched, manifest.ended or seen.at) if is_watch and seen else "",
+        monitoring_headline=monitoring_headline_text(events.watched, manifest.ended or seen.at)
+        if is_watch and seen
+        else "",
         saved_verdict=saved if is_watch and (manifest.complete or is_in_progress(manifest)) else ABORTED,
     )
 

@@ -51,37 +51,39 @@ def tag(name: str, *children: str, **attributes: str | float | None) -> Markup:
     """Build an element, escaping text that is not Markup and omitting None attributes. In attribute names, a trailing
     underscore is dropped and others become hyphens."""
     written = "".join(
-        f' {key.removesuffix("_").replace("_", "-")}="{escape(value if isinstance(value, str) else number(value))}"'
+        f' {key.removesuffix("_").replace("_", "-")}="{escape(text)}"'
         for key, value in attributes.items()
         if value is not None
+        for text in [value if isinstance(value, str) else format_coordinate(value)]
     )
     # `escape` leaves Markup as it is
     inside = "".join(escape(child) for child in children)
     return Markup(f"<{name}{written}>{inside}</{name}>" if children else f"<{name}{written}/>")
 
 
-def number(value: float) -> str:
+def format_coordinate(value: float) -> str:
     """Format a coordinate with at most two decimals, since a unit is about a pixel."""
     text = f"{value:.2f}".rstrip("0").rstrip(".")
     return "0" if text in ("", "-0") else text
 
 
-def path(points: Iterable[tuple[float, float] | None]) -> str:
+def path_data(points: Iterable[tuple[float, float] | None]) -> str:
     """Return path data through the points, interrupted at None; a single point becomes a dot."""
     parts: list[str] = []
     before = None
     for point in points:
         if point is not None:
-            parts.append(f"{'L' if before else 'M'}{number(point[0])} {number(point[1])}{'' if before else 'h0'}")
+            x, y = map(format_coordinate, point)
+            parts.append(f"L{x} {y}" if before else f"M{x} {y}h0")
         before = point
     return "".join(parts)
 
 
-def clock(seconds: float) -> str:
+def format_elapsed(seconds: float) -> str:
     """Format a time within a run as ``12 s``, ``2:05`` or ``1:02:05``."""
     sign, seconds = ("−", -seconds) if seconds < 0 else ("", seconds)
     if seconds < 60:
-        return f"{sign}{number(seconds)} s"
+        return f"{sign}{format_coordinate(seconds)} s"
     minutes, rest = divmod(round(seconds), 60)
     hours, minutes = divmod(minutes, 60)
     return f"{sign}{hours}:{minutes:02d}:{rest:02d}" if hours else f"{sign}{minutes}:{rest:02d}"

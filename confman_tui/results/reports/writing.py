@@ -12,10 +12,10 @@ from confman_tui.results.comparison.commands import compare_all
 from confman_tui.results.comparison.model import RunComparison
 from confman_tui.results.files.output_folder import ResultsError, os_error_text, replacing
 from confman_tui.results.formatting import one_line
-from confman_tui.results.reports.building import report_of
+from confman_tui.results.reports.building import build_report
 from confman_tui.results.reports.comparison import ComparisonReport, comparison_report
 from confman_tui.results.reports.model import RunReport
-from confman_tui.results.reports.sources import data_of
+from confman_tui.results.reports.sources import load_run_data
 from confman_tui.results.store.manifest import Manifest
 from confman_tui.results.store.run_store import RunStore, StoredRun
 
@@ -28,27 +28,30 @@ def report_text(store: RunStore, runs: Sequence[StoredRun], format: str, *, anyw
     """Render a report on the runs; several runs are also compared, with ``anyway`` even if their settings differ.
     Raises ResultsError if a compared run is unreadable."""
     data = [
-        data_of(run, [one for one in store.repeats(run) if one.manifest.repeat < run.manifest.repeat]) for run in runs
+        load_run_data(run, [one for one in store.repeats(run) if one.manifest.repeat < run.manifest.repeat])
+        for run in runs
     ]
     if format == JUNIT:
-        from confman_tui.results.reports.junit import junit
+        from confman_tui.results.reports.junit import render_junit
 
-        return junit(data)
-    return _render_html_or_markdown([report_of(one) for one in data], comparison_of(store, runs, anyway=anyway), format)
+        return render_junit(data)
+    return _render_html_or_markdown(
+        [build_report(one) for one in data], comparison_of(store, runs, anyway=anyway), format
+    )
 
 
-def comparison_page(comparisons: Sequence[RunComparison], problems: Sequence[str] = (), format: str = HTML) -> str:
+def render_comparison(comparisons: Sequence[RunComparison], problems: Sequence[str] = (), format: str = HTML) -> str:
     return _render_html_or_markdown([], comparison_report(comparisons, problems), format)
 
 
 def _render_html_or_markdown(reports: Sequence[RunReport], comparison: ComparisonReport | None, format: str) -> str:
     if format == MARKDOWN:
-        from confman_tui.results.reports.markdown import markdown
+        from confman_tui.results.reports.markdown import render_markdown
 
-        return markdown(reports, comparison)
-    from confman_tui.results.reports.html import html
+        return render_markdown(reports, comparison)
+    from confman_tui.results.reports.html import render_html
 
-    return html(reports, comparison)
+    return render_html(reports, comparison)
 
 
 def comparison_of(store: RunStore, runs: Sequence[StoredRun], *, anyway: bool = False) -> ComparisonReport | None:
@@ -72,10 +75,10 @@ def comparison_of(store: RunStore, runs: Sequence[StoredRun], *, anyway: bool = 
 
 def write_report(store: RunStore, runs: Sequence[StoredRun], format: str, path: Path | None = None) -> Path:
     """Write a report to ``path``, else to the only run's folder, else to the output folder. Raises ResultsError."""
-    return save(report_text(store, runs, format), store, runs, format, path)
+    return save_report_text(report_text(store, runs, format), store, runs, format, path)
 
 
-def save(text: str, store: RunStore, runs: Sequence[StoredRun], format: str, path: Path | None) -> Path:
+def save_report_text(text: str, store: RunStore, runs: Sequence[StoredRun], format: str, path: Path | None) -> Path:
     """Save a rendered report to ``path`` or, if None, where `write_report` would; return the file's path."""
     if path is None:
         folder = runs[0].folder if len(runs) == 1 else store.output_dir
@@ -87,7 +90,7 @@ def save(text: str, store: RunStore, runs: Sequence[StoredRun], format: str, pat
     return path
 
 
-def append_summary(text: str, environ: Mapping[str, str]) -> Path | None:
+def append_github_summary(text: str, environ: Mapping[str, str]) -> Path | None:
     """Append Markdown to GitHub's job summary and return its path; None outside GitHub. Raises ResultsError."""
     name = environ.get(STEP_SUMMARY_VARIABLE)
     if not name:
@@ -111,8 +114,8 @@ def write_reports_for_own_runs(
         run = StoredRun(manifest, store.folder / manifest.id)
         for format in dict.fromkeys(formats):
             text = report_text(store, [run], format)
-            yield f"report: {save(text, store, [run], format, None)}"
-            if format == MARKDOWN and append_summary(text, environ):
+            yield f"report: {save_report_text(text, store, [run], format, None)}"
+            if format == MARKDOWN and append_github_summary(text, environ):
                 yield f"report: appended to {STEP_SUMMARY_VARIABLE}"
 
 

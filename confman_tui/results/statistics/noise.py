@@ -59,4 +59,4 @@ def difference(before: Sequence[float], after: Sequence[float]) -> Difference | 
     known = error_of_means(before, after)
     if known is None:
         return Difference(change, None)
-    return Difference(change, t_quantile(int(known.freedom + 1e-9)) * known.error / old)
+    return Difference(change, t_quantile(int(known.degrees_of_freedom + 1e-9)) * known.error / old)

@@ -13,7 +13,7 @@ from confman_tui.history.finding import worst_of_each
 from confman_tui.history.write_verdict import Verification
 from confman_tui.results.model import Measure, Repetition, ScenarioResult, Spread
 from confman_tui.results.statistics.noise import spread
-from confman_tui.results.thresholds.evaluation import worst
+from confman_tui.results.thresholds.evaluation import merge_worst_results
 
 MEASURES: tuple[Measure, ...] = get_args(Measure)
 MAX_LISTED_VIOLATIONS = 1000
@@ -46,13 +46,13 @@ def repetition_of(result: ScenarioResult, number: int = 1) -> Repetition:
     )
 
 
-def runs_of(result: ScenarioResult) -> tuple[Repetition, ...]:
+def repetitions_of(result: ScenarioResult) -> tuple[Repetition, ...]:
     return result.repeats or (repetition_of(result),)
 
 
 def merge_repeats(earlier: ScenarioResult, latest: ScenarioResult) -> ScenarioResult:
     """Return the latest result with the elections, verdicts and warnings of all runs, so that no problem is lost."""
-    before = runs_of(earlier)
+    before = repetitions_of(earlier)
     return replace(
         latest,
         repeats=(*before, repetition_of(latest, len(before) + 1)),
@@ -66,7 +66,7 @@ def merge_repeats(earlier: ScenarioResult, latest: ScenarioResult) -> ScenarioRe
         generator_bound=latest.generator_bound or earlier.generator_bound,
         outcome=replace(latest.outcome, invalid=latest.outcome.invalid or earlier.outcome.invalid),
         findings=worst_of_each((*earlier.findings, *latest.findings)),
-        thresholds=worst(earlier.thresholds, latest.thresholds),
+        thresholds=merge_worst_results(earlier.thresholds, latest.thresholds),
         troubles=tuple(dict.fromkeys((*earlier.troubles, *latest.troubles))),
     )
 
@@ -117,11 +117,11 @@ def merge_reads_verdicts(verdicts: Iterable[ReadsVerdict | None]) -> ReadsVerdic
 
 def values_of(result: ScenarioResult, metric: str) -> list[float]:
     """Return the metric's value in each repeat. Repeats that were stopped early are skipped, unless all were."""
-    runs = [run for run in runs_of(result) if not run.stopped_early] or list(runs_of(result))
+    runs = [run for run in repetitions_of(result) if not run.stopped_early] or list(repetitions_of(result))
     return [value for run in runs if (value := getattr(run, metric)) is not None]
 
 
-def spreads(result: ScenarioResult) -> dict[str, Spread]:
+def spread_by_metric(result: ScenarioResult) -> dict[str, Spread]:
     if len(result.repeats) < 2:
         return {}
     values = {measure: values_of(result, measure) for measure in MEASURES}

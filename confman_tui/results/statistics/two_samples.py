@@ -40,10 +40,10 @@ class Shift:
 
 @dataclass(frozen=True, slots=True)
 class MeanError:
-    """The standard ``error`` of a difference of two means, and its degrees of ``freedom``."""
+    """The standard ``error`` of a difference of two means, and its degrees of ``degrees_of_freedom``."""
 
     error: float
-    freedom: float
+    degrees_of_freedom: float
 
 
 def t_tails(t: float, dof: float) -> float:
@@ -131,8 +131,8 @@ def welch(old: Sequence[float], new: Sequence[float], confidence: float = CONFID
         return Shift(size, None, None, None)
     if known.error == 0:
         return Shift(size, size, size, 1.0 if size == 0 else 0.0)
-    half = t_quantile(known.freedom, confidence) * known.error
-    return Shift(size, size - half, size + half, t_tails(size / known.error, known.freedom))
+    half = t_quantile(known.degrees_of_freedom, confidence) * known.error
+    return Shift(size, size - half, size + half, t_tails(size / known.error, known.degrees_of_freedom))
 
 
 def mann_whitney(old: Sequence[float], new: Sequence[float], confidence: float = CONFIDENCE) -> Shift:

@@ -11,7 +11,7 @@ from confman_tui.results.store.listing import list_runs, run_details_json, run_d
 from confman_tui.results.store.run_store import RunStore, remove_runs
 from confman_tui.settings import Settings
 from confman_tui.settings.setting import ARGUMENT_USAGE, PROGRAM, RUNS
-from confman_tui.settings.values import closest, label
+from confman_tui.settings.values import closest, parse_label
 
 
 def run_runs(settings: Settings) -> tuple[str, int]:
@@ -64,11 +64,11 @@ def _label(store: RunStore, settings: Settings, args: Sequence[str]) -> tuple[st
     if len(args) != 2:
         raise UsageError(f'{PROGRAM} {RUNS} label takes ID and TEXT, such as: label 2026-11-24 "before the fix"')
     try:
-        text = label(args[1]) if args[1] else ""
+        text = parse_label(args[1]) if args[1] else ""
     except ValueError as error:
         raise UsageError(f"the label {error}") from None
     run = store.find(args[0])
-    store.label(str(run.folder), text)
+    store.set_label(str(run.folder), text)
     return (f"{run.id} is labelled: {text}" if text else f"{run.id} has no label"), EXIT_OK
 
 

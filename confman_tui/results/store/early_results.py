@@ -18,11 +18,11 @@ from confman_tui.results.files.series_files import read_series
 from confman_tui.results.files.summary import read_summary
 from confman_tui.results.formatting import iso
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, SeriesKind
-from confman_tui.results.statistics.repeats import runs_of
+from confman_tui.results.statistics.repeats import repetitions_of
 from confman_tui.results.store.manifest import ClusterInfo, Manifest, MonitoringInfo, write_manifest
 from confman_tui.results.store.manifest_fields import manifest_fields_of, series_run_metrics, verdict_fields_of_result
 from confman_tui.results.store.process_info import machine_of, package_versions
-from confman_tui.results.store.run_folder import RUNS, id_for
+from confman_tui.results.store.run_folder import RUNS_FOLDER, id_for
 from confman_tui.settings.scenarios import DRILL_NAME
 
 _SERIES_FILE_SUFFIXES = ("_users.json", "_payload.json", "-sweep.json")
@@ -56,7 +56,7 @@ def _migrate_file(path: Path) -> None:
         result, _ = read_summary(path)
         manifest, stem = _run_manifest(result), f"{result.tier}-{result.name}"
     manifest = msgspec.structs.replace(manifest, **_environment_fields(document))
-    folder = path.parent / RUNS / manifest.id
+    folder = path.parent / RUNS_FOLDER / manifest.id
     partial = folder.with_name(f".{folder.name}")
     if not folder.exists():
         shutil.rmtree(partial, ignore_errors=True)
@@ -97,7 +97,7 @@ def _run_manifest(result: ScenarioResult) -> Manifest:
 
 
 def _series_manifest(series: RunSeries) -> Manifest:
-    runs = [run for point in series.points for result in point.results for run in runs_of(result)]
+    runs = [run for point in series.points for result in point.results for run in repetitions_of(result)]
     started, ended = min(run.started for run in runs), max(run.started + run.duration_s for run in runs)
     sweep = series.kind is SeriesKind.ENTRIES
     name = "sweep" if sweep else f"{series.scenarios[0]}-{series.kind}"

@@ -17,11 +17,11 @@ _US_PER_MS = 1000.0
 
 
 class LatencyLog:
-    """Writes one log, flushing each line. After an error, later lines are dropped and `trouble` says why."""
+    """Writes one log, flushing each line. After an error, later lines are dropped and `write_error` says why."""
 
     def __init__(self, path: Path, started: float) -> None:
         self.path = path
-        self.trouble = ""
+        self.write_error = ""
         self._started = started
         self._stream: TextIO | None = None
         try:
@@ -65,7 +65,7 @@ class LatencyLog:
             self._abort_on_error(error)
 
     def _abort_on_error(self, error: OSError) -> None:
-        self.trouble = self.trouble or f"{self.path} can't be written: {os_error_text(error)}"
+        self.write_error = self.write_error or f"{self.path} can't be written: {os_error_text(error)}"
         stream, self._stream = self._stream, None
         with contextlib.suppress(OSError):
             if stream is not None:

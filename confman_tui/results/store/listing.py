@@ -14,9 +14,9 @@ from confman_tui.results.files.scenario_json import scenario_document
 from confman_tui.results.files.series_files import series_document
 from confman_tui.results.formatting import count, iso, milliseconds, one_line, rate, seconds, wrap_for_terminal
 from confman_tui.results.monitoring_text import polling_text
-from confman_tui.results.store.families import collapsed_steps, step_count_text, step_value
 from confman_tui.results.store.loader import OpenedRun, open_run
 from confman_tui.results.store.manifest import Manifest
+from confman_tui.results.store.related_runs import collapsed_steps, step_count_text, step_value
 from confman_tui.results.store.run_store import RunStore, StoredRun, is_in_progress
 from confman_tui.results.tables.drill_table import drill_table
 from confman_tui.results.tables.model import Table
@@ -67,7 +67,7 @@ def _table_lines(
 ) -> list[str]:
     """Format a table of runs without shortening their IDs. ``notes`` maps a run ID to text added after its verdict."""
     lines = Table("", (*text_headings, *METRIC_COLUMNS), list(rows), texts=len(text_headings)).lines(sys.maxsize)
-    verdicts = ("verdict", *(one_line(state_of(run), 60) + notes.get(run.id, "") for run in runs))
+    verdicts = ("verdict", *(one_line(run_state_text(run), 60) + notes.get(run.id, "") for run in runs))
     return [f"{line}  {verdict}" for line, verdict in zip(lines, verdicts, strict=True)]
 
 
@@ -81,7 +81,7 @@ def _table_row(run: Manifest) -> tuple[str, ...]:
     return one_line(run.id, 200), one_line(run.label, 20), one_line(run.cluster.name, 40), *metrics
 
 
-def state_of(run: Manifest) -> str:
+def run_state_text(run: Manifest) -> str:
     metrics = run.figures
     if metrics.state == State.OVER_LIMIT:
         return metrics.state
@@ -135,7 +135,7 @@ def run_details_table(run: StoredRun) -> Table:
         ("run", one.id),
         ("label", one.label),
         ("what", ", ".join(filter(None, (f"{one.kind}: {one.scenario}", one.tier and f"tier {one.tier}", load)))),
-        ("state", state_of(one)),
+        ("state", run_state_text(one)),
         ("began", iso(one.started, "seconds")),
         ("lasted", f"{one.duration_s:.1f} s" if one.duration_s is not None and one.ended is not None else ""),
         ("repeat", f"{one.repeat} of {one.repeats}" if one.repeats > 1 else ""),
@@ -151,5 +151,6 @@ def run_details_table(run: StoredRun) -> Table:
         ("versions", ", ".join(f"{name} {version}" for name, version in one.versions.items())),
         ("git", commit),
         ("files", str(run.folder)),
-        notes=["a newer version of confman-tui made this run: there may be more than is shown here"] * one.newer,
+        notes=["a newer version of confman-tui made this run: there may be more than is shown here"]
+        * one.has_newer_schema,
     )

@@ -10,7 +10,7 @@ from confman_tui.results.files.event_lines import EventLines, LineDecoder
 from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.files.timeline_rows import Timeline, read_timeline
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
-from confman_tui.results.store.run_folder import EVENTS
+from confman_tui.results.store.run_folder import EVENT_LOG_NAME
 from confman_tui.results.store.run_store import StoredRun
 from confman_tui.results.timeline.cluster_events import ClusterEvent
 from confman_tui.results.timeline.run_timeline import RunTimeline
@@ -28,7 +28,7 @@ class OpenedRun:
     series: RunSeries | None = None
     problems: tuple[str, ...] = ()
 
-    def read(self, reader: Callable[[], _T], default: _T) -> _T:
+    def read_or_default(self, reader: Callable[[], _T], default: _T) -> _T:
         """Call ``reader``; on a ResultsError, add its message to `problems` and return ``default``."""
         try:
             return reader()
@@ -40,7 +40,7 @@ class OpenedRun:
         """Read the per-second metrics; empty if the run has none, as for a series, whose steps each have their own."""
         path, outcome = self.stored.path_or_none("timeline.csv"), self.result.outcome if self.result else None
         end = outcome.ended if outcome else None
-        timeline = self.read(lambda: read_timeline(path, end), Timeline()) if path else Timeline()
+        timeline = self.read_or_default(lambda: read_timeline(path, end), Timeline()) if path else Timeline()
         rows = [row for row in timeline.rows if not row.warmup]
         requests = sum(row.ok + row.failures for row in rows)
         # Fewer rows than seconds prove nothing alone: one row covers a stall.
@@ -51,10 +51,10 @@ class OpenedRun:
 
     def run_timeline(self) -> RunTimeline:
         """Read what happened to the cluster from the recorded events; empty if they can't be read."""
-        return self.read(self._read_events, RunTimeline())
+        return self.read_or_default(self._read_events, RunTimeline())
 
     def _read_events(self) -> RunTimeline:
-        events, lines = RunTimeline(), EventLines(self.stored.path(EVENTS), LineDecoder(get_args(ClusterEvent)))
+        events, lines = RunTimeline(), EventLines(self.stored.path(EVENT_LOG_NAME), LineDecoder(get_args(ClusterEvent)))
         for _, event in lines:
             events.add_event(event)
         if self.stored.manifest.complete and (lines.truncated or lines.damaged or lines.over_read_limit):
@@ -64,6 +64,6 @@ class OpenedRun:
 
 def open_run(stored: StoredRun) -> OpenedRun:
     run = OpenedRun(stored)
-    run.result, run.drill = run.read(stored.result, None), run.read(stored.drill, None)
-    run.series = run.read(stored.series, None)
+    run.result, run.drill = run.read_or_default(stored.result, None), run.read_or_default(stored.drill, None)
+    run.series = run.read_or_default(stored.series, None)
     return run

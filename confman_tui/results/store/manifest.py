@@ -168,7 +168,7 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
         return self.kind, self.scenario, self.started, self.writer_pid
 
     @property
-    def newer(self) -> bool:
+    def has_newer_schema(self) -> bool:
         """Whether a newer version wrote the manifest, so that some fields may not be shown."""
         return self.schema_version > SCHEMA_VERSION
 

@@ -16,7 +16,7 @@ def verdict_fields_of_result(result: ScenarioResult | DrillEnded | RunSeries) ->
 
 def verdict_fields(verdict: Verdict) -> dict[str, Any]:
     return {
-        "verdict": verdict.why or "ok",
+        "verdict": verdict.main_reason or "ok",
         "state": str(verdict.state),
         "exit_code": verdict.exit_code,
         "reasons": tuple(dict.fromkeys(map(short_reason, verdict.reasons))),
@@ -68,7 +68,7 @@ def series_run_metrics(series: RunSeries) -> ManifestMetrics:
     results = [result for point in series.points for result in point.results]
     verified = [one.verification for one in results if one.verification is not None and one.verification.conclusive]
     found = series.capacity
-    best = results[found.best_trial] if found is not None and found.best_trial is not None else None
+    best = results[found.best_trial_index] if found is not None and found.best_trial_index is not None else None
     return ManifestMetrics(
         rps=best.rate if best is not None else None,
         p99_us=best.outcome.p99_us if best is not None else None,

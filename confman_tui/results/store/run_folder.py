@@ -13,8 +13,8 @@ import msgspec
 from confman_tui.results.files.output_folder import ResultsError, os_error_text
 from confman_tui.results.store.manifest import Manifest, read_manifest, write_manifest
 
-RUNS = "runs"
-EVENTS = "events.ndjson.gz"
+RUNS_FOLDER = "runs"
+EVENT_LOG_NAME = "events.ndjson.gz"
 _MAX_ID_SUFFIX = 10_000
 
 
@@ -28,7 +28,7 @@ class RunFolder:
 
     def __init__(self, output_dir: Path, manifest: Manifest) -> None:
         """Create the folder, adding a suffix to the ID if it is taken. Raises ResultsError."""
-        parent = output_dir / RUNS
+        parent = output_dir / RUNS_FOLDER
         try:
             parent.mkdir(parents=True, exist_ok=True)
             self.path = _create_unique_folder(parent, manifest.id)

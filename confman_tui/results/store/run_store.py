@@ -23,10 +23,10 @@ from confman_tui.results.files.summary import read_summary
 from confman_tui.results.formatting import one_line
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.store.early_results import migrate_early_results
-from confman_tui.results.store.families import SERIES_KINDS, Families, without_copies
 from confman_tui.results.store.manifest import FILE_NAME, Manifest, read_manifest, write_manifest
 from confman_tui.results.store.manifest_fields import verdict_fields_of_result
-from confman_tui.results.store.run_folder import RUNS
+from confman_tui.results.store.related_runs import SERIES_KINDS, RelatedRuns, without_copies
+from confman_tui.results.store.run_folder import RUNS_FOLDER
 from confman_tui.results.verdict import OVERLOAD_CODES, State
 
 LATEST = "latest"
@@ -136,7 +136,7 @@ class RunStore:
 
     @property
     def folder(self) -> Path:
-        return self.output_dir / RUNS
+        return self.output_dir / RUNS_FOLDER
 
     def runs(
         self, scenario: str | Sequence[str] | None = None, since: float | None = None, label: str | None = None
@@ -191,7 +191,7 @@ class RunStore:
     def _to_stored_run(self, manifest: Manifest) -> StoredRun:
         return StoredRun(manifest, self.folder / manifest.id)
 
-    def labelled(self, label: str) -> tuple[StoredRun, ...]:
+    def runs_with_label(self, label: str) -> tuple[StoredRun, ...]:
         """Return the runs with this label, newest first and without copies."""
         return tuple(
             self._to_stored_run(one)
@@ -199,16 +199,16 @@ class RunStore:
         )
 
     def repeats(self, run: StoredRun) -> tuple[StoredRun, ...]:
-        return run.siblings(families_in(run.folder.parent).repeats(run.manifest)) if run.manifest.group else (run,)
+        return run.siblings(related_runs_in(run.folder.parent).repeats(run.manifest)) if run.manifest.group else (run,)
 
     def steps(self, run: StoredRun) -> tuple[StoredRun, ...]:
         return (
-            run.siblings(families_in(run.folder.parent).steps(run.manifest))
+            run.siblings(related_runs_in(run.folder.parent).steps(run.manifest))
             if run.manifest.kind in SERIES_KINDS
             else ()
         )
 
-    def label(self, id: str, text: str) -> None:
+    def set_label(self, id: str, text: str) -> None:
         """Set the run's label, or remove it if ``text`` is empty. Raises UsageError."""
         run = self.find(id)
         write_manifest(run.folder, msgspec.structs.replace(read_manifest(run.folder), label=text))
@@ -223,8 +223,8 @@ class RunStore:
         for text in ids:
             run = _run_in_directory(text) or self._find_among(runs(), text)
             # a directory elsewhere may hold the user's own files
-            if run.folder.parent.name != RUNS and run.folder.parent != Path(os.path.realpath(self.folder)):
-                raise UsageError(f"{run.folder} is not removed: only runs in a directory called {RUNS} are")
+            if run.folder.parent.name != RUNS_FOLDER and run.folder.parent != Path(os.path.realpath(self.folder)):
+                raise UsageError(f"{run.folder} is not removed: only runs in a directory called {RUNS_FOLDER} are")
             for one in (run, *self.steps(run)):
                 if is_in_progress(one.manifest):
                     raise UsageError(f"{one.id} is in progress: stop it first")
@@ -259,11 +259,11 @@ def _run_in_directory(reference: str) -> StoredRun | None:
     return None
 
 
-def families_in(folder: Path) -> Families:
+def related_runs_in(folder: Path) -> RelatedRuns:
     """Index the runs in this folder by repeat group and series; the index is empty if the folder can't be listed."""
     with contextlib.suppress(ResultsError):
-        return Families(_manifests_in(folder, [])[0])
-    return Families(())
+        return RelatedRuns(_manifests_in(folder, [])[0])
+    return RelatedRuns(())
 
 
 def _manifests_in(parent: Path, problems: list[str]) -> tuple[list[Manifest], dict[str, str]]:

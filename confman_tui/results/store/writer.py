@@ -27,13 +27,13 @@ class ResultWriter:
     settings: Settings
     cluster: Callable[[], Mapping[str, Any]]
     """Returns the cluster's present state for the JSON files."""
-    report: Callable[[str], None]
+    report_error: Callable[[str], None]
     """Called with a sentence for each file that can't be written."""
     folder: RunFolder | None = None
     """None if the folder could not be created: results are then only published."""
 
     def save_scenario(self, result: ScenarioResult) -> None:
-        """Save one repeat's result in its folder and mark the run complete, except for a drill (see `drill`)."""
+        """Save one repeat's result in its folder and mark the run complete, except for a drill (see `write_drill`)."""
         if folder := self._folder_unless_removed():
             with self._reporting_errors():
                 files = tuple(map(str, sorted(folder.path.glob("[!.]*"))))
@@ -52,7 +52,7 @@ class ResultWriter:
                 return replace(result, files=(*result.files, str(lost)))
         return result
 
-    def drill(self, result: DrillEnded) -> None:
+    def write_drill(self, result: DrillEnded) -> None:
         """Save a drill's result in the run's folder and in the output folder."""
         if folder := self._folder_unless_removed():
             with self._reporting_errors():
@@ -64,7 +64,7 @@ class ResultWriter:
         with self._reporting_errors():
             save_drill(result, self.settings.output_dir, self.settings.tier, self.cluster())
 
-    def series(self, series: RunSeries, **manifest_changes: Any) -> RunSeries:
+    def write_series(self, series: RunSeries, **manifest_changes: Any) -> RunSeries:
         """Save and publish a series, and return it with the file names."""
         if folder := self._folder_unless_removed():
             with self._reporting_errors():
@@ -84,4 +84,4 @@ class ResultWriter:
         try:
             yield
         except ResultsError as error:
-            self.report(str(error))
+            self.report_error(str(error))

@@ -9,7 +9,7 @@ from confman_tui.cluster.downtime.usual_gap import MIN_WINDOW_S
 from confman_tui.core.errors import EXIT_THRESHOLD
 from confman_tui.results.findings import findings_of
 from confman_tui.results.formatting import (
-    NOTHING,
+    UNKNOWN_TEXT,
     count,
     hundredths,
     node_display_name,
@@ -25,8 +25,8 @@ from confman_tui.results.statistics.drill_rounds import (
     round_metrics,
     statistic_names_to_show,
 )
-from confman_tui.results.tables.availability_text import unserved_text
-from confman_tui.results.tables.election_text import STEP_NAMES, term_text
+from confman_tui.results.tables.availability_text import read_outage_text
+from confman_tui.results.tables.election_text import PHASE_NAMES, term_text
 from confman_tui.results.tables.findings import finding_lines
 from confman_tui.results.tables.model import Table, Tone
 from confman_tui.results.thresholds.text import threshold_line
@@ -35,7 +35,7 @@ from confman_tui.results.verdict import text_without_drill_prefix, verdict_of
 from confman_tui.settings.fault_kinds import ENDS_PROCESS
 
 _ELECTION_PHASE_TITLES = tuple(
-    STEP_NAMES[field] for field in ("detected_s", "serving_s", "agree_s", "first_write_s", "recover90_s")
+    PHASE_NAMES[field] for field in ("detected_s", "serving_s", "agree_s", "first_write_s", "recover90_s")
 )
 _CLIENT_IMPACT_COLUMNS = {"downtime": "without_writes_s", "stall": "client_stall_s"}
 _PHASE_NOTE = (
@@ -58,7 +58,7 @@ def drill_table(drill: DrillEnded) -> str:
     # A node that the drill shut down is expected to serve no reads.
     ended_by_us = {one.fault.node for one in drill.rounds if one.fault and one.fault.kind in ENDS_PROCESS}
     others = [one for one in drill.availability if one.node not in ended_by_us]
-    lines += [f"{node_display_name(one.node)} {words}" for one in others if (words := unserved_text(one))]
+    lines += [f"{node_display_name(one.node)} {words}" for one in others if (words := read_outage_text(one))]
     if drill.thresholds:
         lines += ["thresholds:", *(f"  {threshold_line(threshold)}" for threshold in drill.thresholds)]
     return "\n\n".join([*(tables or ["no round was run"]), "\n".join(map(wrap_for_terminal, lines))]).rstrip()
@@ -83,7 +83,7 @@ def _election_table(rounds: Sequence[DrillRound], name: NodeNamer) -> Table:
     rows = [
         (
             _round_label(one),
-            str(one.fault.kind) if one.fault else NOTHING,
+            str(one.fault.kind) if one.fault else UNKNOWN_TEXT,
             _faulted_node_name(one, name),
             *_metric_cells(one, measures),
             _term_change(one),
@@ -105,7 +105,9 @@ def _rolling_restart_table(rounds: Sequence[DrillRound], name: NodeNamer) -> Tab
     rows = []
     for one in rounds:
         learner = one.return_s is not None and one.votes_s is None
-        role = NOTHING if one.fault is None else "leader" if one.was_leader else "learner" if learner else "follower"
+        role = (
+            UNKNOWN_TEXT if one.fault is None else "leader" if one.was_leader else "learner" if learner else "follower"
+        )
         change = "none"
         if (election := one.election) is not None and not election.stalled:
             change = "transfer" if election.transfer else "election"
@@ -138,7 +140,7 @@ def _round_label(round_: DrillRound) -> str:
 
 
 def _faulted_node_name(round_: DrillRound, name: NodeNamer) -> str:
-    return one_line(name(round_.fault.node), 21) if round_.fault else NOTHING
+    return one_line(name(round_.fault.node), 21) if round_.fault else UNKNOWN_TEXT
 
 
 def _metric_cells(round_: DrillRound, fields: Iterable[str]) -> list[str]:
@@ -148,7 +150,7 @@ def _metric_cells(round_: DrillRound, fields: Iterable[str]) -> list[str]:
 
 def _term_change(round_: DrillRound) -> str:
     election = round_.election
-    return term_text(election, "→") if election else NOTHING
+    return term_text(election, "→") if election else UNKNOWN_TEXT
 
 
 def _round_notes(round_: DrillRound, name: NodeNamer) -> Iterator[str]:
@@ -171,7 +173,7 @@ def recovery_table(rounds: Sequence[DrillRound], name: NodeNamer = node_display_
         if one.back is not None or one.return_s is not None:
             back = one.back
             steps = _metric_cells(one, ("back_answers_s", "back_follows_s", "return_s"))
-            dip = NOTHING if back is None or back.dip_s is None else "none"
+            dip = UNKNOWN_TEXT if back is None or back.dip_s is None else "none"
             if back is not None and back.dip_s:
                 dip = f"{back.dip_s:.2f} at {100 * (back.dip_share or 0.0):.0f} %"
             rows.append(
@@ -180,7 +182,7 @@ def recovery_table(rounds: Sequence[DrillRound], name: NodeNamer = node_display_
                     _faulted_node_name(one, name),
                     *steps,
                     dip,
-                    count(back.writes_failed) if back else NOTHING,
+                    count(back.writes_failed) if back else UNKNOWN_TEXT,
                 )
             )
     heading = ("round", "recovery of", "responded", "followed", "caught up", "dip", "failed")

@@ -7,12 +7,12 @@ from math import inf
 
 from confman_tui.cluster.elections import Election, ElectionCause
 from confman_tui.results.election_causes import cause_counts_text
-from confman_tui.results.formatting import NOTHING, clock_time, hundredths, node_display_name
+from confman_tui.results.formatting import UNKNOWN_TEXT, clock_time, hundredths, node_display_name
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.tables.model import NO_TABLE, Table
 from confman_tui.results.timeline.run_timeline import Incident, NodeNamer, election_cause_text, incidents_of
 
-STEP_NAMES = {
+PHASE_NAMES = {
     "lost_s": "leader lost",
     "detected_s": "detected",
     "claim_s": "leader named",
@@ -22,25 +22,28 @@ STEP_NAMES = {
     "recover90_s": "90 % rate",
 }
 """The display name of each election phase, keyed by the `Election` field that has its time."""
-STEPS = tuple((field, name) for field, name in STEP_NAMES.items() if field not in ("detected_s", "agree_s"))
+CHARTED_PHASES = tuple((field, name) for field, name in PHASE_NAMES.items() if field not in ("detected_s", "agree_s"))
 """The (`Election` field, display name) of each phase that is drawn in an election's bar chart."""
 
 
 def term_text(election: Election, separator: str = " to ") -> str:
     """Return the term change, such as ``6 to 7``, or only the term if the leader did not change."""
     if election.term_after is None:
-        return NOTHING
+        return UNKNOWN_TEXT
     if election.stalled:
         return str(election.term_after)
     return f"{election.term_before}{separator}{election.term_after}"
 
 
-def step_ends(election: Election) -> dict[int, float]:
-    """Return when each observed phase ended, in seconds from the election's start, keyed by its index in `STEPS`.
-    Earlier phases are capped at the first write, which can be acknowledged before a poll shows the new leader."""
+def phase_end_times(election: Election) -> dict[int, float]:
+    """Return when each observed phase ended, in seconds from the election's start, keyed by its index in
+    `CHARTED_PHASES`. Earlier phases are capped at the first write, which can be acknowledged before a poll shows the
+    new leader."""
     first = inf if election.first_write_s is None else election.first_write_s
-    seen = [(place, end) for place, step in enumerate(STEPS) if (end := getattr(election, step[0])) is not None]
-    return {place: end if STEPS[place] is STEPS[-1] else min(end, first) for place, end in seen}
+    seen = [
+        (place, end) for place, step in enumerate(CHARTED_PHASES) if (end := getattr(election, step[0])) is not None
+    ]
+    return {place: end if CHARTED_PHASES[place] is CHARTED_PHASES[-1] else min(end, first) for place, end in seen}
 
 
 def short_cause(election: Election, name: NodeNamer = node_display_name) -> str:
@@ -52,8 +55,9 @@ def short_cause(election: Election, name: NodeNamer = node_display_name) -> str:
     return f"{name(election.old_leader)} {'gone' if election.cause is ElectionCause.NODE_GONE else 'lost'}"
 
 
-def election_lines(results: Sequence[ScenarioResult], *, if_none: bool = True) -> list[str]:
-    """Return lines with the election counts and each scenario's incidents; with ``if_none``, even if there are none."""
+def election_lines(results: Sequence[ScenarioResult], *, show_empty: bool = True) -> list[str]:
+    """Return lines with the election counts and each scenario's incidents; with ``show_empty``, even if there are
+    none."""
     real = [one for result in results for one in result.elections if not one.stalled]
     # Results of stock Locust (recognized by their unknown key count) have no elections.
     watched = any(result.entries_before >= 0 for result in results)
@@ -61,7 +65,7 @@ def election_lines(results: Sequence[ScenarioResult], *, if_none: bool = True) -
     for result in results:
         began = result.repeats[0].started if result.repeats else result.outcome.started
         lines += [f"  {result.name}, {one.at - began:.2f} s: {one.text}" for one in incidents_of(result)]
-    return lines if if_none or real or len(lines) > watched else []
+    return lines if show_empty or real or len(lines) > watched else []
 
 
 def incidents_table(incidents: Sequence[Incident], run_start: float) -> Table:
@@ -69,15 +73,15 @@ def incidents_table(incidents: Sequence[Incident], run_start: float) -> Table:
 
 
 def elections_table(elections: Sequence[Election], name: NodeNamer = node_display_name) -> Table:
-    fields = {label: field for field, label in STEP_NAMES.items() if field != "detected_s"}
+    fields = {label: field for field, label in PHASE_NAMES.items() if field != "detected_s"}
     rows = [
         (
             *(clock_time(one.origin, "%a %H:%M:%S"), short_cause(one, name)),
             *(name(one.new_leader) + " again" * one.stalled, term_text(one, " → ")),
             *(hundredths(getattr(one, field)) for field in fields.values()),
-            NOTHING if (gap := one.without_writes_s) is None else f"{gap:.2f} ± {one.write_uncertainty_s:.2f}",
+            UNKNOWN_TEXT if (gap := one.without_writes_s) is None else f"{gap:.2f} ± {one.write_uncertainty_s:.2f}",
             hundredths(one.client_stall_s),
-            NOTHING if one.writes_missed is None else f"{one.writes_missed:,.0f}",
+            UNKNOWN_TEXT if one.writes_missed is None else f"{one.writes_missed:,.0f}",
         )
         for one in elections
     ]

@@ -15,7 +15,7 @@ def lane_name(bar: Bar, name: NodeNamer = node_display_name) -> str:
     return one_line(name(bar.lane) if bar.lane.startswith(("http://", "https://")) else bar.lane, 24)
 
 
-def axis_lines(evidence: Evidence, width: int, name: NodeNamer = node_display_name) -> list[tuple[str, bool]]:
+def evidence_chart_lines(evidence: Evidence, width: int, name: NodeNamer = node_display_name) -> list[tuple[str, bool]]:
     """Return (text, is a violation) for each event's row of the chart, followed by the row of the time axis."""
     bars = evidence.bars
     if not bars:
@@ -25,7 +25,7 @@ def axis_lines(evidence: Evidence, width: int, name: NodeNamer = node_display_na
         f"{'✗' if bar.violation else ' '} {lane_name(bar, name):<{lane}}  {one_line(bar.label, 40)}" for bar in bars
     ]
     left = min(max(map(len, heads)), width * 3 // 5)
-    cells, (first, last) = max(_MIN_AXIS_WIDTH, width - left - 2), evidence.span
+    cells, (first, last) = max(_MIN_AXIS_WIDTH, width - left - 2), evidence.time_range
     lines = []
     for head, bar in zip(heads, bars, strict=True):
         start, end = (round((at - first) / ((last - first) or 1) * (cells - 1)) for at in (bar.start, bar.end))

@@ -11,7 +11,7 @@ from confman_tui.results.model import ScenarioResult
 from confman_tui.results.tables.model import Table, Tone
 from confman_tui.results.task_errors import LOCUSTFILE_CHECK as LOCUSTFILE
 
-GLYPHS = {
+STATUS_GLYPHS = {
     FindingStatus.PASSED: "✓",
     FindingStatus.WARNING: "▲",
     FindingStatus.INCONCLUSIVE: "?",
@@ -32,7 +32,7 @@ def finding_lines(results: Sequence[AnyResult]) -> list[str]:
     lines = []
     for whole in findings_of(*results):
         for finding, name in [pair for pair in bad if pair[0].check == whole.check] or [(whole, "")]:
-            lines.append(f"{GLYPHS[finding.status]} {finding_line(finding, name)}")
+            lines.append(f"{STATUS_GLYPHS[finding.status]} {finding_line(finding, name)}")
             if finding.status is FindingStatus.FAILED:
                 shown = _TRACEBACK_LINES if finding.check == LOCUSTFILE else _MAX_EVIDENCE_LINES
                 lines += [f"  {one_line(note, 600)}" for note in finding.evidence.notes[:shown]]
@@ -40,5 +40,5 @@ def finding_lines(results: Sequence[AnyResult]) -> list[str]:
 
 
 def findings_table(findings: Sequence[Finding]) -> Table:
-    rows = [(f"{GLYPHS[one.status]} {one.check}", f"{one.status}: {one.summary}") for one in findings]
+    rows = [(f"{STATUS_GLYPHS[one.status]} {one.check}", f"{one.status}: {one.summary}") for one in findings]
     return Table("Checks", (), rows, texts=2, tones=[_TONES.get(one.status, "warn") for one in findings])

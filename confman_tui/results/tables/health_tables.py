@@ -14,7 +14,7 @@ from confman_tui.cluster.health.model import (
     Severity,
 )
 from confman_tui.cluster.health.record import HealthRecord
-from confman_tui.results.formatting import NOTHING, clock_time, node_display_name, short_seconds, three_digits
+from confman_tui.results.formatting import UNKNOWN_TEXT, clock_time, node_display_name, short_seconds, three_digits
 from confman_tui.results.tables.model import Table, Tone
 from confman_tui.settings.values import format_size
 
@@ -93,7 +93,7 @@ def members_table(health: ClusterHealth, title: str = "") -> Table:
     return Table(
         title,
         tuple(shown),
-        [[cell or NOTHING for cell in row] for row in zip(*shown.values(), strict=True)],
+        [[cell or UNKNOWN_TEXT for cell in row] for row in zip(*shown.values(), strict=True)],
         texts=len(shown.keys() & _TEXT_COLUMNS.keys()),
         tones=[_member_row_tone(member, health) for member in health.members],
         optional_columns=("version", "endpoint", "latency", "term", "fsync p99"),

@@ -8,7 +8,7 @@ from typing import Literal
 
 from confman_tui.results.formatting import one_line, wrap_for_terminal
 
-WIDTH = 100
+MAX_TABLE_WIDTH = 100
 """In terminal columns."""
 
 Tone = Literal["good", "bad", "warn", "plain"]
@@ -53,7 +53,7 @@ class Table:
         cut = f"The first {limit} of {len(self.rows):,} rows." * (len(self.rows) > limit)
         return replace(self, rows=self.rows[:limit], notes=(cut, *self.notes[:limit]))
 
-    def lines(self, width: int = WIDTH) -> list[str]:
+    def lines(self, width: int = MAX_TABLE_WIDTH) -> list[str]:
         """Return aligned heading and rows. If too wide, optional columns are dropped, then the first column is cut."""
         rows = [row for row in (self.heading, *self.rows) if row and self.rows]
         widths = {place: max(map(len, column)) for place, column in enumerate(zip(*rows, strict=True))}
@@ -69,7 +69,7 @@ class Table:
         forms = {place: f"{'<' if place < self.texts else '>'}{size}" for place, size in widths.items()}
         return ["  ".join(f"{one_line(row[at], widths[at]):{forms[at]}}" for at in widths).rstrip() for row in rows]
 
-    def text(self, width: int = WIDTH) -> str:
+    def text(self, width: int = MAX_TABLE_WIDTH) -> str:
         return "\n".join([*self.lines(width), *map(wrap_for_terminal, self.notes)])
 
 

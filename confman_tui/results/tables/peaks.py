@@ -7,10 +7,10 @@ from collections.abc import Sequence
 
 from confman_tui.results.formatting import one_line, rate, three_digits
 from confman_tui.results.model import ScenarioResult
-from confman_tui.settings.scenarios import Scenario, by_name, names
+from confman_tui.settings.scenarios import Scenario, builtin_names, by_name
 
 
-def peak_lines(results: Sequence[ScenarioResult]) -> list[str]:
+def peak_throughput_lines(results: Sequence[ScenarioResult]) -> list[str]:
     unpaced = [
         one for one in results if one.rate is None and (known := _built_in_scenario(one)) and not known.wait_s[1]
     ]
@@ -47,7 +47,7 @@ def _read_write_ratio_lines(results: Sequence[ScenarioResult]) -> list[str]:
 
 
 def _built_in_scenario(result: ScenarioResult) -> Scenario | None:
-    return by_name(result.catalogue_name) if result.catalogue_name in names() else None
+    return by_name(result.catalogue_name) if result.catalogue_name in builtin_names() else None
 
 
 def _user_count_text(result: ScenarioResult) -> str:

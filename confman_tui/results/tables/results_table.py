@@ -8,30 +8,30 @@ from itertools import groupby
 from confman_tui.load.metrics.failure_rows import failure_rows
 from confman_tui.results.formatting import milliseconds, one_line, per_cent, rate, wrap_for_terminal
 from confman_tui.results.model import ScenarioResult
-from confman_tui.results.tables.availability_text import unserved_lines
+from confman_tui.results.tables.availability_text import read_outage_lines
 from confman_tui.results.tables.election_text import election_lines
 from confman_tui.results.tables.findings import finding_lines
-from confman_tui.results.tables.model import WIDTH, Table
+from confman_tui.results.tables.model import MAX_TABLE_WIDTH, Table
 from confman_tui.results.tables.operations import operations_table
-from confman_tui.results.tables.peaks import peak_lines
-from confman_tui.results.tables.run_tables import repeat_statistics_table
-from confman_tui.results.tables.sentences import (
+from confman_tui.results.tables.peaks import peak_throughput_lines
+from confman_tui.results.tables.result_notes import (
     comparison_line,
     first_seconds_line,
     generator_bound_line,
     monitoring_load_line,
-    nodes_notes,
-    payload_note,
-    rate_note,
+    payload_kind_note,
     read_back_note,
+    read_distribution_notes,
     redirect_notes,
     system_caveat_lines,
+    target_rate_note,
     timeout_note,
     unfollowed_redirects_note,
-    unsent_note,
-    unverified_note,
+    unsent_requests_note,
+    unverified_writes_note,
     users_note,
 )
+from confman_tui.results.tables.run_tables import repeat_statistics_table
 from confman_tui.results.thresholds.text import threshold_lines
 
 _HEADING = ("scenario", "requests", "failed", "req/s", "p50 ms", "p95 ms", "p99 ms", "max ms", "keys")
@@ -47,17 +47,19 @@ def results_table(results: Sequence[ScenarioResult], *, verbose: bool = True) ->
         lines = [
             *finding_lines(of_tier),
             *threshold_lines(of_tier),
-            *election_lines(of_tier, if_none=verbose),
-            *unserved_lines(of_tier),
+            *election_lines(of_tier, show_empty=verbose),
+            *read_outage_lines(of_tier),
             *_warnings(of_tier),
-            *_generator_bound_lines(of_tier, each=verbose or len(of_tier) == 1),
+            *_generator_bound_lines(of_tier, line_per_scenario=verbose or len(of_tier) == 1),
             *system_caveat_lines(of_tier, verbose=verbose),
             *(_measurement_notes(of_tier) if verbose else ()),
         ]
         title = [f"tier {one_line(tier, 20)}"] * verbose
         table = [Table("", _HEADING, _rows(of_tier)).text(), *_repeat_statistics_lines(of_tier)]
         blocks.append(
-            "\n".join([*title, *table, *[""] * bool(lines), *(wrap_for_terminal(line, WIDTH) for line in lines)])
+            "\n".join(
+                [*title, *table, *[""] * bool(lines), *(wrap_for_terminal(line, MAX_TABLE_WIDTH) for line in lines)]
+            )
         )
     legends = [_COLUMN_LEGEND] * verbose
     if any(result.outcome.uncorrected is not None for result in results):
@@ -99,19 +101,19 @@ def _warnings(results: Sequence[ScenarioResult]) -> list[str]:
         for result in results
         for text in (
             result.note,
-            unverified_note(result),
+            unverified_writes_note(result),
             timeout_note(result),
             unfollowed_redirects_note(result),
-            unsent_note(result),
+            unsent_requests_note(result),
         )
         if text
     ]
 
 
-def _generator_bound_lines(results: Sequence[ScenarioResult], *, each: bool) -> list[str]:
+def _generator_bound_lines(results: Sequence[ScenarioResult], *, line_per_scenario: bool) -> list[str]:
     """Warn about the scenarios whose throughput was limited by the load generator."""
     bound = [(result.name, result.generator_bound) for result in results if result.generator_bound]
-    if each or not bound:
+    if line_per_scenario or not bound:
         return [f"▲ {generator_bound_line(name, limit)}" for name, limit in bound]
     advice = max((limit for _, limit in bound), key=lambda limit: limit.seconds).advice
     names = ", ".join(name for name, _ in bound)
@@ -119,10 +121,10 @@ def _generator_bound_lines(results: Sequence[ScenarioResult], *, each: bool) -> 
 
 
 def _measurement_notes(results: Sequence[ScenarioResult]) -> list[str]:
-    notes = peak_lines(results)
+    notes = peak_throughput_lines(results)
     for result in results:
-        texts = [users_note(result), payload_note(result), read_back_note(result), rate_note(result)]
-        texts += [*nodes_notes(result), *redirect_notes(result)]
+        texts = [users_note(result), payload_kind_note(result), read_back_note(result), target_rate_note(result)]
+        texts += [*read_distribution_notes(result), *redirect_notes(result)]
         notes += [f"{one_line(result.name, 40)}: {word}" for word in texts if word]
         notes += filter(None, (first_seconds_line(result), comparison_line(result), monitoring_load_line(result)))
     return notes

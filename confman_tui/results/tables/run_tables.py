@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from confman_tui.core.percentiles import nearest_ranks, percentile_is_max
+from confman_tui.core.percentiles import histogram_percentiles, percentile_is_max
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.metrics.failure_rows import failure_rows
 from confman_tui.load.metrics.generator_use import GeneratorUse
 from confman_tui.load.run_model import Cause
 from confman_tui.results.formatting import (
-    NOTHING,
+    UNKNOWN_TEXT,
     count,
     format_target_rate,
     milliseconds,
@@ -22,11 +22,11 @@ from confman_tui.results.formatting import (
 )
 from confman_tui.results.latencies import Latencies
 from confman_tui.results.model import ScenarioResult, ThresholdResult, ThresholdState
-from confman_tui.results.statistics.repeats import runs_of, spreads
-from confman_tui.results.tables.availability_text import unserved_text
+from confman_tui.results.statistics.repeats import repetitions_of, spread_by_metric
+from confman_tui.results.tables.availability_text import read_outage_text
 from confman_tui.results.tables.model import NO_TABLE, Pair, Table, Tone
-from confman_tui.results.tables.sentences import MEASURE_LABELS, READS_LABELS, users_note
-from confman_tui.results.thresholds.text import GLYPHS, threshold_state_text
+from confman_tui.results.tables.result_notes import METRIC_LABELS, READ_TARGET_LABELS, users_note
+from confman_tui.results.thresholds.text import THRESHOLD_GLYPHS, threshold_state_text
 from confman_tui.results.timeline.run_timeline import NodeNamer
 from confman_tui.settings.scenarios import Routing
 from confman_tui.settings.values import format_size
@@ -51,11 +51,11 @@ _PERCENT_GAUGES = ("engine_cpu", "engine_wait", "program_cpu", "machine_cpu")
 _MAX_DETAIL_LINES = 20
 
 
-def format_measure(metric: str, value: float | None) -> str:
+def format_metric(metric: str, value: float | None) -> str:
     return rate(value) if metric == "rps" else milliseconds(value)
 
 
-def run_table(result: ScenarioResult) -> Table:
+def run_overview_table(result: ScenarioResult) -> Table:
     outcome, last = (
         result.outcome,
         "".join(f", {format_target_rate(one.rate)} at the end" for one in result.rate_changes[-1:]),
@@ -66,7 +66,7 @@ def run_table(result: ScenarioResult) -> Table:
         ("scenario", users_note(result)),
         ("users", result.users),
         ("seconds", f"{result.duration_s:.1f}"),
-        ("reads from", result.reads and READS_LABELS[result.reads]),
+        ("reads from", result.reads and READ_TARGET_LABELS[result.reads]),
         ("routing", result.routing is not Routing.HEALTHY and str(result.routing)),
         ("keys at start", count(result.entries_before) if result.entries_before >= 0 else "not known"),
         ("payload", format_size(result.payload_bytes) if result.payload_bytes else "not known"),
@@ -90,7 +90,7 @@ def latency_table(result: ScenarioResult) -> Table:
     columns = {"all": [getattr(outcome, field) for _, _, field in _PERCENTILES]}
     for name, text in (("reads", outcome.read_histogram), ("writes", outcome.write_histogram)):
         if outcome.reads_ok and outcome.writes_ok and (buckets := Latencies.read(text).buckets):
-            columns[name] = list(nearest_ranks(buckets, [percent for _, percent, _ in _PERCENTILES]))
+            columns[name] = list(histogram_percentiles(buckets, [percent for _, percent, _ in _PERCENTILES]))
     notes = []
     if outcome.uncorrected is not None:
         columns["uncorrected"] = [getattr(outcome.uncorrected, field) for _, _, field in _PERCENTILES]
@@ -102,15 +102,15 @@ def latency_table(result: ScenarioResult) -> Table:
     return Table("Latency in ms", ("", *columns), rows, notes)
 
 
-def first_seconds_table(result: ScenarioResult) -> Table:
+def warmup_comparison_table(result: ScenarioResult) -> Table:
     first = result.outcome.opening
     if first is None:
         return NO_TABLE
     rows = [
         (
-            MEASURE_LABELS[name],
-            format_measure(name, getattr(first, name)),
-            format_measure(name, getattr(first, f"rest_{name}")),
+            METRIC_LABELS[name],
+            format_metric(name, getattr(first, name)),
+            format_metric(name, getattr(first, f"rest_{name}")),
         )
         for name in ("rps", "p50_us", "p99_us")
     ]
@@ -121,10 +121,10 @@ def first_seconds_table(result: ScenarioResult) -> Table:
 def repeats_table(result: ScenarioResult) -> Table:
     rows = [
         (f"run {run.number}{' (stopped)' * run.stopped_early}", *cells, count(run.failures))
-        for run in runs_of(result)
-        for cells in [[format_measure(name, getattr(run, name)) for name in MEASURE_LABELS]]
+        for run in repetitions_of(result)
+        for cells in [[format_metric(name, getattr(run, name)) for name in METRIC_LABELS]]
     ]
-    heading = ("", *MEASURE_LABELS.values(), "failed")
+    heading = ("", *METRIC_LABELS.values(), "failed")
     return (
         Table("Repeated runs", heading, rows, optional_columns=("p95 ms", "max ms", "p50 ms"))
         if len(rows) > 1
@@ -134,14 +134,14 @@ def repeats_table(result: ScenarioResult) -> Table:
 
 def repeat_statistics_table(result: ScenarioResult) -> Table:
     rows, runs = [], 0
-    for name, one in spreads(result).items():
-        cells = [format_measure(name, value) for value in (one.median, one.min, one.max, one.mad, one.mean)]
+    for name, one in spread_by_metric(result).items():
+        cells = [format_metric(name, value) for value in (one.median, one.min, one.max, one.mad, one.mean)]
         within = (
-            NOTHING
+            UNKNOWN_TEXT
             if one.ci95_low is None
-            else f"{format_measure(name, one.ci95_low)} … {format_measure(name, one.ci95_high)}"
+            else f"{format_metric(name, one.ci95_low)} … {format_metric(name, one.ci95_high)}"
         )
-        rows.append((f"  {MEASURE_LABELS[name]}", *cells, within, confidence_margin_text(result, name)))
+        rows.append((f"  {METRIC_LABELS[name]}", *cells, within, confidence_margin_text(result, name)))
         runs = runs or one.runs
     heading = (f"{result.name}, {runs} runs", "median", "min", "max", "mad", "mean", "95 % confidence", "±")
     return Table("Spread", heading, rows, optional_columns=("mad", "mean", "±", "min", "max"))
@@ -149,8 +149,8 @@ def repeat_statistics_table(result: ScenarioResult) -> Table:
 
 def confidence_margin_text(result: ScenarioResult, metric: str) -> str:
     """Format half of a metric's confidence interval as a percentage of its mean."""
-    one = spreads(result).get(metric)
-    return f"{(one.ci95_high / one.mean - 1) * 100:.1f} %" if one and one.ci95_high and one.mean else NOTHING
+    one = spread_by_metric(result).get(metric)
+    return f"{(one.ci95_high / one.mean - 1) * 100:.1f} %" if one and one.ci95_high and one.mean else UNKNOWN_TEXT
 
 
 def failures_table(failed: Mapping[Cause, int], errors: Mapping[str, int], requests: int) -> Table:
@@ -171,7 +171,7 @@ def nodes_table(result: ScenarioResult, name: NodeNamer = node_display_name) -> 
         for one in outcome.by_node
         for latencies in [map(milliseconds, (one.p50_us, one.p99_us))]
     ]
-    notes = [f"{name(one.node)} {label}" for one in result.availability if (label := unserved_text(one))]
+    notes = [f"{name(one.node)} {label}" for one in result.availability if (label := read_outage_text(one))]
     notes += ["A request that was redirected counts for the node that it was sent to first."] * bool(outcome.redirected)
     heading = ("node", "reads", "writes", "failed", "req/s", "p50 ms", "p99 ms")
     return Table("Requests per node", heading, rows, notes, optional_columns=("p50 ms", "req/s"))
@@ -187,9 +187,10 @@ def thresholds_table(thresholds: Sequence[tuple[str, ThresholdResult]]) -> Table
     """Tabulate (series step label, threshold) pairs, failed thresholds first."""
     ordered = sorted(thresholds, key=lambda pair: not pair[1].failed)
     rows = [
-        (f"{GLYPHS[one.state]} {one.expression} {step}".rstrip(), threshold_state_text(one)) for step, one in ordered
+        (f"{THRESHOLD_GLYPHS[one.state]} {one.expression} {step}".rstrip(), threshold_state_text(one))
+        for step, one in ordered
     ]
-    tones: dict[ThresholdState, Tone] = {ThresholdState.HELD: "good", ThresholdState.OPEN: "plain"}
+    tones: dict[ThresholdState, Tone] = {ThresholdState.PASSED: "good", ThresholdState.PENDING: "plain"}
     return Table("Thresholds", (), rows, texts=2, tones=[tones.get(one.state, "bad") for _, one in ordered])
 
 

@@ -10,13 +10,13 @@ from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
 from confman_tui.results.model import RunSeries, SeriesKind
 from confman_tui.results.statistics.curve import MIN_KNEE_POINTS, LinearFit
 from confman_tui.results.statistics.noise import difference
-from confman_tui.results.statistics.repeats import median_of, runs_of, values_of
+from confman_tui.results.statistics.repeats import median_of, repetitions_of, values_of
 from confman_tui.results.statistics.series_shape import knee_of, median_rps, slope_of, usable_points
 from confman_tui.results.tables.findings import finding_lines
 from confman_tui.results.tables.model import Table
 from confman_tui.results.tables.rate_table import highest_sustained_rate_summary, trials_table
+from confman_tui.results.tables.result_notes import system_caveat_lines
 from confman_tui.results.tables.run_tables import confidence_margin_text
-from confman_tui.results.tables.sentences import system_caveat_lines
 from confman_tui.results.thresholds.text import threshold_line
 from confman_tui.results.verdict import STOPPED_EARLY
 from confman_tui.settings.values import format_size
@@ -35,13 +35,13 @@ def step_value_text(kind: SeriesKind, value: int) -> str:
     return f"{value:,} {one if value == 1 else many}"
 
 
-def series_metric_texts(series: RunSeries) -> list[str]:
-    return [metric.text for metric in series_metrics(series)]
+def series_headline_texts(series: RunSeries) -> list[str]:
+    return [metric.text for metric in series_headline_metrics(series)]
 
 
-def series_metrics(series: RunSeries) -> list[HeadlineMetric]:
+def series_headline_metrics(series: RunSeries) -> list[HeadlineMetric]:
     if series.capacity is not None:
-        return [HeadlineMetric(HeadlineTopic.CAPACITY, series.capacity.sentence, series.capacity.short_sentence)]
+        return [HeadlineMetric(HeadlineTopic.CAPACITY, series.capacity.result_text, series.capacity.short_result_text)]
     if series.kind is SeriesKind.RATE:
         return [highest_sustained_rate_summary(series)]
     if series.kind is SeriesKind.ENTRIES:
@@ -134,9 +134,9 @@ def series_table(series: RunSeries, *, verbose: bool = True) -> str:
         blocks.append(steps_table(series, name).text() or "nothing was measured")
     results = [result for point in series.points for result in point.results]
     if series.capacity is not None:
-        last = (*finding_lines(results), *series.capacity.unmet, *series_metric_texts(series))
+        last = (*finding_lines(results), *series.capacity.unmet, *series_headline_texts(series))
         return "\n".join([*blocks, *map(wrap_for_terminal, last)])
-    lines = [*series_metric_texts(series), *insignificant_change_lines(series), *finding_lines(results)]
+    lines = [*series_headline_texts(series), *insignificant_change_lines(series), *finding_lines(results)]
     for point in series.points:
         for result in point.results:
             # "stopped early" is shown in the row and below
@@ -177,7 +177,7 @@ def steps_table(series: RunSeries, scenario: str) -> Table:
         counts = {SeriesKind.ENTRIES: result.entries_before, SeriesKind.USERS: point.value}  # the heading has the unit
         value = f"{counts[series.kind]:,}" if series.kind in counts else step_value_text(series.kind, point.value)
         mark = " ◀ knee" if point is knee else " (stopped)" if result.outcome.stopped_early else ""
-        failures = sum(run.failures for run in runs_of(result))
+        failures = sum(run.failures for run in repetitions_of(result))
         rows.append(
             (
                 value + mark,

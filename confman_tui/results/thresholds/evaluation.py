@@ -10,7 +10,7 @@ from typing import Protocol
 
 from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.cluster.elections import Election, ElectionCause
-from confman_tui.core.percentiles import nearest_ranks, percentile
+from confman_tui.core.percentiles import histogram_percentiles, percentile
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.metrics.histogram import decode_buckets
 from confman_tui.load.run_model import merged_latencies
@@ -26,7 +26,7 @@ from confman_tui.results.thresholds.metrics import (
     Selection,
 )
 
-_SEVERITY = {ThresholdState.HELD: 0, ThresholdState.OPEN: 1, ThresholdState.UNKNOWN: 2, ThresholdState.BROKEN: 3}
+_SEVERITY = {ThresholdState.PASSED: 0, ThresholdState.PENDING: 1, ThresholdState.UNKNOWN: 2, ThresholdState.FAILED: 3}
 _REQUEST_NOUNS: dict[Selection, str] = {
     RequestGroup.READS: "read",
     RequestGroup.WRITES: "write",
@@ -44,7 +44,9 @@ def check_value(threshold: Threshold, value: float | None, why: str = "") -> Thr
     """Check a value against the threshold. If the value is None, the result is unknown, with the reason ``why``."""
     if value is None:
         return threshold_result(threshold, ThresholdState.UNKNOWN, None, why)
-    return threshold_result(threshold, ThresholdState.HELD if threshold.passes(value) else ThresholdState.BROKEN, value)
+    return threshold_result(
+        threshold, ThresholdState.PASSED if threshold.passes(value) else ThresholdState.FAILED, value
+    )
 
 
 class RequestStatistics(Protocol):
@@ -92,7 +94,7 @@ class _FinishedRunStatistics:
         if (known := self._saved_percentiles.get(percent)) is not None:
             return float(known)
         slots = _merged_buckets(self._histograms)
-        return min(float(nearest_ranks(slots, [percent])[0]), self._max_latency_us) if slots else None
+        return min(float(histogram_percentiles(slots, [percent])[0]), self._max_latency_us) if slots else None
 
 
 @lru_cache(maxsize=8)
@@ -105,16 +107,16 @@ def check_against_result(threshold: Threshold, result: ScenarioResult) -> Thresh
     if threshold.window_s is not None:
         return check_value(threshold, None, "windows are only checked during a run")
     outcome, watch, family = result.outcome, result.watch, threshold.definition.family
-    if family is Family.VERDICT:
+    if family is Family.WRITE_VERIFICATION:
         return check_value(threshold, *_verification_value(threshold, result.verification))
     if family is Family.STALE_READS:
         return check_value(threshold, *_stale_reads_value(threshold, result.reads_verdict))
-    if family is Family.STALL:
+    if family is Family.CLIENT_STALL:
         return check_value(
             threshold, outcome.client_stall_s if outcome.requests else None, "client stall was not measured"
         )
     wrote = outcome.writes_ok + outcome.writes_failed > 0 and not outcome.named  # a locustfile's are not recorded
-    if family is Family.OUTAGES and not wrote and watch is not None and watch.pace.probe_s == 0.0:
+    if family is Family.WRITE_DOWNTIME and not wrote and watch is not None and watch.pace.probe_s == 0.0:
         return check_value(
             threshold,
             None,
@@ -149,8 +151,8 @@ def threshold_value(
     match threshold.definition.family:
         case Family.LATENCY | Family.FAILURES if requests is not None:
             return _request_value(threshold, requests)
-        case Family.OUTAGES:
-            return aggregate(outages, threshold.aggregation, threshold.rank) or 0.0
+        case Family.WRITE_DOWNTIME:
+            return aggregate(outages, threshold.aggregation, threshold.as_percentile) or 0.0
         case Family.ELECTIONS:
             return election_value(threshold, elections)
         case Family.SCHEDULE:
@@ -172,7 +174,7 @@ def _request_value(threshold: Threshold, requests: RequestStatistics) -> float |
         return ok / requests.seconds if began and requests.seconds > 0 else None
     if not ok:
         return None
-    return requests.mean() if threshold.rank is None else requests.percentile(threshold.rank)
+    return requests.mean() if threshold.as_percentile is None else requests.percentile(threshold.as_percentile)
 
 
 def aggregate(values: Sequence[float], aggregation: str, percent: float | None) -> float | None:
@@ -198,7 +200,7 @@ def election_value(threshold: Threshold, elections: Sequence[Election]) -> float
     if not threshold.definition.field:
         return float(len(known))
     steps = [value for one in known if (value := getattr(one, threshold.definition.field)) is not None]
-    return aggregate(steps, threshold.aggregation, threshold.rank)
+    return aggregate(steps, threshold.aggregation, threshold.as_percentile)
 
 
 def _verification_value(threshold: Threshold, verified: Verification | None) -> tuple[float | None, str]:
@@ -222,7 +224,9 @@ def _stale_reads_value(threshold: Threshold, verdict: ReadsVerdict | None) -> tu
     return float(verdict.stale) if threshold.aggregation == "count" else verdict.oldest_s or 0.0, ""
 
 
-def worst(earlier: Sequence[ThresholdResult], latest: Sequence[ThresholdResult]) -> tuple[ThresholdResult, ...]:
+def merge_worst_results(
+    earlier: Sequence[ThresholdResult], latest: Sequence[ThresholdResult]
+) -> tuple[ThresholdResult, ...]:
     """Combine the threshold results of two repeats, so that a failure in either counts."""
     known = {one.expression: one for one in earlier}
     latest_names = {one.expression for one in latest}
@@ -254,7 +258,9 @@ def recheck_verification(before: Sequence[ThresholdResult], verification: Verifi
         except ThresholdError:  # from a file of another version
             thresholds.append(known)
             continue
-        if demanded.definition.family is Family.VERDICT:
-            known = worst([known], [check_value(demanded, *_verification_value(demanded, verification))])[0]
+        if demanded.definition.family is Family.WRITE_VERIFICATION:
+            known = merge_worst_results([known], [check_value(demanded, *_verification_value(demanded, verification))])[
+                0
+            ]
         thresholds.append(known)
     return tuple(thresholds)

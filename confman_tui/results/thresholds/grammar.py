@@ -24,7 +24,7 @@ from dataclasses import dataclass, replace
 from decimal import Decimal
 
 from confman_tui.results.model import Unit
-from confman_tui.results.thresholds.metrics import BY_NAME, PERCENTILE, Metric, NamedRequests
+from confman_tui.results.thresholds.metrics import METRICS_BY_NAME, PERCENTILE, Metric, NamedRequests
 from confman_tui.settings import scenarios
 from confman_tui.settings import values as numbers
 from confman_tui.settings.values import closest, quote_input
@@ -102,13 +102,13 @@ class Threshold:
     @property
     def definition(self) -> Metric:
         return (
-            replace(BY_NAME[self.metric], selection=NamedRequests(self.request))
+            replace(METRICS_BY_NAME[self.metric], selection=NamedRequests(self.request))
             if self.request
-            else BY_NAME[self.metric]
+            else METRICS_BY_NAME[self.metric]
         )
 
     @property
-    def rank(self) -> float | None:
+    def as_percentile(self) -> float | None:
         """The aggregation as a percentile (0 for ``min``); None if it is not one."""
         return {"min": 0.0, "med": 50.0, "max": 100.0}.get(self.aggregation, self.percent)
 
@@ -149,7 +149,7 @@ class _Parser:
         self._position = 0
 
     def parse_threshold(self) -> Threshold:
-        scenario = self._scenario()
+        scenario = self._parse_scenario()
         metric, aggregation, percent = self._parse_metric_and_aggregation()
         window_s = self._parse_window_seconds(metric)
         sign = self._parse_operator()
@@ -187,7 +187,7 @@ class _Parser:
         self._position += len(found)
         return found
 
-    def _scenario(self) -> str | None:
+    def _parse_scenario(self) -> str | None:
         self._skip_spaces()
         at = self._position
         match = _SCENARIO_RE.match(self._text, at)
@@ -200,7 +200,7 @@ class _Parser:
         if not is_built_in_scenario(name) and scenarios.name_with_users(name, 1) not in {
             scenarios.name_with_users(one, 1) for one in self._workloads
         }:
-            known = (*scenarios.names(), scenarios.DRILL_NAME, ALL_SCENARIOS, *self._workloads)
+            known = (*scenarios.builtin_names(), scenarios.DRILL_NAME, ALL_SCENARIOS, *self._workloads)
             raise self._error(f"there is no such scenario; {_did_you_mean_text(name, known)}", at)
         return name
 
@@ -222,15 +222,17 @@ class _Parser:
         aggregation, at = words.pop()
         name = ".".join(word for word, _ in words)
         if not name:
-            if aggregation in BY_NAME:
-                allowed = ", ".join(BY_NAME[aggregation].shown_aggregations)
+            if aggregation in METRICS_BY_NAME:
+                allowed = ", ".join(METRICS_BY_NAME[aggregation].aggregation_labels)
                 raise self._error(f"{aggregation} needs an aggregation after a dot: one of {allowed}")
-            raise self._error(f"it must follow a metric and a dot; {_did_you_mean_text('', BY_NAME)}", start)
-        metric = BY_NAME.get(name)
+            raise self._error(f"it must follow a metric and a dot; {_did_you_mean_text('', METRICS_BY_NAME)}", start)
+        metric = METRICS_BY_NAME.get(name)
         if metric is None:
-            raise self._error(f"there is no metric {quote_input(name)}; {_did_you_mean_text(name, BY_NAME)}", start)
+            raise self._error(
+                f"there is no metric {quote_input(name)}; {_did_you_mean_text(name, METRICS_BY_NAME)}", start
+            )
         if aggregation not in metric.units:
-            known = metric.shown_aggregations
+            known = metric.aggregation_labels
             raise self._error(f"{name} has no {quote_input(aggregation)}; {_did_you_mean_text(aggregation, known)}", at)
         percent = self._parse_percentile() if aggregation == PERCENTILE else None
         return metric, aggregation, percent
@@ -262,7 +264,7 @@ class _Parser:
         if not self._take("["):
             return None
         if not metric.supports_windows:
-            with_windows = ", ".join(known.name for known in BY_NAME.values() if known.supports_windows)
+            with_windows = ", ".join(known.name for known in METRICS_BY_NAME.values() if known.supports_windows)
             raise self._error(f"{metric.name} has no windows; these have: {with_windows}", at)
         match = re.compile(r"([0-9]{1,4}) *s *\]").match(self._text, self._position)
         if match is None or not 1 <= int(match[1]) <= MAX_WINDOW_S:
@@ -319,7 +321,9 @@ def is_built_in_scenario(name: str) -> bool:
     if name == scenarios.DRILL_NAME:
         return True
     users = re.search(r"-([1-9][0-9]{0,5})u$", name)
-    return users is not None and any(scenarios.name_with_users(one, int(users[1])) == name for one in scenarios.names())
+    return users is not None and any(
+        scenarios.name_with_users(one, int(users[1])) == name for one in scenarios.builtin_names()
+    )
 
 
 def _did_you_mean_text(word: str, known: Iterable[str]) -> str:

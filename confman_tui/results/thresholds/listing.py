@@ -34,7 +34,7 @@ def help_text() -> str:
     lines.append(f"{'metric':<{name_width}}  meaning; aggregations ([N s]: windows allowed)")
     for metric in METRICS:
         window = " [N s]" if metric.supports_windows else ""
-        text = f"{metric.description}; {', '.join(metric.shown_aggregations)}{window}"
+        text = f"{metric.description}; {', '.join(metric.aggregation_labels)}{window}"
         first, *more = wrap(text, _WIDTH - name_width - 2)
         lines += [f"{metric.name:<{name_width}}  {first}", *(" " * (name_width + 2) + line for line in more)]
     return "\n".join(lines)

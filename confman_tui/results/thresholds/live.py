@@ -29,8 +29,8 @@ _MONOTONIC_AGGREGATIONS = frozenset({"count", "total", "max", *ELECTION_CAUSES})
 class _WindowTally:
     """Counts the complete sliding windows of one threshold that were checked, had no data, or failed."""
 
-    full: int = 0
-    empty: int = 0
+    checked: int = 0
+    without_data: int = 0
     failed: int = 0
     first_failure_s: float = 0.0
     """The end of the first failed window, in seconds from the run's start."""
@@ -38,9 +38,9 @@ class _WindowTally:
     """The value of the window that was furthest in the failing direction."""
 
     def add(self, threshold: Threshold, value: float | None, at_s: float) -> None:
-        self.full += 1
+        self.checked += 1
         if value is None:
-            self.empty += 1
+            self.without_data += 1
             return
         passes = threshold.passes(value)
         if not passes:
@@ -56,9 +56,8 @@ class _WindowTally:
 
     @property
     def failure_text(self) -> str:
-        return (
-            f"in {self.failed} of {self.full} window{'s' * (self.full != 1)}, first after {self.first_failure_s:.0f} s"
-        )
+        windows = "window" if self.checked == 1 else "windows"
+        return f"in {self.failed} of {self.checked} {windows}, first after {self.first_failure_s:.0f} s"
 
 
 @dataclass(slots=True)
@@ -67,7 +66,7 @@ class _ThresholdTracker:
     requests: RequestWindow | None
     """The statistics of the selected requests; None if the threshold is not about requests."""
     windows: _WindowTally = field(default_factory=_WindowTally)
-    current: ThresholdResult | None = None
+    latest_result: ThresholdResult | None = None
     aborted: ThresholdResult | None = None
     """The result at the moment when the threshold aborted the run."""
     has_failed: bool = False
@@ -91,8 +90,10 @@ class LiveThresholds:
         ]
 
     @property
-    def current(self) -> tuple[ThresholdResult, ...]:
-        return tuple(one.current or threshold_result(one.threshold, ThresholdState.OPEN) for one in self._trackers)
+    def current_results(self) -> tuple[ThresholdResult, ...]:
+        return tuple(
+            one.latest_result or threshold_result(one.threshold, ThresholdState.PENDING) for one in self._trackers
+        )
 
     def add_sample(
         self, sample: SecondSample, outages: Sequence[float], elections: Sequence[Election]
@@ -110,25 +111,33 @@ class LiveThresholds:
             threshold = one.threshold
             if threshold.window_s is not None:
                 if whole[threshold.definition.selection, threshold.window_s]:
-                    one.current = self._check_window(one)
+                    one.latest_result = self._check_window(one)
             else:
-                one.current = self._check_whole_run(one, sample, outages, elections)
-            if one.current is not None and one.current.state is ThresholdState.BROKEN and not one.has_failed:
+                one.latest_result = self._check_whole_run(one, sample, outages, elections)
+            if (
+                one.latest_result is not None
+                and one.latest_result.state is ThresholdState.FAILED
+                and not one.has_failed
+            ):
                 one.has_failed = True
-                news.append(one.current)
+                news.append(one.latest_result)
         return tuple(news)
 
-    def abort(self) -> ThresholdResult | None:
+    def take_aborting_result(self) -> ThresholdResult | None:
         """Return the first failed threshold that aborts the run; None if none failed, and on later calls."""
         if any(one.aborted for one in self._trackers):
             return None
         for one in self._trackers:
-            if one.threshold.abort and one.current is not None and one.current.state is ThresholdState.BROKEN:
-                one.aborted = replace(one.current, aborted=True)
+            if (
+                one.threshold.abort
+                and one.latest_result is not None
+                and one.latest_result.state is ThresholdState.FAILED
+            ):
+                one.aborted = replace(one.latest_result, aborted=True)
                 return one.aborted
         return None
 
-    def final(self, result: ScenarioResult) -> tuple[ThresholdResult, ...]:
+    def final_results(self, result: ScenarioResult) -> tuple[ThresholdResult, ...]:
         ended = []
         for one in self._trackers:
             last = (
@@ -141,7 +150,7 @@ class LiveThresholds:
                 last = check_value(one.threshold, None, f"there was no request named {named}")
             if one.aborted is not None:
                 # a threshold that ended the run stays failed, whatever the last requests do to its value
-                broken = last if last.state is ThresholdState.BROKEN else one.aborted
+                broken = last if last.state is ThresholdState.FAILED else one.aborted
                 last = replace(broken, aborted=True)
             ended.append(last)
         return tuple(ended)
@@ -152,7 +161,7 @@ class LiveThresholds:
         threshold, stretch = tracker.threshold, tracker.requests
         assert stretch is not None
         if not stretch.filled:
-            return threshold_result(threshold, ThresholdState.OPEN)
+            return threshold_result(threshold, ThresholdState.PENDING)
         value = threshold_value(threshold, stretch)
         tracker.windows.add(threshold, value, self._seconds)
         if tracker.windows.failed:
@@ -162,20 +171,20 @@ class LiveThresholds:
                 if value is None
                 else f"now {format_threshold_value(value, threshold.measured_in, threshold.limit)}, "
             )
-            return threshold_result(threshold, ThresholdState.BROKEN, worst, now_text + tracker.windows.failure_text)
+            return threshold_result(threshold, ThresholdState.FAILED, worst, now_text + tracker.windows.failure_text)
         if value is None:
-            return threshold_result(threshold, ThresholdState.OPEN)
+            return threshold_result(threshold, ThresholdState.PENDING)
         return check_value(threshold, value)
 
     def _final_windowed_result(self, tracker: _ThresholdTracker) -> ThresholdResult:
         threshold, windows = tracker.threshold, tracker.windows
         if windows.failed:
-            return threshold_result(threshold, ThresholdState.BROKEN, windows.worst, windows.failure_text)
+            return threshold_result(threshold, ThresholdState.FAILED, windows.worst, windows.failure_text)
         why = ""
-        if not windows.full:
+        if not windows.checked:
             why = f"no window was full, the run lasted {self._seconds:.1f} s"
-        elif windows.empty:
-            why = f"nothing to check in {windows.empty} of {windows.full} windows"
+        elif windows.without_data:
+            why = f"nothing to check in {windows.without_data} of {windows.checked} windows"
         return check_value(threshold, windows.worst if not why else None, why)
 
     def _check_whole_run(
@@ -185,10 +194,10 @@ class LiveThresholds:
         value = threshold_value(
             threshold, tracker.requests, outages, elections, sample.not_started, self._max_send_delay_s
         )
-        if threshold.definition.family is Family.STALL:
+        if threshold.definition.family is Family.CLIENT_STALL:
             value = self._longest_client_stall_s
         if value is None or not self._can_check_yet(threshold, value):
-            return threshold_result(threshold, ThresholdState.OPEN, value)
+            return threshold_result(threshold, ThresholdState.PENDING, value)
         return check_value(threshold, value)
 
     def _can_check_yet(self, threshold: Threshold, value: float) -> bool:

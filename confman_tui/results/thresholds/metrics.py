@@ -62,11 +62,11 @@ class Family(Enum):
 
     LATENCY = "latency"
     FAILURES = "failures"
-    OUTAGES = "outages"
-    STALL = "stall"
+    WRITE_DOWNTIME = "outages"
+    CLIENT_STALL = "stall"
     """The longest time that one user went without a successful request."""
     ELECTIONS = "elections"
-    VERDICT = "verdict"
+    WRITE_VERIFICATION = "verdict"
     """Known only after the run."""
     STALE_READS = "stale reads"
     """The check of reads (``--check-reads``); known after the run."""
@@ -91,7 +91,7 @@ class Metric:
         return self.family in (Family.LATENCY, Family.FAILURES)
 
     @property
-    def shown_aggregations(self) -> tuple[str, ...]:
+    def aggregation_labels(self) -> tuple[str, ...]:
         return tuple("p(N)" if word == PERCENTILE else word for word in self.units)
 
 
@@ -115,7 +115,7 @@ def _election_phase_metric(name: str, field: str, description: str) -> Metric:
 
 
 def _write_verification_metric(name: str, field: str, description: str) -> Metric:
-    return Metric(name, description, Family.VERDICT, RequestGroup.WRITES, {"count": Unit.COUNT}, field)
+    return Metric(name, description, Family.WRITE_VERIFICATION, RequestGroup.WRITES, {"count": Unit.COUNT}, field)
 
 
 METRICS: tuple[Metric, ...] = (
@@ -128,14 +128,14 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "unavailable",
         "write downtime: periods with no acknowledged write (0 s if none)",
-        Family.OUTAGES,
+        Family.WRITE_DOWNTIME,
         RequestGroup.ALL,
         _units_by_aggregation(Unit.SECONDS, total=Unit.SECONDS, count=Unit.COUNT),
     ),
     Metric(
         "stall",
         "client stall: the longest that one user went without a success",
-        Family.STALL,
+        Family.CLIENT_STALL,
         RequestGroup.ALL,
         {"max": Unit.SECONDS},
     ),
@@ -181,6 +181,6 @@ METRICS: tuple[Metric, ...] = (
     *(_latency_metric(kind.value, kind, f"successful {kind} requests") for kind in OperationKind),
     *(_failure_metric(f"{kind}.failures", kind, f"failed {kind} requests") for kind in OperationKind),
 )
-BY_NAME: dict[str, Metric] = {metric.name: metric for metric in METRICS}
+METRICS_BY_NAME: dict[str, Metric] = {metric.name: metric for metric in METRICS}
 ALWAYS_KNOWN_COUNTS = frozenset({"unknown", "acknowledged"})
 """Verification fields that are known even if the check was inconclusive."""

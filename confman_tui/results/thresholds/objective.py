@@ -15,7 +15,7 @@ from confman_tui.results.thresholds.metrics import Family, operation_kinds_of
 from confman_tui.results.thresholds.text import current_value_text, format_threshold_value, threshold_failure_text
 from confman_tui.settings.scenarios import Scenario
 
-DEFAULT_LATENCY = "requests.p(99)<50ms"
+DEFAULT_LATENCY_THRESHOLD = "requests.p(99)<50ms"
 DEFAULT_FAILURE_THRESHOLD = "failures.rate<0.1%"
 _NO_ELECTION_THRESHOLD = "elections.count==0 abort"
 MAX_BACKLOG_SHARE = 0.03
@@ -30,7 +30,7 @@ class Objective:
 
     thresholds: tuple[Threshold, ...]
     """Checked in each trial; the first is the latency threshold."""
-    required: tuple[Threshold, ...]
+    throughput_thresholds: tuple[Threshold, ...]
     """Thresholds such as ``write.rps>1000``, which are checked only once, at the highest sustained rate."""
     text: str
     """The requirements as shown to the user, such as ``p99 < 50 ms``."""
@@ -39,28 +39,28 @@ class Objective:
     def of(cls, thresholds: Iterable[Threshold], scenario: Scenario, step_s: float) -> Objective:
         """Build the objective from the scenario's thresholds, with defaults for latency and failures. Raises UsageError
         for a sliding window on throughput, or longer than a trial's ``step_s`` seconds."""
-        given = [replace(one, scenario=None) for one in thresholds if applies(one, scenario)]
+        given = [replace(one, scenario=None) for one in thresholds if applies_to_trials(one, scenario)]
         for one in given:
             if one.window_s is not None and (one.window_s > step_s or _is_throughput(one)):
                 why = "is not possible on throughput" if _is_throughput(one) else "must be no longer than --step"
                 raise UsageError(f"--threshold '{one}': in a capacity search, a window {why}")
         each = sorted((one for one in given if not _is_throughput(one)), key=lambda one: not _is_latency(one))
         if not any(map(_is_latency, each)):
-            each.insert(0, parse(DEFAULT_LATENCY))
+            each.insert(0, parse(DEFAULT_LATENCY_THRESHOLD))
         text = " and ".join(_requirement_text(one, scenario) for one in each)
         if not any(one.definition.family is Family.FAILURES and _covers_all_operations(one, scenario) for one in each):
             each.append(parse(DEFAULT_FAILURE_THRESHOLD))
         return cls((*each, parse(_NO_ELECTION_THRESHOLD)), tuple(filter(_is_throughput, given)), text)
 
     @property
-    def latency_s(self) -> float:
+    def latency_limit_s(self) -> float:
         return self.thresholds[0].limit / 1e6
 
-    def unmet(self, best: ScenarioResult) -> tuple[str, ...]:
+    def throughput_failures(self, best: ScenarioResult) -> tuple[str, ...]:
         """Return a message for each throughput threshold that the ``best`` trial fails."""
         return tuple(
             threshold_failure_text(result)
-            for one in self.required
+            for one in self.throughput_thresholds
             if (result := check_against_result(one, best)).failed
         )
 
@@ -82,7 +82,7 @@ class Objective:
         ]
         if not (failed or behind):
             return Trial(rate, TrialOutcome.SUSTAINED)
-        if rate * idle_s > _MAX_BUSY_CONNECTIONS_SHARE * result.users and idle_s < self.latency_s:
+        if rate * idle_s > _MAX_BUSY_CONNECTIONS_SHARE * result.users and idle_s < self.latency_limit_s:
             return Trial(rate, TrialOutcome.GENERATOR, f"{result.users} connections were too few: try more --users")
         if _generator_was_busy(result) or (not behind and self._event_loop_lag_explains_latency(result)):
             return Trial(rate, TrialOutcome.GENERATOR, f"the generator was the limit: try {_workers_advice(result)}")
@@ -90,7 +90,7 @@ class Objective:
 
     def _event_loop_lag_explains_latency(self, result: ScenarioResult) -> bool:
         lag = result.generator.gauges.get("hub_lag_ms") if result.generator is not None else None
-        if lag is None or lag.max / 1000 < self.latency_s / 2:
+        if lag is None or lag.max / 1000 < self.latency_limit_s / 2:
             return False
         return all(
             one.unit is Unit.MICROSECONDS and one.value is not None and one.value - lag.max * 1000 < one.limit
@@ -99,7 +99,7 @@ class Objective:
         )
 
 
-def applies(threshold: Threshold, scenario: Scenario) -> bool:
+def applies_to_trials(threshold: Threshold, scenario: Scenario) -> bool:
     """Return whether a threshold can be checked in the scenario's trials; thresholds on election timings can't."""
     metric = threshold.definition
     has_requests = not operation_kinds_of(metric.selection).isdisjoint(scenario.workload.mix)

@@ -31,7 +31,7 @@ class RequestWindow:
         """Whether the samples span the whole window."""
         self._selection = selection
         self._window_s = window_s
-        self._wanted_percentiles = sorted({one.rank for one in thresholds if one.rank is not None})
+        self._wanted_percentiles = sorted({one.as_percentile for one in thresholds if one.as_percentile is not None})
         self._needs_mean = any(one.aggregation == "avg" for one in thresholds)
         self._whole_run_latencies, self._window_latencies = LatencyCounts(), _WindowCounts()
         self._samples: deque[SecondSample] = deque()

@@ -7,9 +7,9 @@ from collections.abc import Iterable, Sequence
 from confman_tui.core.errors import UsageError
 from confman_tui.results.thresholds.grammar import Threshold, ThresholdError, parse
 from confman_tui.results.thresholds.metrics import Family, RequestGroup, operation_kinds_of
-from confman_tui.results.thresholds.objective import applies
+from confman_tui.results.thresholds.objective import applies_to_trials
 from confman_tui.settings import Rank, ResolvedSettings, Settings
-from confman_tui.settings.scenarios import DRILL_NAME, PRESETS, SWEEP_SCENARIOS, name_with_users, names
+from confman_tui.settings.scenarios import DRILL_NAME, PRESETS, SWEEP_SCENARIOS, builtin_names, name_with_users
 from confman_tui.settings.setting import BENCH, CAPACITY, DRILL, SWEEP, WATCH
 from confman_tui.settings.workload import Workload
 
@@ -18,10 +18,10 @@ _NO_DATA_REASON_BY_SELECTION: dict[object, str] = {RequestGroup.WRITES: "only re
 
 
 def configured_thresholds(settings: Settings) -> tuple[Threshold, ...]:
-    return tuple(parse(text, *(one.name for one in settings.own_scenarios)) for text in settings.thresholds)
+    return tuple(parse(text, *(one.name for one in settings.custom_scenarios)) for text in settings.thresholds)
 
 
-def check(resolved: ResolvedSettings) -> None:
+def validate_thresholds(resolved: ResolvedSettings) -> None:
     """Raise UsageError for a threshold that is invalid, that its scenario has no data for, or that comes from the
     command line and names a scenario that will not run."""
     settings, origin = resolved.settings, resolved.origins[_SETTING]
@@ -40,12 +40,12 @@ def check(resolved: ResolvedSettings) -> None:
     chosen = planned_scenarios(settings)
     for threshold in configured:
         typed_for_capacity = settings.command == CAPACITY and origin.rank is Rank.FLAG
-        if typed_for_capacity and not applies(threshold, settings.scenario(chosen[0])):
+        if typed_for_capacity and not applies_to_trials(threshold, settings.scenario(chosen[0])):
             raise UsageError(f"{source}: a capacity search of {chosen[0]} has no results for '{threshold}'")
         scenario = threshold.scenario
         if scenario is None:
             continue
-        named = [name for name in runnable_names(settings) if _can_run_as(scenario, name)]
+        named = [name for name in runnable_scenario_names(settings) if _can_run_as(scenario, name)]
         if not any(_produces_metric(threshold, workload_of(settings, name)) for name in named):
             of = threshold.definition.selection
             does = _NO_DATA_REASON_BY_SELECTION.get(of, f"sends no {of} request")
@@ -77,7 +77,11 @@ def planned_scenarios(settings: Settings) -> tuple[str, ...]:
         return SWEEP_SCENARIOS
     if settings.command == CAPACITY:
         return settings.scenario_names
-    return settings.scenario_names if settings.command == BENCH and settings.headless else runnable_names(settings)
+    return (
+        settings.scenario_names
+        if settings.command == BENCH and settings.headless
+        else runnable_scenario_names(settings)
+    )
 
 
 def thresholds_for_run(
@@ -99,8 +103,8 @@ def thresholds_for_run(
     )
 
 
-def runnable_names(settings: Settings) -> tuple[str, ...]:
-    return (*names(), *(one.name for one in (*PRESETS, *settings.own_scenarios)), DRILL_NAME)
+def runnable_scenario_names(settings: Settings) -> tuple[str, ...]:
+    return (*builtin_names(), *(one.name for one in (*PRESETS, *settings.custom_scenarios)), DRILL_NAME)
 
 
 def _can_run_as(run_name: str, scenario: str) -> bool:

@@ -7,12 +7,17 @@ from collections.abc import Sequence
 from confman_tui.results.formatting import one_line
 from confman_tui.results.model import ScenarioResult, ThresholdResult, ThresholdState, Unit
 
-GLYPHS = {ThresholdState.HELD: "✔", ThresholdState.BROKEN: "✖", ThresholdState.UNKNOWN: "✖", ThresholdState.OPEN: "…"}
+THRESHOLD_GLYPHS = {
+    ThresholdState.PASSED: "✔",
+    ThresholdState.FAILED: "✖",
+    ThresholdState.UNKNOWN: "✖",
+    ThresholdState.PENDING: "…",
+}
 STATE_LABELS = {
-    ThresholdState.HELD: "passed",
-    ThresholdState.BROKEN: "failed",
+    ThresholdState.PASSED: "passed",
+    ThresholdState.FAILED: "failed",
     ThresholdState.UNKNOWN: "unknown",
-    ThresholdState.OPEN: "not yet",
+    ThresholdState.PENDING: "not yet",
 }
 _MAX_SIGNIFICANT_DIGITS = 9
 
@@ -52,16 +57,16 @@ def current_value_text(threshold: ThresholdResult) -> str:
     if threshold.value is None:
         return STATE_LABELS[threshold.state]
     text = format_threshold_value(threshold.value, threshold.unit, threshold.limit)
-    return f"not yet ({text})" if threshold.state is ThresholdState.OPEN else text
+    return f"not yet ({text})" if threshold.state is ThresholdState.PENDING else text
 
 
 def threshold_state_text(threshold: ThresholdResult) -> str:
     why = f" ({one_line(threshold.why)})" if threshold.why else ""
-    return f"{'failed at ' * (threshold.state is ThresholdState.BROKEN)}{current_value_text(threshold)}{why}"
+    return f"{'failed at ' * (threshold.state is ThresholdState.FAILED)}{current_value_text(threshold)}{why}"
 
 
 def threshold_line(threshold: ThresholdResult) -> str:
-    return f"{GLYPHS[threshold.state]} {one_line(threshold.expression)}: {threshold_state_text(threshold)}"
+    return f"{THRESHOLD_GLYPHS[threshold.state]} {one_line(threshold.expression)}: {threshold_state_text(threshold)}"
 
 
 def threshold_failure_text(threshold: ThresholdResult) -> str:
@@ -73,13 +78,13 @@ def threshold_failure_text(threshold: ThresholdResult) -> str:
     return f"threshold {name} failed: {current_value_text(threshold)}{why}{ended}"
 
 
-def threshold_count_text(thresholds: Sequence[ThresholdResult]) -> str:
+def pass_fail_count_text(thresholds: Sequence[ThresholdResult]) -> str:
     if not thresholds:
         return ""
     whole = len(thresholds)
     many = "thresholds" if whole > 1 else "threshold"
     parts = []
-    for state in (ThresholdState.BROKEN, ThresholdState.UNKNOWN):
+    for state in (ThresholdState.FAILED, ThresholdState.UNKNOWN):
         number = sum(threshold.state is state for threshold in thresholds)
         if number:
             parts.append(
@@ -87,7 +92,7 @@ def threshold_count_text(thresholds: Sequence[ThresholdResult]) -> str:
             )
     if parts:
         return ", ".join(parts)
-    passed = sum(threshold.state is ThresholdState.HELD for threshold in thresholds)
+    passed = sum(threshold.state is ThresholdState.PASSED for threshold in thresholds)
     return f"{passed} {many} passed" if passed == whole else f"{passed} of {whole} {many} passing"
 
 

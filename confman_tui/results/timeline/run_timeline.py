@@ -45,7 +45,7 @@ class RunTimeline:
     def __init__(self) -> None:
         self.faults: deque[Fault] = deque(maxlen=MAX_RECORDS)
         self.elections: list[Election] = []
-        self.returns: list[NodeRecovery] = []
+        self.recoveries: list[NodeRecovery] = []
         self.windows: deque[WriteWindow] = deque(maxlen=MAX_RECORDS)
         """Finished periods of write downtime."""
         self.streams: list[StreamSample] = []
@@ -70,12 +70,12 @@ class RunTimeline:
             case FaultCaused(fault):
                 self.faults.append(fault)
             case ElectionMeasured(new):
-                self.watched.take(new)
+                self.watched.add(new)
                 known = [one for one in self.elections if one.origin != new.origin]
                 self.elections = sorted([*known, new], key=lambda one: one.origin)[-MAX_RECORDS:]
             case ReturnMeasured(back):
-                others = [one for one in self.returns if (one.node, one.at) != (back.node, back.at)]
-                self.returns = sorted([*others, back], key=lambda one: one.at)[-MAX_RECORDS:]
+                others = [one for one in self.recoveries if (one.node, one.at) != (back.node, back.at)]
+                self.recoveries = sorted([*others, back], key=lambda one: one.at)[-MAX_RECORDS:]
             case WindowClosed(window):
                 self.windows.append(window)
                 self._downtime_awaiting_close = None
@@ -91,9 +91,9 @@ class RunTimeline:
                 append_bounded(self.streams, sample)
             case FactObserved(fact):
                 self.roles.update(fact)
-                self.watched.take(fact)
+                self.watched.add(fact)
             case ClusterChanged(view):
-                self.watched.take(view)
+                self.watched.add(view)
                 self.roles.update(view)
 
     def extend_to(self, end: float) -> None:
@@ -201,10 +201,10 @@ def outages_by_elections(elections: Sequence[Election]) -> tuple[Outage, ...]:
 
 class IncidentKind(StrEnum):
     FAULT = "fault"
-    LOST = "lost"
+    LEADER_LOST = "lost"
     ELECTION = "election"
     OUTAGE = "outage"
-    RETURN = "return"
+    RECOVERY = "return"
     LOAD = "load"
     """The rate was changed, or the generator became the limit."""
     OTHER = "other"
@@ -260,7 +260,9 @@ def cluster_incidents(
     for election in elections:
         if election.lost_s is not None:
             yield Incident(
-                election.origin + election.lost_s, IncidentKind.LOST, f"{name_of(election.old_leader)} lost as leader"
+                election.origin + election.lost_s,
+                IncidentKind.LEADER_LOST,
+                f"{name_of(election.old_leader)} lost as leader",
             )
         yield Incident(elected_at(election), IncidentKind.ELECTION, election_text(election, name_of))
         if election.stuck_writes:
@@ -272,7 +274,7 @@ def cluster_incidents(
     for outage in outages:
         yield Incident(outage.start, IncidentKind.OUTAGE, outage_text(outage, name_of))
     for back in recoveries:
-        yield Incident(back.at + (back.total_s or 0.0), IncidentKind.RETURN, recovery_text(back, name_of))
+        yield Incident(back.at + (back.total_s or 0.0), IncidentKind.RECOVERY, recovery_text(back, name_of))
 
 
 def fault_text(fault: Fault, name_of: NodeNamer = node_display_name) -> str:

@@ -14,7 +14,7 @@ from confman_tui.clients.tls import TlsOptions, context_for
 from confman_tui.cluster.states import NO_RESPONSE_STATES, ClusterView, NodeState
 from confman_tui.core.errors import ClusterError
 from confman_tui.settings import Settings
-from confman_tui.settings.sources.client_variables import variables_set
+from confman_tui.settings.sources.client_variables import present_variable_names
 from confman_tui.systems import ETCD, SYSTEMS
 from confman_tui.systems.interface import UNKNOWN_CLIENT, StatusError, System
 
@@ -24,7 +24,7 @@ LOGIN_TIMEOUT_S = 2.0
 
 def ignored_variables_hint(settings: Settings) -> str:
     """Return a hint to use ``--from-env`` if environment variables of etcdctl or consul were ignored, else ""."""
-    names = () if settings.from_env or settings.demo else variables_set(os.environ)
+    names = () if settings.from_env or settings.demo else present_variable_names(os.environ)
     return f"; --from-env would use {', '.join(names)}" if names else ""
 
 
@@ -44,7 +44,9 @@ async def _diagnose_nodes(settings: Settings, nodes: Sequence[str], expected_sys
     return list(filter(None, await asyncio.gather(*(diagnose(node, tls, expected_system) for node in nodes))))
 
 
-async def refuse_unusable(settings: Settings, endpoints: Sequence[str], expected_system: System | None) -> None:
+async def reject_unusable_endpoints(
+    settings: Settings, endpoints: Sequence[str], expected_system: System | None
+) -> None:
     """Diagnose the failing endpoints, and raise ClusterError if any has a permanent error."""
     for diagnosis in await _diagnose_nodes(settings, endpoints, expected_system):
         if diagnosis.permanent:

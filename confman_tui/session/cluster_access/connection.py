@@ -28,22 +28,22 @@ from confman_tui.faults.injector import FaultInjector
 from confman_tui.faults.lifecycle import FaultTimeLimits
 from confman_tui.load.engine import Engine
 from confman_tui.observer.messages import ObserverOptions
-from confman_tui.session.cluster_access.connect_errors import check_access, refuse_unusable, why_no_leader
+from confman_tui.session.cluster_access.connect_errors import check_access, reject_unusable_endpoints, why_no_leader
 from confman_tui.session.cluster_access.connection_limit import ConnectionLimit
 from confman_tui.session.cluster_access.dataset import Dataset
 from confman_tui.session.cluster_access.existing_data import ExistingData
-from confman_tui.session.cluster_access.identify import ClusterFound, api_key_for
+from confman_tui.session.cluster_access.identify import IdentifiedCluster, api_key_for
 from confman_tui.session.cluster_access.one_cluster import require_one_cluster
 from confman_tui.session.events import ConfigurationChanged, Level, NoticeGiven, Phase, PhaseChanged, ProgressMade, Sink
 from confman_tui.session.monitors.cluster_monitor import Monitor
 from confman_tui.session.monitors.cpu_monitor import CpuMeter, GeneratorMonitor
 from confman_tui.session.monitors.incidents import IncidentTracker
-from confman_tui.session.monitors.read_check import ReadCheck, register_pace
+from confman_tui.session.monitors.read_check import ReadCheck, register_request_rates
 from confman_tui.settings import Settings
+from confman_tui.settings.fault_injection import FaultInjectionMethods
 from confman_tui.settings.fault_kinds import ALL_FAULTS, FaultKind
-from confman_tui.settings.fault_means import FaultMeans
-from confman_tui.settings.scenarios import Reads
-from confman_tui.settings.setting import MONITORING
+from confman_tui.settings.scenarios import ReadRouting
+from confman_tui.settings.setting import MONITORING_COMMANDS
 from confman_tui.systems import CONFMAN, SYSTEMS
 from confman_tui.systems.interface import System
 from confman_tui.workloads.support import unsupported_scenarios
@@ -58,8 +58,8 @@ CONTROL_TIMEOUT_S = 5.0
 DATA_TIMEOUT_S = 60.0
 """Timeout of seeding and removal requests, which may queue. A leader change ends the wait earlier."""
 MAX_PROBE_TIMEOUT_S = 10.0
-FIRST_POLLS_S = 2.0
-CERTIFICATES_EVERY_S = 600.0
+FIRST_POLLS_TIMEOUT_S = 2.0
+CERTIFICATE_REFRESH_INTERVAL_S = 600.0
 """Certificates are re-read, so that a long ``watch`` notices their renewal."""
 PROGRESS_EVERY_S = 0.5
 
@@ -96,15 +96,15 @@ class ClusterConnection:
     def __init__(
         self,
         settings: Settings,
-        found: ClusterFound,
+        found: IdentifiedCluster,
         demo: DemoControl | None,
         engine: Engine,
         emit: Sink,
         stop: asyncio.Event,
         clock: Clock,
-        ending: asyncio.Event | None = None,
+        exiting: asyncio.Event | None = None,
     ) -> None:
-        """``stop`` is set when the current activity must end, ``ending`` when the program is exiting."""
+        """``stop`` is set when the current activity must end, ``exiting`` when the program is exiting."""
         nodes = found.nodes
         self.found = found
         """The nodes, system and credentials with which the cluster was identified."""
@@ -119,7 +119,7 @@ class ClusterConnection:
         self._pause_probe_task: asyncio.Task[None] | None = None
         self.connection_limit: ConnectionLimit | None = None
         host = parse_node(settings.host)
-        self.entry = host if host in nodes else nodes[0]
+        self.first_endpoint = host if host in nodes else nodes[0]
         """The endpoint that gets the first user: ``--host`` if it is a node, else the first node."""
         timeout_s = self.request_timeout_s
         options = TlsOptions.of(settings)
@@ -138,7 +138,7 @@ class ClusterConnection:
             WatchPace(settings.poll_s, settings.poll_alert_s, settings.probe_s, settings.poll_timeout_s),
             probe_timeout_s=min(max(PROBE_TIMEOUT_S, settings.request_timeout_s or 0.0), MAX_PROBE_TIMEOUT_S),
             tls=options,
-            registers=register_pace(settings),
+            registers=register_request_rates(settings),
             metrics=not settings.no_metrics,
             access=found.access,
             membership=found.membership,
@@ -155,12 +155,12 @@ class ClusterConnection:
             )
             self.monitor.register_listeners.append(lambda operation: written.add_all([operation]))
         for client in (self.client, self.data_client):
-            client.set_aliases(self.monitor.machine.names.aliases)
+            client.set_aliases(self.monitor.view_machine.names.aliases)
         self.generator_monitor = GeneratorMonitor(self._cpu_meter(), self.monitor.pop_max_loop_lag_s, emit, clock=clock)
         self.incidents = IncidentTracker(self.monitor, self._fault_injector(), emit, clock)
         self.read_check = ReadCheck(settings, self.monitor, lambda: self.incidents.faults, emit, clock)
         self.dataset = (ExistingData if settings.read_only else Dataset)(
-            settings, self.data_client, self.monitor, emit, stop, clock, ending
+            settings, self.data_client, self.monitor, emit, stop, clock, exiting
         )
 
     @property
@@ -188,7 +188,7 @@ class ClusterConnection:
         demo, engine = self.demo, self._engine
         return CpuMeter(
             self.nodes,
-            own_pids=(lambda: demo.pids) if demo is not None else None,
+            demo_pids=(lambda: demo.pids) if demo is not None else None,
             responding=self.monitor.responding,
             load_thread=lambda: engine.thread_id,
         )
@@ -197,19 +197,19 @@ class ClusterConnection:
     def _nodes_in_assignment_order(self) -> tuple[str, ...]:
         """The endpoints that get load, in the order in which users are assigned: ``--host`` first."""
         serving = self.monitor.membership.serving
-        first = serving.index(self.entry) if self.entry in serving else 0
+        first = serving.index(self.first_endpoint) if self.first_endpoint in serving else 0
         return (*serving[first:], *serving[:first])
 
     def _fault_injector(self) -> FaultInjector:
         monitor, clock, demo = self.monitor, self._clock, self.demo
-        means = self._fault_means = FaultMeans.of(vars(self._settings), demo=demo is not None)
+        means = self._fault_means = FaultInjectionMethods.from_settings(vars(self._settings), demo=demo is not None)
         limits = FaultTimeLimits(self._settings.wait_s, monitor.facts.longest_election_timeout_s)
-        log = FaultLog(monitor.view, limits, links_in_process=means.demo, health=monitor.health.tracker)
+        log = FaultLog(monitor.view, limits, link_faults_end_with_process=means.demo, health=monitor.health.tracker)
         if demo is not None:
-            return FaultInjector(log, demo, means, ended=lambda: demo.ended, clock=clock)
+            return FaultInjector(log, demo, means, exited_nodes=lambda: demo.ended, clock=clock)
         logs = paths.writable_folder_or_fallback(paths.state_dir())
         self._external_nodes = ExternalNodes(
-            self.nodes, means, logs, monitor.machine.names.own_name, clock, log.member_name
+            self.nodes, means, logs, monitor.view_machine.names.own_name, clock, log.member_name
         )
         return FaultInjector(log, self._external_nodes, means, clock=clock)
 
@@ -224,12 +224,12 @@ class ClusterConnection:
                 )
                 self._emit(notice)
         self._engine.set_targets(
-            view.write_endpoint, view.ready, self._nodes_in_assignment_order, self.monitor.machine.names.aliases
+            view.write_endpoint, view.ready, self._nodes_in_assignment_order, self.monitor.view_machine.names.aliases
         )
 
     def _pause_probe_while_full(self) -> None:
         """Pause the probe's writes near the storage quota, so that an idle dashboard never fills the database."""
-        full = self.dataset.claimed and self.dataset.polled_space.left == 0
+        full = self.dataset.claimed and self.dataset.estimated_free_quota.free_bytes == 0
         if full and self._pause_probe_task is None:
             self._pause_probe_task = asyncio.create_task(self.monitor.observer.stop_probe())
             text = "the cluster is near its quota: probe writes are paused"
@@ -240,7 +240,7 @@ class ClusterConnection:
 
     # -- start and end
 
-    async def begin(self) -> None:
+    async def start(self) -> None:
         """Start the monitors, wait for a leader and check the credentials; returns early on a stop. Raises ClusterError
         for a wrong system, an untrusted certificate, no leader within ``--wait``, or a rejected API key."""
         if self.insecure:
@@ -252,13 +252,13 @@ class ClusterConnection:
     async def _start_monitors_and_check_cluster(self) -> None:
         await self.monitor.start()
         self.generator_monitor.start()
-        await asyncio.gather(self.monitor.wait_all_polled(FIRST_POLLS_S), self._read_certificates())
-        await require_one_cluster(self.monitor, writing=self._settings.command not in MONITORING)
+        await asyncio.gather(self.monitor.wait_all_polled(FIRST_POLLS_TIMEOUT_S), self._read_certificates())
+        await require_one_cluster(self.monitor, writing=self._settings.command not in MONITORING_COMMANDS)
         await self._refuse_wrong_endpoints()
         if self.monitor.responding():
             for text in limitations(self.monitor.membership, discover=self._settings.discover):
                 self._emit(NoticeGiven(Level.WARNING, text, self._clock()))
-        if self._settings.command in MONITORING:
+        if self._settings.command in MONITORING_COMMANDS:
             return
         leader = await self.wait_for_leader(Phase.FINDING)
         if leader is not None:
@@ -272,8 +272,10 @@ class ClusterConnection:
         def again() -> None:
             self._certificate_refresh = asyncio.create_task(self._read_certificates())
 
-        self.monitor.health.tracker.expiries = await read_expiries(self.nodes, TlsOptions.of(self._settings))
-        self._certificate_refresh = asyncio.get_running_loop().call_later(CERTIFICATES_EVERY_S, again)
+        self.monitor.health.tracker.certificate_expiries = await read_expiries(
+            self.nodes, TlsOptions.of(self._settings)
+        )
+        self._certificate_refresh = asyncio.get_running_loop().call_later(CERTIFICATE_REFRESH_INTERVAL_S, again)
 
     async def _refuse_wrong_endpoints(self) -> None:
         """Raise ClusterError for a wrong system or rejected credentials. Commands that only monitor get a warning about
@@ -282,13 +284,13 @@ class ClusterConnection:
         try:
             if self.demo is None and not self.found.assumed:
                 odd = [one.node for one in view.nodes if one.state is NodeState.NOT_CONFMAN]
-                await refuse_unusable(self._settings, odd, self.system)
+                await reject_unusable_endpoints(self._settings, odd, self.system)
             self.monitor.reject_wrong_nodes()
         except ClusterError as error:
-            for one in self.monitor.health.tracker.expiries:
+            for one in self.monitor.health.tracker.certificate_expiries:
                 if one.certificate == CLIENT_CERTIFICATE and one.at <= now and not view.responding:
-                    raise ClusterError(f"--cert: {one.text(now)}") from None
-            if self._settings.command not in MONITORING or not view.responding:
+                    raise ClusterError(f"--cert: {one.describe(now)}") from None
+            if self._settings.command not in MONITORING_COMMANDS or not view.responding:
                 raise
             self._emit(NoticeGiven(Level.WARNING, str(error), now))
         await check_access(self._settings, self.client, view)
@@ -316,7 +318,7 @@ class ClusterConnection:
             )
         return monitor.view.write_endpoint
 
-    async def count_entries(self) -> int | None:
+    async def count_keys(self) -> int | None:
         """Count the cluster's keys, retrying if the leader changes; None after a stop. Raises ClusterError if the
         cluster is unavailable."""
         if await self.wait_for_leader() is None:
@@ -325,7 +327,7 @@ class ClusterConnection:
 
         async def count(node: str) -> int:
             # The view may be some polls old, and name a leader that has just been restarted.
-            if not self.monitor.view.leader_is_unlisted:
+            if not self.monitor.view.leader_has_no_endpoint:
                 await self.client.require_leader(node)
             return await self.dataset.count_keys(node)
 
@@ -356,7 +358,7 @@ class ClusterConnection:
             kind for kind in ALL_FAULTS if not means.why_unsupported(kind) and (near or kind in means.commands)
         )
 
-    def configuration(self, settings: Settings) -> ConfigurationChanged:
+    def configuration_event(self, settings: Settings) -> ConfigurationChanged:
         tier, ours = self.dataset.tier, self.demo is not None
         return ConfigurationChanged(
             tier=tier.name,
@@ -366,7 +368,7 @@ class ClusterConnection:
             users=settings.users,
             duration_s=settings.duration_s,
             rate=settings.rate,
-            entry=self.entry,
+            entry=self.first_endpoint,
             nodes=self.nodes,
             demo=ours,
             faults=self._possible_faults(),
@@ -375,7 +377,7 @@ class ClusterConnection:
             payload_steps=settings.payload_steps,
             warmup_s=settings.warmup_s,
             repeat=settings.repeat,
-            reads=Reads(settings.reads),
+            reads=ReadRouting(settings.reads),
             routing=settings.routing,
             keepalive_s=settings.keepalive_s,
             fsync=ours and settings.demo_fsync,
@@ -391,11 +393,11 @@ class ClusterConnection:
         """Resume paused nodes, and end the polls, the connections and the demo cluster's processes."""
         self.incidents.injector.resume_all()
         if self._external_nodes is not None:
-            for down in self.incidents.tracker.left_down():
+            for down in self.incidents.fault_tracker.exit_reasons_for_down_nodes():
                 self._emit(NoticeGiven(Level.WARNING, down.text, self._clock(), calls_for=down.code))
             # while the nodes are still polled, which shows what a command did
             for left in await asyncio.to_thread(self._external_nodes.close):
-                self._emit(NoticeGiven(Level.ERROR, left.sentence, self._clock(), calls_for=EXIT_UNAVAILABLE))
+                self._emit(NoticeGiven(Level.ERROR, left.warning_text, self._clock(), calls_for=EXIT_UNAVAILABLE))
         if self._certificate_refresh is not None:
             self._certificate_refresh.cancel()
         await self.generator_monitor.stop()

@@ -12,7 +12,7 @@ from math import ceil
 from confman_tui.clients.client import ClusterClient
 from confman_tui.core.errors import ClusterError, UsageError
 from confman_tui.load.run_model import RunPlan
-from confman_tui.settings.scenarios import Reads, Routing
+from confman_tui.settings.scenarios import ReadRouting, Routing
 
 RESERVED_CONNECTIONS = 30
 """Connections left free for polls, seeding, verification and other programs."""
@@ -84,4 +84,4 @@ class ConnectionLimit:
 
 def _one_node_per_user(plan: RunPlan) -> bool:
     routes = [plan.writes_to] * (plan.write_share > 0) + [plan.reads] * (plan.write_share < 1)
-    return plan.routing is not Routing.ROUND_ROBIN and all(route is Reads.ALL for route in routes)
+    return plan.routing is not Routing.ROUND_ROBIN and all(route is ReadRouting.ALL for route in routes)

@@ -18,14 +18,16 @@ MAX_AUTO_HASH_BYTES: Final = 100 * 1024 * 1024
 """Hashing makes a member read its whole database, so larger databases need ``--compare-data``."""
 
 
-async def with_data_compared(cluster: ClusterConnection, health: ClusterHealth, *, requested: bool) -> ClusterHealth:
+async def with_data_compared(
+    cluster: ClusterConnection, health: ClusterHealth, *, user_requested: bool
+) -> ClusterHealth:
     """Compare the members' data hashes and return the new health, with the reason for anything not compared."""
     signs, tracker = signs_of(cluster.system), cluster.monitor.health.tracker
     if signs is None or signs.data_hash is None:
-        return replace(health, data_not_compared=f"data ({cluster.system.facts.title} has no hashes)" * requested)
+        return replace(health, data_not_compared=f"data ({cluster.system.facts.title} has no hashes)" * user_requested)
     if len(health.members) < 2 or health.contradictions:
         return health
-    if not requested and any((member.db_bytes or 0) >= MAX_AUTO_HASH_BYTES for member in health.members):
+    if not user_requested and any((member.db_bytes or 0) >= MAX_AUTO_HASH_BYTES for member in health.members):
         return replace(health, data_not_compared="data hashes (the database has 100 MB or more: use --compare-data)")
     urls = {one.name: one.endpoint for one in health.members if one.endpoint and one.works and one.voter}
     revision = min((tracker.revision_of(url) or 0 for url in urls.values()), default=0)
@@ -49,16 +51,18 @@ async def compare_and_publish_result(cluster: ClusterConnection) -> None:
     monitor, tracker = cluster.monitor, cluster.monitor.health.tracker
     signs = signs_of(cluster.system)
     if signs is None or signs.data_hash is None:
-        tracker.data_comparison = f"{cluster.system.facts.title} has no data hashes, so the data can't be compared."
+        tracker.hash_comparison_text = (
+            f"{cluster.system.facts.title} has no data hashes, so the data can't be compared."
+        )
     else:
-        tracker.data_comparison = "Comparing the data hashes…"
+        tracker.hash_comparison_text = "Comparing the data hashes…"
         monitor.health.refresh(monitor.view)
-        result = await compare_again(cluster)
-        tracker.data_comparison = f"At {clock_time(monitor.view.at)}, {result}."
+        result = await compare_and_describe(cluster)
+        tracker.hash_comparison_text = f"At {clock_time(monitor.view.at)}, {result}."
     monitor.health.refresh(monitor.view)
 
 
-async def compare_again(cluster: ClusterConnection) -> str:
+async def compare_and_describe(cluster: ClusterConnection) -> str:
     """Compare the hashes and describe the result. A difference found earlier stays recorded until the members concerned
     agree or leave the cluster."""
     tracker = cluster.monitor.health.tracker
@@ -70,7 +74,7 @@ async def compare_again(cluster: ClusterConnection) -> str:
     if health.contradictions or len(health.members) < 2:
         why = "the members contradict each other already" if health.contradictions else "there is only one member"
         return f"no data hashes were compared: {why}"
-    missing = (await with_data_compared(cluster, health, requested=True)).data_not_compared
+    missing = (await with_data_compared(cluster, health, user_requested=True)).data_not_compared
     hashes = agreement.hashes
     differ = len(set(hashes.values())) > 1
     if not differ and len(set(earlier.values())) > 1 and not earlier.keys() <= hashes.keys():

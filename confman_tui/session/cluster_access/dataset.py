@@ -16,7 +16,7 @@ from confman_tui.clients.leader_requests import StoppedError
 from confman_tui.clients.stopping import unless_stopped
 from confman_tui.core import paths
 from confman_tui.core.clock import Clock
-from confman_tui.core.errors import EXIT_UNWRITTEN, ClusterError, UsageError
+from confman_tui.core.errors import EXIT_SAVE_FAILED, ClusterError, UsageError
 from confman_tui.results.files.output_folder import ResultsError, os_error_text
 from confman_tui.session.events import LeftoversFound, Level, NoticeGiven, Phase, ProgressMade, Sink
 from confman_tui.session.monitors.cluster_monitor import Monitor
@@ -33,10 +33,10 @@ from confman_tui.settings.tiers import (
 )
 from confman_tui.settings.workload import OperationKind, Workload
 from confman_tui.workloads.data import key_registry, removal, seeding
-from confman_tui.workloads.data.lease import RELEASE_TIMEOUT_AFTER_STOP_S, Lease
-from confman_tui.workloads.data.removal import Survey
+from confman_tui.workloads.data.lease import RELEASE_TIMEOUT_AFTER_STOP_S, TierLease
+from confman_tui.workloads.data.removal import DataInventory
 from confman_tui.workloads.data.removal_check import removal_text
-from confman_tui.workloads.data.space import Space
+from confman_tui.workloads.data.space import QuotaSpace
 from confman_tui.workloads.data.value_limit import check_value_size
 from confman_tui.workloads.keyspace import KeySpace
 from confman_tui.workloads.probe import key_prefix
@@ -46,7 +46,7 @@ MIN_ELAPSED_FOR_ESTIMATE_S = 0.5
 """The remaining time is estimated only after this long, because the first write is slower than the others."""
 
 
-class Progress:
+class ProgressReporter:
     """Turns counts into `ProgressMade` events with a rate and the time left."""
 
     def __init__(self, activity: Phase, emit: Sink) -> None:
@@ -79,13 +79,13 @@ class Dataset:
         emit: Sink,
         stop: asyncio.Event,
         clock: Clock,
-        ending: asyncio.Event | None = None,
+        exiting: asyncio.Event | None = None,
     ) -> None:
         self.settings = settings
         self.tier = TIERS[settings.tier]
         self.keys: tuple[tuple[str, str], ...] = ()
-        """The seeded (namespace, key) pairs, and those added by `fill`."""
-        self.seeded_bytes = 0
+        """The seeded (namespace, key) pairs, and those added by `seed_extra_keys`."""
+        self.seeded_value_bytes = 0
         self._keys_before_fill: tuple[tuple[str, str], ...] = ()
         self.seeded = False
         """Whether all of the tier's keys exist."""
@@ -97,13 +97,13 @@ class Dataset:
         self._monitor = monitor
         self._emit = emit
         self._stop = stop
-        self._program_exiting = ending or asyncio.Event()
+        self._program_exiting = exiting or asyncio.Event()
         """Set when the program ends: work that may continue after a stop is then stopped, too."""
         self._clock = clock
-        self._lease: Lease | None = None
+        self._lease: TierLease | None = None
         self._key_space: KeySpace | None = None
         self._leftover_namespaces: tuple[str, ...] = ()
-        self._last_known_quota = Space()
+        self._last_known_quota = QuotaSpace()
         self._members_with_unknown_quota: list[str] = []
         self._other_programs_key_count: int | None = None
         """Counted once, because that is expensive for a large cluster."""
@@ -124,22 +124,24 @@ class Dataset:
         """The size of the tier's seeded values in bytes, unless a series of runs asks for another size."""
         return self.tier.value_bytes or self.settings.payload_bytes
 
-    async def space(self) -> Space:
+    async def fetch_free_quota(self) -> QuotaSpace:
         """Request the free storage quota from the nodes."""
-        found = await Space.query(self._client, self._monitor.view.responding)
-        if found.assumed and not self._last_known_quota.assumed:
-            outcome = "it is not checked" if found.left is None else "etcd's default of 2 GB is assumed"
+        found = await QuotaSpace.query(self._client, self._monitor.view.responding)
+        if found.quota_assumed and not self._last_known_quota.quota_assumed:
+            outcome = "it is not checked" if found.free_bytes is None else "etcd's default of 2 GB is assumed"
             self._emit(NoticeGiven(Level.WARNING, f"the nodes don't tell their quota: {outcome}", self._clock()))
-        elif not found.assumed and self._client.system.metrics.space is not None:
+        elif not found.quota_assumed and self._client.system.metrics.space is not None:
             self._warn_of_unknown_quota(found)
-        if found == Space():
-            return self.polled_space
+        if found == QuotaSpace():
+            return self.estimated_free_quota
         self._last_known_quota = found
         return found
 
-    def _warn_of_unknown_quota(self, quota: Space) -> None:
+    def _warn_of_unknown_quota(self, quota: QuotaSpace) -> None:
         """Warn of members with an unknown quota, because a single full member stops the whole cluster's writes."""
-        unread = [one.name for one in self._monitor.view.membership.members if one.endpoint not in quota.read_on]
+        unread = [
+            one.name for one in self._monitor.view.membership.members if one.endpoint not in quota.reporting_endpoints
+        ]
         if unread and unread != self._members_with_unknown_quota:
             text = f"the quota is not checked on {', '.join(unread)}: a smaller one there can stop all writes"
             hint = "; add every member to --nodes, or use --discover" * bool(self._monitor.view.membership.unlisted)
@@ -147,9 +149,9 @@ class Dataset:
         self._members_with_unknown_quota = unread
 
     @property
-    def polled_space(self) -> Space:
+    def estimated_free_quota(self) -> QuotaSpace:
         """The free storage quota, estimated without a request from the last known quota and the polled DB sizes."""
-        health = self._monitor.health.current if self._last_known_quota.limit is not None else None
+        health = self._monitor.health.current if self._last_known_quota.limit_bytes is not None else None
         sizes = [member.db_bytes for member in health.members if member.db_bytes] if health is not None else []
         return self._last_known_quota.with_db_size(max(sizes)) if sizes else self._last_known_quota
 
@@ -171,25 +173,27 @@ class Dataset:
         self._lease = await self._acquire_tier_lease(self.tier.name)
         self.dirty = True
 
-    async def _acquire_tier_lease(self, tier: str) -> Lease:
+    async def _acquire_tier_lease(self, tier: str) -> TierLease:
         folder = paths.writable_folder_or_fallback(paths.runtime_dir())
         try:
-            return await Lease.acquire(self._client, self._leader, self._monitor.nodes, tier, folder)
+            return await TierLease.acquire(self._client, self._leader, self._monitor.nodes, tier, folder)
         except OSError as error:
             raise UsageError(f"the folder {folder} can't hold a lock: {os_error_text(error)}") from error
 
-    async def survey(self, *, claimed_elsewhere: bool = True) -> Survey:
+    async def find_benchmark_data(self, *, claimed_elsewhere: bool = True) -> DataInventory:
         """Find the benchmark's data on the cluster, for the tier given to ``clean`` or else for all tiers. With
         ``claimed_elsewhere``, include tiers reserved from other machines, whose programs may or may not still run."""
-        node = self._leader() or self._monitor.live()[0]
-        seen = await removal.survey(
-            self._client, node, claimed_elsewhere=claimed_elsewhere, other_keys=self._other_programs_key_count
+        node = self._leader() or self._monitor.responding_or_all_nodes()[0]
+        seen = await removal.take_inventory(
+            self._client, node, ignore_remote_claims=claimed_elsewhere, other_keys=self._other_programs_key_count
         )
         self._other_programs_key_count = seen.other_keys
         if (tier := self.settings.clean_tier) is not None:
-            free = tuple(name for name in seen.free if is_of_tier(name, tier))
-            seen = replace(seen, free=free, used=tuple(one for one in seen.used if one.tier == tier))
-        self._leftover_namespaces = seen.free
+            free = tuple(name for name in seen.unclaimed_namespaces if is_of_tier(name, tier))
+            seen = replace(
+                seen, unclaimed_namespaces=free, used_tiers=tuple(one for one in seen.used_tiers if one.tier == tier)
+            )
+        self._leftover_namespaces = seen.unclaimed_namespaces
         return seen
 
     async def announce_leftovers(self) -> None:
@@ -199,25 +203,34 @@ class Dataset:
             text = f"{facts.title} can't list keys: leftovers and benchmarks on other machines are not checked"
             self._emit(NoticeGiven(Level.INFO, text, self._clock()))
             return
-        seen = await self.survey(claimed_elsewhere=False)
-        if seen.others:
-            text = f"the cluster holds {seen.others} of others; the benchmark writes under bench-{self.tier.name}-…"
+        seen = await self.find_benchmark_data(claimed_elsewhere=False)
+        if seen.other_data_text:
+            prefix = f"bench-{self.tier.name}-…"
+            text = f"the cluster holds {seen.other_data_text} of others; the benchmark writes under {prefix}"
             self._emit(NoticeGiven(Level.INFO, text, self._clock()))
-        self._leftover_namespaces = tuple(name for name in seen.free if name != mine and name not in SHARED_NAMESPACES)
+        self._leftover_namespaces = tuple(
+            name for name in seen.unclaimed_namespaces if name != mine and name not in SHARED_NAMESPACES
+        )
         if self._leftover_namespaces:
             self._emit(LeftoversFound(self._leftover_namespaces))
 
     async def remove_leftovers(self) -> None:
-        """Remove the unreserved namespaces found by `survey`, except this program's own seeded data."""
+        """Remove the unreserved namespaces found by `find_benchmark_data`, except this program's own seeded data."""
         if self.settings.command != CLEAN:
             # The dashboard may have been open for hours: this or another program may use some of them by now.
             announced = set(self._leftover_namespaces) - {self._lease.namespace if self._lease is not None else ""}
             self._leftover_namespaces = tuple(
-                sorted(announced.intersection((await self.survey(claimed_elsewhere=False)).free))
+                sorted(
+                    announced.intersection(
+                        (await self.find_benchmark_data(claimed_elsewhere=False)).unclaimed_namespaces
+                    )
+                )
             )
         own = set(self.namespaces) if self.seeded else set()
         removed = tuple(name for name in self._leftover_namespaces if name not in own)
-        await removal.remove(self._client, self._leader, removed, Progress(Phase.CLEANING, self._emit), self._stop)
+        await removal.remove_namespaces(
+            self._client, self._leader, removed, ProgressReporter(Phase.CLEANING, self._emit), self._stop
+        )
         if self._stop.is_set():
             text = "stopped: data of earlier runs is still there"
             self._emit(NoticeGiven(Level.WARNING, text, self._clock()))
@@ -242,13 +255,18 @@ class Dataset:
     async def seed(self, payload_bytes: int | None = None) -> None:
         """Write the tier's keys and the file that lists them. After a stop the tier counts as unseeded. Raises
         UsageError if the keys would exceed the storage quota."""
-        (await self.space()).check("seeding", self.tier.keys, payload_bytes or self.default_value_bytes)
+        (await self.fetch_free_quota()).check("seeding", self.tier.keys, payload_bytes or self.default_value_bytes)
         await check_value_size(self._client, self._leader(), payload_bytes or self.default_value_bytes)
         self.dirty = True
         self._keys_before_fill = ()
-        self.seeded_bytes = payload_bytes or self.default_value_bytes
+        self.seeded_value_bytes = payload_bytes or self.default_value_bytes
         keys = await seeding.seed(
-            self._client, self._leader, self.tier, self.seeded_bytes, Progress(Phase.SEEDING, self._emit), self._stop
+            self._client,
+            self._leader,
+            self.tier,
+            self.seeded_value_bytes,
+            ProgressReporter(Phase.SEEDING, self._emit),
+            self._stop,
         )
         self.seeded = not self._stop.is_set()
         self.keys = tuple(keys)
@@ -262,14 +280,14 @@ class Dataset:
             self.registry_files = (str(path),)
         except (OSError, ResultsError) as error:
             text = str(error) if isinstance(error, ResultsError) else f"{path} can't be written: {os_error_text(error)}"
-            self._emit(NoticeGiven(Level.ERROR, text, self._clock(), EXIT_UNWRITTEN))
+            self._emit(NoticeGiven(Level.ERROR, text, self._clock(), EXIT_SAVE_FAILED))
 
     async def reset(self) -> None:
-        """Restore the state after `seed`, or after `fill`, by removing what scenarios have written."""
+        """Restore the state after `seed`, or after `seed_extra_keys`, by removing what scenarios have written."""
         await self._reset(self._stop)
 
     async def _reset(self, stop: asyncio.Event) -> None:
-        (await self.space()).check("restoring the seeded keys", len(self.keys), self.seeded_bytes)
+        (await self.fetch_free_quota()).check("restoring the seeded keys", len(self.keys), self.seeded_value_bytes)
         await self._call_before_removing_hook()
         try:
             await self.remove_workload_keys(stop)
@@ -278,8 +296,8 @@ class Dataset:
                 self._leader,
                 self.namespaces,
                 self.keys,
-                self.seeded_bytes,
-                Progress(Phase.CLEANING, self._emit),
+                self.seeded_value_bytes,
+                ProgressReporter(Phase.CLEANING, self._emit),
                 stop,
             )
             await self.remove_spent_probe_keys()
@@ -295,37 +313,41 @@ class Dataset:
         if not self._stop.is_set():
             await self.seed(payload_bytes)
 
-    async def fill(self, count: int) -> None:
+    async def seed_extra_keys(self, count: int) -> None:
         """Write ``count`` additional keys, which are then read like the seeded ones; fewer after a stop."""
-        (await self.space()).check("seeding", count, self.seeded_bytes)
+        (await self.fetch_free_quota()).check("seeding", count, self.seeded_value_bytes)
         self._keys_before_fill = self._keys_before_fill or self.keys
-        more = await seeding.fill(
+        more = await seeding.seed_more_keys(
             self._client,
             self._leader,
             self.namespaces,
             count,
-            self.seeded_bytes,
-            Progress(Phase.SEEDING, self._emit),
+            self.seeded_value_bytes,
+            ProgressReporter(Phase.SEEDING, self._emit),
             self._stop,
         )
         self.keys = (*self.keys, *more)
 
-    async def remove_filled(self) -> None:
-        """Remove the keys written by `fill`, even after a stop."""
+    async def remove_extra_keys(self) -> None:
+        """Remove the keys written by `seed_extra_keys`, even after a stop."""
         if self._keys_before_fill:
             self.keys, self._keys_before_fill = self._keys_before_fill, ()
             await self._reset(self._program_exiting)
 
     async def seed_workload_keys(self, workload: Workload, payload_bytes: int) -> KeySpace:
         """Create a workload's own keys for one run; fewer after a stop. Raises UsageError if they would not fit."""
-        (await self.space()).check("seeding", workload.seeded_keys, workload.mean_bytes(payload_bytes))
+        (await self.fetch_free_quota()).check(
+            "seeding", workload.seeded_key_count, workload.mean_value_bytes(payload_bytes)
+        )
         listed = min(workload.list_size, workload.keys) if OperationKind.LIST in workload.mix else 0
         keys = KeySpace(workload_namespaces(self.tier.name), secrets.token_hex(3), workload.keys, listed)
         self._key_space, self.dirty = keys, True
         if listed:  # what a killed run left there would be listed, too
-            await removal.remove(self._client, self._leader, keys.namespaces, lambda done, total: None, self._stop)
-        if workload.seeded_keys:
-            sizes, progress = workload.sizes(payload_bytes), Progress(Phase.SEEDING, self._emit)
+            await removal.remove_namespaces(
+                self._client, self._leader, keys.namespaces, lambda done, total: None, self._stop
+            )
+        if workload.seeded_key_count:
+            sizes, progress = workload.size_weights(payload_bytes), ProgressReporter(Phase.SEEDING, self._emit)
             await seeding.seed_key_space(self._client, self._leader, keys, sizes, progress, self._stop)
         return keys
 
@@ -334,7 +356,9 @@ class Dataset:
         if keys is None:
             return
         await self._call_before_removing_hook()
-        await removal.remove(self._client, self._leader, keys.namespaces, Progress(Phase.CLEANING, self._emit), stop)
+        await removal.remove_namespaces(
+            self._client, self._leader, keys.namespaces, ProgressReporter(Phase.CLEANING, self._emit), stop
+        )
         canary = key_prefix(keys.token)
         await removal.remove_keys(self._client, self._leader, PROBE_NAMESPACE, lambda key: key.startswith(canary), stop)
         if not stop.is_set():
@@ -362,9 +386,9 @@ class Dataset:
                 await self._remove(self.namespaces, self._stop)
                 await self.remove_spent_probe_keys()
                 if self._stop.is_set():
-                    await other.release(self._client, self._leader, within_s=RELEASE_TIMEOUT_AFTER_STOP_S)
+                    await other.release(self._client, self._leader, timeout_s=RELEASE_TIMEOUT_AFTER_STOP_S)
                     return
-                await self.release()
+                await self.release_tier()
             except BaseException:
                 await asyncio.shield(other.release(self._client, self._leader))
                 raise
@@ -376,7 +400,9 @@ class Dataset:
     async def _remove(self, namespaces: tuple[str, ...], stop: asyncio.Event) -> None:
         await self._call_before_removing_hook()
         self.seeded = self.maybe_overwritten = False
-        await removal.remove(self._client, self._leader, namespaces, Progress(Phase.CLEANING, self._emit), stop)
+        await removal.remove_namespaces(
+            self._client, self._leader, namespaces, ProgressReporter(Phase.CLEANING, self._emit), stop
+        )
         await self.remove_workload_keys(stop)
 
     async def _call_before_removing_hook(self) -> None:
@@ -386,13 +412,13 @@ class Dataset:
     async def clean(self) -> None:
         """Remove all of this program's data: the namespaces of the tier and of the probe, and the lease."""
         await self._remove((*self.namespaces, *SHARED_NAMESPACES), asyncio.Event())
-        await self.release()
+        await self.release_tier()
         self.dirty = False
         if note := self._client.system.facts.after_cleaning:
             removed = await self.removal_text((*self.namespaces, *workload_namespaces(self.tier.name)))
             self._emit(NoticeGiven(Level.INFO, f"the benchmark's keys are {removed}; {note}", self._clock()))
 
-    async def release(self) -> None:
+    async def release_tier(self) -> None:
         lease, self._lease = self._lease, None
         if lease is not None:
             await lease.release(self._client, self._leader)

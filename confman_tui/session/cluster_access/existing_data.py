@@ -9,11 +9,11 @@ from confman_tui.clients.errors import KeyReadOnlyError
 from confman_tui.clients.leader_requests import StoppedError
 from confman_tui.clients.stopping import unless_stopped
 from confman_tui.core.errors import ClusterError, UsageError
-from confman_tui.session.cluster_access.dataset import Dataset, Progress
+from confman_tui.session.cluster_access.dataset import Dataset, ProgressReporter
 from confman_tui.session.events import Level, NoticeGiven, Phase
 from confman_tui.settings.scenarios import CATALOGUE
 from confman_tui.systems import ETCD
-from confman_tui.workloads.data.removal import Survey
+from confman_tui.workloads.data.removal import DataInventory
 
 MAX_KEYS = 100_000
 """The limit on listed keys, shared equally among the namespaces. Listing more would strain the cluster."""
@@ -40,13 +40,13 @@ class ExistingData(Dataset):
     async def announce_leftovers(self) -> None:
         """Do nothing: data left by earlier runs could not be removed anyway."""
 
-    async def survey(self, *, claimed_elsewhere: bool = True) -> Survey:
-        return Survey("", (), ())
+    async def find_benchmark_data(self, *, claimed_elsewhere: bool = True) -> DataInventory:
+        return DataInventory("", (), ())
 
     async def seed(self, payload_bytes: int | None = None) -> None:
         """List the existing keys; after a stop they stay unknown. Raises ClusterError if a namespace is empty."""
         keys: list[tuple[str, str]] = []
-        progress = Progress(Phase.SEEDING, self._emit)
+        progress = ProgressReporter(Phase.SEEDING, self._emit)
         with contextlib.suppress(StoppedError):
             for number, name in enumerate(self.namespaces):
                 progress(number, len(self.namespaces))
@@ -59,7 +59,7 @@ class ExistingData(Dataset):
 
     async def _list_keys(self, namespace: str, max_keys: int) -> list[tuple[str, str]]:
         """Return up to ``max_keys`` (namespace, key) pairs."""
-        node = self._leader() or self._monitor.live()[0]
+        node = self._leader() or self._monitor.responding_or_all_nodes()[0]
         found: list[tuple[str, str]] = []
         async with contextlib.aclosing(self._client.each_entry(node, namespace, values=False)) as entries:
             async for entry in entries:
@@ -79,10 +79,10 @@ class ExistingData(Dataset):
     async def reseed(self, payload_bytes: int) -> None:
         raise UsageError("--read-only: the data stays as it is, so that payloads can't be varied")
 
-    async def fill(self, count: int) -> None:
+    async def seed_extra_keys(self, count: int) -> None:
         raise UsageError("--read-only: no keys are added")
 
-    async def remove_filled(self) -> None:
+    async def remove_extra_keys(self) -> None:
         """Do nothing: no keys were added."""
 
     async def change_tier(self, name: str) -> None:

@@ -15,12 +15,12 @@ from confman_tui.cluster.discovery import TIMEOUT_S, read_membership
 from confman_tui.cluster.membership import Membership
 from confman_tui.core import event_loop
 from confman_tui.core.errors import ClusterError, UsageError
-from confman_tui.session.cluster_access.connect_errors import refuse_unusable
+from confman_tui.session.cluster_access.connect_errors import reject_unusable_endpoints
 from confman_tui.session.cluster_access.plugin_setup import configured_system, run_setup
 from confman_tui.settings import Settings
 from confman_tui.settings.options import BY_NAME
 from confman_tui.settings.options.cluster import AUTO
-from confman_tui.settings.setting import MONITORING
+from confman_tui.settings.setting import MONITORING_COMMANDS
 from confman_tui.settings.values.numbers import format_size
 from confman_tui.settings.workload import Workload
 from confman_tui.systems import CONFMAN, CONFMANS_ACCESS, ETCD, SYSTEMS
@@ -31,7 +31,7 @@ from confman_tui.systems.registry import reference
 
 
 @dataclass(frozen=True, slots=True)
-class ClusterFound:
+class IdentifiedCluster:
     """The nodes of an identified cluster, and how to access them."""
 
     nodes: tuple[str, ...]
@@ -80,7 +80,7 @@ def api_key_for(system: System, settings: Settings) -> str:
     return settings.api_key if system.facts.takes_key and is_for_it else ""
 
 
-async def _with_members(cluster: ClusterFound, settings: Settings) -> ClusterFound:
+async def _with_members(cluster: IdentifiedCluster, settings: Settings) -> IdentifiedCluster:
     """Add the membership, the options detected by a plug-in's setup, and with ``--discover`` all members' endpoints."""
     system = SYSTEMS[cluster.access.system]
     if not (isinstance(system, ListsMembers) or system.facts.is_plugin):
@@ -113,7 +113,7 @@ async def _detect_system(
         if served.version is not None:
             return DetectedSystem(ETCD, served.version), served
     if failure is not None or (found is None and not demo):
-        await refuse_unusable(settings, nodes, configured)
+        await reject_unusable_endpoints(settings, nodes, configured)
     if failure is not None:
         raise failure
     return found, served
@@ -130,7 +130,7 @@ def _pick_protocol(settings: Settings, system: System, served: EtcdProtocolSuppo
     return GRPC
 
 
-async def find_cluster(settings: Settings, demo: tuple[str, ...] = ()) -> ClusterFound:
+async def find_cluster(settings: Settings, demo: tuple[str, ...] = ()) -> IdentifiedCluster:
     """Identify the nodes of the settings, or the ``demo`` nodes (Confman by default). Raises UsageError for an invalid
     node or setting or for mixed clusters, and ClusterError if the system is unknown."""
     nodes = demo or nodes_of(settings)
@@ -140,7 +140,7 @@ async def find_cluster(settings: Settings, demo: tuple[str, ...] = ()) -> Cluste
             await event_loop.in_daemon_thread(partial(check_resolves, node))
         except UsageError as error:
             unresolved.append(error)
-            if settings.command not in MONITORING or len(unresolved) == len(nodes):
+            if settings.command not in MONITORING_COMMANDS or len(unresolved) == len(nodes):
                 raise unresolved[0] from None
     known = configured_system(settings.system, settings) if settings.system != AUTO else CONFMAN if demo else None
     tls = context_for(nodes, TlsOptions.of(settings))
@@ -161,7 +161,7 @@ async def find_cluster(settings: Settings, demo: tuple[str, ...] = ()) -> Cluste
             f"--payload: {format_size(largest)} is too large; {facts.title} takes {format_size(facts.largest_value)}"
         )
     account = Account.of(settings.user, settings.password)
-    cluster = ClusterFound(
+    cluster = IdentifiedCluster(
         nodes,
         Access(
             SYSTEMS.reference_to(system), account, settings.consistency or "", _pick_protocol(settings, system, served)

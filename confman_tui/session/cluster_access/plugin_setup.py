@@ -11,7 +11,7 @@ from confman_tui.core.clock import now
 from confman_tui.core.errors import ClusterError, UsageError
 from confman_tui.plugin import PluginError, Steps
 from confman_tui.settings import Settings
-from confman_tui.settings.setting import CLEAN, MONITORING
+from confman_tui.settings.setting import CLEAN, MONITORING_COMMANDS
 from confman_tui.systems import SYSTEMS
 from confman_tui.systems.interface import System
 from confman_tui.systems.plugin_system import PluginSystem, failure_text
@@ -36,7 +36,7 @@ def configured_system(name: str, settings: Settings) -> System:
 async def run_setup(client: ClusterClient, nodes: Sequence[str], settings: Settings) -> dict[str, str]:
     """Run `Plugin.setup` and return the options that it detected. Commands that write retry for up to ``--wait``
     seconds until a node responds; other commands try each node once."""
-    system, writing = client.system, settings.command not in MONITORING
+    system, writing = client.system, settings.command not in MONITORING_COMMANDS
     if not isinstance(system, PluginSystem) or not system.plugin.supports("setup"):
         return {}
 
@@ -50,7 +50,7 @@ async def run_setup(client: ClusterClient, nodes: Sequence[str], settings: Setti
     while True:
         for node in nodes:
             try:
-                return await client.run_steps(node, steps, _detected_options)
+                return await client.run_plugin_method(node, steps, _detected_options)
             except ClusterError as error:
                 if writing and (not isinstance(error, RETRYABLE) or (node == nodes[-1] and now() > deadline)):
                     raise

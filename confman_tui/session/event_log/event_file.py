@@ -39,7 +39,7 @@ class EventsWriter:
         self.path = path
         self.error = ""
         """The error that ended writing; empty if there was none."""
-        self.lost = 0
+        self.dropped_events = 0
         """The number of events dropped because the disk was too slow or they could not be encoded."""
         self._on_error = on_error
         self._codec = EventCodec()
@@ -60,7 +60,7 @@ class EventsWriter:
     def write(self, at: float, event: Event) -> None:
         """Queue an event emitted at ``at``. Any thread may call this, but only one at a time. Never raises."""
         if self.error or self._close_requested.is_set() or len(self._queued_events) >= MAX_QUEUED_EVENTS:
-            self.lost += 1
+            self.dropped_events += 1
             return
         self._queued_events.append((at, event))
 
@@ -110,7 +110,7 @@ class EventsWriter:
             try:
                 yield self._codec.encode(at, event)
             except (TypeError, ValueError):
-                self.lost += 1
+                self.dropped_events += 1
                 continue
             yield b"\n"
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator
 
 from confman_tui.results.files.output_folder import ResultsError
-from confman_tui.results.store.run_folder import EVENTS as EVENTS
+from confman_tui.results.store.run_folder import EVENT_LOG_NAME as EVENT_LOG_NAME
 from confman_tui.results.store.run_folder import RunFolder
 from confman_tui.session.event_log.event_file import EventsWriter
 from confman_tui.session.events import (
@@ -23,7 +23,7 @@ RECORD_AFTER_END_S = 5.0
 """Seconds of recording after a run's end, to include the recovery from a late election."""
 
 
-UNCHANGED_GAUGE_INTERVAL_S = 30.0
+UNCHANGED_READING_SAVE_INTERVAL_S = 30.0
 
 
 class StateEvents:
@@ -68,7 +68,7 @@ class WatchEventFilter:
                 return True
 
     def _save_interval_elapsed(self, reading_key: str, at: float) -> bool:
-        due = at - self._last_saved_at.get(reading_key, 0.0) >= UNCHANGED_GAUGE_INTERVAL_S
+        due = at - self._last_saved_at.get(reading_key, 0.0) >= UNCHANGED_READING_SAVE_INTERVAL_S
         if due:
             self._last_saved_at[reading_key] = at
         return due
@@ -93,7 +93,7 @@ class Recording:
         self._record_until: float | None = None
         self._writer: EventsWriter | None = None
         try:
-            self._writer = EventsWriter(folder.path / EVENTS, at, on_error=on_error)
+            self._writer = EventsWriter(folder.path / EVENT_LOG_NAME, at, on_error=on_error)
         except ResultsError as error:
             on_error(str(error))
         for event in state_events:
@@ -103,12 +103,12 @@ class Recording:
         if self._writer is not None and (self._event_filter is None or self._event_filter.should_save(at, event)):
             self._writer.write(at, event)
 
-    def end_soon(self, at: float) -> None:
+    def schedule_end(self, at: float) -> None:
         """Schedule the recording's end for `RECORD_AFTER_END_S` after ``at``. Only the first call counts."""
         if self._record_until is None:
             self._record_until = at + RECORD_AFTER_END_S
 
-    def is_over(self, at: float) -> bool:
+    def is_past_scheduled_end(self, at: float) -> bool:
         return self._record_until is not None and at >= self._record_until
 
     def close(self) -> None:

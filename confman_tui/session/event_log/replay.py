@@ -50,23 +50,23 @@ class RecordedEvents:
         return len(self._lines)
 
     @property
-    def seconds(self) -> float:
+    def duration_s(self) -> float:
         return self.end - self.start
 
     @property
-    def remark(self) -> str:
+    def skipped_events_text(self) -> str:
         """A message about skipped events, or "". It is final only after all events have been decoded."""
         return self._reader.remark
 
-    def count_until(self, at: float) -> int:
+    def event_count_until(self, at: float) -> int:
         return bisect_right(self._times, at)
 
     def events(self, first: int, stop: int) -> Iterator[tuple[float, Event]]:
         """Yield (time, event) for the indexes in ``range(first, stop)``, skipping unreadable events."""
-        for _, at, event in self.numbered(first, stop):
+        for _, at, event in self.indexed_events(first, stop):
             yield at, event
 
-    def numbered(self, first: int, stop: int) -> Iterator[tuple[int, float, Event]]:
+    def indexed_events(self, first: int, stop: int) -> Iterator[tuple[int, float, Event]]:
         """Like `events`, but yield (index, time, event)."""
         for number in range(first, min(stop, len(self._lines))):
             if number in self._skipped_indexes:
@@ -75,9 +75,9 @@ class RecordedEvents:
             try:
                 yield number, line.at, self._reader.codec.decode(line.name, line.fields)
             except EventLineError as error:
-                self.leave_out(number, error)
+                self.skip_invalid_event(number, error)
 
-    def leave_out(self, index: int, error: ValueError) -> None:
+    def skip_invalid_event(self, index: int, error: ValueError) -> None:
         """Count the event at this index as invalid, and skip it from now on."""
         if index not in self._skipped_indexes:
             self._skipped_indexes.add(index)
@@ -87,10 +87,10 @@ class RecordedEvents:
 class ReplayClock:
     """The playback time of a replay, in seconds since the epoch. Stops at the recording's end."""
 
-    def __init__(self, start: float, end: float, real: Clock = now) -> None:
+    def __init__(self, start: float, end: float, real_clock: Clock = now) -> None:
         self.start, self.end = start, end
-        self._real_clock = real
-        self._real_and_replay_time_at_seek = (real(), start)
+        self._real_clock = real_clock
+        self._real_and_replay_time_at_seek = (real_clock(), start)
         self._speed = 1.0
         self._paused = False
 
@@ -101,7 +101,7 @@ class ReplayClock:
         return min(self.end, position + (self._real_clock() - since) * self._speed)
 
     @property
-    def position(self) -> float:
+    def elapsed_s(self) -> float:
         return self() - self.start
 
     @property
@@ -142,15 +142,18 @@ class ReplaySession:
         self._next_index = 0
         self._sink: Sink | None = None
 
-    def due(self) -> Iterator[tuple[float, Event]]:
+    def pop_due_events(self) -> Iterator[tuple[float, Event]]:
         """Yield (time, event) for the events that the clock has reached since the last call."""
-        first, self._next_index = self._next_index, max(self._next_index, self.recording.count_until(self.clock()))
+        first, self._next_index = (
+            self._next_index,
+            max(self._next_index, self.recording.event_count_until(self.clock())),
+        )
         return self.recording.events(first, self._next_index)
 
     def seek(self, at: float) -> int:
         """Jump to this time, so that only later events are due. Returns the number of earlier events."""
         self.clock.seek(at)
-        self._next_index = self.recording.count_until(self.clock())
+        self._next_index = self.recording.event_count_until(self.clock())
         return self._next_index
 
     def _refuse_command(self, *_: object, **__: object) -> None:

@@ -47,12 +47,12 @@ DRAIN_INTERVAL_S = 0.2
 """How often finished writes are collected (drained) during fast polling and outside runs."""
 QUIET_RUN_DRAIN_INTERVAL_S = 0.5
 """The drain interval during an undisturbed run: longer, because each wake-up of the event loop delays a request."""
-UNCHANGED_VIEW_INTERVAL_S = 1.0
+UNCHANGED_VIEW_EMIT_INTERVAL_S = 1.0
 FAST_POLLING_WAIT_S = 0.3
 """The max time that a fault is delayed for fast polling to start and record the state just before the fault."""
 HEALTH_CONCLUSIVE_TIMEOUT_S = 8.0
 """How long health may stay undecided: enough for two checks to time out, or to detect a stuck applied index."""
-LAG_TIMER_S, QUIET_RUN_LAG_TIMER_S = 0.25, 0.5
+LOOP_LAG_CHECK_INTERVAL_S, QUIET_RUN_LOOP_LAG_CHECK_INTERVAL_S = 0.25, 0.5
 
 
 class ChangeListener(Protocol):
@@ -77,9 +77,9 @@ class Monitor:
     """Receives the observations; must be set before `start`."""
     recording_writes = False
     """Whether the probe's writes have their own keys and are recorded."""
-    open_window: WriteWindow | None = None
+    open_downtime: WriteWindow | None = None
     loop_lag_s = 0.0
-    windows: list[WriteWindow]
+    ended_downtimes: list[WriteWindow]
     """Periods of write downtime that ended since the last run began."""
     metrics: MetricsHistory
     register_listeners: list[Callable[[Operation], None]]
@@ -97,13 +97,13 @@ class Monitor:
         self, options: ObserverOptions, emit: Sink, on_view: Callable[[ClusterView], None], clock: Clock = now
     ) -> None:
         """Prepare to poll. ``on_view`` gets the view after each poll, before any other listener."""
-        self.names = short_names(options.nodes)
+        self.short_node_names = short_names(options.nodes)
         self.facts = SYSTEMS[options.access.system].facts
         """The fixed properties of the system under test, such as its title and election timeout."""
-        self.windows = []
+        self.ended_downtimes = []
         self._emit, self._on_view = emit, on_view
         self._clock = clock
-        self.machine = ViewMachine(options.membership or options.nodes)
+        self.view_machine = ViewMachine(options.membership or options.nodes)
         """The state machine that derives the view of the cluster from the polls."""
         write_times = SharedWriteTimes()
         self.recorder = HistoryRecorder(write_times, self._poll_faster_threadsafe)
@@ -178,10 +178,10 @@ class Monitor:
 
     def _on_scrape(self, scrape: NodeScrape) -> None:
         self.metrics.add(scrape)
-        self.health.tracker.take_scrape(scrape)
+        self.health.tracker.record_scrape(scrape)
         self._emit(MetricsScraped(scrape))
 
-    def polling_load(self) -> WatchUse:
+    def monitoring_overhead(self) -> WatchUse:
         observer = self.observer
         return WatchUse(
             self.pace, observer.polls, observer.probe_writes, observer.fast_polling_seconds(), observer.scrapes
@@ -191,18 +191,18 @@ class Monitor:
 
     @property
     def membership(self) -> Membership:
-        return self.machine.membership
+        return self.view_machine.membership
 
     @property
     def nodes(self) -> tuple[str, ...]:
         """All endpoints; ``--discover`` may add more."""
-        return self.machine.membership.endpoints
+        return self.view_machine.membership.endpoints
 
     @property
     def view(self) -> ClusterView:
-        return self.machine.view(self._clock())
+        return self.view_machine.view(self._clock())
 
-    def live(self) -> tuple[str, ...]:
+    def responding_or_all_nodes(self) -> tuple[str, ...]:
         """Return the responding nodes or, if there are none, all nodes, so that a recovery is noticed."""
         return self.responding() or self.nodes
 
@@ -216,7 +216,7 @@ class Monitor:
         parts = []
         for node in view.nodes:
             word = STATE_TEXT[node.state]
-            parts.append(f"{self.names[node.node]} {word}{' (' + node.detail + ')' if node.detail else ''}")
+            parts.append(f"{self.short_node_names[node.node]} {word}{' (' + node.detail + ')' if node.detail else ''}")
         term = f"term {view.term}; " if view.term is not None else ""
         stranger = (
             f"; leader {view.unconfigured_leader} is not among --nodes" if view.unconfigured_leader is not None else ""
@@ -246,13 +246,13 @@ class Monitor:
     async def wait_all_polled(self, deadline_s: float) -> None:
         await self.wait_for(lambda view: all(node.state is not NodeState.UNKNOWN for node in view.nodes), deadline_s)
 
-    async def settled_health(self, stopped: Callable[[], bool] = bool) -> ClusterHealth:
+    async def wait_for_conclusive_health(self, stopped: Callable[[], bool] = bool) -> ClusterHealth:
         """Return the health once its checks are conclusive, ``stopped()`` is true, or some seconds have passed."""
         began = self._clock()
 
         def is_settled(view: ClusterView) -> bool:
             settled = self.health.tracker.assess(view).settled
-            if not settled and view.at - began > UNCHANGED_VIEW_INTERVAL_S:
+            if not settled and view.at - began > UNCHANGED_VIEW_EMIT_INTERVAL_S:
                 self.observer.poll_faster("evidence about a member is outstanding")
             return settled or stopped()
 
@@ -269,7 +269,7 @@ class Monitor:
 
     def start_recording(self) -> None:
         """Start recording writes, including the probe's, for a run that will be verified."""
-        self.windows = []
+        self.ended_downtimes = []
         self._set_recording(True)
         self.observer.scrape_all()
 
@@ -290,8 +290,8 @@ class Monitor:
 
     def _on_membership_read(self, read: MembersRead) -> None:
         assert read.membership is not None
-        before, self.machine.membership = self.membership, read.membership
-        self.names.update(short_names(self.nodes))
+        before, self.view_machine.membership = self.membership, read.membership
+        self.short_node_names.update(short_names(self.nodes))
         for fact in membership_changes(before, self.membership, read.at, read.uncertainty_s):
             self._emit(FactObserved(fact))
             self.listener.on_fact(fact)
@@ -309,8 +309,8 @@ class Monitor:
             self._certificate_errors_by_node[poll.node] = poll.detail
         elif self._certificate_errors_by_node:
             self._certificate_errors_by_node.pop(poll.node, None)
-        facts = self.machine.apply(poll)
-        self.recorder.stream.evidence.polled(poll.sent, poll.answered, poll.node, poll.role == "leader")
+        facts = self.view_machine.apply(poll)
+        self.recorder.stream.evidence.record_poll(poll.sent, poll.answered, poll.node, poll.role == "leader")
         view = self.view
         # The engine's targets come first: writers must move before the change is shown.
         self._on_view(view)
@@ -319,30 +319,30 @@ class Monitor:
             self._emit(FactObserved(fact))
             self.listener.on_fact(fact)
         self.listener.on_poll(poll)
-        if self.machine.changed or view.at - self._view_emitted_at >= UNCHANGED_VIEW_INTERVAL_S:
+        if self.view_machine.changed or view.at - self._view_emitted_at >= UNCHANGED_VIEW_EMIT_INTERVAL_S:
             self._view_emitted_at = view.at
-            self._emit(ClusterChanged(view, self.loop_lag_s, news=self.machine.changed))
-        self.health.on_poll(poll, view, view_changed=self.machine.changed, under_load=self._is_undisturbed_run())
+            self._emit(ClusterChanged(view, self.loop_lag_s, news=self.view_machine.changed))
+        self.health.on_poll(poll, view, view_changed=self.view_machine.changed, under_load=self._is_undisturbed_run())
         self._poll_processed.set()
 
-    def drain(self) -> None:
+    def drain_writes(self) -> None:
         """Collect the writes that finished since the last call, and emit their counts and any write downtime."""
         drained = self.recorder.drain(self._clock())
-        self.health.tracker.take_successes(
+        self.health.tracker.record_acknowledged_writes(
             {node: sent for node, (sent, _) in self.recorder.stream.latest_write_by_node.items()}
         )
-        was_open = self.open_window
-        self.open_window = drained.open_window
+        was_open = self.open_downtime
+        self.open_downtime = drained.open_window
         if drained.counts or drained.open_window is not None or was_open is not None:
             self._emit(WritesAcknowledged(drained.counts, drained.at, drained.open_window))
         for window in drained.closed:
-            self.windows.append(window)
+            self.ended_downtimes.append(window)
             still_s = min(self._last_freeze[1], window.end or drained.at) - max(self._last_freeze[0], window.start)
             self._emit(WindowClosed(replace(window, stood_still_s=max(still_s, 0.0))))
         self.listener.on_writes(drained)
 
     def _is_undisturbed_run(self) -> bool:
-        return self.recording_writes and not self.observer.polling_fast and self.open_window is None
+        return self.recording_writes and not self.observer.polling_fast and self.open_downtime is None
 
     async def _drain_forever(self) -> None:
         while True:
@@ -352,17 +352,17 @@ class Monitor:
                 ):
                     await self._fast_polling_began.wait()
                     self._fast_polling_began.clear()
-            self.drain()
+            self.drain_writes()
 
     async def _measure_loop_lag_forever(self) -> None:
         loop = asyncio.get_running_loop()
         while True:
-            wait_s = QUIET_RUN_LAG_TIMER_S if self._is_undisturbed_run() else LAG_TIMER_S
+            wait_s = QUIET_RUN_LOOP_LAG_CHECK_INTERVAL_S if self._is_undisturbed_run() else LOOP_LAG_CHECK_INTERVAL_S
             due = loop.time() + wait_s
             await asyncio.sleep(wait_s)
             self.loop_lag_s = max(0.0, loop.time() - due)
             self._max_loop_lag_s = max(self._max_loop_lag_s, self.loop_lag_s)
-            if self.loop_lag_s > LAG_TIMER_S:
+            if self.loop_lag_s > LOOP_LAG_CHECK_INTERVAL_S:
                 self._last_freeze = (self._clock() - self.loop_lag_s, self._clock())
 
     def pop_max_loop_lag_s(self) -> float:

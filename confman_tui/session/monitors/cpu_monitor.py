@@ -51,7 +51,7 @@ class CpuReading:
     """Share of the time that the load's thread was ready to run but had no core."""
 
     @property
-    def others(self) -> float | None:
+    def other_programs(self) -> float | None:
         """CPU use of all other programs on this machine, in cores."""
         if self.machine is None or self.program is None:
             return None
@@ -65,15 +65,15 @@ class CpuMeter:
         self,
         nodes: Collection[str],
         *,
-        own_pids: Callable[[], Mapping[str, int]] | None,
+        demo_pids: Callable[[], Mapping[str, int]] | None,
         responding: Callable[[], Collection[str]],
         load_thread: Callable[[], int | None] = lambda: None,
         monotonic: Callable[[], float] = time.monotonic,
     ) -> None:
-        """``own_pids`` returns the demo nodes' pids; if it is None, the processes behind the ports of the responding
+        """``demo_pids`` returns the demo nodes' pids; if it is None, the processes behind the ports of the responding
         nodes are looked up. ``load_thread`` returns the native ID of the load's thread."""
         self._nodes = tuple(nodes)
-        self._get_demo_pids = own_pids
+        self._get_demo_pids = demo_pids
         self._responding = responding
         self._load_thread = load_thread
         self._monotonic = monotonic
@@ -237,10 +237,10 @@ class GeneratorMonitor:
 
     def begin_run(self) -> None:
         """Take a reading now, so that the run's first second does not include earlier CPU use."""
-        self.align(self._clock())
+        self.align_with_samples(self._clock())
         self._wake.set()
 
-    def align(self, sample_end: float) -> None:
+    def align_with_samples(self, sample_end: float) -> None:
         """Schedule further readings just before the ends of the run's one-second samples."""
         self._reading_schedule_start = sample_end - READ_AHEAD_S
 
@@ -268,7 +268,7 @@ class GeneratorMonitor:
                 screen_lag_s=self._tui_lag_s(at),
                 engine_wait=reading.load_wait,
                 node_cpu=reading.nodes,
-                others_cpu=reading.others,
+                others_cpu=reading.other_programs,
             )
             self._emit(GeneratorWatched(self.latest))
 

@@ -15,7 +15,7 @@ METRICS_TIMEOUT_S = 15.0
 """Metrics still missing this long after an election won't come: three scrapes at the normal interval."""
 
 
-class ElectionStrain:
+class ElectionOverloadExplainer:
     """Adds signs of overload from node metrics, which may arrive late, to the evidence of spurious elections."""
 
     def __init__(self, metrics: MetricsHistory) -> None:
@@ -27,7 +27,7 @@ class ElectionStrain:
         if election.cause is not ElectionCause.SPURIOUS or election.old_leader is None:
             return election
         self._awaiting_metrics_by_start_time.pop(election.origin, None)
-        known_until = self._metrics.known_until(election.old_leader)
+        known_until = self._metrics.last_span_end(election.old_leader)
         if known_until is None or known_until < _term_advanced_at(election):
             self._awaiting_metrics_by_start_time[election.origin] = election
             return election
@@ -51,7 +51,7 @@ class ElectionStrain:
         return tuple(ready)
 
     def _strain_text(self, node: str, node_label: str, term_advanced_at: float) -> str:
-        strain = self._metrics.strain(node, term_advanced_at - LOOK_BACK_S, term_advanced_at)
+        strain = self._metrics.slowdown_causes(node, term_advanced_at - LOOK_BACK_S, term_advanced_at)
         span = self._metrics.activity(node, term_advanced_at - LOOK_BACK_S, term_advanced_at)
         if strain is None or span is None:
             return ""

@@ -48,7 +48,7 @@ class FaultTracker:
             asyncio.to_thread(self.injector.prepare, listed),
         )
 
-    def cause(
+    def inject(
         self,
         kind: FaultKind,
         node: str,
@@ -65,7 +65,7 @@ class FaultTracker:
 
     def revive(self, *, by: str) -> None:
         """Undo all faults that can be undone. Raises FaultRefusedError if there is none, or if an undo fails."""
-        done, failed = self.injector.revive(by)
+        done, failed = self.injector.undo_all(by)
         for request in done:
             self._on_fault_requested(request)
         if failed:
@@ -77,14 +77,14 @@ class FaultTracker:
         self.log.observe(view)
         self._report_fault_transitions()
         self._undo_if_leaderless(view)
-        if view.at - self._fast_polling_renewed_at > _RENEW_FAST_POLLING_EVERY_S and self.unsettled():
+        if view.at - self._fast_polling_renewed_at > _RENEW_FAST_POLLING_EVERY_S and self.faults_in_progress():
             self._fast_polling_renewed_at = view.at
             self._monitor.observer.poll_faster("a fault or a recovery is in progress")
 
     def _undo_if_leaderless(self, view: ClusterView) -> None:
         """Undo the active faults if they unintentionally leave no leader, or a leader that completes no writes."""
         active = [cycle for cycle in self.log.awaiting_undo() if cycle.ended_at is None]
-        working = view.leader is not None and self._monitor.open_window is None
+        working = view.leader is not None and self._monitor.open_downtime is None
         if working or not active or any(cycle.may_lose_quorum for cycle in active):
             self._leaderless_since = None
             return
@@ -100,23 +100,23 @@ class FaultTracker:
                 self._emit(NoticeGiven(Level.ERROR, report.leaderless_text(cycle), view.at, code))
             if cycle.ended_at is None:
                 with suppress(FaultRefusedError):  # its command is still running, or there is no way to undo it
-                    self.cause(UNDONE_BY[cycle.fault.kind], cycle.node, cycle.fault.by)
+                    self.inject(UNDONE_BY[cycle.fault.kind], cycle.node, cycle.fault.by)
 
-    def unsettled(self) -> list[FaultCycle]:
+    def faults_in_progress(self) -> list[FaultCycle]:
         """Return the faults whose effect or recovery is still expected."""
-        return [cycle for cycle in self.log.unrecovered() if cycle.pending or cycle.recovering]
+        return [cycle for cycle in self.log.unrecovered() if cycle.effect_pending or cycle.recovering]
 
-    async def settle(self, stopped: Callable[[], bool], limit_s: float) -> None:
+    async def wait_for_faults_in_progress(self, stopped: Callable[[], bool], limit_s: float) -> None:
         """Wait up to ``limit_s`` or until ``stopped()`` for each fault's effect and recovery to be seen or overdue."""
-        await self._monitor.wait_for(lambda view: stopped() or not self.unsettled(), limit_s)
+        await self._monitor.wait_for(lambda view: stopped() or not self.faults_in_progress(), limit_s)
 
-    def left_down(self) -> list[ExitReason]:
+    def exit_reasons_for_down_nodes(self) -> list[ExitReason]:
         """Return an exit reason for each node whose process this program ended and that is not running again."""
         return [
             ExitReason(
                 EXIT_UNAVAILABLE if report.failed_to_recover(cycle) else EXIT_OK,
-                report.left_down_text(cycle, self.injector.remedy),
-                report.NOT_BACK,
+                report.left_down_text(cycle, self.injector.recovery_advice),
+                report.NOT_RECOVERED,
             )
             for cycle in self.log.unrecovered()
             if cycle.fault.kind in ENDS_PROCESS and not cycle.in_verdict
@@ -142,7 +142,7 @@ class FaultTracker:
             self._monitor.observer.track_recovery(fault.node)
 
     def _report_fault_transitions(self) -> None:
-        for cycle, change in self.log.take_changes():
+        for cycle, change in self.log.take_transitions():
             fault, name = cycle.fault, self.injector.short_name(cycle.node)
             match change:
                 case FaultTransition.FINISHED if fault.command is not None and cycle.finished_at is not None:
@@ -161,7 +161,7 @@ class FaultTracker:
                     self._on_fault_took_effect(undo)
                     self._emit_notice(report.external_undo_text(cycle), warn=True)
                 case FaultTransition.OVERDUE:
-                    self._emit_notice(report.left_down_text(cycle, self.injector.remedy), warn=True)
+                    self._emit_notice(report.left_down_text(cycle, self.injector.recovery_advice), warn=True)
 
     def _emit_notice(self, text: str, *, warn: bool = False) -> None:
         self._emit(NoticeGiven(Level.WARNING if warn else Level.INFO, text, self._monitor.view.at))

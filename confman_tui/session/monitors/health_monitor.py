@@ -10,9 +10,9 @@ from confman_tui.cluster.states import ClusterView, NodeState, Poll
 from confman_tui.session.events import HealthChanged, Sink
 from confman_tui.systems.vitals import HealthLimits
 
-INTERVAL_S = 1.0
+EMIT_INTERVAL_S = 1.0
 INCONCLUSIVE_HEALTH_INTERVAL_S = 0.25
-UNDER_LOAD_EVERY_S = 5.0
+UNDER_LOAD_EMIT_INTERVAL_S = 5.0
 """The interval during an undisturbed run: longer, because any work on this thread delays the load's requests."""
 
 
@@ -28,13 +28,13 @@ class HealthMonitor:
         self._emit = emit
 
     def on_poll(self, poll: Poll, view: ClusterView, *, view_changed: bool, under_load: bool) -> None:
-        urgent = self.tracker.take_poll(poll) or view_changed
+        urgent = self.tracker.record_poll(poll) or view_changed
         if self.current is None:
             self._first_poll_at = min(self._first_poll_at, view.at)
             due = all(node.state is not NodeState.UNKNOWN for node in view.nodes)
-            due = due and (view.at - self._first_poll_at >= INTERVAL_S or self.tracker.assess(view).settled)
+            due = due and (view.at - self._first_poll_at >= EMIT_INTERVAL_S or self.tracker.assess(view).settled)
         else:
-            usual_s = UNDER_LOAD_EVERY_S if under_load else INTERVAL_S
+            usual_s = UNDER_LOAD_EMIT_INTERVAL_S if under_load else EMIT_INTERVAL_S
             every_s = usual_s if self.current.settled else INCONCLUSIVE_HEALTH_INTERVAL_S
             due = urgent or view.at - self.current.at >= every_s
         if due:

@@ -19,7 +19,7 @@ from confman_tui.history.operation import Kind, Operation
 from confman_tui.load.run_model import SecondSample
 from confman_tui.session.events import ElectionAdvanced, ElectionMeasured, Level, NoticeGiven, ReturnMeasured, Sink
 from confman_tui.session.monitors.cluster_monitor import Monitor
-from confman_tui.session.monitors.election_strain import ElectionStrain
+from confman_tui.session.monitors.election_strain import ElectionOverloadExplainer
 from confman_tui.session.monitors.fault_tracker import FaultTracker
 from confman_tui.session.monitors.stall_log import StallLog
 
@@ -42,8 +42,8 @@ class IncidentTracker:
             facts.longest_election_timeout_s,
             transfers=facts.transfers_leadership,
         )
-        self._overload_explainer = ElectionStrain(monitor.metrics)
-        self._stalled_write_counter = StalledWriteCounter(monitor.recorder.slow)
+        self._overload_explainer = ElectionOverloadExplainer(monitor.metrics)
+        self._stalled_write_counter = StalledWriteCounter(monitor.recorder.slow_writes)
         self.stalls = StallLog()
         """How long the load's users were blocked, second by second."""
         self._elections_awaiting_stall: dict[float, Election] = {}
@@ -52,20 +52,20 @@ class IncidentTracker:
         self._recovery_timer = RecoveryTimer(monitor.recorder.stream)
         monitor.listener = self
         monitor.register_listeners.append(self._on_register_operation)
-        self.tracker = FaultTracker(monitor, injector, self._recovery_timer, emit)
+        self.fault_tracker = FaultTracker(monitor, injector, self._recovery_timer, emit)
         self.recoveries: list[NodeRecovery] = []
 
     @property
     def faults(self) -> list[Fault]:
         """The faults that took effect and the actions that undid them, in order."""
-        return self.tracker.log.observed()
+        return self.fault_tracker.log.observed_faults()
 
     # -- observations
 
     def on_poll(self, poll: Poll) -> None:
-        self.tracker.log.polled(poll)
-        self._election_meter.polled(poll)
-        self._recovery_timer.polled(poll, self._monitor.view)
+        self.fault_tracker.log.record_poll(poll)
+        self._election_meter.record_poll(poll)
+        self._recovery_timer.record_poll(poll, self._monitor.view)
         if self.availability is not None:
             self.availability.record_poll(poll)
 
@@ -75,15 +75,15 @@ class IncidentTracker:
             self.availability.record_read(operation)
 
     def on_view(self, view: ClusterView) -> None:
-        self.tracker.on_view(view)
-        self._election_meter.on_agreement(self._monitor.machine.agreed_on, self._monitor.machine.agreed_since)
+        self.fault_tracker.on_view(view)
+        self._election_meter.on_agreement(self._monitor.view_machine.agreed_on, self._monitor.view_machine.agreed_since)
         self._election_meter.on_view(view)
 
     def on_fact(self, fact: Fact) -> None:
         """Pass a single observed change of the cluster, such as a lost leader, to the election measurement."""
         self._report_elections(self._election_meter.on_fact(fact))
         if (election := self._election_meter.unfinished()) is not None:
-            self._recovery_timer.on_election(election, over=False)
+            self._recovery_timer.on_election(election, finished=False)
             self._emit(ElectionAdvanced(election))
 
     def on_writes(self, drained: WriteActivity) -> None:
@@ -139,13 +139,13 @@ class IncidentTracker:
                 self._elections_awaiting_stall[election.origin] = election
             self.elections = [other for other in self.elections if other.origin != election.origin]
             self.elections.append(election)
-            self._recovery_timer.on_election(election, over=True)
+            self._recovery_timer.on_election(election, finished=True)
             self._emit(ElectionMeasured(election, overload_added, stalled_writes_added))
 
     def recovery_after(self, undo: Fault) -> NodeRecovery | None:
         """Return the node's recovery measured so far since ``undo``; None if that action undid no fault."""
         other = next((other for other in self.recoveries if (other.node, other.at) == (undo.node, undo.at)), None)
-        return other or self._recovery_timer.so_far(undo)
+        return other or self._recovery_timer.partial_recovery(undo)
 
     def _report_recovery(self, recovery: NodeRecovery) -> None:
         self._monitor.observer.end_recovery_tracking(recovery.node)

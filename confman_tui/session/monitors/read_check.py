@@ -28,7 +28,7 @@ STALE_PERIOD_GAP_S = 5.0
 """A stale read after this many seconds without any is reported as the start of a new period of stale reads."""
 
 
-def register_pace(settings: Settings) -> RegisterPace:
+def register_request_rates(settings: Settings) -> RegisterPace:
     return RegisterPace(reads_per_s=settings.register_reads, writes_per_s=settings.register_writes)
 
 
@@ -70,7 +70,7 @@ class ReadCheck:
         self._running = False
         return True
 
-    def drop(self) -> None:
+    def abort(self) -> None:
         """Stop the check of an aborted run, without waiting for its requests in flight."""
         if self._running:
             self._running = False

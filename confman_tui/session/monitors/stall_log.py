@@ -48,11 +48,11 @@ class StallLog:
         if self._seconds:
             self._seconds[-1] = self._seconds[-1]._replace(settled=True)
 
-    def settled_after(self, at: float) -> bool:
+    def all_stalls_over(self, at: float) -> bool:
         """Return whether all stalls that began up to ``at`` are over."""
         return any(second.settled and second.end >= at for second in reversed(self._seconds))
 
-    def between(self, start: float, end: float) -> ClientStall | None:
+    def stall_between(self, start: float, end: float) -> ClientStall | None:
         """Return the stall that overlaps this period, including its known part after ``end``; None without load."""
         longest_s, user_mask, settled = None, 0, True
         for second in self._seconds:
@@ -70,5 +70,5 @@ class StallLog:
         """Return the election with its client stall added, if the stall is over. With ``final``, the part known so far
         is added even if it is not over."""
         end = election.origin + max(election.first_write_s or 0.0, election.serving_s or 0.0)
-        stall = self.between(election.origin, end) if final or self.settled_after(end) else None
+        stall = self.stall_between(election.origin, end) if final or self.all_stalls_over(end) else None
         return replace(election, client_stall_s=stall.seconds, stalled_users=stall.users) if stall else election

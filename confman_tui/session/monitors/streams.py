@@ -16,7 +16,7 @@ from confman_tui.core.child_process.start import ChildProcess, start
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import ClusterError, UsageError
 from confman_tui.history.operation import Kind, Operation
-from confman_tui.history.stream_records import StreamSample, announcement
+from confman_tui.history.stream_records import StreamSample, client_count_marker
 from confman_tui.load.open_files import raise_open_file_limit
 from confman_tui.load.run_model import RunPlan
 from confman_tui.observer.stream_messages import STREAM_PROCESS_MODULE, Finish, StreamOptions, StreamReport, UseMembers
@@ -35,7 +35,7 @@ _LEASE_REMOVAL_TIMEOUT_S = 2.0
 """How long the removal of leases goes on after a stop, or without progress. The final cleanup tries again."""
 
 
-def planned_streams(plan: RunPlan) -> tuple[int, int, int]:
+def planned_watchers_and_leases(plan: RunPlan) -> tuple[int, int, int]:
     """Return (watchers, leases, TTL in seconds). Raises UsageError if the system can't support them."""
     workload, name = plan.workload, plan.scenario
     watchers, leases = workload.watchers, workload.leases
@@ -65,7 +65,7 @@ class StreamMonitor:
 
     def __init__(self, plan: RunPlan, monitor: Monitor, client: ClusterClient, emit: Sink, clock: Clock) -> None:
         self._plan, self._monitor, self._client, self._emit, self._clock = plan, monitor, client, emit, clock
-        self.watchers, self.leases, self._ttl_s = planned_streams(plan)
+        self.watchers, self.leases, self._ttl_s = planned_watchers_and_leases(plan)
         self._watched_key = f"watched-{secrets.token_hex(4)}"
         self._process_and_pipe: tuple[ChildProcess, MessagePipe] | None = None
         self._ready, self._ended = asyncio.Event(), asyncio.Event()
@@ -85,7 +85,9 @@ class StreamMonitor:
             self._spawn_process()
             await unless_stopped(self._ready.wait(), stop, 0.0)
             if self._ended.is_set():
-                raise ClusterError(f"{self._plan.scenario}: {self.name} could not be started: {self._exit_reason()}")
+                raise ClusterError(
+                    f"{self._plan.scenario}: {self.kinds_text} could not be started: {self._exit_reason()}"
+                )
             started = not stop.is_set()
         except StoppedError:
             pass
@@ -95,7 +97,7 @@ class StreamMonitor:
         return started
 
     @property
-    def name(self) -> str:
+    def kinds_text(self) -> str:
         """``watches``, ``leases`` or both, for messages; empty if the workload has neither."""
         return " and ".join(word for word, count in (("watches", self.watchers), ("leases", self.leases)) if count)
 
@@ -105,7 +107,7 @@ class StreamMonitor:
             return
         self._record_operations([])
         if self._ended.is_set():
-            self._emit_notice(Level.ERROR, f"the process of the {self.name} ended early: {self._exit_reason()}")
+            self._emit_notice(Level.ERROR, f"the process of the {self.kinds_text} ended early: {self._exit_reason()}")
         self._process_and_pipe[1].send(Finish())
         with suppress(StoppedError, TimeoutError):
             async with asyncio.timeout(max(wait_s, _MIN_FINISH_TIMEOUT_S) + self.leases / MAX_RENEWALS_PER_S):
@@ -124,7 +126,7 @@ class StreamMonitor:
         try:
             process = start(STREAM_PROCESS_MODULE)
         except OSError as error:
-            raise ClusterError(f"the process of the {self.name} can't be started: {error.strerror}") from None
+            raise ClusterError(f"the process of the {self.kinds_text} can't be started: {error.strerror}") from None
         assert process.stdin is not None
         assert process.stdout is not None
         ends = (process.stdout.fileno(), process.stdin.fileno())
@@ -133,8 +135,10 @@ class StreamMonitor:
         target = (self._members, plan.api_key, plan.access, plan.tls, plan.namespaces[0], self._watched_key)
         pipe.send(StreamOptions(*target, self.watchers, self.leases, self._ttl_s, self._clock() - time.monotonic()))
         self._unrecorded_operations = [
-            announcement(Kind.WATCH_OPEN, self.watchers, now, every_event=STREAMS[plan.access.system].every_event),
-            announcement(Kind.LEASE_GRANT, self.leases, now),
+            client_count_marker(
+                Kind.WATCH_OPEN, self.watchers, now, every_event=STREAMS[plan.access.system].every_event
+            ),
+            client_count_marker(Kind.LEASE_GRANT, self.leases, now),
         ]
 
     async def _remove_leases_and_watched_key(self, stop: asyncio.Event) -> None:
@@ -190,7 +194,7 @@ class StreamMonitor:
         self._ready.set()
 
     def _exit_reason(self) -> str:
-        return self._error or (self._process_and_pipe[0].exit_text() if self._process_and_pipe else "")
+        return self._error or (self._process_and_pipe[0].exit_status_text() if self._process_and_pipe else "")
 
     def _emit_notice(self, level: Level, text: str) -> None:
         self._emit(NoticeGiven(level, text, self._clock()))

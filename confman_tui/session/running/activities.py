@@ -24,9 +24,9 @@ from confman_tui.session.events import (
     RunDeferred,
     Sink,
 )
-from confman_tui.session.running.series import run_series
+from confman_tui.session.running.series import run_scenarios_in_turn
 from confman_tui.session.session import Session
-from confman_tui.settings.volume import UnconfirmedVolumeError, Volume
+from confman_tui.settings.volume import SeedVolume, UnconfirmedVolumeError
 
 BY_USER = "you"
 """The value of `Fault.by` (who caused the fault) for faults injected with a key press."""
@@ -37,15 +37,15 @@ class Activity:
     """A long-running task of the session, such as seeding, a run or a drill. ``name`` is shown in messages."""
 
     name: str
-    work: Callable[[Session], Coroutine[Any, Any, object]]
-    preparing: bool = False
+    coroutine_function: Callable[[Session], Coroutine[Any, Any, object]]
+    prepares_data: bool = False
 
 
 def _scenarios_activity(names: tuple[str, ...]) -> Activity:
-    return Activity(names[0] if len(names) == 1 else "the series", partial(run_series, names=names))
+    return Activity(names[0] if len(names) == 1 else "the series", partial(run_scenarios_in_turn, names=names))
 
 
-class Activities:
+class ActivityRunner:
     """Runs one activity at a time, and short commands concurrently. Expected errors are shown as notices; the first
     unexpected exception is stored in `crash`."""
 
@@ -70,10 +70,10 @@ class Activities:
             self._emit_notice(f"{self._latest_activity.name} is still in progress: stop it first", Level.WARNING)
             return
         self._latest_activity = activity
-        self._task = asyncio.create_task(activity.work(self._session), name=activity.name)
+        self._task = asyncio.create_task(activity.coroutine_function(self._session), name=activity.name)
         self._task.add_done_callback(self._on_activity_done)
 
-    def run(self, names: tuple[str, ...]) -> None:
+    def run_or_queue_scenarios(self, names: tuple[str, ...]) -> None:
         """Run the named scenarios in turn, or queue them (without duplicates) while an activity is in progress."""
         if not self.busy:
             self.begin(_scenarios_activity(names))
@@ -82,11 +82,11 @@ class Activities:
         self._queued_scenarios += tuple(name for name in names if name not in self._queued_scenarios)
         self._sink(
             RunDeferred(
-                self._queued_scenarios, now(), "" if self._latest_activity.preparing else self._latest_activity.name
+                self._queued_scenarios, now(), "" if self._latest_activity.prepares_data else self._latest_activity.name
             )
         )
 
-    def begin_instead_of_opening(self, activity: Activity) -> None:
+    def begin_cancelling_connect(self, activity: Activity) -> None:
         """Start an activity, first stopping the search for a cluster if one is in progress."""
         if not self.busy or self._session.is_open:
             self.begin(activity)
@@ -107,7 +107,9 @@ class Activities:
         if task.cancelled() or error is not None:
             assert self._latest_activity is not None
             self._drop_queued_scenarios(
-                "the data is not seeded" if self._latest_activity.preparing else f"{self._latest_activity.name} failed"
+                "the data is not seeded"
+                if self._latest_activity.prepares_data
+                else f"{self._latest_activity.name} failed"
             )
         else:
             waiting, self._queued_scenarios = self._queued_scenarios, ()
@@ -119,7 +121,7 @@ class Activities:
             self._emit_notice("there is nothing to stop")
             return
         assert self._latest_activity is not None
-        if not (self._queued_scenarios and self._latest_activity.preparing):
+        if not (self._queued_scenarios and self._latest_activity.prepares_data):
             self._session.stop()
         if self._queued_scenarios:
             self._drop_queued_scenarios("stopped")
@@ -128,13 +130,13 @@ class Activities:
         waiting, self._queued_scenarios = self._queued_scenarios, ()
         self._sink(DeferredRunDropped(waiting, now(), why))
 
-    def confirm_seeding(self, volume: Volume) -> None:
+    def confirm_seeding(self, volume: SeedVolume) -> None:
         """Accept this amount of data to seed, and restart the activity that needed the confirmation."""
-        self._session.confirmed_bytes = volume.size
+        self._session.confirmed_bytes = volume.total_bytes
         if self._latest_activity is not None:
             self.begin(self._latest_activity)
 
-    async def end(self, within_s: float) -> None:
+    async def shut_down(self, within_s: float) -> None:
         """Interrupt the session, and wait up to ``within_s`` seconds for the current activity before cancelling it."""
         self._queued_scenarios, self._replacement = (), None
         self._session.interrupt()
@@ -144,7 +146,7 @@ class Activities:
 
     # -- short commands
 
-    def do_at_once(self, command: Callable[[Session], object]) -> None:
+    def run_short_command(self, command: Callable[[Session], object]) -> None:
         try:
             command(self._session)
         except (FaultRefusedError, ConfmanTuiError) as error:
@@ -160,9 +162,9 @@ class Activities:
 
     async def _cause_fault(self, kind: FaultKind, node: str, keep_quorum: bool, peer: str) -> None:
         try:
-            tracker = self._session.cluster.incidents.tracker
+            tracker = self._session.cluster.incidents.fault_tracker
             await tracker.prepare(kind, node, [node], by=BY_USER)
-            tracker.cause(kind, node, BY_USER, keep_quorum=keep_quorum, peer=peer)
+            tracker.inject(kind, node, BY_USER, keep_quorum=keep_quorum, peer=peer)
         except (FaultRefusedError, ConfmanTuiError) as error:
             self._emit_notice(str(error), Level.WARNING)
 
@@ -181,7 +183,7 @@ class Activities:
             # A failed preparation can be requested again, and wrong usage was reported: neither affects the exit code.
             missed = (
                 self._latest_activity is not None
-                and not self._latest_activity.preparing
+                and not self._latest_activity.prepares_data
                 and error.exit_code != EXIT_USAGE
             )
             self._emit_notice(str(error), Level.ERROR, error.exit_code if missed else 0)

@@ -13,7 +13,7 @@ from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.settings.workload import WRITE_KINDS, OperationKind
 from confman_tui.workloads.probe import WriteProbe
 
-INTERVAL_S = 0.2
+CANARY_INTERVAL_S = 0.2
 _MAX_IN_FLIGHT = 4
 """Limited because canaries share the session's client, whose other requests must not wait for them."""
 
@@ -35,7 +35,7 @@ class _LogOnlyRecorder:
 async def write_canaries(cluster: ClusterConnection, run: ScenarioRun) -> None:
     """Write canaries until the run's load has ended, if the workload needs them and its writes are verified."""
     keys, monitor = run.plan.key_space, cluster.monitor
-    masks_losses = run.plan.workload.share(*WRITE_KINDS - {OperationKind.PUT})
+    masks_losses = run.plan.workload.request_share(*WRITE_KINDS - {OperationKind.PUT})
     # a locustfile's writes are not recorded, so without the probe there would be nothing to read back
     unprobed = run.plan.workload.locustfile and run.settings.probe_s == 0
     if not ((keys is not None and masks_losses) or unprobed) or run.settings.verify.mode == "off":
@@ -46,7 +46,7 @@ async def write_canaries(cluster: ClusterConnection, run: ScenarioRun) -> None:
         _LogOnlyRecorder(monitor.recorder),
         lambda: None,
         tuple,
-        probe_s=INTERVAL_S,
+        probe_s=CANARY_INTERVAL_S,
         max_in_flight=_MAX_IN_FLIGHT,
         run_id=keys.token if keys is not None else None,
     )
@@ -55,6 +55,6 @@ async def write_canaries(cluster: ClusterConnection, run: ScenarioRun) -> None:
         while run.outcome is None:
             if (endpoint := monitor.view.write_endpoint) is not None:
                 probe.write_now(endpoint)
-            await asyncio.sleep(INTERVAL_S)
+            await asyncio.sleep(CANARY_INTERVAL_S)
     finally:
         await probe.stop()

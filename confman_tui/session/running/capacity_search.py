@@ -13,7 +13,7 @@ from statistics import median
 from confman_tui.clients.errors import RETRYABLE
 from confman_tui.clients.leader_requests import StoppedError
 from confman_tui.clients.stopping import unless_stopped
-from confman_tui.core.errors import EXIT_LOST, EXIT_WORKERS, ConfmanTuiError
+from confman_tui.core.errors import EXIT_DATA_LOSS, EXIT_WORKER_FAILED, ConfmanTuiError
 from confman_tui.results.capacity import Capacity, TrialOutcome
 from confman_tui.results.late_phantoms import step_stem
 from confman_tui.results.model import RunSeries, ScenarioResult, SeriesKind, SeriesPoint, ThresholdState
@@ -34,24 +34,24 @@ from confman_tui.settings.values import MAX_RATE
 from confman_tui.workloads.data.seeded_values import seeded_value
 from confman_tui.workloads.data.space import stored_bytes
 
-MAX_TRIALS, MAX_ELECTIONS = 40, 3
+MAX_TRIALS, MAX_TRIALS_WITH_ELECTION = 40, 3
 MAX_FREE_QUOTA_SHARE = 0.5
 """The max share of the storage quota free at the start that the search may use."""
 MIN_WARMUP_S = 1.0
 """The shortest warm-up of a trial, during which connections are opened."""
 MIN_SUSTAINABLE_LATENCY_S = 0.25
 """A trial gets enough users to sustain its rate at this latency, or at 4 times the latency threshold if higher."""
-DRAIN_REQUESTS, DRAIN_INTERVAL_S = 3, 0.05
+DRAIN_CHECK_REQUESTS, DRAIN_CHECK_INTERVAL_S = 3, 0.05
 
 
-async def run_capacity(
-    session: Session, name: str, thresholds: Sequence[str], step_s: float, max_rate: float | None = None
+async def run_capacity_search(
+    session: Session, scenario_name: str, thresholds: Sequence[str], step_s: float, max_rate: float | None = None
 ) -> None:
     """Search ``--repeat`` times for the highest rate that meets the thresholds, with trials of ``step_s`` seconds.
     ``max_rate`` replaces ``--max-rate``. Raises UsageError if no trial is possible, and ClusterError without a leader
     (finished trials are saved)."""
-    refuse_writes(session.settings.read_only, (name,))
-    scenario = session.settings.scenario(name)
+    refuse_writes(session.settings.read_only, (scenario_name,))
+    scenario = session.settings.scenario(scenario_name)
     configured = configured_thresholds(replace(session.settings, thresholds=tuple(thresholds)))
     search = _CapacitySearch(session, scenario, Objective.of(configured, scenario, step_s), step_s, max_rate)
     session.begin_activity()
@@ -86,7 +86,7 @@ class _CapacitySearch:
         await session.seed_if_needed()
         if not session.stopping():
             self._quota_left_to_others_bytes = (1 - MAX_FREE_QUOTA_SHARE) * (
-                (await session.cluster.dataset.space()).left or 0
+                (await session.cluster.dataset.fetch_free_quota()).free_bytes or 0
             )
             self._idle_latency_s = median(await self._measure_single_latencies())
 
@@ -111,12 +111,14 @@ class _CapacitySearch:
                 raise
             finally:
                 found = replace(saver.series.capacity or found, next_rate=None, cut_short=cut_short)
-                if (best := found.best_trial) is not None:
-                    found = replace(found, unmet=self._objective.unmet(saver.series.points[best].results[0]))
+                if (best := found.best_trial_index) is not None:
+                    found = replace(
+                        found, unmet=self._objective.throughput_failures(saver.series.points[best].results[0])
+                    )
                 saver.series = replace(saver.series, capacity=found)
                 if not found.trials:
                     session.emit(SeriesStepEnded(saver.series))
-        return found.confirmed and found.safe_rate == inf
+        return found.confirmed and found.max_allowed_rate == inf
 
     async def _run_trials(self, saver: SeriesSaver) -> str:
         """Run trials until the search ends. Returns why it ended early, or "". Raises StoppedError."""
@@ -155,7 +157,7 @@ class _CapacitySearch:
         wanted = next_rate(capacity, self._start_rate, self._max_rate)
         rate = next_rate(capacity, self._start_rate, int(min(self._max_rate, ceiling)))
         if wanted is None:
-            return None, "--max-rate allows no more" if capacity.failing is None else ""
+            return None, "--max-rate allows no more" if capacity.lowest_failed_trial is None else ""
         if rate is None or rate > affordable:
             return None, "more trials would use over half of the free quota"
         if len(capacity.trials) >= MAX_TRIALS:
@@ -164,11 +166,11 @@ class _CapacitySearch:
 
     async def _max_rate_within_quota(self) -> float:
         dataset, plan = self._session.cluster.dataset, plan_for(self._session, self._scenario, self._trial_step(1))
-        left = (await dataset.space()).left if plan.write_share else None
+        left = (await dataset.fetch_free_quota()).free_bytes if plan.write_share else None
         if left is None:
             return inf
-        room = left - self._quota_left_to_others_bytes - stored_bytes(len(dataset.keys), dataset.seeded_bytes)
-        room -= stored_bytes(plan.workload.seeded_keys, plan.value_bytes)
+        room = left - self._quota_left_to_others_bytes - stored_bytes(len(dataset.keys), dataset.seeded_value_bytes)
+        room -= stored_bytes(plan.workload.seeded_key_count, plan.value_bytes)
         return room / max(1, stored_bytes(planned_writes(plan), plan.value_bytes))
 
     def _trial_step(self, rate: int, number: int = 1) -> SeriesStep:
@@ -182,11 +184,13 @@ class _CapacitySearch:
             warmup_s=max(settings.warmup_s, MIN_WARMUP_S),
             objective=self._objective.thresholds,
         )
-        needed = max(scenario.users, ceil(rate * max(MIN_SUSTAINABLE_LATENCY_S, 4 * self._objective.latency_s)) + 1)
+        needed = max(
+            scenario.users, ceil(rate * max(MIN_SUSTAINABLE_LATENCY_S, 4 * self._objective.latency_limit_s)) + 1
+        )
         return replace(step, users=settings.users or min(needed, plan_for(self._session, scenario, step).users))
 
     async def reset_data(self) -> None:
-        self._session.phase(Phase.CLEANING, "back to the seeded state")
+        self._session.report_phase(Phase.CLEANING, "back to the seeded state")
         await self._session.cluster.dataset.reset()
 
     async def _wait_until_drained(self) -> bool:
@@ -196,7 +200,9 @@ class _CapacitySearch:
         if self._scenario.write_share > 0:
             await self.reset_data()
         deadline = session.clock() + session.settings.wait_s
-        while max(await self._measure_single_latencies()) > 3 * self._idle_latency_s + self._objective.latency_s / 2:
+        while (
+            max(await self._measure_single_latencies()) > 3 * self._idle_latency_s + self._objective.latency_limit_s / 2
+        ):
             if session.stopping():
                 raise StoppedError
             if session.clock() > deadline:
@@ -208,14 +214,14 @@ class _CapacitySearch:
         session, latencies = self._session, list[float]()
         cluster, dataset = session.cluster, session.cluster.dataset
         key = dataset.keys[0]
-        for turn in range(DRAIN_REQUESTS):
-            await asyncio.sleep(DRAIN_INTERVAL_S)
+        for turn in range(DRAIN_CHECK_REQUESTS):
+            await asyncio.sleep(DRAIN_CHECK_INTERVAL_S)
             view, began = cluster.monitor.view, session.clock()
             latencies.append(inf)
             if view.write_endpoint is None or not view.ready:
                 continue
             request = (
-                cluster.client.put_entry(view.write_endpoint, *key, seeded_value(*key, dataset.seeded_bytes))
+                cluster.client.put_entry(view.write_endpoint, *key, seeded_value(*key, dataset.seeded_value_bytes))
                 if self._scenario.write_share > 0
                 else cluster.client.get_entry(view.ready[turn % len(view.ready)], *key)
             )
@@ -227,10 +233,10 @@ class _CapacitySearch:
 
 def _reason_to_end_search(result: ScenarioResult, capacity: Capacity) -> str:
     for reason in verdict_of(result).reasons:
-        if reason.code in (EXIT_LOST, EXIT_WORKERS):
+        if reason.code in (EXIT_DATA_LOSS, EXIT_WORKER_FAILED):
             return reason.text
-    if sum(one.outcome is TrialOutcome.ELECTION for one in capacity.trials) >= MAX_ELECTIONS:
-        return f"the search ended after {MAX_ELECTIONS} elections"
+    if sum(one.outcome is TrialOutcome.ELECTION for one in capacity.trials) >= MAX_TRIALS_WITH_ELECTION:
+        return f"the search ended after {MAX_TRIALS_WITH_ELECTION} elections"
     if result.outcome.stopped_early:
         return "" if result.aborted else result.note
     unknown = [one for one in result.thresholds if one.state is ThresholdState.UNKNOWN]

@@ -7,10 +7,10 @@ from typing import Any
 
 from confman_tui.session.events import Level, Phase
 from confman_tui.session.session import Session
-from confman_tui.settings.scenarios import Reads, Routing
+from confman_tui.settings.scenarios import ReadRouting, Routing
 
 
-def override(
+def override_run_settings(
     session: Session, users: int | None, duration_s: float | None, payload_bytes: int | None, rate: float | None = None
 ) -> None:
     """Override settings for the next runs. None means the scenario's default for ``users`` and ``duration_s``, no
@@ -19,7 +19,7 @@ def override(
     _change_settings(session, users=users, duration_s=duration_s, payload_bytes=payload, rate=rate)
 
 
-def vary(
+def set_series_options(
     session: Session,
     user_steps: tuple[int, ...],
     payload_steps: tuple[int, ...],
@@ -42,7 +42,10 @@ def vary(
 
 def set_routing(session: Session, routing: str | None, keepalive_s: float) -> None:
     """Set how the next runs spread requests over the nodes, unless that conflicts with ``--reads`` or ``--writes``."""
-    if routing not in (None, Routing.HEALTHY) and {session.settings.reads, session.settings.writes} - {Reads.ALL, None}:
+    if routing not in (None, Routing.HEALTHY) and {session.settings.reads, session.settings.writes} - {
+        ReadRouting.ALL,
+        None,
+    }:
         session.notice(f"routing {routing} uses all nodes: start without --reads and --writes", Level.WARNING)
     else:
         _change_settings(session, routing=routing, keepalive_s=keepalive_s)
@@ -76,8 +79,8 @@ async def choose_tier(session: Session, tier: str) -> None:
     dataset = session.cluster.dataset
     if tier != dataset.tier.name or not dataset.seeded:
         if dataset.claimed:
-            await session.require_agreement()
-        session.phase(Phase.CLEANING, f"tier {dataset.tier.name}")
+            await session.require_consistent_members()
+        session.report_phase(Phase.CLEANING, f"tier {dataset.tier.name}")
         await dataset.change_tier(tier)
         session.settings = dataset.settings
         session.announce_configuration()
@@ -95,8 +98,8 @@ async def reset_data(session: Session) -> None:
         session.report_idle()
         return
     if dataset.seeded:
-        await session.require_agreement()
-        session.phase(Phase.CLEANING, "back to the seeded state")
+        await session.require_consistent_members()
+        session.report_phase(Phase.CLEANING, "back to the seeded state")
         await dataset.reset()
     else:
         await session.seed()
@@ -107,8 +110,8 @@ async def reset_data(session: Session) -> None:
 
 async def remove_leftovers(session: Session) -> None:
     session.begin_activity()
-    await session.require_agreement()
-    session.phase(Phase.CLEANING, "data of earlier runs")
+    await session.require_consistent_members()
+    session.report_phase(Phase.CLEANING, "data of earlier runs")
     await session.cluster.dataset.remove_leftovers()
     if session.interactive:
         session.report_idle()

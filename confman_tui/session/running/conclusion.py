@@ -18,15 +18,15 @@ from confman_tui.results.model import ScenarioResult
 from confman_tui.results.task_errors import locustfile_finding
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.events import CheckEnded, Phase
-from confman_tui.session.running.fault_conductor import wait_for_recovery
+from confman_tui.session.running.fault_scheduler import wait_for_recovery
 from confman_tui.session.running.write_check import verify_run
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
-from confman_tui.session.watch.unlisted import UnlistedMembers
+from confman_tui.session.watch.unlisted_members import UnlistedMembers
 from confman_tui.settings.workload import OperationKind
 
 
-async def conclude(session: Session, run: ScenarioRun, *, open_ended: bool = False) -> ScenarioResult:
+async def verify_and_build_result(session: Session, run: ScenarioRun, *, open_ended: bool = False) -> ScenarioResult:
     """Close the run's history, read its writes back, run the checks, and return the result. ``open_ended``: the run has
     no duration, so only a stop by the user counts as ending early."""
     cluster, outcome = session.cluster, run.outcome
@@ -35,10 +35,10 @@ async def conclude(session: Session, run: ScenarioRun, *, open_ended: bool = Fal
         cluster.dataset.maybe_overwritten = True
     members = _member_problems(cluster, run, outcome.started, had_faults=bool(run.faults.cycles))
     has_registers = await cluster.read_check.stop()
-    if run.streams.name:
-        session.phase(Phase.VERIFYING, run.streams.name)
+    if run.streams.kinds_text:
+        session.report_phase(Phase.VERIFYING, run.streams.kinds_text)
         await run.streams.finish(session.stop_verifying, session.settings.wait_s)
-    cluster.monitor.drain()
+    cluster.monitor.drain_writes()
     log, started = cluster.monitor.stop_recording(), outcome.started - run.plan.warmup_s
     await wait_for_recovery(session)
     lost = [(one.origin, one.old_leader or "") for one in run.timeline.elections]
@@ -55,9 +55,9 @@ async def conclude(session: Session, run: ScenarioRun, *, open_ended: bool = Fal
     findings = await asyncio.to_thread(run_checks, history)
     if not session.stop_verifying.is_set():
         await UnlistedMembers().check(cluster)
-        await cluster.monitor.settled_health(session.stop_verifying.is_set)
+        await cluster.monitor.wait_for_conclusive_health(session.stop_verifying.is_set)
     members += _member_problems(cluster, run, outcome.started)
-    if not (run.faults.cycles or cluster.incidents.tracker.log.unrecovered()):
+    if not (run.faults.cycles or cluster.incidents.fault_tracker.log.unrecovered()):
         members += gray_failures(run.timeline.watched.health)
     findings += filter(None, _cluster_findings(run, started, outcome.ended, members))
     findings += [locustfile_finding(outcome)] if run.plan.workload.locustfile else []
@@ -71,11 +71,11 @@ async def conclude(session: Session, run: ScenarioRun, *, open_ended: bool = Fal
         if run.folder is not None and not await asyncio.to_thread(save_history, run.folder.path, history):
             findings.append(truncation_finding(FindingStatus.WARNING))
     except ResultsError as error:
-        run.report_unwritten(str(error))
+        run.report_write_error(str(error))
     for finding in findings:
         session.emit(CheckEnded(run.name, finding))
     run.findings += findings
-    return run.result(
+    return run.build_result(
         verification,
         cluster.dataset.registry_files,
         reads_verdict=reads,
@@ -88,8 +88,10 @@ def _member_problems(
     cluster: ClusterConnection, run: ScenarioRun, load_started_at: float, *, had_faults: bool = False
 ) -> list[tuple[str, str]]:
     """Return (short reason, message) for each current problem of a member, except problems from injected faults."""
-    view, unrecovered = cluster.monitor.view, cluster.incidents.tracker.log.unrecovered()
-    faulted = {node for cycle in (*unrecovered, *run.faults.cycles) if not cycle.problem for node in cycle.fault.nodes}
+    view, unrecovered = cluster.monitor.view, cluster.incidents.fault_tracker.log.unrecovered()
+    faulted = {
+        node for cycle in (*unrecovered, *run.faults.cycles) if not cycle.no_effect_reason for node in cycle.fault.nodes
+    }
     health = cluster.monitor.health.tracker.assess(view)
     return list(member_problems(health, view, load_started_at, faulted, disturbed=had_faults or bool(unrecovered)))
 
@@ -102,5 +104,5 @@ def _cluster_findings(
     return [
         run.faults.finding(run.timeline.elections),
         alarms_finding(run.timeline.watched.health),
-        end_state_finding(run.faults.other_nodes_down(), max(open_outages, default=0.0), member_problem_texts),
+        end_state_finding(run.faults.unexplained_down_nodes(), max(open_outages, default=0.0), member_problem_texts),
     ]

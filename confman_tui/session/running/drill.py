@@ -13,21 +13,21 @@ from confman_tui.clients.stopping import unless_stopped
 from confman_tui.cluster.downtime.gaps import WriteStream
 from confman_tui.cluster.elections import Election, Fault
 from confman_tui.cluster.states import STATE_TEXT
-from confman_tui.core.errors import EXIT_WORKERS, ClusterError, UsageError
+from confman_tui.core.errors import EXIT_WORKER_FAILED, ClusterError, UsageError
 from confman_tui.faults.confirmation import confirmation_required_error, preview_drill, restart_order
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.faults.quorum import why_never_safe
-from confman_tui.faults.report import CHECK as FAULTS
+from confman_tui.faults.report import FAULTS_CHECK_NAME as FAULTS
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.run_model import RunOutcome
 from confman_tui.results.model import ScenarioResult
-from confman_tui.results.thresholds.text import threshold_count_text
+from confman_tui.results.thresholds.text import pass_fail_count_text
 from confman_tui.results.verdict import GENERATOR_BOUND, drill_load_reasons, verdict_from_reasons, verdict_of
 from confman_tui.session.cluster_access.existing_data import refuse_writes
 from confman_tui.session.events import DrillEnded, DrillRound, DrillRoundEnded, Level, Phase, ScenarioEnded
-from confman_tui.session.running.conclusion import conclude
+from confman_tui.session.running.conclusion import verify_and_build_result
 from confman_tui.session.running.drill_rounds import run_rounds
 from confman_tui.session.running.drill_rules import MIN_WRITES_PER_S, DrillPlan, nodes_down
 from confman_tui.session.running.preflight import preflight
@@ -64,14 +64,14 @@ async def run_drill(session: Session) -> DrillEnded | None:
     ended: DrillEnded | None = None
     if run is not None and await run.streams.start(session.stop_requested):
         rounds = f"{plan.rounds} round{'s' if plan.rounds != 1 else ''} of {plan.kind}"
-        session.phase(Phase.DRILL, f"rolling restart of {plan.rounds} members" if plan.members else rounds)
+        session.report_phase(Phase.DRILL, f"rolling restart of {plan.rounds} members" if plan.members else rounds)
         announce_run(session, run)
-        cluster = LoadedCluster(session, run)
+        cluster = SessionDrillHost(session, run)
         with as_current_run(session, run):
             ended = await _drill_under_load(cluster, plan, session.stop_requested)
-        ended = with_load_verdict(ended, cluster.result)
-        run.writer.drill(ended)
-        session.drill, session.drill_load = ended, cluster.result
+        ended = with_load_verdict(ended, cluster.load_result)
+        run.writer.write_drill(ended)
+        session.drill, session.drill_load = ended, cluster.load_result
         session.emit(ended)
     session.report_idle()
     return ended
@@ -96,7 +96,7 @@ async def _plan_drill(session: Session) -> DrillPlan:
     """Plan the drill before the first write. Raises UsageError or ClusterError if it is impossible or unsafe."""
     settings, monitor, injector = session.settings, session.cluster.monitor, session.cluster.incidents.injector
     plan = DrillPlan(settings.rounds, fault_kind_of_drill(settings.fault), settings.max_unavailable_s)
-    if why := injector.means.why_drill_unsupported(settings.fault):
+    if why := injector.fault_methods.why_drill_unsupported(settings.fault):
         raise UsageError(f"--fault {settings.fault}: {why}")
     with contextlib.suppress(StoppedError):
         await unless_stopped(
@@ -120,22 +120,22 @@ async def _plan_drill(session: Session) -> DrillPlan:
     if preview.needs_confirmation and not session.interactive:  # the TUI has asked in a dialog
         if preview.warning:
             session.notice(preview.warning, Level.WARNING)
-        if injector.means.injects_by_command and not settings.yes:
+        if injector.fault_methods.injects_by_command and not settings.yes:
             raise confirmation_required_error("This drill", preview.commands)
         session.notice("\n  ".join(("this drill runs, in this order:", *preview.commands)))
     return plan
 
 
-class LoadedCluster:
+class SessionDrillHost:
     """Gives a drill's rounds access to the session's cluster and to the load on it; implements `DrillHost`."""
 
     def __init__(self, session: Session, run: ScenarioRun) -> None:
-        self.result: ScenarioResult | None = None
+        self.load_result: ScenarioResult | None = None
         self._session = session
         self._run = run
         self._monitor = session.cluster.monitor
         self._incidents = session.cluster.incidents
-        self.tracker = session.cluster.incidents.tracker
+        self.tracker = session.cluster.incidents.fault_tracker
         self._recording = contextlib.ExitStack()
         self._load: asyncio.Future[RunOutcome] | None = None
 
@@ -184,9 +184,9 @@ class LoadedCluster:
     async def stall_since(self, began: float, *, wait: bool) -> ClientStall | None:
         stalls, ended = self._incidents.stalls, self.now()
         deadline = ended + self._run.plan.request_timeout_s + STALL_REPORT_WAIT_S
-        while wait and not (stalls.settled_after(ended) or self.stopping) and self.now() < deadline:
+        while wait and not (stalls.all_stalls_over(ended) or self.stopping) and self.now() < deadline:
             await self.sleep(0.05)
-        return stalls.between(began, ended)
+        return stalls.stall_between(began, ended)
 
     def round_ended(self, round_: DrillRound) -> None:
         self._session.emit(DrillRoundEnded(round_))
@@ -198,14 +198,14 @@ class LoadedCluster:
         await self.end_load()
         self._monitor.observer.scrape_all()
         run.faults.skipped += skipped
-        result = await conclude(session, run, open_ended=True)
-        self.result = run.save(result)
-        session.emit(ScenarioEnded(self.result))
+        result = await verify_and_build_result(session, run, open_ended=True)
+        self.load_result = run.save(result)
+        session.emit(ScenarioEnded(self.load_result))
         faults = next((finding for finding in result.findings if finding.check == FAULTS), None)
         return result.verification if session.settings.verify.mode != "off" else None, faults
 
 
-async def _drill_under_load(cluster: LoadedCluster, plan: DrillPlan, stop: asyncio.Event) -> DrillEnded:
+async def _drill_under_load(cluster: SessionDrillHost, plan: DrillPlan, stop: asyncio.Event) -> DrillEnded:
     cluster.start_load()
     try:
         # Only a state under load can be steady; the probe's regular writes before that must not count.
@@ -224,8 +224,10 @@ def with_load_verdict(drill_result: DrillEnded, load: ScenarioResult | None) -> 
     found = drill_load_reasons(load)
     parts = [drill_result.verdict]
     parts += [f"{one.check}: {one.summary}" for one in load.findings if one.check == READS]
-    parts += [one.text for one in verdict_of(load).reasons if one.code == EXIT_WORKERS or one.word == GENERATOR_BOUND]
-    parts += [counts] if (counts := threshold_count_text(load.thresholds)) else []
+    parts += [
+        one.text for one in verdict_of(load).reasons if one.code == EXIT_WORKER_FAILED or one.word == GENERATOR_BOUND
+    ]
+    parts += [counts] if (counts := pass_fail_count_text(load.thresholds)) else []
     return replace(
         drill_result,
         requests=load.outcome.requests,

@@ -32,13 +32,13 @@ from confman_tui.session.running.drill_rules import (
     nodes_down,
     why_not_steady,
 )
-from confman_tui.settings.fault_kinds import PARTIAL, UNDONE_BY
+from confman_tui.settings.fault_kinds import PARTIAL_FAULTS, UNDONE_BY
 from confman_tui.settings.scenarios import DRILL_NAME
 
 _CHECK_EVERY_S = 0.05
 IMPAIRED_LINK_ELECTION_WAIT_S = 10.0
 """After a fault that only impairs network links, no election is expected once the leader has lasted this long."""
-RECOVERY_COST_WAIT_S = 10.0
+RECOVERY_IMPACT_WAIT_S = 10.0
 """The minimum time to wait, after a node has recovered, for the measurement of the effect on clients."""
 ROLLING_RESTART_DOWN_S = 2.0
 """How long a rolling restart leaves a member down, to see that the others accept writes without it."""
@@ -125,7 +125,7 @@ class _RoundRunner:
             self.halted = self.halted or bool(self._plan.members)
             return DrillRound(number, self._plan.rounds, None, False, str(error), None)
         try:
-            await self._wait_for(lambda: not cycle.pending, COMMAND_LIMIT_S)
+            await self._wait_for(lambda: not cycle.effect_pending, COMMAND_LIMIT_S)
             resumed = cycle.effect_at is not None and await self._wait_for_writes_to_resume(cycle)
         finally:
             await self._undo(cycle)
@@ -146,7 +146,7 @@ class _RoundRunner:
                 await host.tracker.prepare(plan.kind, target, [self._next_target_node()], by=DRILL_NAME)
             if not (why := self._why_not_ready_to_inject()) and not host.stopping:
                 self.halted = True  # if it is refused in a steady state, it always will be
-                host.tracker.cause(plan.kind, self._next_target_node(), DRILL_NAME)
+                host.tracker.inject(plan.kind, self._next_target_node(), DRILL_NAME)
                 return self._log.cycles[-1]
             self.lost_node_text = self._node_down_too_long_text(began)
             if self.lost_node_text or host.now() - began >= plan.steady_limit_s:
@@ -190,7 +190,7 @@ class _RoundRunner:
             return election_has("first_write_s")
 
         # The leader may be kept, which is not a failure.
-        if plan.kind in PARTIAL and not await self._wait_for(
+        if plan.kind in PARTIAL_FAULTS and not await self._wait_for(
             lambda: resumed() or host.current_election() is not None, IMPAIRED_LINK_ELECTION_WAIT_S
         ):
             return False
@@ -213,7 +213,7 @@ class _RoundRunner:
             await self._host.sleep(_CHECK_EVERY_S)
         if cycle.needs_undo:
             with suppress(FaultRefusedError):  # a supervisor may still bring it back
-                self._host.tracker.cause(UNDONE_BY[cycle.fault.kind], cycle.node, DRILL_NAME)
+                self._host.tracker.inject(UNDONE_BY[cycle.fault.kind], cycle.node, DRILL_NAME)
 
     async def _wait_for_recovery(self, cycle: FaultCycle) -> NodeRecovery | None:
         """Wait until the node has caught up and votes (or is overdue), then until the client impact is measured."""
@@ -222,21 +222,21 @@ class _RoundRunner:
             not await self._wait_for(lambda: not cycle.open or cycle.ended_at is not None, limit_s)
             and not host.stopping
         ):
-            why = host.tracker.injector.means.why_unsupported(UNDONE_BY[cycle.fault.kind])
-            cycle.overdue = f"still down after {limit_s:.0f} s" + (f", and {why}" if why else "")
+            why = host.tracker.injector.fault_methods.why_unsupported(UNDONE_BY[cycle.fault.kind])
+            cycle.overdue_reason = f"still down after {limit_s:.0f} s" + (f", and {why}" if why else "")
         await self._wait_for(lambda: not cycle.recovering, COMMAND_LIMIT_S + 2 * limit_s)
         ended = external_undo(cycle) or cycle.undo
-        if ended is None or cycle.problem:
+        if ended is None or cycle.no_effect_reason:
             return None
         if cycle.recovered_at is not None and not cycle.undo_problem:
-            left_s = max(RECOVERY_COST_WAIT_S, ended.at + limit_s - host.now()) if cycle.was_voter else 0.0
+            left_s = max(RECOVERY_IMPACT_WAIT_S, ended.at + limit_s - host.now()) if cycle.was_voter else 0.0
             await self._wait_for(lambda: (back := host.recovery_after(ended)) is not None and back.over, left_s)
             back = host.recovery_after(ended)
             # Without log indexes, only a read shows that the member has caught up.
             unproven = not cycle.missed_index and back is not None and back.caught_up_s is None and not back.over
             if self._plan.members and cycle.was_voter and unproven and not host.stopping:
                 cycle.recovered_at = None
-                cycle.overdue = f"still without the latest writes after {host.now() - ended.at:.0f} s"
+                cycle.overdue_reason = f"still without the latest writes after {host.now() - ended.at:.0f} s"
         return host.recovery_after(ended)
 
     def _round_result(
@@ -284,7 +284,7 @@ class _RoundRunner:
             return "stopped"
         if cycle.effect_at is None:
             return no_effect_text(cycle)
-        if election is None and plan.kind in PARTIAL:
+        if election is None and plan.kind in PARTIAL_FAULTS:
             return f"no election within {IMPAIRED_LINK_ELECTION_WAIT_S:g} s: the leader was kept despite impaired links"
         missing = "election was seen" if election is None and cycle.was_leader else "write was acknowledged"
         return f"no {missing} within {plan.recovery_limit_s:g} s of the fault"

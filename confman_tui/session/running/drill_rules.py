@@ -12,7 +12,7 @@ from confman_tui.cluster.downtime.gaps import WriteStream
 from confman_tui.cluster.elections import Election, FaultKind
 from confman_tui.cluster.states import HEALTHY_STATES, NO_RESPONSE_STATES, STATE_TEXT, ClusterView, NodeView
 from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_NO_SUCCESS, EXIT_OK, EXIT_UNAVAILABLE, ExitReason
-from confman_tui.faults.report import NOT_BACK
+from confman_tui.faults.report import NOT_RECOVERED
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.write_verdict import Verification
 from confman_tui.results.statistics.drill_rounds import downtimes, drill_metric_texts
@@ -96,19 +96,26 @@ def drill_verdict(
     rounds: list[DrillRound],
     verification: Verification | None,
     plan: DrillPlan,
-    gone: str | None = None,
-    unrecovered: int = 0,
+    lost_node_text: str | None = None,
+    unrecovered_rounds: int = 0,
     stopped: bool = False,
-    faults: Finding | None = None,
+    faults_finding: Finding | None = None,
 ) -> tuple[str, list[ExitReason]]:
-    """Return (the verdict as one sentence, its exit reasons). ``gone`` describes a node that failed without an injected
-    fault and stayed down; ``unrecovered`` counts the rounds in which writes did not resume."""
+    """Return (the verdict as one sentence, its exit reasons). ``lost_node_text`` describes a node that failed without
+    an injected fault and stayed down; ``unrecovered_rounds`` counts the rounds in which writes did not resume."""
     progress, *parts = drill_metric_texts(rounds)
-    limit, unchecked = downtime_limit_finding(rounds, plan, unrecovered), sum(not round_.judged for round_ in rounds)
-    reasons = [finding.reason for finding in (faults, limit) if finding is not None and finding.reason is not None]
-    if gone is not None:
-        reasons.insert(0, ExitReason(EXIT_UNAVAILABLE, gone, NOT_BACK))
-    if limit is not None and limit.reason is None:
+    limit, unchecked = (
+        downtime_limit_finding(rounds, plan, unrecovered_rounds),
+        sum(not round_.judged for round_ in rounds),
+    )
+    reasons = [
+        finding.exit_reason
+        for finding in (faults_finding, limit)
+        if finding is not None and finding.exit_reason is not None
+    ]
+    if lost_node_text is not None:
+        reasons.insert(0, ExitReason(EXIT_UNAVAILABLE, lost_node_text, NOT_RECOVERED))
+    if limit is not None and limit.exit_reason is None:
         parts.append(limit.summary)
     parts += [reason.text for reason in reasons]
     if unchecked == len(rounds):
@@ -126,15 +133,15 @@ def drill_verdict(
     return sentence, [replace(reason, text=f"{DRILL_NAME}: {reason.text}") for reason in reasons]
 
 
-def downtime_limit_finding(rounds: Sequence[DrillRound], plan: DrillPlan, unrecovered: int) -> Finding | None:
+def downtime_limit_finding(rounds: Sequence[DrillRound], plan: DrillPlan, unrecovered_rounds: int) -> Finding | None:
     """Check that writes resumed within ``--max-unavailable`` (inconclusive rounds fail); None if nothing to report."""
     limit, gaps, brief = plan.max_unavailable_s, downtimes(rounds), "unavailable too long"
     of_all = f"of {len(rounds)} rounds"
     if limit is None:
-        if not unrecovered:
+        if not unrecovered_rounds:
             return None
-        text = f"writes did not come back within {plan.recovery_limit_s:g} s in {unrecovered} {of_all}"
-    elif exceeded := sum(gap > limit for gap in gaps) + unrecovered:
+        text = f"writes did not come back within {plan.recovery_limit_s:g} s in {unrecovered_rounds} {of_all}"
+    elif exceeded := sum(gap > limit for gap in gaps) + unrecovered_rounds:
         text = f"the limit of {limit:g} s was exceeded in {exceeded} {of_all}"
     elif len(gaps) < len(rounds) or not gaps:
         text = f"the limit of {limit:g} s could not be checked in {len(rounds) - len(gaps)} {of_all}"

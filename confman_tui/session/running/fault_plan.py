@@ -11,7 +11,7 @@ from confman_tui.faults.confirmation import confirmation_required_error, schedul
 from confman_tui.faults.local_process import redact_secrets
 from confman_tui.session.cluster_access.identify import nodes_of
 from confman_tui.settings import Settings
-from confman_tui.settings.fault_means import CommandTarget, FaultMeans
+from confman_tui.settings.fault_injection import CommandTarget, FaultInjectionMethods
 from confman_tui.settings.fault_schedule import (
     RandomFaults,
     Schedule,
@@ -27,7 +27,7 @@ from confman_tui.systems.members import MAX_MEMBERS
 
 def check_faults(settings: Settings) -> None:
     """Check the fault commands and the schedule up front; raises UsageError if they are wrong or unconfirmed."""
-    nodes, means = settings.demo_nodes, FaultMeans.of(vars(settings))
+    nodes, means = settings.demo_nodes, FaultInjectionMethods.from_settings(vars(settings))
     if not settings.demo:
         urls = nodes_of(settings)
         # With --discover, the schedule is checked again once the members are known.
@@ -42,7 +42,7 @@ def check_faults(settings: Settings) -> None:
         lengths = [own or settings.scenario(name).duration_s for name in settings.scenario_names]
     for length in lengths:
         ends_s = None if length is None else settings.warmup_s + length
-        schedule = faults_of_run(settings, nodes=nodes, demo=settings.demo, ends_s=ends_s)
+        schedule = faults_of_run(settings, node_count=nodes, demo=settings.demo, ends_s=ends_s)
         # Headless runs are refused later, when their nodes are known. In the TUI a run may start at any time.
         if means.injects_by_command and not settings.yes and not settings.headless:
             lines = schedule_commands(schedule, means, lambda step, kind: ())
@@ -51,7 +51,7 @@ def check_faults(settings: Settings) -> None:
             )
 
 
-def _check_fault_commands(settings: Settings, fault_methods: FaultMeans, nodes: Sequence[str]) -> None:
+def _check_fault_commands(settings: Settings, fault_methods: FaultInjectionMethods, nodes: Sequence[str]) -> None:
     injects = settings.command == DRILL or settings.faults is not None or not settings.headless
     if settings.discover and fault_methods.names_nodes_by_position and injects:
         raise UsageError("{number} and {index} count the nodes in --nodes: with --discover, use {member} or {host}")
@@ -66,19 +66,19 @@ def _check_fault_commands(settings: Settings, fault_methods: FaultMeans, nodes: 
             raise UsageError(f"the command for {kind} would be the same for several nodes: {lines[-1]}")
 
 
-def faults_of_run(settings: Settings, *, nodes: int, demo: bool, ends_s: float | None) -> Schedule:
+def faults_of_run(settings: Settings, *, node_count: int, demo: bool, ends_s: float | None) -> Schedule:
     """Return one run's ``--faults`` steps in order of time; raises UsageError for a wrong step. ``ends_s`` is the run's
     end in seconds from its first request; None (unknown) leaves out random faults."""
     if settings.faults is None:
         return ()
-    means = FaultMeans.of(vars(settings), demo=demo)
+    means = FaultInjectionMethods.from_settings(vars(settings), demo=demo)
     try:
         faults = parse(settings.faults)
         if isinstance(faults, RandomFaults):
             if ends_s is None:
                 return ()
-            faults = random_schedule(faults.count, settings.seed or 0, ends_s, nodes, means)
-        check(faults, means, nodes=nodes, ends_s=ends_s)
+            faults = random_schedule(faults.count, settings.seed or 0, ends_s, node_count, means)
+        check(faults, means, nodes=node_count, ends_s=ends_s)
     except ScheduleError as error:
         raise UsageError(f"--faults: {error}") from None
     return faults

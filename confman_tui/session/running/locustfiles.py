@@ -8,7 +8,7 @@ import contextlib
 import os
 from dataclasses import replace
 
-from confman_tui.cluster.polling_mode import FAST_PROBE_S
+from confman_tui.cluster.polling_mode import FAST_PROBE_INTERVAL_S
 from confman_tui.core.errors import UsageError
 from confman_tui.load.run_model import RunPlan
 from confman_tui.session.events import Phase
@@ -20,7 +20,7 @@ LOCUSTFILE_PROBE_INTERVAL_S = 0.5
 """Seconds between the probe writes that detect write downtime; faster probing would reduce the measured throughput."""
 
 
-def refuse_unsupported(plan: RunPlan, settings: Settings) -> None:
+def reject_unsupported_locustfile_options(plan: RunPlan, settings: Settings) -> None:
     unsupported = {
         "--rate": plan.rate is not None,
         "--expect-workers": settings.expect_workers,
@@ -38,7 +38,7 @@ async def with_locustfile_loaded(session: Session, plan: RunPlan) -> RunPlan:
     after a stop. Raises UsageError if the file can't be run."""
     if not plan.workload.locustfile or session.stopping():
         return plan
-    session.phase(Phase.GATHERING, plan.workload.name)
+    session.report_phase(Phase.GATHERING, plan.workload.name)
     registry = next(map(os.path.abspath, session.cluster.dataset.registry_files), "")
     loaded = asyncio.wrap_future(session.engine.load_locustfile(plan, registry))
     while not (loaded.done() or session.stopping()):
@@ -55,4 +55,4 @@ def probe_interval_s(plan: RunPlan) -> float:
     """Return the seconds between probe writes in a run; 0 (no probe) if the run's own writes show any downtime."""
     if not plan.workload.locustfile:
         return 0.0
-    return FAST_PROBE_S if plan.scenario == DRILL_NAME else LOCUSTFILE_PROBE_INTERVAL_S
+    return FAST_PROBE_INTERVAL_S if plan.scenario == DRILL_NAME else LOCUSTFILE_PROBE_INTERVAL_S

@@ -13,9 +13,9 @@ from confman_tui.faults.quorum import why_never_safe
 from confman_tui.load.open_files import raise_open_file_limit
 from confman_tui.load.run_model import RunPlan
 from confman_tui.session.events import Level
-from confman_tui.session.monitors.streams import planned_streams
-from confman_tui.session.running.fault_conductor import nodes_of_step, peer_of_step
-from confman_tui.session.running.locustfiles import refuse_unsupported
+from confman_tui.session.monitors.streams import planned_watchers_and_leases
+from confman_tui.session.running.fault_scheduler import peer_of_step, target_nodes_of_step
+from confman_tui.session.running.locustfiles import reject_unsupported_locustfile_options
 from confman_tui.session.running.runs import planned_writes, schedule_of
 from confman_tui.session.session import Session
 from confman_tui.settings.fault_kinds import LINK_FAULTS, REMOVES_NODE, FaultKind
@@ -36,12 +36,12 @@ async def preflight(
     """Check the planned runs (one plan per repeat) and raise the open-file limit. Raises UsageError for an unsafe or
     impossible run. ``fault`` is a drill's kind of fault; ``scheduled`` is whether ``--faults`` applies."""
     settings, cluster = session.settings, session.cluster
-    await session.require_agreement()
+    await session.require_consistent_members()
     warnings: dict[str, None] = {}
     schedules: list[Schedule] = []
     for plan in plans:
-        refuse_unsupported(plan if fault is None else replace(plan, scenario=DRILL_NAME), settings)
-        beside = stream_connections(*planned_streams(plan)[:2])
+        reject_unsupported_locustfile_options(plan if fault is None else replace(plan, scenario=DRILL_NAME), settings)
+        beside = stream_connections(*planned_watchers_and_leases(plan)[:2])
         check_workload(plan.scenario, plan.workload, cluster.system, plan.payload_bytes, plan.payload_kind)
         # remote workers raise their own limit
         if settings.workers or not settings.expect_workers:
@@ -55,12 +55,14 @@ async def preflight(
             warnings[limit.check(plan, len(cluster.monitor.view.ready), stalls=stalls, stream_connections=beside)] = (
                 None
             )
-    if any(schedules) and cluster.incidents.injector.means.injects_by_command and not settings.yes:
+    if any(schedules) and cluster.incidents.injector.fault_methods.injects_by_command and not settings.yes:
         raise _unconfirmed_commands_error(session, schedules)
     if not settings.read_only:
         writing = [plan for plan in plans if not plan.workload.read_only]
         await _check_quota(session, writing)
-        sizes = {(max(one.workload.sizes(one.payload_bytes)), OperationKind.CAS in one.workload.mix) for one in plans}
+        sizes = {
+            (max(one.workload.size_weights(one.payload_bytes)), OperationKind.CAS in one.workload.mix) for one in plans
+        }
         for size, cas in sorted(sizes):
             await check_value_size(cluster.client, cluster.monitor.view.write_endpoint, size, cas=cas)
     for warning in filter(None, warnings):
@@ -74,12 +76,20 @@ def _unconfirmed_commands_error(session: Session, schedules: Sequence[Schedule])
     lines: list[str] = []
 
     def commands_of(step: FaultStep, kind: FaultKind) -> list[str]:
-        known = all(end.number is not None for end in step.both_directions) or (step is schedules[0][0] and not lines)
+        known = all(end.node_number is not None for end in step.both_directions) or (
+            step is schedules[0][0] and not lines
+        )
         peer = peer_of_step(injector.log, step)
-        return [injector.command(kind, node, peer=peer) for node in nodes_of_step(injector.log, step)] if known else []
+        return (
+            [injector.confirmation_line(kind, node, peer=peer) for node in target_nodes_of_step(injector.log, step)]
+            if known
+            else []
+        )
 
     for number, schedule in enumerate(schedules, 1):
-        lines += [f"# run {number}"] * (len(schedules) > 1) + schedule_commands(schedule, injector.means, commands_of)
+        lines += [f"# run {number}"] * (len(schedules) > 1) + schedule_commands(
+            schedule, injector.fault_methods, commands_of
+        )
     return confirmation_required_error("This schedule", lines, "--yes" if seed is None else f"--yes --seed {seed}")
 
 
@@ -88,7 +98,7 @@ def _check_schedule(injector: FaultInjector, schedule: Schedule) -> None:
     membership = injector.log.view.membership
     voters = [url for url in membership.endpoints if membership.votes([url])]
     for step in schedule:
-        targets = voters if step.number is None else [membership.endpoints[step.number - 1]]
+        targets = voters if step.node_number is None else [membership.endpoints[step.node_number - 1]]
         try:
             for node in targets if step.kind is not None else ():
                 injector.check_commands(FaultKind(step.verb), node)
@@ -98,7 +108,7 @@ def _check_schedule(injector: FaultInjector, schedule: Schedule) -> None:
     first = next((step for step in schedule if step.kind in REMOVES_NODE), None)
     if first is None or first.target == MAJORITY:
         return
-    hits_voter = first.number is None or membership.endpoints[first.number - 1] in voters
+    hits_voter = first.node_number is None or membership.endpoints[first.node_number - 1] in voters
     if hits_voter and (why := why_never_safe(membership, "it")):
         raise UsageError(f"--faults: '{first}': {why}; to lose the quorum on purpose, use the target {MAJORITY}")
 
@@ -106,8 +116,8 @@ def _check_schedule(injector: FaultInjector, schedule: Schedule) -> None:
 async def _check_quota(session: Session, plans: Sequence[RunPlan]) -> None:
     """Check that all runs fit into the quota together, because deleting keys frees no space."""
     dataset = session.cluster.dataset
-    space = await dataset.space()
+    space = await dataset.fetch_free_quota()
     seeding = 0 if dataset.seeded else stored_bytes(dataset.tier.keys, dataset.default_value_bytes)
     space.check_bytes("seeding", seeding)
-    runs = sum(stored_bytes(planned_writes(plan) + plan.workload.seeded_keys, plan.value_bytes) for plan in plans)
+    runs = sum(stored_bytes(planned_writes(plan) + plan.workload.seeded_key_count, plan.value_bytes) for plan in plans)
     space.check_bytes(", ".join(dict.fromkeys(plan.scenario for plan in plans)), seeding + runs)

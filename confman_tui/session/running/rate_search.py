@@ -12,27 +12,35 @@ RESOLUTION = 1.05
 """The search ends when the lowest failing rate is at most this many times the highest passing rate."""
 
 
-def next_rate(found: Capacity, start: int, ceiling: int) -> int | None:
+def next_rate(results_so_far: Capacity, start_rate: int, max_new_rate: int) -> int | None:
     """Return the next rate to try in requests/s, or None when the search is complete. If two trials at one rate
     disagree, a third decides, so that one outlier does not change the result."""
-    low, failing = found.rps, found.failing
-    if found.trials and found.pass_margin(last := found.trials[-1].rate) == 0 and last <= found.safe_rate:
+    low, failing = results_so_far.rps, results_so_far.lowest_failed_trial
+    if (
+        results_so_far.trials
+        and results_so_far.pass_margin(last := results_so_far.trials[-1].rate) == 0
+        and last <= results_so_far.max_allowed_rate
+    ):
         return last
-    ceiling = int(min(ceiling, found.safe_rate))
+    max_new_rate = int(min(max_new_rate, results_so_far.max_allowed_rate))
     if low is None:
         if failing is None:
-            return max(1, min(start, ceiling))
+            return max(1, min(start_rate, max_new_rate))
         return max(1, failing.rate // 4) if failing.rate > 1 else None
     if failing is None:
-        if ceiling > low:
-            return min(2 * low, ceiling)
-    elif min(failing.rate, ceiling) > low * RESOLUTION:
-        middle = min(_round_to_3_digits(sqrt(low * failing.rate)), ceiling)
+        if max_new_rate > low:
+            return min(2 * low, max_new_rate)
+    elif min(failing.rate, max_new_rate) > low * RESOLUTION:
+        middle = min(_round_to_3_digits(sqrt(low * failing.rate)), max_new_rate)
         if low < middle < failing.rate:
             return middle
-    if not found.confirmed:
+    if not results_so_far.confirmed:
         return low
-    if failing is not None and failing.rate <= ceiling and found.passed_and_failed(failing.rate)[1] < 2:
+    if (
+        failing is not None
+        and failing.rate <= max_new_rate
+        and results_so_far.pass_and_fail_counts(failing.rate)[1] < 2
+    ):
         return failing.rate
     return None
 

@@ -18,17 +18,21 @@ from confman_tui.results.thresholds.grammar import Threshold
 from confman_tui.results.thresholds.selection import configured_thresholds, thresholds_for_run
 from confman_tui.session.events import Phase, ScenarioEnded, ScenarioStarted
 from confman_tui.session.running.canary import write_canaries
-from confman_tui.session.running.conclusion import conclude
-from confman_tui.session.running.fault_conductor import running_fault_schedule
+from confman_tui.session.running.conclusion import verify_and_build_result
 from confman_tui.session.running.fault_plan import faults_of_run, schedule_text
-from confman_tui.session.running.locustfiles import probe_interval_s, refuse_unsupported, with_locustfile_loaded
-from confman_tui.session.saving.run_recorder import STOPS_WITHIN_S, ScenarioRun
+from confman_tui.session.running.fault_scheduler import running_fault_schedule
+from confman_tui.session.running.locustfiles import (
+    probe_interval_s,
+    reject_unsupported_locustfile_options,
+    with_locustfile_loaded,
+)
+from confman_tui.session.saving.run_recorder import MAX_STOP_DELAY_S, ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.settings import Settings
 from confman_tui.settings.fault_schedule import Schedule
 from confman_tui.settings.payload_kinds import PayloadKind
-from confman_tui.settings.scenarios import Reads, Routing, Scenario, Target, name_with_users
-from confman_tui.workloads.data.space import Space
+from confman_tui.settings.scenarios import ReadRouting, Routing, Scenario, Target, name_with_users
+from confman_tui.workloads.data.space import QuotaSpace
 from confman_tui.workloads.streams.calls import stream_connections
 
 NORMAL_POLLING_TIMEOUT_S = 5.0
@@ -76,14 +80,14 @@ def effective_settings(session: Session) -> Settings:
 def _routing(settings: Settings, scenario: Scenario) -> Routing:
     """Return the routing. ``--reads`` and ``--writes`` work only with ``healthy`` routing, so they override the
     workload's own routing."""
-    directed = {settings.reads, settings.writes} - {Reads.ALL, None}
+    directed = {settings.reads, settings.writes} - {ReadRouting.ALL, None}
     return Routing(settings.routing or (None if directed else scenario.workload.routing) or Routing.HEALTHY)
 
 
 def plan_for(session: Session, scenario: Scenario, step: SeriesStep | None = None) -> RunPlan:
     settings, dataset, rate = session.settings, session.cluster.dataset, session.settings.rate
     payload_bytes = (step.payload_bytes if step is not None else None) or settings.payload_bytes
-    payload_bytes = max(scenario.workload.sizes(payload_bytes))
+    payload_bytes = max(scenario.workload.size_weights(payload_bytes))
     if step is not None and step.rate is not None:
         rate = step.rate
     elif rate is None and not settings.user_steps:
@@ -91,7 +95,7 @@ def plan_for(session: Session, scenario: Scenario, step: SeriesStep | None = Non
     timeout_s = session.cluster.request_timeout_s
     if settings.request_timeout_s is None:
         # large values take their time: 50 MB took a real cluster up to 7 s
-        timeout_s += int(transfer_time_s(max(payload_bytes, dataset.seeded_bytes)))
+        timeout_s += int(transfer_time_s(max(payload_bytes, dataset.seeded_value_bytes)))
     own_users = scenario.users if rate is None else default_open_loop_users(rate, scenario.users, timeout_s)
     if rate is not None and (limit := session.cluster.connection_limit) is not None:
         own_users = min(
@@ -113,13 +117,13 @@ def plan_for(session: Session, scenario: Scenario, step: SeriesStep | None = Non
         rate=rate,
         warmup_s=(step.warmup_s if step is not None else None) or settings.warmup_s,
         workers=max(settings.workers + settings.expect_workers, 1 if scenario.workload.locustfile else 0),
-        reads=Reads(settings.reads),
-        writes=Reads(settings.writes) if settings.writes is not None else None,
+        reads=ReadRouting(settings.reads),
+        writes=ReadRouting(settings.writes) if settings.writes is not None else None,
         routing=_routing(settings, scenario),
         keepalive_s=settings.keepalive_s,
         request_timeout_s=timeout_s,
         full_history=settings.full_history,
-        seeded_bytes=dataset.seeded_bytes,
+        seeded_bytes=dataset.seeded_value_bytes,
         tls=TlsOptions.of(settings),
     )
 
@@ -165,14 +169,14 @@ async def _prepare_run(
     if session.stopping():
         return None
     if cluster.dataset.maybe_overwritten and scenario.write_share < 1 and not scenario.workload.locustfile:
-        session.phase(Phase.SEEDING, "again, after a locustfile")  # built-in reads check the seeded values
-        await cluster.dataset.reseed(cluster.dataset.seeded_bytes)
+        session.report_phase(Phase.SEEDING, "again, after a locustfile")  # built-in reads check the seeded values
+        await cluster.dataset.reseed(cluster.dataset.seeded_value_bytes)
     if step is not None:
         if step.prepare is not None:
             await step.prepare()
     elif settings.fresh or (settings.repeat > 1 and scenario.write_share > 0):
         # otherwise each writing run would find more entries than the one before
-        session.phase(Phase.CLEANING, "back to the seeded state")
+        session.report_phase(Phase.CLEANING, "back to the seeded state")
         await cluster.dataset.reset()
     if leader is None or session.stopping():
         return None
@@ -183,7 +187,7 @@ async def _prepare_run(
     run = await new_run(session, plan, step, schedule_of(session, plan, step))
     if session.stopping() or not await run.streams.start(session.stop_requested):
         return None
-    session.phase(Phase.RUNNING, scenario.name)
+    session.report_phase(Phase.RUNNING, scenario.name)
     if run.faults.schedule:
         session.notice(schedule_text(session.settings, run.faults.schedule))
     announce_run(
@@ -198,7 +202,7 @@ def schedule_of(session: Session, plan: RunPlan, step: SeriesStep | None = None)
         return ()
     cluster = session.cluster
     ends_s = None if plan.duration_s is None else plan.warmup_s + plan.duration_s
-    return faults_of_run(session.settings, nodes=len(cluster.nodes), demo=cluster.demo is not None, ends_s=ends_s)
+    return faults_of_run(session.settings, node_count=len(cluster.nodes), demo=cluster.demo is not None, ends_s=ends_s)
 
 
 async def new_run(
@@ -206,14 +210,14 @@ async def new_run(
 ) -> ScenarioRun:
     """Prepare the workers and count the keys; `Engine.run` starts the run. Returns soon after a stop, which the caller
     must check. Raises UsageError if the writes would exceed the quota."""
-    refuse_unsupported(plan, session.settings)
+    reject_unsupported_locustfile_options(plan, session.settings)
     await session.wait_for_workers()
     plan = await with_locustfile_loaded(session, await _with_workload_keys_seeded(session, plan))
     if plan.workload.locustfile:  # on a small machine, its import can delay the polls
         await session.cluster.monitor.wait_for_normal_polling(NORMAL_POLLING_TIMEOUT_S, session.stopping)
     await session.cluster.generator_monitor.prepare_run()
-    entries_before = await session.cluster.count_entries() or 0  # None after a stop: the run will not begin
-    space = await session.cluster.dataset.space() if plan.write_share else Space()
+    entries_before = await session.cluster.count_keys() or 0  # None after a stop: the run will not begin
+    space = await session.cluster.dataset.fetch_free_quota() if plan.write_share else QuotaSpace()
     space.check(plan.scenario, planned_writes(plan), plan.value_bytes)
     thresholds = thresholds_for_run(
         configured_thresholds(session.settings), plan.scenario, plan.users, plan.workload, session.chosen_workloads
@@ -238,7 +242,7 @@ async def _with_workload_keys_seeded(session: Session, plan: RunPlan) -> RunPlan
     """Remove the previous workload's keys, seed the keys of the plan's workload, and return the plan with them."""
     cluster, workload = session.cluster, plan.workload
     if workload.keys:
-        session.phase(Phase.SEEDING, f"{workload.keys:,} keys of {workload.name or plan.scenario}")
+        session.report_phase(Phase.SEEDING, f"{workload.keys:,} keys of {workload.name or plan.scenario}")
     await cluster.dataset.remove_workload_keys()
     if not workload.keys:
         return plan
@@ -256,11 +260,12 @@ def planned_writes(plan: RunPlan) -> float:
         return (
             plan.write_share
             * min(
-                plan.users * _MAX_WRITES_PER_USER_PER_S, _MAX_BYTES_PER_S / plan.workload.mean_bytes(plan.payload_bytes)
+                plan.users * _MAX_WRITES_PER_USER_PER_S,
+                _MAX_BYTES_PER_S / plan.workload.mean_value_bytes(plan.payload_bytes),
             )
-            * STOPS_WITHIN_S
+            * MAX_STOP_DELAY_S
         )
-    return plan.write_share * rate * (plan.warmup_s + (plan.duration_s or STOPS_WITHIN_S))
+    return plan.write_share * rate * (plan.warmup_s + (plan.duration_s or MAX_STOP_DELAY_S))
 
 
 def announce_run(session: Session, run: ScenarioRun, *, number: int = 1, runs: int = 1, step: str = "") -> None:
@@ -274,7 +279,7 @@ def announce_run(session: Session, run: ScenarioRun, *, number: int = 1, runs: i
             plan.users,
             plan.duration_s,
             run.entries_before,
-            plan.workload.mean_bytes(plan.payload_bytes),
+            plan.workload.mean_value_bytes(plan.payload_bytes),
             rate=plan.rate,
             warmup_s=plan.warmup_s,
             run=number,
@@ -301,7 +306,7 @@ def as_current_run(session: Session, run: ScenarioRun) -> Iterator[None]:
         canaries.cancel()
         session.set_run(None)
         run.streams.close()
-        cluster.read_check.drop()
+        cluster.read_check.abort()
         if cluster.monitor.recording_writes:
             cluster.monitor.stop_recording()
 
@@ -311,4 +316,4 @@ async def _finish_run(session: Session, run: ScenarioRun) -> ScenarioResult:
     cluster.incidents.load_changed()
     cluster.monitor.observer.scrape_all()
     await asyncio.sleep(WRITE_STREAM_WAIT_S)
-    return await conclude(session, run)
+    return await verify_and_build_result(session, run)

@@ -10,7 +10,7 @@ from typing import Any
 from confman_tui.core.errors import ClusterError, UsageError
 from confman_tui.results.late_phantoms import step_stem
 from confman_tui.results.model import RunSeries, ScenarioResult, SeriesKind, SeriesPoint
-from confman_tui.results.statistics.repeats import runs_of
+from confman_tui.results.statistics.repeats import repetitions_of
 from confman_tui.results.tables.series_table import step_value_text
 from confman_tui.session.cluster_access.existing_data import refuse_writes
 from confman_tui.session.events import Level, Phase, SeriesEnded, SeriesStepEnded, SweepRefused
@@ -20,7 +20,7 @@ from confman_tui.session.session import Session
 from confman_tui.settings import Settings
 from confman_tui.settings.scenarios import SWEEP_SCENARIOS, Scenario
 from confman_tui.settings.setting import SWEEP
-from confman_tui.settings.volume import Volume
+from confman_tui.settings.volume import SeedVolume
 
 DEFAULT_SWEEP_RUN_S = 5.0
 KEY_COUNT_TOLERANCE, KEY_COUNT_TOLERANCE_SHARE = 5, 0.01
@@ -62,7 +62,7 @@ class SeriesSaver:
     def __exit__(self, *_: object) -> None:
         session, measured = self._session, self.series
         if not measured.points:
-            session.saver.drop_series()
+            session.saver.discard_series()
             return
         short = len(measured.points) < len(measured.wanted)
         ended = replace(measured, stopped_early=short or session.stopping())
@@ -81,7 +81,7 @@ class SeriesSaver:
             self._session.emit(SeriesStepEnded(self.series))
 
 
-async def run_series(session: Session, names: Sequence[str]) -> tuple[ScenarioResult, ...]:
+async def run_scenarios_in_turn(session: Session, names: Sequence[str]) -> tuple[ScenarioResult, ...]:
     """Run scenarios in turn. Raises UsageError as `preflight` does, ClusterError without a leader or seeded data."""
     refuse_writes(session.settings.read_only, names)
     session.begin_activity()
@@ -127,8 +127,8 @@ async def _run_steps(session: Session, scenario: Scenario) -> None:
             if result.aborted:
                 break
     dataset = session.cluster.dataset
-    if of_payloads and dataset.seeded_bytes != dataset.default_value_bytes and not session.stopping():
-        session.phase(Phase.SEEDING, f"{step_value_text(kind, dataset.default_value_bytes)} again")
+    if of_payloads and dataset.seeded_value_bytes != dataset.default_value_bytes and not session.stopping():
+        session.report_phase(Phase.SEEDING, f"{step_value_text(kind, dataset.default_value_bytes)} again")
         await dataset.reseed(dataset.default_value_bytes)
 
 
@@ -160,7 +160,7 @@ def _steps_by_value(session: Session, scenario: Scenario) -> dict[int, SeriesSte
 
 def _make_data_reset(session: Session, scenario: Scenario) -> Callable[[], Awaitable[None]] | None:
     async def prepare() -> None:
-        session.phase(Phase.CLEANING, "back to the seeded state")
+        session.report_phase(Phase.CLEANING, "back to the seeded state")
         await session.cluster.dataset.reset()
 
     return prepare if scenario.write_share > 0 or session.settings.fresh else None
@@ -171,9 +171,9 @@ def _make_reseed(session: Session, scenario: Scenario, payload_bytes: int) -> Ca
     size = payload_bytes if scenario.write_share < 1 else session.cluster.dataset.default_value_bytes
 
     async def prepare() -> None:
-        if scenario.write_share == 0 and session.cluster.dataset.seeded_bytes == size:
+        if scenario.write_share == 0 and session.cluster.dataset.seeded_value_bytes == size:
             return
-        session.phase(Phase.SEEDING, str(Volume(session.cluster.dataset.tier.keys, size)))
+        session.report_phase(Phase.SEEDING, str(SeedVolume(session.cluster.dataset.tier.keys, size)))
         await session.cluster.dataset.reseed(size)
 
     return prepare
@@ -187,10 +187,14 @@ async def run_sweep(session: Session) -> None:
     step = SeriesStep("", "", DEFAULT_SWEEP_RUN_S)
     session.check_volume(command=SWEEP)
     dataset, sizes = session.cluster.dataset, session.settings.entries
-    held = await session.cluster.count_entries() or 0
-    if not dataset.claimed and held > MAX_KEY_COUNT_RATIO * sizes[-1] and (await dataset.survey()).free == ():
+    held = await session.cluster.count_keys() or 0
+    if (
+        not dataset.claimed
+        and held > MAX_KEY_COUNT_RATIO * sizes[-1]
+        and (await dataset.find_benchmark_data()).unclaimed_namespaces == ()
+    ):
         raise TooManyKeysError(held, 0)
-    (await dataset.space()).check("the sweep", sizes[-1] - held, dataset.default_value_bytes)
+    (await dataset.fetch_free_quota()).check("the sweep", sizes[-1] - held, dataset.default_value_bytes)
     await preflight(
         session,
         [plan_for(session, session.settings.scenario(name), step) for name in SWEEP_SCENARIOS] * len(sizes),
@@ -219,7 +223,7 @@ async def _run_sweep_steps(session: Session) -> None:
         try:
             held, left_out, too_many = 0, list[str](), ""
             # Entries of earlier runs in these namespaces would be counted here, but removed before the first writes.
-            session.phase(Phase.CLEANING, "what earlier runs left")
+            session.report_phase(Phase.CLEANING, "what earlier runs left")
             await session.cluster.dataset.reset()
             for number, size in enumerate(sizes, start=1):
                 held = await _seed_up_to(session, size)
@@ -251,22 +255,22 @@ async def _run_sweep_steps(session: Session) -> None:
 async def _remove_sweep_keys(session: Session) -> None:
     """Remove the sweep's keys, even after a stop, but not at shutdown, which removes everything."""
     if not session.interrupted:
-        session.phase(Phase.CLEANING, "the sweep's keys")
-        await session.cluster.dataset.remove_filled()
+        session.report_phase(Phase.CLEANING, "the sweep's keys")
+        await session.cluster.dataset.remove_extra_keys()
 
 
 async def _seed_up_to(session: Session, size: int) -> int:
     """Seed keys until the whole cluster has ``size`` of them; returns the actual number."""
-    held = await session.cluster.count_entries()
+    held = await session.cluster.count_keys()
     if held is None or held >= size or session.stopping():
         return held or 0
-    session.phase(Phase.SEEDING, f"up to {Volume(size, session.cluster.dataset.default_value_bytes)}")
-    await session.cluster.dataset.fill(size - held)
+    session.report_phase(Phase.SEEDING, f"up to {SeedVolume(size, session.cluster.dataset.default_value_bytes)}")
+    await session.cluster.dataset.seed_extra_keys(size - held)
     return size
 
 
 def _with_key_count_note(result: ScenarioResult, wanted_keys: int) -> ScenarioResult:
-    found = [run.entries_before for run in runs_of(result)]
+    found = [run.entries_before for run in repetitions_of(result)]
     off = max(found, key=lambda entries: abs(entries - wanted_keys))
     if abs(off - wanted_keys) <= max(KEY_COUNT_TOLERANCE, KEY_COUNT_TOLERANCE_SHARE * wanted_keys):
         return result
@@ -283,7 +287,7 @@ async def _measure_sweep_step(
         scenario = session.settings.scenario(name)
 
         async def prepare(writes: bool = scenario.write_share > 0) -> None:
-            session.phase(Phase.CLEANING, "what was written meanwhile")
+            session.report_phase(Phase.CLEANING, "what was written meanwhile")
             # the probe writes while there is no other load
             await (session.cluster.dataset.reset() if writes else session.cluster.dataset.remove_spent_probe_keys())
 
@@ -297,6 +301,6 @@ async def _measure_sweep_step(
         if result.aborted:
             break
     if not session.stopping():
-        session.phase(Phase.CLEANING, "what was written")
+        session.report_phase(Phase.CLEANING, "what was written")
         await session.cluster.dataset.reset()
     return tuple(results)

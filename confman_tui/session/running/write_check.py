@@ -17,7 +17,7 @@ from confman_tui.cluster.states import ClusterView
 from confman_tui.history.write_verdict import UnreadNode, Verification
 from confman_tui.results.task_errors import UNVERIFIED_WRITES_NOTE
 from confman_tui.session.cluster_access.connection import ClusterConnection
-from confman_tui.session.cluster_access.dataset import Progress
+from confman_tui.session.cluster_access.dataset import ProgressReporter
 from confman_tui.session.events import Phase, VerificationEnded
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
@@ -45,10 +45,10 @@ async def verify_run(session: Session, run: ScenarioRun, history: RunHistory) ->
         sample=settings.verify.sample,
         payload_bytes=run.plan.payload_bytes,
         entries_before=run.entries_before,
-        progress=Progress(Phase.VERIFYING, session.emit),
+        progress=ProgressReporter(Phase.VERIFYING, session.emit),
         stop=session.stop_verifying,
         clock=session.clock,
-        without=absent,
+        skipped_nodes=absent,
         wait_s=settings.wait_s,
         catch_up_status=status,
         phantoms=phantoms,
@@ -78,17 +78,17 @@ async def _wait_for_all_caught_up(session: Session, status: _CatchUpStatus, phas
     def over(view: ClusterView) -> bool:
         nonlocal announced
         left = status.update(view)
-        text = " and ".join(f"{monitor.names[one.node]} ({one.why})" for one in left)
+        text = " and ".join(f"{monitor.short_node_names[one.node]} ({one.why})" for one in left)
         if left and text != announced and not stop.is_set():
             announced = text
-            session.phase(Phase.VERIFYING, f"waiting for {text}")
+            session.report_phase(Phase.VERIFYING, f"waiting for {text}")
         return not left or stop.is_set()
 
-    session.phase(Phase.VERIFYING, phase_text)
+    session.report_phase(Phase.VERIFYING, phase_text)
     with contextlib.suppress(StoppedError):
         await unless_stopped(monitor.wait_for(over, session.settings.wait_s), stop, 0.0)
     if announced:
-        session.phase(Phase.VERIFYING, phase_text)
+        session.report_phase(Phase.VERIFYING, phase_text)
     return status.unreadable_nodes()
 
 
@@ -106,7 +106,7 @@ class _CatchUpStatus:
 
     def update(self, view: ClusterView) -> tuple[LaggingNode, ...]:
         """Reassess the nodes from this view, and return the lagging nodes that are expected to catch up."""
-        self._lagging_nodes = self._catch_up.behind(view, self._fault_undone_at_by_node())
+        self._lagging_nodes = self._catch_up.lagging_nodes(view, self._fault_undone_at_by_node())
         return nodes_to_wait_for(
             self._lagging_nodes, view.membership, self._faulted_nodes(view), view.at, self._wait_s, self._run_began
         )

@@ -32,13 +32,13 @@ def add_late_phantoms(session: SessionResults, run: ScenarioRun, keys: Sequence[
     own = result_with_phantoms(run.own_result, keys) if run.own_result is not None else None
     for result in session.results:
         if result.name == run.stem:
-            session.store_result(run.save(result_with_phantoms(result, keys), own, again=True))
+            session.store_result(run.save(result_with_phantoms(result, keys), own, already_saved=True))
     if session.drill_load is not None and run.stem == DRILL_NAME:
-        session.drill_load = run.save(result_with_phantoms(session.drill_load, keys), own, again=True)
+        session.drill_load = run.save(result_with_phantoms(session.drill_load, keys), own, already_saved=True)
     if session.drill is not None and run.stem == DRILL_NAME:
         session.drill = drill_with_phantoms(session.drill, keys)
-        run.writer.drill(session.drill)
+        run.writer.write_drill(session.drill)
     if run.is_step and own is not None:
         run.save_own_result(own)
     amended = ((series, series_with_phantoms(series, run.stem, keys)) for series in session.series)
-    session.series = tuple(old if new == old else session.saver.amend_series(new, run.settings) for old, new in amended)
+    session.series = tuple(old if new == old else session.saver.save_series(new, run.settings) for old, new in amended)

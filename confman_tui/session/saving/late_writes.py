@@ -17,15 +17,15 @@ from confman_tui.session.saving.run_recorder import ScenarioRun
 
 READ_TIMEOUT_ON_QUIT_S = 1.0
 
-Amend = Callable[[ScenarioRun, Sequence[BrokenKey]], None]
+AddPhantoms = Callable[[ScenarioRun, Sequence[BrokenKey]], None]
 """Adds late phantoms to a run's results. For a repeated scenario, the run is its last repeat."""
 
 
-class LateCheck:
+class LateWriteCheck:
     """Re-reads one cluster's rejected writes to find any that were applied late. Used on the session's loop."""
 
     def __init__(
-        self, cluster: ClusterConnection, emit: Sink, add_phantoms: Amend, user_quit: asyncio.Event, clock: Clock
+        self, cluster: ClusterConnection, emit: Sink, add_phantoms: AddPhantoms, user_quit: asyncio.Event, clock: Clock
     ) -> None:
         """``add_phantoms`` is called at shutdown, when the results are complete."""
         self._cluster = cluster
@@ -43,12 +43,12 @@ class LateCheck:
         if len(self._rejected_writes):
             self._runs[run.stem] = run
 
-    async def before_removal(self) -> None:
+    async def check_before_removal(self) -> None:
         """Read the remaining rejected writes now, because the runs' data is about to be removed."""
         if self._rejected_writes.unread:
             await self._reread_rejected_writes()
 
-    async def at_end(self, late_s: float) -> None:
+    async def check_at_shutdown(self, late_s: float) -> None:
         """Re-read all rejected writes for the last time, at least ``late_s`` seconds after the last rejection."""
         if not len(self._rejected_writes):
             return
@@ -67,7 +67,7 @@ class LateCheck:
     async def _reread_rejected_writes(self) -> None:
         monitor, writes = self._cluster.monitor, self._rejected_writes
         nodes = monitor.view.readable
-        reading, stop = LatePhantomResult(total=len(writes)), asyncio.Event()
+        reading, stop = LatePhantomResult(write_count=len(writes)), asyncio.Event()
         task = asyncio.create_task(
             writes.read(
                 self._cluster.client, [node for node in monitor.responding() if node in nodes], nodes, stop, reading
@@ -82,11 +82,12 @@ class LateCheck:
                 stop.set()
                 task.cancel()
         results = await asyncio.gather(task, leaving, return_exceptions=True)
-        for name, keys in reading.found.items():
+        for name, keys in reading.phantoms_by_run.items():
             self._phantoms_by_run.setdefault(name, []).extend(keys)
             self._emit(LateWritesFound(self._runs[name].name, self._clock(), tuple(keys)))
-        if reading.read < reading.total:
-            text = f"{reading.total - reading.read:,} of {reading.total:,} rejected writes could not be checked again"
+        if reading.read_count < reading.write_count:
+            unread = reading.write_count - reading.read_count
+            text = f"{unread:,} of {reading.write_count:,} rejected writes could not be checked again"
             self._emit(NoticeGiven(Level.WARNING, text, self._clock()))
         if isinstance(results[0], Exception):
             raise results[0]

@@ -41,10 +41,12 @@ class RunFaults:
         """The run's faults, each with its progress from injection to the node's recovery."""
         return self._injector.log.cycles[self._first_cycle_index :]
 
-    def note_planned(self, request: Fault, step: FaultStep, planned_s: float) -> None:
+    def record_scheduled_request(self, request: Fault, step: FaultStep, planned_s: float) -> None:
         self._step_and_offset_by_fault[request] = (step, planned_s)
 
-    def note_missed(self, at: float, kind: FaultKind, node: str, step: FaultStep, planned_s: float, why: str) -> None:
+    def record_missed_step(
+        self, at: float, kind: FaultKind, node: str, step: FaultStep, planned_s: float, why: str
+    ) -> None:
         self._missed_steps.append((at, kind, node, step, planned_s, why))
         if kind is step.kind:
             self.skipped.append(f"'{step}' was skipped: {why}")
@@ -54,14 +56,16 @@ class RunFaults:
         log, cycles = self._injector.log, self.cycles
         for cycle in cycles:
             cycle.in_verdict = failed_to_recover(cycle)
-        return faults_finding(cycles, self.skipped, elections, self._injector.remedy, self.ended, log.down())
+        return faults_finding(
+            cycles, self.skipped, elections, self._injector.recovery_advice, self.ended, log.unexpectedly_down()
+        )
 
-    def other_nodes_down(self) -> list[str]:
+    def unexplained_down_nodes(self) -> list[str]:
         """Return the member names (or URLs) of the nodes that are down. Nodes that had recovered from one of this run's
         faults are omitted, because `finding` reports them."""
         log = self._injector.log
         hit = {cycle.node for cycle in self.cycles if cycle.recovered_at is not None}
-        return [log.member_name(node) or node for node in log.down() if node not in hit]
+        return [log.member_name(node) or node for node in log.unexpectedly_down() if node not in hit]
 
     def as_results(self, began: float) -> tuple[RunFault, ...]:
         """Return the requested and missed faults by time. ``began`` is the run's start if `self.began` is None."""
@@ -90,13 +94,13 @@ class RunFaults:
             peer=request.peer,
         )
         if (ran := request.command) is not None:
-            problem = ran.problem or ("had no visible effect" if cycle is not None and cycle.problem else "")
+            problem = ran.problem or ("had no visible effect" if cycle is not None and cycle.no_effect_reason else "")
             result = replace(result, command=CommandRun(ran.line, offset(ran.returned), offset(ran.seen), problem))
         if cycle is None:
             return result
         return replace(
             result,
-            not_done=cycle.problem,
+            not_done=cycle.no_effect_reason,
             effect_s=offset(cycle.effect_at),
             confirmed_by=cycle.confirmed_by,
             returned_early_s=offset(cycle.returned_early_at),

@@ -53,7 +53,7 @@ class RunFiles:
                 LatencyLog(directory / READ_LOG, started) if plan.write_share < 1 else None,
                 LatencyLog(directory / WRITE_LOG, started) if plan.write_share > 0 else None,
             )
-        self.prefix = directory / f"{settings.tier}-{name}"
+        self.locust_csv_prefix = directory / f"{settings.tier}-{name}"
         self._timeline = TimelineWriter(path_of(directory, settings.tier, name, "timeline.csv"), nodes)
         self._timeline_file: Path | None = None
         self._report_write_errors()
@@ -61,7 +61,7 @@ class RunFiles:
     def _report_write_errors(self) -> None:
         for one in (self._timeline, *self._latency_logs):
             if one is not None:
-                self._report_write_error(one.trouble)
+                self._report_write_error(one.write_error)
 
     def write_latencies(self, sample: SecondSample) -> None:
         for log, kinds in zip(self._latency_logs, (READ_KINDS, WRITE_KINDS), strict=True):

@@ -42,7 +42,7 @@ def manifest_for(
         machine=environment.machine,
         cluster=ClusterInfo(
             nodes=cluster.nodes,
-            entry=cluster.entry,
+            entry=cluster.first_endpoint,
             context=(settings.context or "") if cluster.demo is None else "",
             demo=cluster.demo is not None,
             fsync=cluster.fsync,

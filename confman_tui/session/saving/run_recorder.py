@@ -14,7 +14,7 @@ from confman_tui.cluster.polling_mode import WatchUse
 from confman_tui.cluster.states import ClusterView
 from confman_tui.core.clock import Clock
 from confman_tui.core.cores import usable_cores
-from confman_tui.core.errors import EXIT_INTERRUPTED, EXIT_UNWRITTEN, ExitReason
+from confman_tui.core.errors import EXIT_INTERRUPTED, EXIT_SAVE_FAILED, ExitReason
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.engine import Engine
@@ -48,18 +48,18 @@ from confman_tui.session.events import (
     WritesAcknowledged,
 )
 from confman_tui.session.monitors.streams import StreamMonitor
-from confman_tui.session.monitors.threshold_watch import ThresholdWatch
+from confman_tui.session.monitors.threshold_monitor import ThresholdMonitor
 from confman_tui.session.saving.run_faults import RunFaults
 from confman_tui.session.saving.run_files import RunFiles
 from confman_tui.settings import Settings
 from confman_tui.settings.fault_schedule import Schedule, format_schedule
 from confman_tui.settings.scenarios import Target, name_with_users
 from confman_tui.settings.values import MAX_RATE, MIN_RATE
-from confman_tui.workloads.data.space import Space
+from confman_tui.workloads.data.space import QuotaSpace
 
-STOPS_WITHIN_S = 3.0
+MAX_STOP_DELAY_S = 3.0
 """How long writes may go on after a sample has shown that the run must stop."""
-INTERRUPTED = ExitReason(EXIT_INTERRUPTED, "the program was ended while it ran", "interrupted")
+INTERRUPTED_EXIT_REASON = ExitReason(EXIT_INTERRUPTED, "the program was ended while it ran", "interrupted")
 
 
 class ScenarioRun:
@@ -92,7 +92,7 @@ class ScenarioRun:
         stem: str = "",
         thresholds: Sequence[Threshold] = (),
         schedule: Schedule = (),
-        space: Space | None = None,
+        space: QuotaSpace | None = None,
         is_trial: bool = False,
     ) -> None:
         """``entries_before`` is the cluster's key count and ``space`` its free storage quota, both before the run.
@@ -111,7 +111,7 @@ class ScenarioRun:
         self.streams = StreamMonitor(plan, cluster.monitor, cluster.client, emit, clock)
         """Runs the workload's watchers and leases."""
         self.settings = settings
-        self.writer = ResultWriter(settings, cluster.summary, self.report_unwritten)
+        self.writer = ResultWriter(settings, cluster.summary, self.report_write_error)
         self._engine = engine
         self._cluster = cluster
         self._monitor = cluster.monitor
@@ -126,12 +126,12 @@ class ScenarioRun:
         self._monitoring_overhead: WatchUse | None = None
         self._began = clock()
         self._last_scrape_end_by_node = {}
-        self._quota_before_run, self._successful_writes, self._quota_stop_reason = space or Space(), 0, ""
+        self._quota_before_run, self._successful_writes, self._quota_stop_reason = space or QuotaSpace(), 0, ""
         self._consecutive_seconds_with_resets = 0
         self._rate = plan.rate
         self._rate_changes: list[tuple[float, float]] = []
         self._files: RunFiles | None = None
-        self._thresholds = ThresholdWatch(thresholds, plan.scenario, engine, cluster.monitor, emit, clock)
+        self._thresholds = ThresholdMonitor(thresholds, plan.scenario, engine, cluster.monitor, emit, clock)
 
     @property
     def folder(self) -> RunFolder | None:
@@ -145,14 +145,14 @@ class ScenarioRun:
         self.timeline.add_event(event)
         match event:
             case FaultCaused(fault):
-                self.note_began()
+                self.record_load_start()
                 self._pending_timeline_notes.append(fault_mark(fault))
             case ElectionMeasured(election) if len(self.timeline.elections) > elections:
                 self._pending_timeline_notes.append(election_mark(election))
             case WritesAcknowledged(open_window=window) if window is not None:
                 self._in_write_downtime = True
 
-    def note_began(self) -> None:
+    def record_load_start(self) -> None:
         """Store the time at which the first users started, once the engine knows it."""
         if self.faults.began is None:
             self.faults.began = self._engine.run_began
@@ -191,7 +191,7 @@ class ScenarioRun:
     def record_sample(self, sample: SecondSample) -> None:
         view = self._monitor.view
         used = self._cluster.generator_monitor.latest
-        self._cluster.generator_monitor.align(sample.end)
+        self._cluster.generator_monitor.align_with_samples(sample.end)
         self._track_generator_cpu_limit(sample, used)
         if self._files is not None:
             self._files.write_latencies(sample)
@@ -207,11 +207,11 @@ class ScenarioRun:
 
     def _stop_before_quota_is_full(self, sample: SecondSample) -> None:
         self._successful_writes += sample.writes_ok
-        soon, size = STOPS_WITHIN_S * sample.writes_ok, self.plan.value_bytes
+        soon, size = MAX_STOP_DELAY_S * sample.writes_ok, self.plan.value_bytes
         # the polled size includes what other clients write
         fits = self._quota_before_run.fits(
             self._successful_writes + soon, size
-        ) and self._cluster.dataset.polled_space.fits(soon, size)
+        ) and self._cluster.dataset.estimated_free_quota.fits(soon, size)
         if not (self._quota_stop_reason or self.outcome or fits):
             self._quota_stop_reason = "its writes were about to use up the cluster's quota"
             self._emit(NoticeGiven(Level.WARNING, f"{self.name} is stopped: {self._quota_stop_reason}", self._clock()))
@@ -246,7 +246,7 @@ class ScenarioRun:
         ]
         without = self._in_write_downtime or any(window.start < sample.end for window in closed)
         self._pending_timeline_notes.clear()
-        self._in_write_downtime = self._monitor.open_window is not None
+        self._in_write_downtime = self._monitor.open_downtime is not None
         if self._files is not None:
             self._files.write_timeline_row(sample, view, marks, without, cpu_sample, self._metrics_since_last_row())
 
@@ -258,11 +258,11 @@ class ScenarioRun:
                 new[node], self._last_scrape_end_by_node[node] = activity, activity.until
         return new
 
-    def report_unwritten(self, message: str) -> None:
+    def report_write_error(self, message: str) -> None:
         """Emit the error message of a failed file write, unless it is empty or was already emitted."""
         if message and message not in self._reported_errors:
             self._reported_errors.add(message)
-            self._emit(NoticeGiven(Level.ERROR, message, self._clock(), EXIT_UNWRITTEN))
+            self._emit(NoticeGiven(Level.ERROR, message, self._clock(), EXIT_SAVE_FAILED))
 
     # -- the run and its end
 
@@ -272,23 +272,23 @@ class ScenarioRun:
         `outcome` inside; the files are published at the end. Write errors don't stop the run."""
         names, at = (self.name, self.stem), self._clock()
         files = self._files = RunFiles(
-            self.plan, self.settings, self.folder, names, self._monitor.nodes, at, self.report_unwritten
+            self.plan, self.settings, self.folder, names, self._monitor.nodes, at, self.report_write_error
         )
         self._cluster.generator_monitor.begin_run()
-        used_before = self._monitor.polling_load()
-        self._thresholds.begin()
+        used_before = self._monitor.monitoring_overhead()
+        self._thresholds.emit_initial_state()
         try:
             try:
-                yield replace(self.plan, csv_prefix=files.prefix)
+                yield replace(self.plan, csv_prefix=files.locust_csv_prefix)
             finally:
                 files.close()
-                self._monitoring_overhead = self._monitor.polling_load().since(used_before)
+                self._monitoring_overhead = self._monitor.monitoring_overhead().since(used_before)
             if self.outcome is not None:
                 self.outcome = files.publish(self.outcome)
         finally:
             files.remove_scratch()
 
-    def result(
+    def build_result(
         self,
         verification: Verification | None,
         registry: tuple[str, ...],
@@ -301,7 +301,7 @@ class ScenarioRun:
         if there is one. ``planned_stop`` means that the run had no duration and was stopped as intended.
         ``interrupted`` means that the program was ended during the run."""
         assert self.outcome is not None
-        aborted = self._thresholds.aborted or self._quota_stop_reason
+        aborted = self._thresholds.abort_reason or self._quota_stop_reason
         outcome = self.outcome
         if planned_stop and not aborted:
             outcome = replace(outcome, stopped_early=False)
@@ -318,7 +318,7 @@ class ScenarioRun:
             outcome=outcome,
             elections=tuple(self.timeline.elections),
             membership_changes=self.timeline.watched.member_changes,
-            returns=tuple(self.timeline.returns),
+            returns=tuple(self.timeline.recoveries),
             outages=self.timeline.outages(began, outcome.ended),
             availability=self._read_availability_by_node(outcome, from_read_check=reads_verdict is not None),
             verification=verification,
@@ -346,7 +346,7 @@ class ScenarioRun:
             strict=self.settings.strict,
             is_trial=self._is_trial,
             strict_reads=self.settings.check_reads == "strict",
-            troubles=(INTERRUPTED,) if interrupted and outcome.stopped_early else (),
+            troubles=(INTERRUPTED_EXIT_REASON,) if interrupted and outcome.stopped_early else (),
         )
         return replace(result, thresholds=self._thresholds.final_results(result))
 
@@ -355,23 +355,25 @@ class ScenarioRun:
         found = {node: self._monitor.metrics.activity_in_run(node, began, ended) for node in self._monitor.nodes}
         return tuple(NodeMetrics(node, activity) for node, activity in found.items() if activity is not None)
 
-    def save(self, result: ScenarioResult, own: ScenarioResult | None = None, *, again: bool = False) -> ScenarioResult:
+    def save(
+        self, result: ScenarioResult, single_run_result: ScenarioResult | None = None, *, already_saved: bool = False
+    ) -> ScenarioResult:
         """Save the merged result of all repeats so far and return it with its file names; errors become notices.
-        ``own`` is the result of this run alone, if that differs."""
+        ``single_run_result`` is the result of this run alone, if that differs."""
         result = replace(result, run_id=self.folder.id if self.folder is not None else "")
-        self.save_own_result(replace(own or result, run_id=result.run_id))
+        self.save_own_result(replace(single_run_result or result, run_id=result.run_id))
         reported = len(self._reported_errors)
         result = self._with_write_errors(self.writer.publish_scenario(result, self.stem if self.is_step else ""))
         if self.own_result is not None and len(self._reported_errors) > reported:
             self.save_own_result(self.own_result)  # its verdict must say that files are missing
         invalid = self.outcome.invalid if self.outcome is not None else ""
-        if invalid and not again:
+        if invalid and not already_saved:
             text = f"{self.plan.scenario}: the results are invalid: {invalid}"
             self._emit(NoticeGiven(Level.ERROR, text, self._clock()))
         return result
 
     def _with_write_errors(self, result: ScenarioResult) -> ScenarioResult:
-        unwritten = [ExitReason(EXIT_UNWRITTEN, text, "files not written") for text in sorted(self._reported_errors)]
+        unwritten = [ExitReason(EXIT_SAVE_FAILED, text, "files not written") for text in sorted(self._reported_errors)]
         return replace(result, troubles=tuple(dict.fromkeys((*result.troubles, *unwritten))))
 
     def save_own_result(self, result: ScenarioResult) -> None:

@@ -11,7 +11,7 @@ from typing import Any, Protocol
 
 from confman_tui.cluster.watch_summary import WatchSummary
 from confman_tui.core.clock import Clock
-from confman_tui.core.errors import EXIT_UNWRITTEN
+from confman_tui.core.errors import EXIT_SAVE_FAILED
 from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.model import DrillEnded, RunSeries, SeriesKind
 from confman_tui.results.store.manifest import ManifestMetrics, RunKind
@@ -75,11 +75,11 @@ class RunSaver:
         if isinstance(event, DrillEnded) or (
             isinstance(event, ScenarioEnded) and event.result.catalogue_name != DRILL_NAME
         ):
-            run.end_soon(at)
-        elif run.is_over(at):
+            run.schedule_end(at)
+        elif run.is_past_scheduled_end(at):
             self._end_run()
         elif isinstance(event, PhaseChanged) and event.phase is Phase.IDLE:
-            run.end_soon(at)  # at the latest here, in case the run failed
+            run.schedule_end(at)  # at the latest here, in case the run failed
 
     # -- runs
 
@@ -134,14 +134,12 @@ class RunSaver:
     def end_series(self, series: RunSeries, settings: Settings) -> RunSeries:
         """Save a series that is over or was stopped; returns it with the names of its files."""
         at, folder = self._session.clock(), self._series_folders.get(series.run_id)
-        return self.amend_series(
-            series, settings, ended=at, duration_s=at - folder.manifest.started if folder else None
-        )
+        return self.save_series(series, settings, ended=at, duration_s=at - folder.manifest.started if folder else None)
 
-    def amend_series(self, series: RunSeries, settings: Settings, /, **manifest_changes: Any) -> RunSeries:
+    def save_series(self, series: RunSeries, settings: Settings, /, **manifest_changes: Any) -> RunSeries:
         """Save a series, or save it again after its results were corrected; returns it with the names of its files."""
         folder = self._series_folders.get(series.run_id)
-        return ResultWriter(settings, self._session.cluster_summary, self._report_error, folder).series(
+        return ResultWriter(settings, self._session.cluster_summary, self._report_error, folder).write_series(
             series, **manifest_changes
         )
 
@@ -150,7 +148,7 @@ class RunSaver:
         if recording is not None:
             self._close_recording(recording)
 
-    def drop_series(self) -> None:
+    def discard_series(self) -> None:
         recording, self._series_recording = self._series_recording, None
         if recording is not None:
             recording.close()
@@ -167,7 +165,7 @@ class RunSaver:
     def end_watch(self, summary: WatchSummary, verdict: Verdict) -> None:
         if self._series_recording is not None:
             at, folder = self._session.clock(), self._series_recording.folder
-            figures = ManifestMetrics(elections=sum(summary.elections.values()), **verdict_fields(verdict))
+            figures = ManifestMetrics(elections=sum(summary.election_counts.values()), **verdict_fields(verdict))
             duration_s = at - folder.manifest.started
             self._update_manifest(folder, complete=True, ended=at, duration_s=duration_s, figures=figures)
 
@@ -203,7 +201,7 @@ class RunSaver:
             self._report_error(error)
 
     def _report_error(self, error: ResultsError | str) -> None:
-        self._session.notice(str(error), Level.ERROR, exit_code=EXIT_UNWRITTEN)
+        self._session.notice(str(error), Level.ERROR, exit_code=EXIT_SAVE_FAILED)
 
     def close(self) -> None:
         self._end_run()

@@ -17,7 +17,7 @@ from confman_tui.session.cluster_access.connect_errors import ignored_variables_
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.cluster_access.data_hashes import with_data_compared
 from confman_tui.session.session import Session
-from confman_tui.session.watch.unlisted import UnlistedMembers
+from confman_tui.session.watch.unlisted_members import UnlistedMembers
 
 MIN_POLLING_S = 0.3
 """Poll for this long at least, so that the latency is that of an open connection."""
@@ -61,8 +61,12 @@ async def _poll_until_health_known(session: Session, cluster: ClusterConnection)
 
     await monitor.wait_for(complete, 2 * SLOW_MEMBER_WAIT_S + 4 * settings.poll_timeout_s)
     await UnlistedMembers().check(cluster)
-    health = await monitor.settled_health(lambda: session.interrupted)
-    return health if session.interrupted else await with_data_compared(cluster, health, requested=settings.compare_data)
+    health = await monitor.wait_for_conclusive_health(lambda: session.interrupted)
+    return (
+        health
+        if session.interrupted
+        else await with_data_compared(cluster, health, user_requested=settings.compare_data)
+    )
 
 
 def status_text(health: ClusterHealth, width: int) -> str:

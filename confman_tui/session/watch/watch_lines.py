@@ -25,7 +25,7 @@ from confman_tui.session.events import (
 from confman_tui.session.watch.watching import WatchSession
 
 
-def lines_of(event: Event, now: float) -> Iterator[dict[str, Any]]:
+def json_lines_of(event: Event, now: float) -> Iterator[dict[str, Any]]:
     """Yield the JSON objects for an event; none if it reports no change."""
     match event:
         case PhaseChanged(Phase.FINDING, at, nodes):
@@ -44,13 +44,13 @@ def lines_of(event: Event, now: float) -> Iterator[dict[str, Any]]:
             yield _json_line(health.at, "health", **health_document(health))
 
 
-def last_line(session: WatchSession) -> dict[str, Any]:
+def summary_json_line(session: WatchSession) -> dict[str, Any]:
     watched, now = session.watched, session.clock()
     return _json_line(
         now,
         "ended",
-        began=iso(watched.began or now),
-        elections={str(cause): count for cause, count in watched.elections.items()},
+        began=iso(watched.started_at or now),
+        elections={str(cause): count for cause, count in watched.election_counts.items()},
         without_leader_s=rounded(watched.total_leaderless_s(now), 3),
         longest_without_leader_s=rounded(max(watched.longest_leaderless_s, watched.current_leaderless_s(now)), 3),
         requests=session.requests_sent(),

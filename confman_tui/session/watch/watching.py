@@ -11,7 +11,7 @@ from confman_tui.cluster.watch_summary import WatchSummary
 from confman_tui.core.errors import EXIT_NO_CLUSTER, EXIT_OK, EXIT_THRESHOLD, EXIT_UNHEALTHY, ExitReason
 from confman_tui.results.files.output_folder import check_writable
 from confman_tui.results.model import ThresholdState
-from confman_tui.results.monitoring_text import watch_headline
+from confman_tui.results.monitoring_text import monitoring_headline_text
 from confman_tui.results.thresholds.evaluation import check_value, election_value
 from confman_tui.results.thresholds.selection import thresholds_for_watch
 from confman_tui.results.thresholds.text import threshold_failure_text
@@ -19,10 +19,10 @@ from confman_tui.results.verdict import THRESHOLD_FAILED, Verdict, verdict_from_
 from confman_tui.session.cluster_access.connect_errors import ignored_variables_hint
 from confman_tui.session.cluster_access.connection import MakeDemo
 from confman_tui.session.events import ClusterChanged, ElectionMeasured, Event, FactObserved, HealthChanged, Sink
-from confman_tui.session.session import CLEAN_WITHIN_S, Session
-from confman_tui.session.watch.unlisted import UnlistedMembers
+from confman_tui.session.session import CLEANUP_TIMEOUT_S, Session
+from confman_tui.session.watch.unlisted_members import UnlistedMembers
 from confman_tui.settings import Settings
-from confman_tui.settings.setting import MONITORING
+from confman_tui.settings.setting import MONITORING_COMMANDS
 
 LONGEST_ELECTION_S = 30.0
 """An upper bound for one election: Consul takes over 20 s with its default settings."""
@@ -30,7 +30,7 @@ LONGEST_ELECTION_S = 30.0
 
 def session_for(settings: Settings, emit: Sink, make_demo: MakeDemo, *, interactive: bool = False) -> Session:
     """Create a `WatchSession` for the commands that only monitor, and a full `Session` for all others."""
-    kind = WatchSession if settings.command in MONITORING else Session
+    kind = WatchSession if settings.command in MONITORING_COMMANDS else Session
     return kind(settings, emit, make_demo, interactive=interactive)
 
 
@@ -45,13 +45,13 @@ class WatchSession(Session):
         self._unlisted_task: asyncio.Task[None] | None = None
         self._prometheus_endpoint: MetricsEndpoint | None = None
 
-    def show(self, event: Event) -> None:
+    def emit_without_exit_code(self, event: Event) -> None:
         match event:
             case ClusterChanged(news) | FactObserved(news) | ElectionMeasured(news):
-                self.watched.take(news)
+                self.watched.add(news)
             case HealthChanged(health):
                 self.watched.health.add(health)
-        super().show(event)
+        super().emit_without_exit_code(event)
 
     async def open(self, *, demo: bool = False) -> None:
         """Find the nodes and start polling. Raises UsageError for an unusable address, output folder or ``--listen``,
@@ -109,18 +109,19 @@ class WatchSession(Session):
             if value is None and not elections:
                 continue  # none of them took too long
             result = check_value(threshold, value, "no election showed this step")
-            if result.state is not ThresholdState.HELD:
+            if result.state is not ThresholdState.PASSED:
                 yield ExitReason(EXIT_THRESHOLD, threshold_failure_text(result), THRESHOLD_FAILED)
 
     def requests_sent(self) -> int:
         """Return the number of requests sent to all nodes so far: polls, scrapes and liveness checks."""
-        use = self.cluster.monitor.polling_load()
-        return use.polls + use.scrapes + self._unlisted_members.requests
+        use = self.cluster.monitor.monitoring_overhead()
+        return use.polls + use.scrapes + self._unlisted_members.requests_sent
 
-    def headline(self) -> str:
-        return f"{watch_headline(self.watched, self.clock())}; {self.requests_sent():,} requests sent; {self.verdict}"
+    def summary_line(self) -> str:
+        headline = monitoring_headline_text(self.watched, self.clock())
+        return f"{headline}; {self.requests_sent():,} requests sent; {self.verdict}"
 
-    async def close(self, *, within_s: float = CLEAN_WITHIN_S) -> None:
+    async def close(self, *, within_s: float = CLEANUP_TIMEOUT_S) -> None:
         if self._unlisted_task is not None:
             self._unlisted_task.cancel()
         if self._prometheus_endpoint is not None:

@@ -22,7 +22,7 @@ from confman_tui.settings.options.tui import TuiOptions
 from confman_tui.settings.options.workers import MAX_WORKERS, WorkerOptions
 from confman_tui.settings.scenarios import Scenario
 from confman_tui.settings.setting import Setting
-from confman_tui.settings.values import KB, Verify
+from confman_tui.settings.values import KB, VerifyMode
 
 __all__ = ["BY_NAME", "EXPORT_FORMATS", "MAX_WORKERS", "REPORT_FORMATS", "SETTINGS", "Settings"]
 
@@ -49,18 +49,18 @@ class Settings(
     """The command's positional arguments."""
 
     @property
-    def own_scenarios(self) -> tuple[Scenario, ...]:
+    def custom_scenarios(self) -> tuple[Scenario, ...]:
         """The scenarios that the user defined with ``--workload`` and ``--locustfile``."""
         return tuple(filter(None, (self.workload_scenario, *self.locustfile_scenarios)))
 
     def scenario(self, name: str) -> Scenario:
         """Look up a custom or built-in scenario, or raise KeyError. A non-default payload replaces its value sizes."""
-        found = next((one for one in self.own_scenarios if one.name == name), None) or scenarios.by_name(name)
+        found = next((one for one in self.custom_scenarios if one.name == name), None) or scenarios.by_name(name)
         return found.without_value_sizes() if self.payload_steps or self.payload_bytes != KB else found
 
     @property
     def drill_scenario(self) -> Scenario:
-        return self.scenario(self.own_scenarios[0].name if self.own_scenarios else scenarios.DRILL_LOAD)
+        return self.scenario(self.custom_scenarios[0].name if self.custom_scenarios else scenarios.DRILL_LOAD)
 
     def redact(self, text: str) -> str:
         for secret in (self.api_key, self.password):
@@ -74,7 +74,7 @@ class Settings(
             if item.name in ("api_key", "worker_token", "password", "workload_scenario", "locustfile_scenarios"):
                 continue
             value = getattr(self, item.name)
-            if isinstance(value, (Path, Verify)):
+            if isinstance(value, (Path, VerifyMode)):
                 value = str(value)
             elif isinstance(value, tuple):
                 value = list(value)

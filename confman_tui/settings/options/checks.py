@@ -8,7 +8,7 @@ from functools import partial
 
 from confman_tui.settings import values
 from confman_tui.settings.setting import LOAD_COMMANDS, LOAD_OR_WATCH, setting
-from confman_tui.settings.values import Verify
+from confman_tui.settings.values import VerifyMode
 
 _option = partial(setting, "checks")
 
@@ -34,11 +34,11 @@ class CheckOptions:
         LOAD_COMMANDS,
         "exit with 6 if the load generator, not the cluster, was the bottleneck",
     )
-    verify: Verify = _option(
+    verify: VerifyMode = _option(
         "--verify all|sample:N|off",
         LOAD_COMMANDS,
         "which acknowledged writes to read back after a run",
-        values.verify,
+        values.parse_verify,
         "all",
     )
     late_s: float = _option(
@@ -61,13 +61,13 @@ class CheckOptions:
         "--register-reads N",
         LOAD_COMMANDS,
         "with --check-reads: reads per second from each node, 0.1 to 200; four times as many during incidents",
-        values.per_second(0.1, 200.0, "3"),
+        values.rate_parser(0.1, 200.0, "3"),
         "3",
     )
     register_writes: float = _option(
         "--register-writes N",
         LOAD_COMMANDS,
         "with --check-reads: writes per second, 0.1 to 200; four times as many during incidents",
-        values.per_second(0.1, 200.0, "1.5"),
+        values.rate_parser(0.1, 200.0, "1.5"),
         "1.5",
     )

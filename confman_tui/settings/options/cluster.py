@@ -142,7 +142,7 @@ class ClusterOptions:
         "--tls-server-name NAME",
         NEEDS_CLUSTER | {WORKER},
         "name that the nodes' certificates must have, such as server.dc1.consul (default: each endpoint's host)",
-        values.server_name,
+        values.parse_server_name,
     )
     from_env: bool = _option(
         "--from-env",
@@ -155,7 +155,7 @@ class ClusterOptions:
         LOAD_COMMANDS,
         "connections that a node accepts from one address; runs stay below it (default: 200 on Consul, like its "
         "http_max_conns_per_client; no limit elsewhere)",
-        values.integer(100, 1_000_000),
+        values.integer_parser(100, 1_000_000),
     )
     insecure: bool = _option(
         "--insecure",

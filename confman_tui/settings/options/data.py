@@ -26,7 +26,7 @@ class DataOptions:
         "--entries N,N…",
         BENCH_OR_SWEEP,
         f"number of keys at each step of a sweep, 1 to {values.MAX_ENTRIES}",
-        values.ascending(values.integer(1, values.MAX_ENTRIES), "100,1000,5000"),
+        values.ascending(values.integer_parser(1, values.MAX_ENTRIES), "100,1000,5000"),
         "100,1000,5000,10000",
         listed=True,
     )

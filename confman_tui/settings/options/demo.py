@@ -44,7 +44,7 @@ class DemoOptions:
         values.file,
     )
     demo_nodes: int = _option(
-        "--demo-nodes N", POLLING_COMMANDS | {DEMO}, "number of demo nodes, 1 to 9", values.integer(1, 9), "3"
+        "--demo-nodes N", POLLING_COMMANDS | {DEMO}, "number of demo nodes, 1 to 9", values.integer_parser(1, 9), "3"
     )
     demo_ports: tuple[int, ...] | None = _option(
         "--demo-ports A,B,C|auto",

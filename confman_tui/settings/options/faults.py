@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Any
 
-from confman_tui.settings import fault_means, fault_schedule, values
+from confman_tui.settings import fault_injection, fault_schedule, values
 from confman_tui.settings.fault_kinds import ALL_FAULTS, ROLLING_RESTART, FaultKind
 from confman_tui.settings.setting import BENCH_ONLY, BENCH_OR_DRILL, setting
 
@@ -14,7 +14,7 @@ _option = partial(setting, "faults")
 
 
 def _command_option(fault: str, help: str) -> Any:
-    return _option(f"--{fault}-cmd CMD", BENCH_OR_DRILL, help, fault_means.node_command, repr=False)
+    return _option(f"--{fault}-cmd CMD", BENCH_OR_DRILL, help, fault_injection.parse_node_command, repr=False)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -28,7 +28,7 @@ class FaultOptions:
         "command that injects faults on remote nodes, such as 'ssh {host} sudo systemctl kill -s {signal} etcd'. "
         "{signal}: KILL, TERM, STOP or CONT; {fault}: kill, stop, restart, pause, resume, isolate or heal; the node: "
         "{host}, {port}, {number} from 1, {index} from 0, {member} (its configured name), {name} (on etcd its ID)",
-        fault_means.fault_command,
+        fault_injection.parse_fault_command,
         repr=False,
     )
     kill_cmd: str | None = _command_option(
@@ -50,7 +50,7 @@ class FaultOptions:
         BENCH_OR_DRILL,
         "command that cuts the link between a node and one peer: {peer_host}, {peer_port}, {peer_number}, "
         "{peer_index}, {peer_member} or {peer_name}; needs --heal-cmd, which may use them too",
-        fault_means.partition_command,
+        fault_injection.parse_partition_command,
         repr=False,
     )
     heal_cmd: str | None = _command_option(
@@ -70,12 +70,12 @@ class FaultOptions:
         "--seed N",
         BENCH_ONLY,
         "seed for --faults random:N (default: a random one, which is printed)",
-        values.integer(0, 999_999_999),
+        values.integer_parser(0, 999_999_999),
         flag_only=True,
     )
     """The seed of a random fault schedule. One is generated if the schedule is random and none is given."""
     rounds: int = _option(
-        "--rounds N", BENCH_OR_DRILL, "number of rounds in a drill, 1 to 1000", values.integer(1, 1000), "5"
+        "--rounds N", BENCH_OR_DRILL, "number of rounds in a drill, 1 to 1000", values.integer_parser(1, 1000), "5"
     )
     fault: str = _option(
         "--fault KIND",

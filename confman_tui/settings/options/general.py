@@ -30,7 +30,7 @@ class GeneralOptions:
         "--context NAME",
         EVERY_COMMAND,
         "use the cluster defined under [contexts.NAME] in the settings file",
-        values.label,
+        values.parse_label,
     )
     print_config: bool = _option(
         "--print-config", EVERY_COMMAND, "show the effective settings and where each comes from", flag_only=True

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from functools import partial
 
 from confman_tui.settings import scenarios, values
-from confman_tui.settings.scenarios import KEEPALIVE_S, Reads, Routing, Scenario
+from confman_tui.settings.scenarios import KEEPALIVE_S, ReadRouting, Routing, Scenario
 from confman_tui.settings.setting import (
     BENCH_ONLY,
     BENCH_OR_DRILL,
@@ -30,8 +30,8 @@ class RunOptions:
     scenario_names: tuple[str, ...] = _option(
         "--scenario NAME",
         BENCH_OR_DRILL | {CAPACITY, RUNS},
-        f"with --headless: scenario to run (repeatable): {', '.join(scenarios.names())}, all (default: the default "
-        "scenarios) or suite6 (those and write-stress-10u); with drill: the drill's load",
+        f"with --headless: scenario to run (repeatable): {', '.join(scenarios.builtin_names())}, all (default: the "
+        "default scenarios) or suite6 (those and write-stress-10u); with drill: the drill's load",
         values.text,
         many=True,
         listed=True,
@@ -60,7 +60,7 @@ class RunOptions:
         BENCH_OR_DRILL | {CAPACITY},
         f"concurrent users, 1 to {values.MAX_USERS} (default: the scenario's; with --rate, enough for 2 s of "
         "requests or for a longer --request-timeout, up to 256); a list such as 1,10,50 runs a series",
-        values.ascending(values.integer(1, values.MAX_USERS), "1,10,50,100"),
+        values.ascending(values.integer_parser(1, values.MAX_USERS), "1,10,50,100"),
         listed=True,
     )
     """None: the scenario's user count, or a series (``user_steps``)."""
@@ -81,23 +81,23 @@ class RunOptions:
         "--max-rate N",
         BENCH_ONLY | {CAPACITY},
         "highest rate that a capacity search may try",
-        values.per_second(1, values.MAX_RATE, "2000"),
+        values.rate_parser(1, values.MAX_RATE, "2000"),
     )
     reads: str = _option(
         "--reads WHERE",
         BENCH_OR_SWEEP | {CAPACITY},
         "nodes that receive reads and the writes of mixed runs: all, entry (the --host endpoint), leader, or "
         "followers, with writes to the leader",
-        values.choice(tuple(Reads)),
+        values.choice(tuple(ReadRouting)),
         "all",
     )
-    """Which nodes receive reads: a value of `Reads`."""
+    """Which nodes receive reads: a value of `ReadRouting`."""
     writes: str | None = _option(
         "--writes WHERE",
         LOAD_COMMANDS,
         "nodes that receive writes, with the values of --reads (default: the leader on Confman, all elsewhere; in "
         "mixed runs as --reads)",
-        values.choice(tuple(Reads)),
+        values.choice(tuple(ReadRouting)),
     )
     """Which nodes receive writes; None: the default for the system and the scenario."""
     routing: str | None = _option(
@@ -140,6 +140,6 @@ class RunOptions:
         "--repeat N",
         BENCH_OR_SWEEP | {CAPACITY},
         "runs per scenario or step, 1 to 100; reports median, spread and confidence interval",
-        values.integer(1, 100),
+        values.integer_parser(1, 100),
         "1",
     )

@@ -17,9 +17,9 @@ from confman_tui.settings.setting import (
     LOAD_COMMANDS,
     LOAD_OR_WATCH,
     POLLING_COMMANDS,
-    READS_RUNS,
     REPORT,
     RUNS,
+    SAVED_RUN_COMMANDS,
     setting,
 )
 
@@ -33,13 +33,13 @@ _option = partial(setting, "results")
 class ResultOptions:
     output_dir: Path = _option(
         "--output-dir DIR",
-        LOAD_OR_WATCH | READS_RUNS,
+        LOAD_OR_WATCH | SAVED_RUN_COMMANDS,
         "results directory; saved runs are in its runs/",
         values.folder,
         "results",
     )
     label: str | None = _option(
-        "--label TEXT", LOAD_OR_WATCH | {RUNS}, "label for these runs in the run history", values.label
+        "--label TEXT", LOAD_OR_WATCH | {RUNS}, "label for these runs in the run history", values.parse_label
     )
     since: float | None = _option(
         "--since TIME",
@@ -77,7 +77,7 @@ class ResultOptions:
         "--keep N",
         frozenset({RUNS}),
         "prune: how many of the newest runs to keep",
-        values.integer(0, 1_000_000),
+        values.integer_parser(0, 1_000_000),
         flag_only=True,
     )
     anyway: bool = _option(

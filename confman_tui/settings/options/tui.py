@@ -26,7 +26,7 @@ class TuiOptions:
         "--size COLSxROWS",
         frozenset({EXPORT}),
         "terminal size of the recording, 60x20 to 250x100",
-        values.terminal_size,
+        values.parse_terminal_size,
         "120x40",
         flag_only=True,
     )

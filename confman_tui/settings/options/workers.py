@@ -19,14 +19,14 @@ class WorkerOptions:
         "--workers N",
         LOAD_COMMANDS,
         f"number of load-generating processes, 0 to {MAX_WORKERS}; 0: generate load in-process",
-        values.integer(0, MAX_WORKERS),
+        values.integer_parser(0, MAX_WORKERS),
         "0",
     )
     expect_workers: int = _option(
         "--expect-workers N",
         LOAD_COMMANDS,
         "wait up to --wait for N remote workers (`confman-tui worker`)",
-        values.integer(0, MAX_WORKERS),
+        values.integer_parser(0, MAX_WORKERS),
         "0",
     )
     master_bind: tuple[str, int] = _option(

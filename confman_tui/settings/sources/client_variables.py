@@ -11,7 +11,7 @@ from confman_tui.core.errors import UsageError
 from confman_tui.settings import values
 from confman_tui.settings.sources import settings_file
 from confman_tui.settings.sources.origins import Origin, Rank
-from confman_tui.settings.values.input_text import tidy
+from confman_tui.settings.values.input_text import normalise_input
 from confman_tui.systems import SYSTEMS
 
 _SETTING_BY_VARIABLE = {
@@ -50,7 +50,7 @@ _UNSUPPORTED = {
 """Variables that would change where requests go or who is trusted, each with what to do instead."""
 
 
-def variables_set(environ: Mapping[str, str]) -> list[str]:
+def present_variable_names(environ: Mapping[str, str]) -> list[str]:
     return [name for table in _SETTING_BY_VARIABLE.values() for name in table if environ.get(name)]
 
 
@@ -91,7 +91,9 @@ def read(environ: Mapping[str, str], system: str, flags: Mapping[str, Origin] | 
             found["api-key"] = ("CONSUL_HTTP_TOKEN_FILE", _read_token_file(path))
     if "host" in flags:
         del found["nodes"]
-    origins = {setting: Origin(Rank.CHOSEN, where, text) for setting, (where, text) in found.items()} | dict(flags)
+    origins = {setting: Origin(Rank.FROM_ENV_FLAG, where, text) for setting, (where, text) in found.items()} | dict(
+        flags
+    )
     for name in origins.keys() & {"host", "nodes"}:
         # Certificates make etcdctl use TLS, as they do here; consul goes by its switch alone.
         if tls or (system == "consul" and name not in flags):
@@ -105,7 +107,7 @@ def _with_scheme(addresses: str, system: str, *, tls: bool) -> str:
     if system != "consul":
         return values.with_scheme(addresses, tls=tls)
     scheme = "https://" if tls else "http://"
-    bare = (re.sub("(?i)^http://", "", tidy(part)) for part in tidy(addresses).split(","))
+    bare = (re.sub("(?i)^http://", "", normalise_input(part)) for part in normalise_input(addresses).split(","))
     return ",".join(part if "://" in part or not part else scheme + part for part in bare)
 
 

@@ -17,7 +17,7 @@ class Rank(IntEnum):
     """The theme last chosen in the TUI."""
     FILE = 2
     ENVIRONMENT = 3
-    CHOSEN = 4
+    FROM_ENV_FLAG = 4
     """An ``etcdctl`` or ``consul`` environment variable, read because of ``--from-env``."""
     FLAG = 5
 
@@ -32,7 +32,7 @@ class Origin:
 
 
 @dataclass(slots=True)
-class Draft:
+class SettingsDraft:
     """The settings' values while they are resolved: they may still contradict one another."""
 
     command: str

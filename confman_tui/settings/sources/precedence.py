@@ -8,7 +8,7 @@ from pathlib import Path
 
 from confman_tui.core.errors import UsageError
 from confman_tui.settings import values
-from confman_tui.settings.fault_means import FLAGS as FAULT_COMMANDS
+from confman_tui.settings.fault_injection import COMMAND_FLAGS as FAULT_COMMANDS
 from confman_tui.settings.options import SETTINGS
 from confman_tui.settings.sources import client_variables
 from confman_tui.settings.sources.origins import Origin, Rank
@@ -33,9 +33,9 @@ def origins_of(flags: Flags, environ: Mapping[str, str], file: FileSettings, pat
     """Return each given setting's winning source. Raise UsageError for a bad context or ``--from-env``."""
     typed = {name: Origin(Rank.FLAG, "flag", _flag_text(value)) for name, value in flags.items()}
     variables = {
-        setting.name: Origin(Rank.ENVIRONMENT, setting.env, environ[setting.env])
+        setting.name: Origin(Rank.ENVIRONMENT, setting.env_variable, environ[setting.env_variable])
         for setting in SETTINGS
-        if setting.env is not None and environ.get(setting.env)
+        if setting.env_variable is not None and environ.get(setting.env_variable)
     }
     in_file = {name: Origin(Rank.FILE, str(path), text) for name, text in file.texts.items()}
     if len(rivals := [name for name in ("context", "from-env", "demo") if flags.get(name)]) > 1:

@@ -63,7 +63,7 @@ def _parse_contexts(path: Path, tables: object) -> dict[str, dict[str, str]]:
     contexts = {}
     for name, written in tables.items():
         try:
-            where = f"{path} [contexts.{values.label(name)}]"
+            where = f"{path} [contexts.{values.parse_label(name)}]"
         except ValueError as error:
             raise UsageError(f"{path}: the name of a context {error}") from None
         table = _normalise_keys(where, written)
@@ -73,11 +73,11 @@ def _parse_contexts(path: Path, tables: object) -> dict[str, dict[str, str]]:
     return contexts
 
 
-def read_toml(path: Path, what: str, example: str) -> dict[str, object] | None:
-    """Read a TOML file, or return None if it is missing. Error messages use ``what`` for the kind of file, and
+def read_toml(path: Path, file_kind: str, example: str) -> dict[str, object] | None:
+    """Read a TOML file, or return None if it is missing. Error messages use ``file_kind`` for the kind of file, and
     ``example`` as a sample of a valid line."""
     try:
-        return _parse_toml(path, read_text(path, what), what, example)
+        return _parse_toml(path, read_text(path, file_kind), file_kind, example)
     except (FileNotFoundError, NotADirectoryError):
         return None
     except OSError as error:
@@ -103,7 +103,7 @@ def _parse_toml(path: Path, text: str, file_kind: str, example: str) -> dict[str
         raise UsageError(f"{path}: is nested too deeply: a {file_kind} holds keys, lists and tables") from None
 
 
-def read_text(path: Path, what: str = "settings file") -> str:
+def read_text(path: Path, file_kind: str = "settings file") -> str:
     """Read a regular text file of up to 1 MB. Never blocks, as opening a pipe would."""
     descriptor = os.open(path, os.O_RDONLY | os.O_NONBLOCK | os.O_CLOEXEC)
     try:
@@ -111,7 +111,7 @@ def read_text(path: Path, what: str = "settings file") -> str:
         if not stat.S_ISREG(found.st_mode):
             raise UsageError(f"{path}: is not a regular file")
         if found.st_size > _MAX_FILE_BYTES:
-            raise UsageError(f"{path}: is larger than 1 MB, the limit for a {what}")
+            raise UsageError(f"{path}: is larger than 1 MB, the limit for a {file_kind}")
         return decode_text(os.read(descriptor, _MAX_FILE_BYTES))
     finally:
         os.close(descriptor)
@@ -147,7 +147,7 @@ def _scenario_prefixed_texts(path: str, setting: Setting, table: dict[str, objec
         for one in values_of:
             if not isinstance(one, str):
                 raise UsageError(f"{path}: [{setting.name}] {name}: must be a string or an array of strings")
-            texts += [f"{name}: {part.strip()}" for part in setting.parts(one)]
+            texts += [f"{name}: {part.strip()}" for part in setting.split_values(one)]
     return texts
 
 

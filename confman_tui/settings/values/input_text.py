@@ -6,7 +6,7 @@ import re
 import unicodedata
 from collections.abc import Iterable
 
-THIN_BLANKS = "\u00a0\u2007\u2009\u202f"
+THIN_SPACES = "\u00a0\u2007\u2009\u202f"
 """No-break and thin spaces, which act as thousands separators between digits."""
 _MAX_QUOTED_CHARS = 60
 _ASCII_LOOKALIKES = {
@@ -28,9 +28,9 @@ def replace_lookalikes(text: str) -> str:
     return "".join(" " if letter.isspace() else letter for letter in text.translate(_ASCII_LOOKALIKES))
 
 
-def tidy(text: str) -> str:
+def normalise_input(text: str) -> str:
     """Replace look-alike characters, collapse whitespace and strip surrounding quotes. Not for free text."""
-    text = re.sub(rf"(?a)(?<=\d)[{THIN_BLANKS}](?=\d{{3}}(?!\d))", "_", text)
+    text = re.sub(rf"(?a)(?<=\d)[{THIN_SPACES}](?=\d{{3}}(?!\d))", "_", text)
     text = " ".join(replace_lookalikes(text).split())
     quoted = re.fullmatch(r"""(["'])(.*)\1""", text)
     return quoted[2].strip() if quoted else text

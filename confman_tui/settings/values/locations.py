@@ -7,8 +7,8 @@ import re
 from collections.abc import Callable
 from pathlib import Path
 
-from confman_tui.settings.values.input_text import describe_character, quote_input, tidy
-from confman_tui.settings.values.numbers import integer, split_list
+from confman_tui.settings.values.input_text import describe_character, normalise_input, quote_input
+from confman_tui.settings.values.numbers import integer_parser, split_list
 from confman_tui.settings.values.strings import text
 from confman_tui.settings.values.times import seconds
 
@@ -47,24 +47,24 @@ def file(value: str) -> Path:
 
 def urls(value: str) -> str:
     """Strip spaces and quotes from comma-separated addresses, which `confman_tui.clients.addresses` parses."""
-    return text(",".join(tidy(part) for part in tidy(value).split(",")))
+    return text(",".join(normalise_input(part) for part in normalise_input(value).split(",")))
 
 
 def with_scheme(addresses: str, *, tls: bool) -> str:
     scheme = "https://" if tls else "http://"
-    parts = map(tidy, addresses.split(","))
+    parts = map(normalise_input, addresses.split(","))
     return ",".join(scheme + part if re.fullmatch(r"[^/]+:[0-9]+/?", part) else part for part in parts)
 
 
-def server_name(value: str) -> str:
-    name = tidy(value)
+def parse_server_name(value: str) -> str:
+    name = normalise_input(value)
     if not re.fullmatch(r"(?ai)(?=.{1,253}$)[\w-]{1,63}(\.[\w-]{1,63})*|[0-9a-f]{0,4}(:[0-9a-f]{0,4}){2,7}", name):
         raise ValueError(f"{quote_input(value)} must be a host name without scheme or port, such as server.dc1.consul")
     return name
 
 
-def terminal_size(value: str) -> tuple[int, int]:
-    found = re.fullmatch(r"(?a)([0-9]{1,4}) ?[x×*] ?([0-9]{1,4})", tidy(value).lower())
+def parse_terminal_size(value: str) -> tuple[int, int]:
+    found = re.fullmatch(r"(?a)([0-9]{1,4}) ?[x×*] ?([0-9]{1,4})", normalise_input(value).lower())
     if found is None or not (60 <= int(found[1]) <= 250 and 20 <= int(found[2]) <= 100):
         raise ValueError(f"{quote_input(value)} must be columns and rows from 60x20 to 250x100, such as 120x40")
     return int(found[1]), int(found[2])
@@ -72,9 +72,9 @@ def terminal_size(value: str) -> tuple[int, int]:
 
 def ports(value: str) -> tuple[int, ...]:
     """Parse one to nine different ports, or ``auto`` (an empty tuple: free ports are chosen)."""
-    if tidy(value).lower() == "auto":
+    if normalise_input(value).lower() == "auto":
         return ()
-    port, example = integer(1, 65_535), "6100,6200,6300"
+    port, example = integer_parser(1, 65_535), "6100,6200,6300"
     try:
         numbers = tuple(port(part) for part in split_list(value, port, example))
     except ValueError as error:
@@ -95,7 +95,7 @@ def address(lowest_port: int) -> Callable[[str], tuple[str, int]]:
     def parse(value: str) -> tuple[str, int]:
         match = re.fullmatch(
             r"([A-Za-z0-9][A-Za-z0-9._-]{0,252}|\*|\[[0-9A-Fa-f:.]{2,45}(?:%[A-Za-z0-9._-]{1,15})?\]):([0-9]{1,5})",
-            tidy(value),
+            normalise_input(value),
         )
         if match is None or not lowest_port <= int(match[2]) <= 65535:
             raise ValueError(f"{quote_input(value)} must be {allowed}")
@@ -104,13 +104,13 @@ def address(lowest_port: int) -> Callable[[str], tuple[str, int]]:
     return parse
 
 
-def host_port(host: str, port: int) -> str:
+def format_host_port(host: str, port: int) -> str:
     return f"[{host}]:{port}" if ":" in host else f"{host}:{port}"
 
 
 def election_timeout(value: str) -> tuple[int, int]:
     """Parse a range of milliseconds such as ``150-300``. A single time T means the range from T to twice T."""
-    low, dash, high = tidy(value).partition("-")
+    low, dash, high = normalise_input(value).partition("-")
     min_s, max_s = 0.05, 60.0
     time = seconds(min_s, max_s, "", bare="ms")
     try:

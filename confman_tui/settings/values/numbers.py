@@ -7,7 +7,7 @@ from collections.abc import Callable
 from decimal import Decimal
 from itertools import pairwise
 
-from confman_tui.settings.values.input_text import quote_input, tidy
+from confman_tui.settings.values.input_text import normalise_input, quote_input
 
 KB = 1024
 MB = 1024 * KB
@@ -65,21 +65,21 @@ def _format_compact(text: str) -> str:
     return f"{float(text):g}"
 
 
-def integer(low: int, high: int) -> Callable[[str], int]:
+def integer_parser(low: int, high: int) -> Callable[[str], int]:
     def parse(text: str) -> int:
-        value = number(tidy(text), whole=True)
+        value = number(normalise_input(text), whole=True)
         if value is None or value != value.to_integral_value():
             raise ValueError(f"{quote_input(text)} must be a whole number from {low} to {high}")
         if not low <= value <= high:
-            raise ValueError(f"{tidy(text)} is outside {low} to {high}")
+            raise ValueError(f"{normalise_input(text)} is outside {low} to {high}")
         return int(value)
 
     return parse
 
 
-def per_second(low: float, high: float, example: str) -> Callable[[str], float]:
+def rate_parser(low: float, high: float, example: str) -> Callable[[str], float]:
     def parse(text: str) -> float:
-        amount, unit = split_unit(tidy(text))
+        amount, unit = split_unit(normalise_input(text))
         value = number(amount) if unit in _PER_SECOND else None
         if value is None or not low <= value <= high:
             raise ValueError(
@@ -91,13 +91,13 @@ def per_second(low: float, high: float, example: str) -> Callable[[str], float]:
     return parse
 
 
-rate = per_second(MIN_RATE, MAX_RATE, "500")
+rate = rate_parser(MIN_RATE, MAX_RATE, "500")
 
 
 def payload(text: str) -> int:
     """Parse a value size such as ``512``, ``1KB`` or ``1.5MB`` into bytes; a KB has 1,024."""
     allowed = "a size from 1 byte to 50 MB (Confman's limit), such as 512, 1KB or 2MB"
-    amount, unit = split_unit(tidy(text))
+    amount, unit = split_unit(normalise_input(text))
     factor = _SIZE_UNITS.get(unit, 0)
     size = (number(amount, whole=factor == 1) or Decimal(0)) * factor
     if size != size.to_integral_value():
@@ -117,7 +117,7 @@ def format_size(size: float) -> str:
 
 def split_list(text: str, parse: Callable[[str], object], example: str) -> tuple[str, ...]:
     """Split a list at commas or semicolons. Raise ValueError if ``parse`` could also read it as one number."""
-    typed = tidy(text)
+    typed = normalise_input(text)
     if ";" in typed:
         return tuple(part.strip() for part in typed.split(";"))
     parts = tuple(part.strip() for part in re.split(r"(?a),|(?<=\d) (?=\d)", typed))
@@ -162,11 +162,11 @@ def ascending(parse: Callable[[str], int], example: str) -> Callable[[str], tupl
 def rates(text: str) -> tuple[float, ...]:
     """Parse one rate or a list of rates. A single comma is a decimal comma (``2,5``) unless both numbers are plausible
     as ascending rates (``50,100``)."""
-    typed = tidy(text)
+    typed = normalise_input(text)
     if pair := re.fullmatch(r"(?a)([1-9]\d{0,5}),([1-9]\d{2,5}|[1-9]0)", typed):
         if not int(pair[1]) < int(pair[2]) <= 10 * int(pair[1]) and len(pair[2]) <= 3:
             return (rate(text),)
         typed = typed.replace(",", ", ")
     elif _can_parse(rate, text) or not re.search(",.*,|, |;", typed):
         return (rate(text),)
-    return ascending(integer(1, int(MAX_RATE)), "100,200,400")(typed)
+    return ascending(integer_parser(1, int(MAX_RATE)), "100,200,400")(typed)

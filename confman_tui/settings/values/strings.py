@@ -7,8 +7,8 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from typing import Literal
 
-from confman_tui.settings.values.input_text import closest, describe_character, quote_input, tidy
-from confman_tui.settings.values.numbers import integer
+from confman_tui.settings.values.input_text import closest, describe_character, normalise_input, quote_input
+from confman_tui.settings.values.numbers import integer_parser
 
 TRUE = ("1", "true", "yes", "on")
 FALSE = ("0", "false", "no", "off")
@@ -18,7 +18,7 @@ _MAX_LABEL_CHARS = 100
 
 
 def boolean(text: str) -> bool:
-    word = tidy(text).lower()
+    word = normalise_input(text).lower()
     if word in TRUE:
         return True
     if word in FALSE:
@@ -32,7 +32,7 @@ def choice(known: Sequence[str]) -> Callable[[str], str]:
     words |= {one: "on" for one in TRUE if "on" in known} | {one: "off" for one in FALSE if "off" in known}
 
     def parse(text: str) -> str:
-        word = re.sub("[ _]", "-", tidy(text).casefold())
+        word = re.sub("[ _]", "-", normalise_input(text).casefold())
         if word not in words:
             close = closest(word, known) if word else None
             hint = f"did you mean {close}? C" if close else "c"
@@ -54,7 +54,7 @@ def text(value: str) -> str:
     return plain
 
 
-def label(value: str) -> str:
+def parse_label(value: str) -> str:
     found = text(value)
     if len(found) > _MAX_LABEL_CHARS:
         raise ValueError(f"{quote_input(value)} is longer than {_MAX_LABEL_CHARS} characters")
@@ -63,7 +63,7 @@ def label(value: str) -> str:
 
 def namespace(text: str) -> str:
     """Parse a namespace or a key prefix such as ``/registry``, dropping a trailing slash."""
-    name = tidy(text)
+    name = normalise_input(text)
     if not re.fullmatch(r"(?a)/|/?\w[\w./:@=+-]{0,252}", name):
         raise ValueError(
             f"{quote_input(text)} is not a valid namespace name: up to 253 letters, digits and the "
@@ -74,7 +74,7 @@ def namespace(text: str) -> str:
 
 def threshold(text: str) -> str:
     """Normalise a threshold's text, which `confman_tui.results.thresholds.grammar` parses."""
-    found = tidy(text)
+    found = normalise_input(text)
     if not found:
         raise ValueError("a threshold is empty; one looks like write.p(99)<50ms")
     if len(found) > _MAX_THRESHOLD_CHARS or not found.isprintable() or "\n" in text.strip():
@@ -103,7 +103,7 @@ def password(value: str) -> str:
 
 
 @dataclass(frozen=True, slots=True)
-class Verify:
+class VerifyMode:
     """How many acknowledged writes are read back after a run."""
 
     mode: Literal["all", "sample", "off"]
@@ -114,16 +114,16 @@ class Verify:
         return f"sample:{self.sample}" if self.mode == "sample" else self.mode
 
 
-def verify(value: str) -> Verify:
-    word = tidy(value).lower()
+def parse_verify(value: str) -> VerifyMode:
+    word = normalise_input(value).lower()
     if word == "all" or word in TRUE:
-        return Verify("all")
+        return VerifyMode("all")
     if word in FALSE:
-        return Verify("off")
+        return VerifyMode("off")
     kind, _, count = word.partition(":")
     try:
         if kind.strip() == "sample":
-            return Verify("sample", integer(1, 999_999_999)(count))
+            return VerifyMode("sample", integer_parser(1, 999_999_999)(count))
     except ValueError:
         pass
     raise ValueError(f"{quote_input(value)} must be all, off or sample:N with N from 1, such as sample:1000")

@@ -10,7 +10,7 @@ from decimal import Decimal
 from itertools import pairwise
 from typing import Literal
 
-from confman_tui.settings.values.input_text import quote_input, tidy
+from confman_tui.settings.values.input_text import normalise_input, quote_input
 from confman_tui.settings.values.numbers import number, split_unit
 from confman_tui.settings.values.strings import FALSE, TRUE
 
@@ -45,7 +45,7 @@ def seconds(
     describes the range in errors, ``bare`` is the unit of a number alone, and 0 is valid only with ``zero``."""
 
     def parse(text: str) -> float:
-        found = _parse_duration(tidy(text), bare)
+        found = _parse_duration(normalise_input(text), bare)
         if found is None:
             examples = "100, 100ms or 1s" if bare == "ms" else "30, 30s, 2m or 1h"
             raise ValueError(f"{quote_input(text)} must be a time such as {examples}: {allowed}")
@@ -65,7 +65,7 @@ def probe(low: float, high: float, allowed: str) -> Callable[[str], float | None
     parse_time = seconds(low, high, allowed, bare="ms", zero=True)
 
     def parse(text: str) -> float | None:
-        word = tidy(text).lower()
+        word = normalise_input(text).lower()
         if word == "auto" or word in TRUE[1:]:
             return None
         return 0.0 if word in FALSE else parse_time(text)
@@ -88,7 +88,7 @@ def whole_seconds(high: float, allowed: str) -> Callable[[str], float]:
 
 def since(value: str) -> float:
     """Parse a time ago (``2h``, ``7d``) or an ISO date or time (local by default) into seconds since the epoch."""
-    written = tidy(value)
+    written = normalise_input(value)
     try:
         if (ago := _parse_duration(written)) is not None and ago >= 0:
             return time.time() - float(ago)

@@ -53,7 +53,7 @@ class DialogActions(BaseApp):
         self.push_screen(MembersDialog(self.state, self.renderer, self.session.compare_data))
 
     def action_details(self) -> None:
-        row = self.dashboard.selected(self.state)
+        row = self.dashboard.selected_row(self.state)
         if row is not None:
             self.show_details(row.scenario.name)
 
@@ -61,7 +61,7 @@ class DialogActions(BaseApp):
         row = self.state.row(scenario)
         if row is None:
             return
-        if row.started is None:
+        if row.start_event is None:
             self.toast(f"{scenario} has not run yet; {row.scenario.key} starts it.")
             return
         self.push_screen(DetailsDialog(row, self.state.names, self.renderer))

@@ -10,7 +10,7 @@ from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.injector import FaultPlan
 from confman_tui.settings.fault_kinds import COMMON_FAULTS, ROLLING_RESTART
 from confman_tui.tui.base_app import BaseApp
-from confman_tui.tui.keys.availability import fault_kinds, followers
+from confman_tui.tui.keys.availability import applicable_faults, followers
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.on_thread import on_thread
 from confman_tui.tui.screens.confirm import ConfirmDialog
@@ -36,7 +36,7 @@ class FaultActions(BaseApp):
 
     def action_fault(self) -> None:
         """Let the user choose a follower and a fault to inject on that follower."""
-        offers = [(node, kind) for node in followers(self.state) for kind in fault_kinds(self.state, node)]
+        offers = [(node, kind) for node in followers(self.state) for kind in applicable_faults(self.state, node)]
 
         def on_chosen(offer: tuple[str, FaultKind] | None) -> None:
             if offer is not None:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from confman_tui.results.files.output_folder import ResultsError
-from confman_tui.results.store.run_folder import EVENTS
+from confman_tui.results.store.run_folder import EVENT_LOG_NAME
 from confman_tui.results.store.run_store import RunStore, StoredRun
 from confman_tui.tui.base_app import BaseApp
 from confman_tui.tui.keys.availability import why_history_unavailable
@@ -27,13 +27,13 @@ class HistoryActions(BaseApp):
             self.toast(reason, "warning")
             return
         try:
-            run.path(EVENTS)
+            run.path(EVENT_LOG_NAME)
         except ResultsError as error:
             self.toast(f"No replay: {error}", "warning")
             return
 
         async def work() -> None:
-            trouble = await replaying.replay(self, replaying.command(run.id, self.options.output_dir))
+            trouble = await replaying.replay(self, replaying.replay_command(run.id, self.options.output_dir))
             if trouble:
                 self.toast(trouble, "error")
 

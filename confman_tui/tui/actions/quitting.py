@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from confman_tui.core.errors import EXIT_NO_CLUSTER
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
-from confman_tui.results.monitoring_text import watch_headline
+from confman_tui.results.monitoring_text import monitoring_headline_text
 from confman_tui.results.printed_summary import drill_summary, runs_summary
 from confman_tui.session.commands import SessionCommands
 from confman_tui.session.events import Phase, ProgressMade
@@ -32,7 +32,7 @@ class QuitActions(BaseApp):
 
     def summary(self) -> str:
         """Return the tables that a headless run would print, for the latest result of everything that ran."""
-        ended = self.state.ended.values()
+        ended = self.state.results_by_name.values()
         results = [one for one in ended if isinstance(one, ScenarioResult)]
         series = [one for one in ended if isinstance(one, RunSeries)]
         drills = [one for one in ended if isinstance(one, DrillEnded)]
@@ -45,12 +45,12 @@ class QuitActions(BaseApp):
         """Return a line to print after the summary: the ``watch`` command's result, and shutdown problems, if any."""
         watched, parts = self.state.watched, []
         if watched is not None:
-            parts = [watch_headline(watched, self.options.clock()), f"files in {self.options.output_dir}"]
+            parts = [monitoring_headline_text(watched, self.options.clock()), f"files in {self.options.output_dir}"]
         return clean("; ".join([*parts, *self.shutdown_problems]), 2000)
 
     async def action_quit(self) -> None:
         """Quit, after a confirmation if something is running. The second time, quit immediately."""
-        if self.closing_since is not None:
+        if self.quit_started_at is not None:
             self.quit_now()
         elif self.state.busy:
             what = (
@@ -66,7 +66,7 @@ class QuitActions(BaseApp):
 
     async def action_interrupt(self) -> None:
         """Handle ^C: close the open dialog, confirm the quit dialog, or quit as ``q`` does."""
-        if self.closing_since is not None or self.screen is self.dashboard:
+        if self.quit_started_at is not None or self.screen is self.dashboard:
             await self.action_quit()
         elif isinstance(self.screen, Dialog):
             self.screen.interrupt()
@@ -74,24 +74,24 @@ class QuitActions(BaseApp):
             self.pop_screen()
 
     def begin_quit(self) -> None:
-        if self.closing_since is not None:
+        if self.quit_started_at is not None:
             return
-        self.closing_since = self.options.clock()
+        self.quit_started_at = self.options.clock()
         self.session.quit()
         while self.screen is not self.dashboard and len(self.screen_stack) > 1:
             self.pop_screen()
         self.draw()
 
-    def watch_leaving(self) -> None:
+    def enforce_quit_timeout(self) -> None:
         """Quit now if shutdown has timed out. Cleanup progress restarts the timeout, except after a signal."""
-        if self.closing_since is None:
+        if self.quit_started_at is None:
             return
         now = self.options.clock()
         if self.state.progress is not self._seen_progress:
             self._seen_progress = self.state.progress
             if self.state.phase is Phase.CLEANING and self.signal_exit_code is None:
                 self._last_cleanup_progress_at = now
-        if now - max(self.closing_since, self._last_cleanup_progress_at) >= self.options.quit_limit_s:
+        if now - max(self.quit_started_at, self._last_cleanup_progress_at) >= self.options.quit_limit_s:
             self.quit_now()
 
     def quit_now(self) -> None:

@@ -6,7 +6,7 @@ from confman_tui.session.events import Phase
 from confman_tui.settings import scenarios
 from confman_tui.settings.options.load import CAPACITY_SCENARIO
 from confman_tui.settings.scenarios import CATALOGUE
-from confman_tui.settings.volume import Volume
+from confman_tui.settings.volume import SeedVolume
 from confman_tui.tui import numbers
 from confman_tui.tui.base_app import BaseApp
 from confman_tui.tui.keys.table import RUN_PREFIX
@@ -31,7 +31,7 @@ class RunActions(BaseApp):
         self.draw()
 
     def action_suite(self) -> None:
-        self.action_run(*(scenario.name for scenario in scenarios.suite()))
+        self.action_run(*(scenario.name for scenario in scenarios.default_scenarios()))
 
     def action_workload(self) -> None:
         if self.options.workload is not None:
@@ -87,7 +87,7 @@ class RunActions(BaseApp):
         keys = numbers.count(config.namespaces * config.keys_per_namespace)
         return f" The tier seeds {keys}; {self.shown_key('put_back')} removes what runs have written since."
 
-    def confirm_seeding(self, volume: Volume) -> None:
+    def confirm_seeding(self, volume: SeedVolume) -> None:
         facts = (f"This writes {volume}.", "Each node keeps all of it in memory and on its disk.")
 
         def on_answer(agreed: bool | None) -> None:

@@ -22,7 +22,7 @@ class ViewActions(BaseApp):
     def action_hold(self) -> None:
         """Freeze or unfreeze the view."""
         if self.frozen_frame is None:
-            now = self.frame()
+            now = self.current_frame()
             self.frozen_frame = replace(now, state=now.state.copy())
             self.window.freeze(now.now)
         else:
@@ -51,7 +51,11 @@ class ViewActions(BaseApp):
     def action_earlier(self) -> None:
         """Scroll back in time, or jump to the event that is selected in the log."""
         pane = self.dashboard.log_pane
-        if pane.has_focus and pane.chosen is not None and self.window.look_at(pane.chosen.at, self.options.clock()):
+        if (
+            pane.has_focus
+            and pane.selected_line is not None
+            and self.window.centre_on(pane.selected_line.at, self.options.clock())
+        ):
             self.draw(Panes.ALL)
         else:
             self._scroll(-SCROLL_WINDOW_FRACTION)
@@ -62,7 +66,9 @@ class ViewActions(BaseApp):
     def _scroll(self, window_fraction: float) -> None:
         now = self.options.clock()
         before = self.window.axis(now).view_key
-        self.window.scroll(window_fraction, now, now if self.history.first is None else self.history.first)
+        self.window.scroll(
+            window_fraction, now, now if self.history.earliest_time is None else self.history.earliest_time
+        )
         if window_fraction < 0 and self.window.axis(now).view_key == before:
             self.toast("Nothing earlier is known.")
         self.draw(Panes.ALL)
@@ -81,14 +87,14 @@ class ViewActions(BaseApp):
             return
         pane = self.dashboard.log_pane
         pane.next_topic()
-        pane.show(self.frozen_frame or self.frame())
+        pane.show(self.frozen_frame or self.current_frame())
 
     def action_copy(self) -> None:
-        chosen = self.dashboard.log_pane.chosen
+        chosen = self.dashboard.log_pane.selected_line
         if chosen is None:
             self.toast("No line is selected.", "warning")
             return
-        self.copy(chosen.plain, chosen.plain)
+        self.copy(chosen.plain_text, chosen.plain_text)
 
     def action_picture(self) -> None:
         """Save a screenshot as an SVG file in the output directory."""

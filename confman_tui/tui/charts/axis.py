@@ -6,7 +6,7 @@ import math
 import time
 from dataclasses import dataclass, replace
 
-SPANS: tuple[float, ...] = (15.0, 30.0, 60.0, 120.0, 300.0, 600.0)
+ZOOM_SPANS_S: tuple[float, ...] = (15.0, 30.0, 60.0, 120.0, 300.0, 600.0)
 
 _AXIS_STEP_S_BY_SPAN = {15.0: 0.5, 30.0: 1.0, 60.0: 2.0, 120.0: 4.0, 300.0: 10.0, 600.0: 20.0}
 """Seconds by which a live axis advances, by window length; large, since each shift rewrites the graph."""
@@ -62,22 +62,24 @@ class CurrentRun:
     def axis(self, now: float) -> TimeAxis:
         """Return the axis for the whole run so far, or for its last ten minutes."""
         elapsed, planned = now - self.start, self.planned_s
-        if elapsed > SPANS[-1]:
-            step = _AXIS_STEP_S_BY_SPAN[SPANS[-1]]
+        if elapsed > ZOOM_SPANS_S[-1]:
+            step = _AXIS_STEP_S_BY_SPAN[ZOOM_SPANS_S[-1]]
             end = self.start + (elapsed // step + 1) * step
-            return TimeAxis(end - SPANS[-1], end, now, origin=self.start)
-        length = SPANS[0] * AXIS_GROWTH_FACTOR ** math.ceil(math.log(max(elapsed / SPANS[0], 1.0), AXIS_GROWTH_FACTOR))
+            return TimeAxis(end - ZOOM_SPANS_S[-1], end, now, origin=self.start)
+        length = ZOOM_SPANS_S[0] * AXIS_GROWTH_FACTOR ** math.ceil(
+            math.log(max(elapsed / ZOOM_SPANS_S[0], 1.0), AXIS_GROWTH_FACTOR)
+        )
         if planned and elapsed <= planned + OVERTIME_S:
             length = planned if planned <= MAX_FIXED_AXIS_RUN_S else min(length, planned)
         return whole_run_axis(self.start, self.start + length, now, live=True)
 
 
 class TimeWindow:
-    """The visible period: its length in seconds (one of `SPANS`), and whether it is live, frozen or scrolled."""
+    """The visible period: its length in seconds (one of `ZOOM_SPANS_S`), and whether it is live, frozen or scrolled."""
 
     def __init__(self, span: float = 60.0) -> None:
-        if span not in SPANS:
-            raise ValueError(f"span {span:g} s; allowed: {', '.join(f'{allowed:g}' for allowed in SPANS)}")
+        if span not in ZOOM_SPANS_S:
+            raise ValueError(f"span {span:g} s; allowed: {', '.join(f'{allowed:g}' for allowed in ZOOM_SPANS_S)}")
         self._span = span
         self._end: float | None = None
         self._frozen_at: float | None = None
@@ -95,14 +97,14 @@ class TimeWindow:
     def _followed_run(self) -> CurrentRun | None:
         if self.zoomed or self._end is not None or self._fitted_run is not None:
             return None
-        return self._frozen_run if self.held else self.current_run
+        return self._frozen_run if self.frozen else self.current_run
 
     @property
     def span(self) -> float:
         return self._span
 
     @property
-    def held(self) -> bool:
+    def frozen(self) -> bool:
         return self._frozen_at is not None
 
     @property
@@ -112,15 +114,15 @@ class TimeWindow:
     @property
     def title(self) -> str:
         if (run := self._followed_run) is not None:
-            return f"{run.name}, started {format_clock(run.start)}{' (held)' if self.held else ''}"
+            return f"{run.name}, started {format_clock(run.start)}{' (held)' if self.frozen else ''}"
         if self.live:
             return f"last {format_span(self._span)}{' (esc fits the run)' if self.current_run else ''}"
         if self._fitted_run is not None:
             name, start, stop = self._fitted_run
-            return f"{name}, {format_clock(start)} to {format_clock(stop)}{' (held)' if self.held else ''}"
+            return f"{name}, {format_clock(start)} to {format_clock(stop)}{' (held)' if self.frozen else ''}"
         end = self._end if self._end is not None else self._frozen_at
         assert end is not None
-        how = "held" if self.held and self._end is None else "scrolled back, esc returns"
+        how = "held" if self.frozen and self._end is None else "scrolled back, esc returns"
         return f"{format_span(self._span)} until {format_clock(end)} ({how})"
 
     def axis(self, now: float) -> TimeAxis:
@@ -131,7 +133,7 @@ class TimeWindow:
         if (run := self._followed_run) is not None:
             axis = run.axis(now)
             self._followed_axis_span_s = axis.span / (1 + 2 * MARGIN)
-            return replace(axis, live=False) if self.held else axis
+            return replace(axis, live=False) if self.frozen else axis
         step = _AXIS_STEP_S_BY_SPAN[self._span]
         right = math.floor(now / step) * step + step
         if self._end is None:
@@ -150,7 +152,7 @@ class TimeWindow:
         shown = self._span if self._followed_run is None else self._followed_axis_span_s
         if self._fitted_run is not None:
             shown = self._fitted_run[2] - self._fitted_run[1]
-        wanted = [span for span in SPANS[::direction] if (span / shown) ** direction > 1 + MARGIN]
+        wanted = [span for span in ZOOM_SPANS_S[::direction] if (span / shown) ** direction > 1 + MARGIN]
         if not wanted:
             return False
         if self._fitted_run is not None:
@@ -165,13 +167,15 @@ class TimeWindow:
     def scroll(self, fraction: float, now: float, earliest: float | None = None) -> None:
         """Scroll by a fraction of the window (back if negative), not past ``earliest``; reaching now goes live."""
         if self._fitted_run is not None:
-            if fraction > 0 and not self.held:
+            if fraction > 0 and not self.frozen:
                 self.go_live()  # the time after the run was idle
                 return
             _, start, stop = self._fitted_run
-            self._leave_fitted_run(next((span for span in SPANS if span >= stop - start), SPANS[-1]))
+            self._leave_fitted_run(next((span for span in ZOOM_SPANS_S if span >= stop - start), ZOOM_SPANS_S[-1]))
         elif self._followed_run is not None and fraction < 0:
-            self._span = next((span for span in SPANS if span * (1 + MARGIN) >= self._followed_axis_span_s), SPANS[-1])
+            self._span = next(
+                (span for span in ZOOM_SPANS_S if span * (1 + MARGIN) >= self._followed_axis_span_s), ZOOM_SPANS_S[-1]
+            )
         limit = now if self._frozen_at is None else min(now, self._frozen_at)
         step = _AXIS_STEP_S_BY_SPAN[self._span]
         end = (limit if self._followed_run is not None else self.axis(now).end) + fraction * self._span
@@ -180,13 +184,13 @@ class TimeWindow:
             end = max(end, math.floor((earliest + self._span) / step) * step)
         self._end = None if end >= limit else end
 
-    def look_at(self, at: float, now: float) -> bool:
+    def centre_on(self, at: float, now: float) -> bool:
         """Centre the window on a time; return False if that time is already visible."""
         axis = self.axis(now)
         if axis.start <= at <= axis.end:
             return False
         if self._fitted_run is not None:
-            self._leave_fitted_run(SPANS[-1])
+            self._leave_fitted_run(ZOOM_SPANS_S[-1])
         self._end = min(at + self._span / 2, now)
         return True
 

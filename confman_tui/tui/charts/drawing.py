@@ -8,7 +8,7 @@ from typing import Any
 
 import plotext
 
-from confman_tui.tui.charts.spec import BAND_LABEL, Band, GraphSpec, Layer, MarkSpec, Rows, band_cells, label_start
+from confman_tui.tui.charts.spec import BAND_LABEL_ROLE, Band, GraphSpec, Layer, MarkSpec, Rows, band_cells, label_start
 
 _ANSI_STYLE_SEQUENCE = re.compile(r"\x1b\[([0-9;]*)m")
 _BAND_GLYPH = "▒"
@@ -18,7 +18,7 @@ _FIRST_STYLE_COLOR = 16
 
 
 def draw(spec: GraphSpec) -> Rows:
-    styles = {role: number for number, role in enumerate(spec.roles())}
+    styles = {role: number for number, role in enumerate(spec.colour_roles())}
     plotext.terminal.limit(False, False)
     figure = plotext.figure
     figure.clear.data()
@@ -29,23 +29,23 @@ def draw(spec: GraphSpec) -> Rows:
     low, high = _y_limits(spec)
     columns, rows = _plot_columns_and_rows(spec)
     bands = [(band.start, band.end) for band in spec.bands]
-    for stretches, role, glyph in ((bands, "band", _BAND_GLYPH), (spec.left_out, "dim", "·")):
+    for stretches, role, glyph in ((bands, "band", _BAND_GLYPH), (spec.excluded_ranges, "dim", "·")):
         marker = plotext.marker(glyph, _plotext_pixel_for_style(styles[role]))
         for start, end in stretches:
             _draw_band(figure, spec, band_cells(start, end, spec.x_end, columns), marker, (low, high), columns)
     # A mark is drawn over filled areas, which would hide it, but under lines and points, which it must not hide.
     _draw_layers(figure, spec, styles, columns, areas=True)
     for mark in spec.marks:
-        if mark.line:
+        if mark.has_line:
             _draw_mark_line(figure, spec, mark.x, styles[mark.role], (low, high), columns)
     _draw_layers(figure, spec, styles, columns, areas=False)
     for band in spec.bands:
         if band.label:
-            _draw_band_label(figure, spec, band, styles[BAND_LABEL], (low, high), columns)
+            _draw_band_label(figure, spec, band, styles[BAND_LABEL_ROLE], (low, high), columns)
     for mark in spec.marks:
         if mark.label:
             _draw_mark_label(figure, spec, mark, styles[mark.role], (low, high), columns, rows)
-    return to_rows(figure.build().string(), spec.width)
+    return ansi_to_rows(figure.build().string(), spec.width)
 
 
 def _plotext_pixel_for_style(style: int) -> Any:
@@ -65,7 +65,7 @@ def _y_limits(spec: GraphSpec) -> tuple[float, float]:
 
 def _plot_columns_and_rows(spec: GraphSpec) -> tuple[int, int]:
     left = max((len(text) for _, text in spec.y_ticks), default=0)
-    right = max((len(text) for _, text, _ in spec.right), default=0)
+    right = max((len(text) for _, text, _ in spec.right_labels), default=0)
     return max(spec.width - left - 1 - right, 1), max(spec.height - 1 - bool(spec.x_ticks), 1)
 
 
@@ -79,7 +79,7 @@ def _draw_axes(figure: Any, spec: GraphSpec, styles: dict[str, int]) -> None:
     across.lim(0, spec.x_end).alignment(lim="edge")
     across.ticks([x for x, _ in spec.x_ticks], [label for _, label in spec.x_ticks]).pixel(text)
     left = [(y, label, "text") for y, label in spec.y_ticks]
-    for side, ticks in ((0, left), (1, spec.right)):
+    for side, ticks in ((0, left), (1, spec.right_labels)):
         upward = figure.ruler(1, side)
         upward.lim(low, high).alignment(lim="edge")
         labels = [plotext.colorize(label).fill(_plotext_pixel_for_style(styles[role])) for _, label, role in ticks]
@@ -129,7 +129,7 @@ def _draw_layers(figure: Any, spec: GraphSpec, styles: dict[str, int], columns: 
 
 
 def _draw_layer(figure: Any, spec: GraphSpec, layer: Layer, style: int, columns: int) -> None:
-    kind, runs = layer.kind, layer.runs
+    kind, runs = layer.kind, layer.segments
     if kind == "area":
         dots = columns * 2
         runs = [resample(xs, ys, spec.x_end / dots, dots) for xs, ys in runs]
@@ -197,7 +197,7 @@ def _draw_mark_label(
     figure.draw(figure.text((start + 0.5) * spec.x_end / columns, top, text, alignment="left"))
 
 
-def to_rows(ansi: str, width: int) -> Rows:
+def ansi_to_rows(ansi: str, width: int) -> Rows:
     """Turn plotext's ANSI text into rows. Spaces keep the preceding style, since a style change costs some 20 bytes."""
     rows: Rows = []
     for line in ansi.rstrip("\n").split("\n"):

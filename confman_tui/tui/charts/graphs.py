@@ -8,12 +8,12 @@ from collections.abc import Mapping, Sequence
 from itertools import pairwise
 
 from confman_tui.results.graphs.model import Axis, AxisUnit, Graph, Line
-from confman_tui.results.graphs.over_time import failure_lines, latency_lines, points_of
+from confman_tui.results.graphs.over_time import failure_lines, latency_lines, sample_points
 from confman_tui.results.seconds_bucket import SecondsBucket
 from confman_tui.tui.charts.axis import TimeAxis, format_clock
 from confman_tui.tui.charts.marks import mark_outages, resolve_label_overlaps, term_mark
 from confman_tui.tui.charts.palette import CAUSE_GLYPHS, CAUSE_ROLES, term_role
-from confman_tui.tui.charts.sizing import Y_AXIS_WIDTH, LegendItem, columns_of, legend_of, spec_of
+from confman_tui.tui.charts.sizing import Y_AXIS_WIDTH, LegendItem, legend_of, plot_area_columns, spec_of
 from confman_tui.tui.charts.spec import GraphSpec, Layer, MarkSpec, label_start
 from confman_tui.tui.charts.ticks import LinearScale, LogScale, time_step
 from confman_tui.tui.history.history import History
@@ -24,7 +24,7 @@ MAX_POINTS = 120
 _BUCKET_LENGTHS_S = (1.0, 2.0, 3.0, 5.0, 10.0, 30.0)
 
 
-def bucket_seconds(span_s: float) -> float:
+def seconds_per_point_for(span_s: float) -> float:
     for seconds in _BUCKET_LENGTHS_S:
         if span_s / seconds <= MAX_POINTS:
             return seconds
@@ -42,7 +42,7 @@ def time_ticks(axis: TimeAxis, columns: int) -> list[tuple[float, str]]:
         count = math.floor(axis.span / step)
         ticks = [(axis.span - step * i, _ago_text(step * i, step % 60 == 0)) for i in range(count, -1, -1)]
         return [tick for tick in ticks if tick[0] > 0]
-    step = time_step(axis.span, columns, room=12)
+    step = time_step(axis.span, columns, min_columns=12)
     first = math.ceil(axis.start / step) * step
     moments = [first + step * i for i in range(math.floor((axis.end - first) / step) + 1)]
     return [(at - axis.start, format_clock(at)) for at in moments]
@@ -100,11 +100,11 @@ class TimePlot:
         """Return the lines' graph of ``size`` (width, height), with terms, downtime, warm-ups and scenarios marked."""
         graph = Graph("", "", Axis(0.0, axis.span), y, tuple(lines))
         spec, self.legend = spec_of(graph, *size), legend_of(graph)
-        columns = columns_of(spec)
+        columns = plot_area_columns(spec)
         spec.x_ticks = time_ticks(axis, columns)
-        spec.left_out = [
+        spec.excluded_ranges = [
             (round(max(begin - axis.start, 0.0), 3), round(min(end, axis.end) - axis.start, 3))
-            for begin, end in history.warmups(axis.start, axis.end, axis.now)
+            for begin, end in history.warmup_periods(axis.start, axis.end, axis.now)
         ]
         spec.marks += [
             term_mark(round(change.at - axis.start, 3), change.term, term_role(change.term))
@@ -124,14 +124,14 @@ class TimePlot:
         for span in spans:
             x = max(span.start - axis.start, 0.0)
             following = next((other for other in taken if other > x + 1e-6), axis.span)
-            name = MarkSpec(round(x, 3), span.name, "dim", line=False)
+            name = MarkSpec(round(x, 3), span.name, "dim", has_line=False)
             first = label_start(name, axis.span, columns)
             free = all(first > start + length or first + len(span.name) < start for start, length in starts)
             if free and (following - x) * columns / axis.span >= len(span.name) + 1:
                 spec.marks.append(name)
 
     def _merged_samples(self, axis: TimeAxis, history: History) -> list[SecondsBucket]:
-        self.seconds_per_point = bucket_seconds(axis.span)
+        self.seconds_per_point = seconds_per_point_for(axis.span)
         return history.samples(axis.start, axis.end, self.seconds_per_point)
 
 
@@ -143,7 +143,7 @@ class ThroughputPlot(TimePlot):
         self._scale = LinearScale()
 
     def spec(self, axis: TimeAxis, history: History, width: int, height: int) -> GraphSpec | None:
-        buckets = self._buckets(axis, history)
+        buckets = self._merged_samples(axis, history)
         if not buckets:
             self.legend = ()
             return None
@@ -157,9 +157,11 @@ class ThroughputPlot(TimePlot):
         for word, role, warmup in (("ok", "ok", False), ("warm-up", "dim", True)):
             some = [bucket for bucket in buckets if (bucket.scenario == WARMUP) is warmup]
             if some or not warmup:
-                lines.append(Line(role, word, points_of(some, axis.start, lambda one: one.ok_rate, edges=True), "area"))
+                lines.append(
+                    Line(role, word, sample_points(some, axis.start, lambda one: one.ok_rate, edges=True), "area")
+                )
         if self.seconds_per_point > 1:
-            best = points_of(buckets, axis.start, lambda bucket: float(bucket.ok_max))
+            best = sample_points(buckets, axis.start, lambda bucket: float(bucket.ok_max))
             lines.append(Line("peak", f"best of {self.seconds_per_point:.0f} s", best, "dots"))
         spec = self._annotated_spec(lines, y, axis, history, (width, height))
         self.legend += tuple(self._add_failure_columns(spec, axis, buckets, width, rows))
@@ -193,6 +195,6 @@ class LatencyPlot(TimePlot):
     all_percentiles = False
 
     def spec(self, axis: TimeAxis, history: History, width: int, height: int) -> GraphSpec | None:
-        lines = latency_lines(self._buckets(axis, history), axis.start)
+        lines = latency_lines(self._merged_samples(axis, history), axis.start)
         lines = [line for line in lines if self.all_percentiles or line.name in ("p50", "p99")]
         return self._log_ms_spec(lines, axis, history, width, height)

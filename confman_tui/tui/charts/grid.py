@@ -27,10 +27,10 @@ class Grid:
     def end(self) -> float:
         return self.start + self.cells * self.cell_s
 
-    def cell(self, at: float) -> int:
+    def cell_at(self, at: float) -> int:
         return math.floor((at - self.start) / self.cell_s + 1e-6)
 
-    def middle(self, cell: int) -> float:
+    def cell_midpoint_time(self, cell: int) -> float:
         return self.start + (cell + 0.5) * self.cell_s
 
 

@@ -25,7 +25,7 @@ _FAULT_UNDO_KINDS = frozenset({FaultKind.RESUME, FaultKind.HEAL, FaultKind.RESTA
 NO_WRITES_SENT_GLYPH = "·"
 NO_WRITES_SENT_TEXT = "\u00a0no\u00a0writes\u00a0sent\u00a0"
 
-StyleNumber = Callable[[str], int]
+StyleIndexOf = Callable[[str], int]
 """Returns a colour role's index in the widget's list of styles."""
 
 
@@ -47,7 +47,7 @@ class Lanes:
         history: History,
         names: Mapping[str, str],
         width: int,
-        style_of: StyleNumber,
+        style_of: StyleIndexOf,
         cursor: int | None = None,
         *,
         reads: bool = True,
@@ -65,7 +65,7 @@ class Lanes:
 
     def _writes_lane(self, grid: Grid, axis: TimeAxis, history: History) -> tuple[list[str], list[str]]:
         counts = history.acks_per_cell(grid.start, grid.cell_s, grid.cells)
-        current = grid.cell(axis.now)
+        current = grid.cell_at(axis.now)
         if 0 <= current < grid.cells:
             # The present cell: once enough of it has passed, it is shown as if it continued in the same way.
             part = (axis.now - grid.start) / grid.cell_s - current
@@ -77,7 +77,7 @@ class Lanes:
         top = self.scale.fit(rate, 10, axis.now) * grid.cell_s
         cells = [_BAR_GLYPHS[min(math.ceil(count / top * 8 - 1e-9), 8)] if count > 0 else " " for count in counts]
         roles = ["good"] * grid.cells
-        _mark_cells_without_writes(cells, roles, grid, history.first, axis.now)
+        _mark_cells_without_writes(cells, roles, grid, history.earliest_time, axis.now)
         outages = history.account.outages(grid.start, grid.end, axis.now)
         for outage in outages:
             _shade_downtime(cells, roles, *_outage_cells(grid, outage))
@@ -104,7 +104,7 @@ def fit_label(text: str, width: int) -> str:
     return shown.ljust(width)
 
 
-def _styled_lane_row(label: str, cells: list[str], roles: list[str], style_of: StyleNumber, cursor: int | None) -> Row:
+def _styled_lane_row(label: str, cells: list[str], roles: list[str], style_of: StyleIndexOf, cursor: int | None) -> Row:
     solid = None
     if cursor is not None and 0 <= cursor < len(cells):
         if cells[cursor] == " ":
@@ -129,10 +129,10 @@ def _node_lane(grid: Grid, history: History, node: str) -> tuple[list[str], list
                 cells[cell], roles[cell] = LANE_GLYPHS[state], _state_colour_role(state, term)
     for stale in history.reads.stale(grid.start, grid.end):
         if stale.node == node:
-            cell = min(max(grid.cell(stale.at), 0), grid.cells - 1)
+            cell = min(max(grid.cell_at(stale.at), 0), grid.cells - 1)
             cells[cell], roles[cell] = STALE_GLYPH, "alarm"
     for fault in history.account.faults_between(grid.start, grid.end):
-        if node in fault.nodes and 0 <= (cell := grid.cell(fault.at)) < grid.cells:
+        if node in fault.nodes and 0 <= (cell := grid.cell_at(fault.at)) < grid.cells:
             undone = fault.kind in _FAULT_UNDO_KINDS
             cells[cell], roles[cell] = (FAULT_UNDONE_GLYPH, "good bold") if undone else (FAULT_GLYPH, "warn bold")
     return cells, roles
@@ -166,7 +166,7 @@ def _mark_cells_without_writes(cells: list[str], roles: list[str], grid: Grid, s
     if since is None:
         return
     probe_cells = math.ceil(PROBE_IDLE_S * 1.5 / grid.cell_s)
-    begin, end = max(grid.cell(since), 0), min(grid.cell(now), grid.cells)
+    begin, end = max(grid.cell_at(since), 0), min(grid.cell_at(now), grid.cells)
     last: int | None = None
     silent: list[int] = []
     for cell in range(begin, end):
@@ -197,8 +197,8 @@ def _term_lane(grid: Grid, history: History, names: Mapping[str, str]) -> tuple[
     cells, roles = [" "] * grid.cells, ["dim"] * grid.cells
     spans = history.account.roles.term.between(grid.start, min(grid.end, history.account.roles.known_until or grid.end))
     for index, (begin, _, term) in enumerate(spans):
-        at = max(grid.cell(begin), 0)
-        following = grid.cell(spans[index + 1][0]) if index + 1 < len(spans) else grid.cells
+        at = max(grid.cell_at(begin), 0)
+        following = grid.cell_at(spans[index + 1][0]) if index + 1 < len(spans) else grid.cells
         leader = history.account.roles.leader_of.get(term)
         texts = [f"{term}"]
         if leader is not None:

@@ -13,7 +13,7 @@ from confman_tui.tui.history.history import History
 def term_mark(x: float, term: int | None, role: str) -> MarkSpec:
     if term is None:
         return MarkSpec(x, "", role)
-    return MarkSpec(x, f"term {term}", role, shorter=(f"term {term}", f"T{term}", str(term)))
+    return MarkSpec(x, f"term {term}", role, short_labels=(f"term {term}", f"T{term}", str(term)))
 
 
 def mark_outages(spec: GraphSpec, axis: TimeAxis, history: History, columns: int) -> None:
@@ -33,10 +33,10 @@ def mark_outages(spec: GraphSpec, axis: TimeAxis, history: History, columns: int
         inside = [mark for mark in spec.marks if band.start - 1e-6 <= mark.x <= band.end + axis.span / columns]
         if inside:
             inside[-1].label = f"{inside[-1].label} {text}".strip()
-            inside[-1].shorter = (*(inside[-1].shorter[:-1] or (text,)), text)
+            inside[-1].short_labels = (*(inside[-1].short_labels[:-1] or (text,)), text)
         else:
             x = round((after - 0.5) * axis.span / columns, 3)
-            spec.marks.append(MarkSpec(x, text, "alarm", line=False, shorter=(text, text)))
+            spec.marks.append(MarkSpec(x, text, "alarm", has_line=False, short_labels=(text, text)))
     spec.marks.sort(key=lambda mark: mark.x)
 
 
@@ -46,8 +46,8 @@ def resolve_label_overlaps(marks: list[MarkSpec], columns: int, x_end: float) ->
     free = columns + 1
     for mark in reversed(marks):
         line = math.floor(mark.x * columns / x_end + 1e-6)
-        forms = (mark.label, *mark.shorter)
-        starts = {form: label_start(MarkSpec(mark.x, form, mark.role, mark.line), x_end, columns) for form in forms}
+        forms = (mark.label, *mark.short_labels)
+        starts = {form: label_start(MarkSpec(mark.x, form, mark.role, mark.has_line), x_end, columns) for form in forms}
         fitting = [form for form, start in starts.items() if start + len(form) < free]
         mark.label = next((form for form in fitting[:2] if starts[form] >= line), fitting[0] if fitting else "")
         free = min(free, line, label_start(mark, x_end, columns)) if mark.label else min(free, line)

@@ -22,7 +22,7 @@ def reads_lane(grid: Grid, reads: ReadStore) -> tuple[list[str], list[str]]:
         elif seen.refused > 0:
             cells[cell], roles[cell] = REFUSED_GLYPH, "warn"
     for first, after in adjacent_ranges(stale):
-        oldest = reads.oldest(grid.start + first * grid.cell_s, grid.start + after * grid.cell_s)
+        oldest = reads.stalest_read(grid.start + first * grid.cell_s, grid.start + after * grid.cell_s)
         if oldest is None or oldest.age_s is None:
             continue
         age = format_age(oldest.age_s, oldest.uncertainty_s)

@@ -9,7 +9,7 @@ import os
 import msgspec
 
 from confman_tui.core.child_process.inside import STDIN, end_with_program, reserve_stdout_for_messages
-from confman_tui.core.child_process.pipes import incoming, send
+from confman_tui.core.child_process.pipes import receive_all, send
 from confman_tui.tui.charts.spec import DrawGraph, GraphDrawn, GraphNotDrawn, GraphSpec
 
 NICE_INCREMENT = 10
@@ -24,7 +24,7 @@ def serve(source: int, sink: int) -> None:
     with contextlib.suppress(OSError):
         os.nice(NICE_INCREMENT)
     read_graph = msgspec.json.Decoder(GraphSpec).decode
-    for request in incoming(source, DrawGraph):
+    for request in receive_all(source, DrawGraph):
         response: GraphDrawn | GraphNotDrawn
         try:
             response = GraphDrawn(request.id, draw(read_graph(request.graph)))

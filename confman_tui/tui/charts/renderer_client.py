@@ -27,7 +27,7 @@ class _Request:
     key: str
     spec: GraphSpec
     on_drawn: OnDrawn
-    deaths: int = 0
+    crash_count: int = 0
 
 
 @dataclass(slots=True)
@@ -40,7 +40,7 @@ class _RendererProcess:
 class _Batch:
     """Drawn graphs that are buffered until all of them have arrived."""
 
-    then: Callable[[], None]
+    on_delivered: Callable[[], None]
     timer: asyncio.TimerHandle
     drawn: list[tuple[_Request, Rows]] = field(default_factory=list)
 
@@ -79,12 +79,12 @@ class ChartRenderer:
     def idle(self) -> bool:
         return not self._in_flight_by_id and not self._waiting
 
-    def request(self, key: str, spec: GraphSpec, on_drawn: OnDrawn, *, deaths: int = 0) -> None:
-        """Request a graph for the widget ``key``; ``on_drawn`` gets the rows later, on this loop. ``deaths`` is the
-        number of renderer processes that have already died while drawing this graph."""
+    def request(self, key: str, spec: GraphSpec, on_drawn: OnDrawn, *, crash_count: int = 0) -> None:
+        """Request a graph for the widget ``key``; ``on_drawn`` gets the rows later, on this loop. ``crash_count`` is
+        the number of renderer processes that have already died while drawing this graph."""
         if self._closed:
             return
-        request = self._waiting[key] = _Request(key, spec, on_drawn, deaths)
+        request = self._waiting[key] = _Request(key, spec, on_drawn, crash_count)
         if any(sent.key == key for sent in self._in_flight_by_id.values()):
             return
         if self._child is None:
@@ -98,7 +98,7 @@ class ChartRenderer:
 
     def _send_waiting_requests(self) -> None:
         for waiting in list(self._waiting.values()):
-            self.request(waiting.key, waiting.spec, waiting.on_drawn, deaths=waiting.deaths)
+            self.request(waiting.key, waiting.spec, waiting.on_drawn, crash_count=waiting.crash_count)
 
     def deliver_together(self, on_delivered: Callable[[], None], within_s: float) -> None:
         """Deliver pending graphs at once, when the last arrives or after ``within_s``; then call ``on_delivered``."""
@@ -113,7 +113,7 @@ class ChartRenderer:
         if (batch := self._take_batch()) is not None:
             for request, rows in batch.drawn:
                 request.on_drawn(rows)
-            batch.then()
+            batch.on_delivered()
 
     def _take_batch(self) -> _Batch | None:
         batch, self._batch = self._batch, None
@@ -196,7 +196,7 @@ class ChartRenderer:
         if self.idle and (batch := self._take_batch()) is not None:
             for pending, rows in batch.drawn:
                 pending.on_drawn(rows)
-            batch.then()
+            batch.on_delivered()
 
     def _reset_watchdog(self) -> None:
         if self._watchdog is not None:
@@ -210,8 +210,8 @@ class ChartRenderer:
         self._terminate_child()
         for number in sorted(self._in_flight_by_id):
             request = self._in_flight_by_id[number]
-            request.deaths += 1
-            if request.deaths < 2:
+            request.crash_count += 1
+            if request.crash_count < 2:
                 self._waiting.setdefault(request.key, request)
         self._in_flight_by_id.clear()
         if self._closed:

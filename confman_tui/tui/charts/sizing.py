@@ -13,7 +13,7 @@ from confman_tui.tui.charts.ticks import headroom
 
 Y_AXIS_WIDTH = 5
 """Width of the value labels and the axis: constant, so that the graph does not shift sideways."""
-RIGHT_LABELS_MIN_WIDTH = 46
+MIN_WIDTH_FOR_LINE_LABELS = 46
 LegendItem = tuple[str, str, str]
 """A legend entry: (glyph, text, colour role)."""
 _HEAVY_LINE_ROLES = ("p50", "p99", "after", "good", *map(member_role, range(5)))
@@ -24,9 +24,9 @@ def spec_of(graph: Graph, width: int, height: int) -> GraphSpec:
     x, rows = graph.x, max(height - 2, 1)
     spec = GraphSpec(width, height, x.high if x.low == 0 else 1.0, 0.0, 1.0)
     set_y_axis(spec, graph.y)
-    if width >= RIGHT_LABELS_MIN_WIDTH and graph.y.log:
-        spec.right = _right_labels([line for line in graph.lines if line.name and any(line.points)], spec, rows)
-    columns = columns_of(spec)
+    if width >= MIN_WIDTH_FOR_LINE_LABELS and graph.y.log:
+        spec.right_labels = _right_labels([line for line in graph.lines if line.name and any(line.points)], spec, rows)
+    columns = plot_area_columns(spec)
     free = columns + 9.0
     # the last label matters most: earlier ones are shown where there is room
     for value, label in reversed(x.ticks(max(columns // 8, 2), horizontal=True)):
@@ -36,7 +36,8 @@ def spec_of(graph: Graph, width: int, height: int) -> GraphSpec:
             free = middle - len(label) / 2 - 1
     spec.layers = [layer for line in graph.lines for layer in _layers(line, x, spec)]
     spec.marks = [
-        MarkSpec(x.position(mark.x) * spec.x_end, mark.text, mark.role, shorter=mark.shorter) for mark in graph.marks
+        MarkSpec(x.position(mark.x) * spec.x_end, mark.text, mark.role, short_labels=mark.short_labels)
+        for mark in graph.marks
     ]
     resolve_label_overlaps(spec.marks, columns, spec.x_end)
     return spec
@@ -50,8 +51,8 @@ def legend_of(graph: Graph) -> tuple[LegendItem, ...]:
     )
 
 
-def columns_of(spec: GraphSpec) -> int:
-    return max(spec.width - Y_AXIS_WIDTH - max((len(text) for _, text, _ in spec.right), default=0), 4)
+def plot_area_columns(spec: GraphSpec) -> int:
+    return max(spec.width - Y_AXIS_WIDTH - max((len(text) for _, text, _ in spec.right_labels), default=0), 4)
 
 
 def set_y_axis(spec: GraphSpec, y: Axis) -> None:
@@ -85,13 +86,13 @@ def _layers(line: Line, x: Axis, spec: GraphSpec) -> Iterator[Layer]:
             yield Layer("line", "dim", [run for run in runs if not any(run[1])], "_")
         case kind:
             yield Layer(kind, line.role, runs, heavy=kind == "line" and line.role in _HEAVY_LINE_ROLES)
-            if line.tips:
+            if line.tooltips:
                 yield Layer("points", line.role, runs, "●")
 
 
 def _bar_strokes(xs: Sequence[float], ys: Sequence[float], spec: GraphSpec) -> tuple[list[float], list[float]]:
     """Convert pairs of bar corners to the (xs, ys) of vertical strokes, one per half cell, at least one dot high."""
-    half, dot = spec.x_end / columns_of(spec) / 2, spec.y_high / max(spec.height - 2, 1) / 4
+    half, dot = spec.x_end / plot_area_columns(spec) / 2, spec.y_high / max(spec.height - 2, 1) / 4
     found: tuple[list[float], list[float]] = ([], [])
     for left, right, top in zip(xs[::2], xs[1::2], ys[1::2], strict=True):
         for place in range(round(left / half), max(round(right / half), round(left / half) + 1)):

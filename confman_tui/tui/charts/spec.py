@@ -7,7 +7,7 @@ from typing import Literal
 
 import msgspec
 
-BAND_LABEL = "band bold reverse"
+BAND_LABEL_ROLE = "band bold reverse"
 
 LayerKind = Literal["area", "line", "points", "columns"]
 
@@ -16,10 +16,10 @@ class Layer(msgspec.Struct, array_like=True):
     """One series of a graph's points, and how it is drawn."""
 
     kind: LayerKind
-    """``area``: filled; ``line``: connected; ``points``: a glyph each; ``columns``: a bar per pair of points."""
+    """``area``: filled; ``has_line``: connected; ``points``: a glyph each; ``columns``: a bar per pair of points."""
     role: str
     """The name under which the widget looks up the series' colour, such as ``p99``."""
-    runs: list[tuple[list[float], list[float]]]
+    segments: list[tuple[list[float], list[float]]]
     """The (xs, ys) of each unbroken part of the series; x runs from 0 to `GraphSpec.x_end`, y is in the axis' unit."""
     glyph: str = ""
     """The character of each point; if empty, Braille dots or, for areas and heavy lines, half blocks."""
@@ -33,8 +33,8 @@ class MarkSpec(msgspec.Struct, array_like=True):
     x: float
     label: str
     role: str
-    line: bool = True
-    shorter: tuple[str, ...] = ()
+    has_line: bool = True
+    short_labels: tuple[str, ...] = ()
     """Labels to use where ``label`` does not fit, the preferred one first."""
 
 
@@ -58,7 +58,7 @@ def band_cells(start: float, end: float, x_end: float, columns: int) -> tuple[in
 
 def label_start(mark: MarkSpec, x_end: float, columns: int) -> int:
     """Return the first column of a mark's label: to the right of the line or, if it does not fit, to the left."""
-    start = math.floor((mark.x + (x_end / columns if mark.line else 0)) * columns / x_end + 1e-6)
+    start = math.floor((mark.x + (x_end / columns if mark.has_line else 0)) * columns / x_end + 1e-6)
     return start if start + len(mark.label) <= columns else max(start - 1 - len(mark.label), 0)
 
 
@@ -75,24 +75,24 @@ class GraphSpec(msgspec.Struct):
     """Whether y is logarithmic; ``y_low`` is then above zero."""
     x_ticks: list[tuple[float, str]] = []
     y_ticks: list[tuple[float, str]] = []
-    right: list[tuple[float, str, str]] = []
+    right_labels: list[tuple[float, str, str]] = []
     """The (y, text, colour role) of each label at the right edge."""
     bands: list[Band] = []
-    left_out: list[tuple[float, float]] = []
+    excluded_ranges: list[tuple[float, float]] = []
     """(from, to) x ranges that are drawn dotted because their metrics don't count, such as a warm-up."""
     layers: list[Layer] = []
     marks: list[MarkSpec] = []
 
-    def roles(self) -> list[str]:
-        names = ["axis", "text", "band", BAND_LABEL, "dim"]
+    def colour_roles(self) -> list[str]:
+        names = ["axis", "text", "band", BAND_LABEL_ROLE, "dim"]
         names += [layer.role for layer in self.layers]
-        names += [role for _, _, role in self.right]
+        names += [role for _, _, role in self.right_labels]
         names += [mark.role for mark in self.marks]
         return list(dict.fromkeys(names))
 
 
 Rows = list[list[str | int]]
-"""A drawn graph: each row alternates between a piece of text and its index in `GraphSpec.roles`."""
+"""A drawn graph: each row alternates between a piece of text and its index in `GraphSpec.colour_roles`."""
 
 
 class DrawGraph(msgspec.Struct, frozen=True):

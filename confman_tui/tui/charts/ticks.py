@@ -11,7 +11,7 @@ from confman_tui.results.graphs.ticks import nice_step
 _TICK_INTERVALS_S = (1, 2, 5, 10, 15, 20, 30, 60, 120, 300, 600)
 
 
-def linear_top(highest: float, max_steps: int) -> tuple[float, float]:
+def linear_top_and_step(highest: float, max_steps: int) -> tuple[float, float]:
     """Return (top, step) of an axis from zero that covers ``highest`` in at most ``max_steps`` steps."""
     wanted = max(highest, 1.0)
     step = max(nice_step(wanted, max(max_steps, 1)), 1.0)
@@ -23,12 +23,12 @@ def headroom(rows: int) -> float:
     return rows / (rows - 1) if rows >= 6 else 1.0
 
 
-def time_step(span_s: float, columns: int, room: int = 9) -> int:
-    """Return the seconds between the ticks of a time axis, so that ticks are at least ``room`` columns apart."""
+def time_step(span_s: float, columns: int, min_columns: int = 9) -> int:
+    """Return the seconds between the ticks of a time axis, so that ticks are at least ``min_columns`` columns apart."""
     for step in _TICK_INTERVALS_S:
         if step >= span_s:
             break
-        if step * columns / span_s >= room:
+        if step * columns / span_s >= min_columns:
             return step
     return max(1, int(span_s / 2))
 
@@ -46,7 +46,7 @@ class LinearScale:
 
     def fit(self, highest: float, max_steps: int, now: float) -> float:
         """Update and return ``top``, a round value that covers ``highest`` in at most ``max_steps`` tick steps."""
-        wanted, _ = linear_top(highest, max_steps)
+        wanted, _ = linear_top_and_step(highest, max_steps)
         if wanted >= self.top or self.top == 0:
             self.top, self._oversized_since = wanted, None
         elif wanted > 0.7 * self.top:
@@ -73,7 +73,7 @@ class LogScale:
 
     def fit(self, lowest: float, highest: float, now: float) -> tuple[float, float]:
         """Update and return the axis' (low, high), so that they cover ``lowest`` and ``highest``."""
-        wanted = Axis.log_around((lowest, highest))
+        wanted = Axis.log_covering((lowest, highest))
         low, high = wanted.low, wanted.high
         if self.high == 0:
             self.low, self.high = low, high

@@ -35,16 +35,16 @@ class _PollLatencies:
 class History:
     def __init__(self) -> None:
         self.nodes: tuple[str, ...] = ()
-        self.first: float | None = None
+        self.earliest_time: float | None = None
         self.account = RunTimeline()
         """The timeline of the run: node roles, faults, elections and write downtime."""
         self._samples = SampleStore()
         self._acks = AckStore()
         self.reads = ReadStore()
         self.metrics = MetricsHistory()
-        self.streaming = (False, False)
+        self.has_watchers_and_leases = (False, False)
         """Whether the latest run has watchers, and whether it has leases."""
-        self.assessments = HealthStore()
+        self.health_store = HealthStore()
         self._polls: dict[str, _PollLatencies] = {}
         self._scenarios: deque[ScenarioSpan] = deque(maxlen=MAX_RECORDS)
 
@@ -56,7 +56,7 @@ class History:
             case events.ClusterChanged(view):
                 self._record_view(view)
             case events.HealthChanged(health):
-                self.assessments.add(health)
+                self.health_store.add(health)
             case events.FactObserved(fact):
                 self._update_earliest_time(fact.at)
             case events.SampleRecorded(scenario, sample):
@@ -71,16 +71,16 @@ class History:
             case events.MetricsScraped(scrape):
                 self.metrics.add(scrape)
             case events.StreamsSampled(second):
-                self.streaming = (second.silence_s is not None, second.alive is not None)
+                self.has_watchers_and_leases = (second.silence_s is not None, second.alive is not None)
             case events.ScenarioStarted():
-                self.streaming = (False, False)
+                self.has_watchers_and_leases = (False, False)
                 self._scenario_started(event)
             case events.ScenarioEnded():
                 self._scenario_ended(event)
 
     def copy(self) -> History:
         clone = copy(self)
-        for name in ("account", "_samples", "_acks", "reads", "metrics", "assessments", "_scenarios"):
+        for name in ("account", "_samples", "_acks", "reads", "metrics", "health_store", "_scenarios"):
             setattr(clone, name, getattr(self, name).copy())
         clone._polls = {
             node: replace(health, worst_by_second=health.worst_by_second.copy()) for node, health in self._polls.items()
@@ -90,8 +90,8 @@ class History:
     # Recording
 
     def _update_earliest_time(self, at: float) -> None:
-        if self.first is None or at < self.first:
-            self.first = at
+        if self.earliest_time is None or at < self.earliest_time:
+            self.earliest_time = at
 
     def _record_view(self, view: ClusterView) -> None:
         self._update_earliest_time(view.at)
@@ -141,9 +141,9 @@ class History:
             return []
         return [(float(at), worst) for at, worst in health.worst_by_second if worst is not None and start <= at < end]
 
-    def samples(self, start: float, end: float, seconds: float = 1.0) -> list[SecondsBucket]:
+    def samples(self, start: float, end: float, bucket_s: float = 1.0) -> list[SecondsBucket]:
         found = self._samples.between(start, end)
-        return found if seconds <= 1.0 else merge_buckets(found, seconds)
+        return found if bucket_s <= 1.0 else merge_buckets(found, bucket_s)
 
     def acks_per_cell(self, start: float, width: float, cells: int) -> list[float]:
         """Return the acknowledged writes in each of ``cells`` intervals of ``width`` seconds from ``start``."""
@@ -152,7 +152,7 @@ class History:
     def scenarios(self, start: float, end: float) -> tuple[ScenarioSpan, ...]:
         return tuple(span for span in self._scenarios if span.start < end and (span.end is None or span.end > start))
 
-    def warmups(self, start: float, end: float, now: float) -> list[tuple[float, float]]:
+    def warmup_periods(self, start: float, end: float, now: float) -> list[tuple[float, float]]:
         return [
             (span.start, min(now, span.end))
             for span in self.scenarios(start, end)
@@ -169,7 +169,9 @@ class History:
             term=roles.term.at(at) if known else None,
             states={node: was[0] for node in self.nodes if known and (was := roles.nodes.get(node, Track()).at(at))},
             acks_per_s=sum(self._acks.per_cell(at - 0.5, 0.5, 2)),
-            bucket=next((one for one in self._samples.between(at, at + 1e-3) if one.start <= at < one.end), None),
+            request_metrics=next(
+                (one for one in self._samples.between(at, at + 1e-3) if one.start <= at < one.end), None
+            ),
             outage=next((one for one in self.account.outages(at, at + 1e-3, now) if one.start <= at), None),
             faults=self.account.faults_between(at - 0.5, at + 0.5),
         )

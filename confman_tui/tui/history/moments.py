@@ -30,7 +30,7 @@ class Moment:
     states: dict[str, NodeState]
     acks_per_s: float
     """Acknowledged writes in the second around the moment."""
-    bucket: SecondsBucket | None
+    request_metrics: SecondsBucket | None
     outage: Outage | None
     faults: tuple[Fault, ...]
     """The faults within half a second of the moment."""

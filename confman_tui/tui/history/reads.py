@@ -52,5 +52,5 @@ class ReadStore:
         """Return this period's individually recorded stale reads: the stalest of each half second."""
         return [one for one in self._stale if start <= one.at < end]
 
-    def oldest(self, start: float, end: float) -> StaleRead | None:
+    def stalest_read(self, start: float, end: float) -> StaleRead | None:
         return max(self.stale(start, end), key=lambda stale: stale.age_s or 0.0, default=None)

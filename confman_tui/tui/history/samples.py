@@ -26,7 +26,7 @@ def merge_buckets(buckets: list[SecondsBucket], seconds: float) -> list[SecondsB
 class SampleStore:
     """Stores per-second request metrics: unmerged for the last 15 minutes, in coarser buckets before that."""
 
-    FINE = 900
+    MAX_ONE_SECOND_BUCKETS = 900
     TIERS = ((5.0, 1_500), (30.0, 3_000))
     """(seconds per bucket, maximum buckets) for older samples: two hours, then a day."""
 
@@ -37,7 +37,7 @@ class SampleStore:
     def add(self, bucket: SecondsBucket) -> None:
         """Append a bucket; buckets must come in time order."""
         self._recent_seconds.append(bucket)
-        if len(self._recent_seconds) > self.FINE + 60:
+        if len(self._recent_seconds) > self.MAX_ONE_SECOND_BUCKETS + 60:
             chunk = [self._recent_seconds.popleft() for _ in range(60)]
             self._merge_into_tier(0, chunk)
 

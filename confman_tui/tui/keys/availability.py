@@ -17,7 +17,7 @@ from confman_tui.tui.text import clean
 MIN_DRILL_VOTERS = 3
 """With fewer voters, no majority is left once the leader is gone."""
 
-FAULTS_NOT_ALLOWED = (
+FAULTS_NOT_ALLOWED_TEXT = (
     "This is not the demo cluster: start with --allow-faults to do this to nodes on this machine, or with --fault-cmd "
     "to those elsewhere."
 )
@@ -40,7 +40,7 @@ class KeyContext:
     live: bool = True
     """Whether the view follows the present instead of being scrolled back or frozen."""
     quitting: bool = False
-    selected: Row | None = None
+    selected_row: Row | None = None
 
 
 def why_unavailable(action: str, context: KeyContext) -> str | None:
@@ -68,7 +68,7 @@ def why_unavailable(action: str, context: KeyContext) -> str | None:
         case "history":
             return why_history_unavailable(state)
         case "details":
-            return _why_no_details(context.selected)
+            return _why_no_details(context.selected_row)
         case "rounds" if not state.drill_rounds and state.drill_ended is None:
             return "No drill has been run yet."
         case "series" if state.series is None:
@@ -106,7 +106,9 @@ def _all_connections_refused(state: UiState) -> bool:
 def _why_no_details(row: Row | None) -> str | None:
     if row is None:
         return "No scenario has run yet, so there are no details."
-    return None if row.started is not None else f"{row.scenario.name} has not run yet; {row.scenario.key} starts it."
+    return (
+        None if row.start_event is not None else f"{row.scenario.name} has not run yet; {row.scenario.key} starts it."
+    )
 
 
 def _why_no_load(action: str, state: UiState) -> str | None:
@@ -132,7 +134,7 @@ def _why_no_load(action: str, state: UiState) -> str | None:
 def _why_no_drill(state: UiState) -> str | None:
     config = state.config
     if config is not None and not config.faults:
-        return f"A drill injects faults. {FAULTS_NOT_ALLOWED}"
+        return f"A drill injects faults. {FAULTS_NOT_ALLOWED_TEXT}"
     voters = len(state.view.membership.voters) if state.view is not None else MIN_DRILL_VOTERS
     if voters < MIN_DRILL_VOTERS:
         return f"A drill needs at least three voters, not {voters}: losing the leader would lose quorum."
@@ -160,7 +162,7 @@ def _why_no_fault(action: str, state: UiState) -> str | None:
     if state.view is None or state.config is None or state.phase is Phase.OFFLINE:
         return "No cluster is connected."
     if not state.config.faults:
-        return FAULTS_NOT_ALLOWED
+        return FAULTS_NOT_ALLOWED_TEXT
     if action == "revive":
         if state.nodes_with_fault(DISRUPTIVE_FAULTS) or (state.config.demo and _any_node_down(state)):
             return None
@@ -175,7 +177,7 @@ def _why_no_fault(action: str, state: UiState) -> str | None:
         return None if len(state.view.responding) > 1 else "A partition needs two nodes that are up."
     if action == "fault":
         return None if followers(state) else "There is no follower."
-    if state.view.leader_is_unlisted:
+    if state.view.leader_has_no_endpoint:
         return "The leader has no endpoint here: add it to --nodes, or use --discover."
     return None if state.view.leader is not None else "There is no leader."
 
@@ -189,7 +191,7 @@ def followers(state: UiState) -> tuple[str, ...]:
     return tuple(node.node for node in view.present if node.node != view.leader) if view else ()
 
 
-def fault_kinds(state: UiState, node: str) -> tuple[FaultKind, ...]:
+def applicable_faults(state: UiState, node: str) -> tuple[FaultKind, ...]:
     last = state.last_fault.get(node)
     if last is not None and last.kind is FaultKind.PAUSE:
         return (FaultKind.RESUME, FaultKind.KILL)

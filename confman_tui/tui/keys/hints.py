@@ -23,7 +23,7 @@ def label(action: Action, context: KeyContext) -> str:
         return f"resume {name_of(paused[0], context.state.names)}" if paused else action.label
     if action.id == "filter":
         return action.label if context.log_shown else "events"
-    if action.id == "history" and context.state.last is not None:
+    if action.id == "history" and context.state.last_result is not None:
         return "runs, report, compare" if not context.table_is_a_page else action.label
     if action.id == "graphs" and context.table_is_a_page:
         return "graph/table"
@@ -58,10 +58,10 @@ def hints(
         if ids is None:
             key = table.shown_key(action.id, keymap)
             rank = 5 if action.id == "filter" and not context.log_shown else action.rank
-            if action.id == "history" and context.state.last is not None:
+            if action.id == "history" and context.state.last_result is not None:
                 rank = 1  # what comes next after a run
             elif action.id == "graphs" and context.table_is_a_page:
-                rank = 2 if context.state.last is not None else action.rank
+                rank = 2 if context.state.last_result is not None else action.rank
             offered.append(KeyHint(key, label(action, context), rank, action.id, action.help))
         elif ids not in done:
             done.add(ids)

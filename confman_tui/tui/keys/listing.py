@@ -5,7 +5,7 @@ from __future__ import annotations
 from confman_tui.tui.keys.table import ACTIONS, display
 
 
-def listing() -> str:
+def key_help_text() -> str:
     rows = [(f'"{a.id}"' if "." in a.id else a.id, _key_text(a.key), a.help) for a in ACTIONS]
     ids, keys = (max(len(row[column]) for row in rows) for column in (0, 1))
     lines = [

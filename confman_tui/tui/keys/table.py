@@ -106,7 +106,7 @@ ACTIONS: tuple[Action, ...] = (
 
 BY_ID: dict[str, Action] = {action.id: action for action in ACTIONS}
 
-GROUPS: tuple[tuple[tuple[str, ...], str], ...] = (
+KEY_BAR_GROUPS: tuple[tuple[tuple[str, ...], str], ...] = (
     (tuple(action.id for action in ACTIONS if action.id.startswith(RUN_PREFIX)), "run"),
     (("rate_down", "rate_up"), "rate"),
     (("zoom_in", "zoom_out"), "zoom"),
@@ -145,14 +145,14 @@ class KeyTable:
         return "" if known is None else display(keymap.get(action, known.key))
 
 
-DASHBOARD_KEYS = KeyTable(ACTIONS, GROUPS)
+DASHBOARD_KEYS = KeyTable(ACTIONS, KEY_BAR_GROUPS)
 
 
 def with_locustfiles(files: Iterable[Scenario], keymap: Mapping[str, str]) -> KeyTable:
     """Return the dashboard's key table plus an action per locustfile, which gets no key if the keymap uses that key."""
     taken = {key.strip() for keys in keymap.values() for key in keys.split(",")}
     own = [replace(_run_action(one), key="" if one.key in taken else one.key, label=one.name) for one in files]
-    return KeyTable((*own, *ACTIONS), GROUPS)
+    return KeyTable((*own, *ACTIONS), KEY_BAR_GROUPS)
 
 
 def binding_ids() -> frozenset[str]:

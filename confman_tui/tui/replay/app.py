@@ -20,7 +20,7 @@ from confman_tui.tui.keys.table import KeyTable
 from confman_tui.tui.lag import LagMeter
 from confman_tui.tui.mailbox import EventsArrived
 from confman_tui.tui.replay.keyframes import Bookmark, Keyframes
-from confman_tui.tui.replay.keys import REPLAY, replay_keymap
+from confman_tui.tui.replay.keys import REPLAY_KEYS, replay_keymap
 from confman_tui.tui.start_options import UiOptions
 from confman_tui.tui.state.frame import Frame, ReplayPosition
 from confman_tui.tui.state.ui_state import UiState
@@ -53,9 +53,9 @@ class RecordedLag(LagMeter):
 class ReplayApp(ConfmanApp, inherit_bindings=False):
     """The app that replays a recording. `run` returns the exit code; ``crash`` holds an unexpected exception."""
 
-    KEY_TABLE: KeyTable = REPLAY
-    BINDINGS: ClassVar[list[BindingType]] = bindings(REPLAY)
-    ACTIONS_BY_COMMAND: ActionsByCommand = actions_by_command(REPLAY)
+    KEY_TABLE: KeyTable = REPLAY_KEYS
+    BINDINGS: ClassVar[list[BindingType]] = bindings(REPLAY_KEYS)
+    ACTIONS_BY_COMMAND: ActionsByCommand = actions_by_command(REPLAY_KEYS)
 
     def __init__(
         self, recording: RecordedEvents, options: UiOptions, *, real: Clock = now, lag: LagMeter | None = None
@@ -64,11 +64,13 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
         replay advances by the clock ``real``, not ``options.clock``. ``lag`` defaults to the recorded lag."""
         self.clock = ReplayClock(recording.start, recording.end, real)
         self.recording = recording
-        self.source = ReplaySession(recording, self.clock)
+        self.replay_session = ReplaySession(recording, self.clock)
         self._recorded_lag = RecordedLag()
         self._last_jump_target = recording.start
         keymap = replay_keymap(options.keymap)
-        super().__init__(self.source, replace(options, clock=self.clock, keymap=keymap), lag=lag or self._recorded_lag)
+        super().__init__(
+            self.replay_session, replace(options, clock=self.clock, keymap=keymap), lag=lag or self._recorded_lag
+        )
         self.keyframes = Keyframes(recording, self.initial_state)
 
     def initial_state(self) -> UiState:
@@ -85,8 +87,8 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
     def _start_playback(self) -> None:
         self.seek(self.recording.start)
         self.set_interval(FEED_INTERVAL_S, self._apply_due_events)
-        if self.recording.remark:
-            self.toast(self.recording.remark, "warning")
+        if self.recording.skipped_events_text:
+            self.toast(self.recording.skipped_events_text, "warning")
 
     def _apply_due_events(self) -> None:
         if not self.clock.paused:
@@ -94,17 +96,17 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
 
     def take_events(self) -> Iterable[tuple[float, Event]]:
         """Return the recorded events that are due. The mailbox has only notices to the user, shown as toasts."""
-        for event in self.mailbox.take():
+        for event in self.mailbox.drain():
             if isinstance(event, NoticeGiven):
                 self.toast(event.text, "warning")
-        return self.source.due()
+        return self.replay_session.pop_due_events()
 
     def announce(self, event: Event) -> None:
         if self.clock.speed <= MAX_TOAST_SPEED and isinstance(event, _TOAST_EVENTS):
             super().announce(event)
 
     def seek(self, at: float) -> None:
-        keyframe = self.keyframes.at(self.source.seek(at))
+        keyframe = self.keyframes.after_events(self.replay_session.seek(at))
         self.state, self.history = keyframe.state, keyframe.history
         self.window.unfreeze()
         zoomed = self.window.zoomed
@@ -122,12 +124,12 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
         """Always False: a replay stays at its end until the user quits."""
         return False
 
-    def frame(self) -> Frame:
-        clock, generator = self.clock, self.state.generator
+    def current_frame(self) -> Frame:
+        clock, generator = self.clock, self.state.generator_sample
         if generator is not None:
             self._recorded_lag.seconds = generator.screen_lag_s or 0.0
-        mark = ReplayPosition(clock.position, self.recording.seconds, clock.speed, clock.paused, clock.ended)
-        return replace(super().frame(), replay=mark)
+        mark = ReplayPosition(clock.elapsed_s, self.recording.duration_s, clock.speed, clock.paused, clock.ended)
+        return replace(super().current_frame(), replay=mark)
 
     # -- keys -------------------------------------------------------------------------------------------------------
 
@@ -144,7 +146,7 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
                 return "No round of a drill has ended yet."
             case "series" if self.state.series is None:
                 return "No step of a series has ended yet."
-            case "details" if context.selected is None or context.selected.started is None:
+            case "details" if context.selected_row is None or context.selected_row.start_event is None:
                 return "It has not run yet."
             case _ if action.startswith("replay."):
                 return None
@@ -182,7 +184,7 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
 
     def action_replay_tenth(self, tenth: int) -> None:
         """Jump to ``tenth`` tenths of the recording's length."""
-        self.seek(self.recording.start + self.recording.seconds * tenth / 10)
+        self.seek(self.recording.start + self.recording.duration_s * tenth / 10)
 
     def action_replay_election(self, direction: int) -> None:
         mark = self._adjacent_election(direction)

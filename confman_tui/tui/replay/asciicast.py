@@ -34,7 +34,7 @@ class Asciicast:
         self._rows: list[Strip] = []
         self.byte_count = len(self._lines[0]) + 1
 
-    def frame(self, at: float, rows: Sequence[Strip]) -> None:
+    def add_frame(self, at: float, rows: Sequence[Strip]) -> None:
         text = _encode_changed_rows(self._rows, rows)
         if not self._rows:
             text = _SETUP_TERMINAL + text
@@ -42,10 +42,10 @@ class Asciicast:
         if text:
             self._add_event(at, "o", text)
 
-    def mark(self, at: float, label: str) -> None:
+    def add_marker(self, at: float, label: str) -> None:
         self._add_event(at, "m", label)
 
-    def end(self, at: float) -> bytes:
+    def finish(self, at: float) -> bytes:
         self._add_event(at, "o", _RESTORE_TERMINAL)
         self._add_event(at, "x", "0")
         return b"".join(line + b"\n" for line in self._lines)

@@ -18,7 +18,7 @@ from confman_tui.tui.mailbox import EventsArrived
 from confman_tui.tui.replay.app import ReplayApp
 from confman_tui.tui.replay.asciicast import Asciicast
 from confman_tui.tui.replay.keyframes import Bookmark
-from confman_tui.tui.replay.run import options_of, recording_of, requested_run
+from confman_tui.tui.replay.run import recording_of, replay_options, requested_run
 from confman_tui.tui.start_options import UiOptions
 from confman_tui.tui.text import clean
 from confman_tui.tui.textual_hacks import shown_rows
@@ -45,10 +45,10 @@ def run_export(settings: Settings) -> tuple[str, int]:
     recording = recording_of(run)
     title = f"{run.manifest.scenario} · {run.id}"
     # the default keys, so that recordings match the help whatever the user's own keymap is
-    options = replace(options_of(settings, run), keymap={}, remember_theme=None)
+    options = replace(replay_options(settings, run), keymap={}, remember_theme=None)
     cast = asyncio.run(record(recording, options, settings.size, title, f"{PROGRAM} replay {run.id}", _print_progress))
-    if recording.remark:
-        sys.stderr.write(f"{PROGRAM}: {clean(recording.remark, 400)}\n")
+    if recording.skipped_events_text:
+        sys.stderr.write(f"{PROGRAM}: {clean(recording.skipped_events_text, 400)}\n")
     if settings.output == STDOUT:
         return cast.decode().rstrip("\n"), EXIT_OK
     path = settings.output or run.folder / DEFAULT_NAME
@@ -114,7 +114,7 @@ async def record(
         for number, at in enumerate(wanted, 1):
             while waiting and waiting[0].at <= at:
                 mark = waiting.pop(0)
-                cast.mark(mark.at - recording.start, clean(mark.label, _MAX_MARKER_LENGTH))
+                cast.add_marker(mark.at - recording.start, clean(mark.label, _MAX_MARKER_LENGTH))
             passed = at - recording.start
             app.on_events_arrived(EventsArrived())
             app.draw(Panes.ALL)
@@ -122,13 +122,13 @@ async def record(
             await pilot.pause()
             if app.crash is not None:
                 break
-            cast.frame(passed, shown_rows(app))
+            cast.add_frame(passed, shown_rows(app))
             report(number, len(wanted))
             if cast.byte_count > MAX_BYTES:
                 break
     if app.crash is not None:
         raise ResultsError(f"the screen could not be drawn: {type(app.crash).__name__}: {app.crash}") from app.crash
-    return cast.end(passed)
+    return cast.finish(passed)
 
 
 async def _wait_for_graphs(app: ReplayApp) -> None:

@@ -39,7 +39,13 @@ class Keyframe:
 
     def copy(self) -> Keyframe:
         state = self.state
-        clone = Keyframe(replace(state.copy(), ended=dict(state.ended), exit_reasons=copy.deepcopy(state.exit_reasons)))
+        clone = Keyframe(
+            replace(
+                state.copy(),
+                results_by_name=dict(state.results_by_name),
+                exit_reasons=copy.deepcopy(state.exit_reasons),
+            )
+        )
         clone.history = self.history.copy()
         clone.window.current_run = self.window.current_run
         if (run := self.window.fitted_run) is not None:
@@ -66,14 +72,14 @@ class Keyframes:
         self.faults: list[Bookmark] = []
         apart = max(MIN_EVENTS_APART, len(recording) // MAX_KEYFRAMES)
         now = Keyframe(initial_state())
-        for number, at, event in recording.numbered(0, len(recording)):
+        for number, at, event in recording.indexed_events(0, len(recording)):
             if number >= (self._event_counts[-1] + apart if self._event_counts else 0):
                 self._event_counts.append(number)
                 self._keyframes.append(now.copy())
             try:
                 now.apply(at, event)
             except Exception as error:  # the file may contain anything, and impossible events can raise any error
-                recording.leave_out(number, ValueError(f"{type(event).__name__}: {error}"))
+                recording.skip_invalid_event(number, ValueError(f"{type(event).__name__}: {error}"))
                 continue
             if isinstance(event, FaultCaused):
                 self.faults.append(Bookmark(event.fault.at, fault_text(event.fault, now.state.names)))
@@ -82,7 +88,7 @@ class Keyframes:
         names = now.state.names
         self.elections = [Bookmark(at, election_text(election, names)) for at, election in sorted(elections.items())]
 
-    def at(self, count: int) -> Keyframe:
+    def after_events(self, count: int) -> Keyframe:
         """Return the TUI's state after the first ``count`` events."""
         place = max(0, bisect_right(self._event_counts, count) - 1)
         keyframe = self._keyframes[place].copy()

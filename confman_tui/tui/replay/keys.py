@@ -32,7 +32,7 @@ _PLAYBACK_ACTIONS = (
     ),
 )
 
-REPLAY = KeyTable(
+REPLAY_KEYS = KeyTable(
     (
         *_PLAYBACK_ACTIONS,
         *(BY_ID[action] for action in _VIEW_ACTIONS),
@@ -54,5 +54,5 @@ def replay_keymap(keymap: Mapping[str, str]) -> Mapping[str, str]:
     return {
         action: keys
         for action, keys in keymap.items()
-        if action in REPLAY.by_id and not taken & {key.strip() for key in keys.split(",")}
+        if action in REPLAY_KEYS.by_id and not taken & {key.strip() for key in keys.split(",")}
     }

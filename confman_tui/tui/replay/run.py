@@ -7,9 +7,9 @@ import sys
 from confman_tui.core import signals
 from confman_tui.core.errors import EXIT_CRASH, EXIT_INTERRUPTED, EXIT_OK, UsageError
 from confman_tui.results.store.run_store import RunStore, StoredRun
-from confman_tui.session.event_log.recording import EVENTS
+from confman_tui.session.event_log.recording import EVENT_LOG_NAME
 from confman_tui.session.event_log.replay import RecordedEvents
-from confman_tui.settings import ResolvedSettings, Settings, check_keys, themes
+from confman_tui.settings import ResolvedSettings, Settings, check_key_bindings, themes
 from confman_tui.settings.setting import WATCH
 from confman_tui.tui.keys.table import binding_ids
 from confman_tui.tui.replay.app import ReplayApp
@@ -29,10 +29,10 @@ def requested_run(settings: Settings) -> StoredRun:
 
 
 def recording_of(run: StoredRun) -> RecordedEvents:
-    return RecordedEvents(run.path(EVENTS))
+    return RecordedEvents(run.path(EVENT_LOG_NAME))
 
 
-def options_of(settings: Settings, run: StoredRun) -> UiOptions:
+def replay_options(settings: Settings, run: StoredRun) -> UiOptions:
     return UiOptions(
         output_dir=settings.output_dir,
         theme=settings.theme,
@@ -44,9 +44,9 @@ def options_of(settings: Settings, run: StoredRun) -> UiOptions:
 
 def run_replay(resolved: ResolvedSettings) -> int:
     """Replay the run until the user quits; return the exit code. May raise `UsageError` or `ResultsError`."""
-    check_keys(resolved, binding_ids())
+    check_key_bindings(resolved, binding_ids())
     run = requested_run(resolved.settings)
-    app = ReplayApp(recording_of(run), options_of(resolved.settings, run))
+    app = ReplayApp(recording_of(run), replay_options(resolved.settings, run))
 
     def leave(name: str) -> None:
         app.request_quit(EXIT_INTERRUPTED)
@@ -55,6 +55,6 @@ def run_replay(resolved: ResolvedSettings) -> int:
         run_and_report(app)
     if app.crash is not None:
         return EXIT_CRASH
-    if app.recording.remark:
-        sys.stderr.write(f"confman-tui: {clean(app.recording.remark, 400)}\n")
+    if app.recording.skipped_events_text:
+        sys.stderr.write(f"confman-tui: {clean(app.recording.skipped_events_text, 400)}\n")
     return EXIT_OK if app.signal_exit_code is None else app.signal_exit_code

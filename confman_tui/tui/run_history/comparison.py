@@ -20,7 +20,7 @@ from confman_tui.results.store.loader import OpenedRun
 from confman_tui.results.store.run_store import StoredRun
 from confman_tui.results.tables.model import Table, Tone
 from confman_tui.tui.charts.renderer_client import ChartRenderer
-from confman_tui.tui.election_card import bars_on_common_scale, cause
+from confman_tui.tui.election_card import bars_on_common_scale, cause_label
 from confman_tui.tui.run_history.reading import ComparedRuns
 from confman_tui.tui.screens.dialog import Box
 from confman_tui.tui.screens.result_dialog import ResultDialog, text_block
@@ -56,11 +56,15 @@ class ComparisonDialog(ResultDialog):
     def show(self) -> None:
         runs, compared = self._runs, self._runs.comparison
         verdict, *rest = intro_lines(compared)
-        plain = 3 if compared.experiment else 2
+        plain = 3 if compared.cluster_differences else 2
         sides, doubts = rest[:plain], rest[plain:]
         doubts += [problem for run in (*runs.old, *runs.new) for problem in run.problems]
         tone: Tone = (
-            "bad" if compared.is_worse else "good" if compared.with_verdict(ComparisonVerdict.BETTER) else "plain"
+            "bad"
+            if compared.is_worse
+            else "good"
+            if compared.metrics_with_verdict(ComparisonVerdict.BETTER)
+            else "plain"
         )
         tone = "warn" if tone == "good" and compared.failures else tone
         head = text_block(
@@ -70,7 +74,7 @@ class ComparisonDialog(ResultDialog):
         self.draw(self._graphs)
         elections = {"old": _elections_of(runs.old), "new": _elections_of(runs.new)}
         shown = [
-            (f"{word}: {cause(*one)}", one[0])
+            (f"{word}: {cause_label(*one)}", one[0])
             for word, found in elections.items()
             for one in found[:MAX_ELECTIONS_PER_SIDE]
         ]

@@ -7,7 +7,7 @@ from threading import Event as Stop
 
 from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.model import ScenarioResult
-from confman_tui.results.store.run_folder import EVENTS
+from confman_tui.results.store.run_folder import EVENT_LOG_NAME
 from confman_tui.results.store.run_store import StoredRun
 from confman_tui.session.event_log.event_reader import EventsReader
 from confman_tui.session.events import SampleRecorded, ScenarioEnded, ScenarioStarted
@@ -26,13 +26,13 @@ class GraphData:
 def load_graph_data(stored: StoredRun, result: ScenarioResult | None, stop: Stop) -> GraphData:
     """Read the run's events, until ``stop`` is set. Call this on a thread: 100,000 events take seconds."""
     try:
-        reader = EventsReader(stored.path(EVENTS))
+        reader = EventsReader(stored.path(EVENT_LOG_NAME))
         history, span = _build_history(reader, stop)
     except ResultsError as error:
         return GraphData(problem=f"no graphs: {error}")
     manifest = stored.manifest
     if manifest.kind == "watch" and (view := history.account.watched.view) is not None:
-        span = (history.first or manifest.started, max(manifest.ended or 0.0, view.at))
+        span = (history.earliest_time or manifest.started, max(manifest.ended or 0.0, view.at))
         history.account.extend_to(span[1])
     if result is not None:
         start = result.outcome.started - result.warmup_s

@@ -39,7 +39,7 @@ T = TypeVar("T")
 @dataclass(frozen=True, slots=True)
 class HistoryCallbacks:
     toast: Callable[[str, SeverityLevel], None]
-    why_unreadable: Callable[[], str | None]
+    why_reading_is_blocked: Callable[[], str | None]
     """Returns why saved runs must not be read now, or None if they may be."""
     replay: Callable[[StoredRun], None]
 
@@ -87,7 +87,7 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
         self._rows, self._has_loaded = found_now.rows, True
         known = {row.id for row in self._rows}
         self._marked = [id_ for id_ in self._marked if id_ in known]
-        self._update_table(follow_far=True)
+        self._update_table(load_to_cursor=True)
         for problem in found_now.problems:
             if problem not in self._reported_problems:
                 self._app_callbacks.toast(problem, "warning")
@@ -108,17 +108,17 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
         self.run_worker(guarded(), group=f"runs {worker_group}", exclusive=True, exit_on_error=False)
 
     def _may_read_runs_or_warn(self) -> bool:
-        reason = self._app_callbacks.why_unreadable()
+        reason = self._app_callbacks.why_reading_is_blocked()
         if reason is not None:
             self._app_callbacks.toast(reason, "warning")
         return reason is None
 
     # -- showing --------------------------------------------------------------------------------------------------
 
-    def _update_table(self, *, follow_far: bool = False, cursor: str | None = None) -> None:
+    def _update_table(self, *, load_to_cursor: bool = False, cursor_run_id: str | None = None) -> None:
         shown = with_steps_folded(self._order.sorted(filter_rows(self._rows, self._filter)), self._expanded_series)
-        keep = cursor or (row.id if (row := self.table.at_cursor) is not None else None)
-        self.table.show(shown, tuple(self._marked), self._order, keep, follow_far=follow_far)
+        keep = cursor_run_id or (row.id if (row := self.table.run_at_cursor) is not None else None)
+        self.table.show(shown, tuple(self._marked), self._order, keep, load_to_cursor=load_to_cursor)
         empty = self.query_one("#runs-empty", Static)
         empty.display = not shown
         self.table.display = bool(shown)
@@ -139,20 +139,20 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
     def _update_border(self) -> None:
         box, whole, seen = self.query_one("#runs-box"), len(self._rows), len(filter_rows(self._rows, self._filter))
         if whole == seen:
-            whole = seen = sum(row.series is None for row in self.table.shown)
+            whole = seen = sum(row.series is None for row in self.table.listed_rows)
         count = f"{whole:,}" if whole == seen else f"{seen:,} of {whole:,}"
         marked = f" · {len(self._marked)} marked" if self._marked else ""
         box.border_title = Content(f"runs · {count}{marked}")
         box.border_subtitle = Content(self._order.description)
 
     def _update_details(self) -> None:
-        row = self.table.at_cursor
+        row = self.table.run_at_cursor
         self.query_one("#runs-about", Static).update(Content("" if row is None else details_line(row)))
 
     def _update_key_bar(self) -> None:
         if self.is_attached:
             self.query_one("#runs-keys", KeyBar).show(
-                keys.hints(bool(self._filter), any(row.steps for row in self.table.shown))
+                keys.key_bar_hints(bool(self._filter), any(row.step_count for row in self.table.listed_rows))
             )
 
     def on_data_table_row_highlighted(self, event: DataTable.RowHighlighted) -> None:
@@ -163,7 +163,7 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
         self.action_open()
 
     def on_run_table_sort_asked(self, message: RunTable.SortAsked) -> None:
-        self._sort(self._order.by(message.title))
+        self._sort(self._order.toggled_by(message.title))
 
     async def on_key_bar_pressed(self, message: KeyBar.Pressed) -> None:
         message.stop()
@@ -173,7 +173,7 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
 
     def _marked_rows_or_cursor_row(self) -> list[RunRow]:
         marked = [row for row in self._rows if row.id in self._marked]
-        cursor = self.table.at_cursor
+        cursor = self.table.run_at_cursor
         return marked or ([cursor] if cursor is not None else [])
 
     def _stored_run_or_warn(self, row: RunRow) -> StoredRun | None:
@@ -183,7 +183,7 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
         return StoredRun(row.manifest, self._store.folder / row.id)
 
     def action_open(self) -> None:
-        row = self.table.at_cursor
+        row = self.table.run_at_cursor
         stored = self._stored_run_or_warn(row) if row is not None else None
         if stored is None or not self._may_read_runs_or_warn():
             return
@@ -197,17 +197,17 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
 
     def action_steps(self, show: bool | None = None) -> None:
         """Show or hide the steps of the series under the cursor; None toggles."""
-        row = self.table.at_cursor
-        if row is None or not (row.steps or row.series):
+        row = self.table.run_at_cursor
+        if row is None or not (row.step_count or row.series):
             return
         series = row.series.id if row.series else row.id
         is_open = series not in self._expanded_series if show is None else show
         self._expanded_series = self._expanded_series | {series} if is_open else self._expanded_series - {series}
-        self._update_table(follow_far=True, cursor=row.id if is_open else series)
+        self._update_table(load_to_cursor=True, cursor_run_id=row.id if is_open else series)
 
     def action_check(self) -> None:
         """Repeat the correctness checks on the saved operation history of the run under the cursor."""
-        row = self.table.at_cursor
+        row = self.table.run_at_cursor
         stored = self._stored_run_or_warn(row) if row is not None else None
         if stored is None or not self._may_read_runs_or_warn():
             return
@@ -219,20 +219,20 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
         self._start_worker(work(), "open")
 
     def action_mark(self) -> None:
-        row = self.table.at_cursor
+        row = self.table.run_at_cursor
         if row is None or self._stored_run_or_warn(row) is None:
             return
         if row.id in self._marked:
             self._marked.remove(row.id)
         else:
             self._marked.append(row.id)
-        self.table.mark(tuple(self._marked))
+        self.table.set_marked(tuple(self._marked))
         self.table.action_cursor_down()
         self._update_border()
 
     def action_compare(self) -> None:
         chosen = [row for row in self._rows if row.id in self._marked]
-        cursor = self.table.at_cursor
+        cursor = self.table.run_at_cursor
         if len(chosen) == 1 and cursor is not None and cursor.id != chosen[0].id:
             chosen.append(cursor)
         if len(chosen) != 2:
@@ -252,11 +252,11 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
         self._start_worker(work(), "compare")
 
     def action_label(self) -> None:
-        row = self.table.at_cursor
+        row = self.table.run_at_cursor
         stored = self._stored_run_or_warn(row) if row is not None else None
         if stored is None:
             return
-        if stored.manifest.newer:  # fields that this version does not know would be lost
+        if stored.manifest.has_newer_schema:  # fields that this version does not know would be lost
             self._app_callbacks.toast(
                 "A newer version of this program wrote the run: only that can label it.", "warning"
             )
@@ -264,7 +264,7 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
 
         def on_chosen(text: str | None) -> None:
             if text is not None and text != stored.manifest.label:
-                self._start_worker(self._change_and_reload(lambda: self._store.label(stored.id, text)), "change")
+                self._start_worker(self._change_and_reload(lambda: self._store.set_label(stored.id, text)), "change")
 
         self.app.push_screen(LabelDialog(stored.id, stored.manifest.label), on_chosen)
 
@@ -303,13 +303,15 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
         self._start_worker(work(), "report")
 
     def action_replay(self) -> None:
-        row = self.table.at_cursor
+        row = self.table.run_at_cursor
         stored = self._stored_run_or_warn(row) if row is not None else None
         if stored is not None:
             self._app_callbacks.replay(stored)
 
     def action_help(self) -> None:
-        self.app.push_screen(HelpDialog(lambda action: keys.RUNS.shown_key(action, {}), keys.RUNS))
+        self.app.push_screen(
+            HelpDialog(lambda action: keys.RUN_HISTORY_KEYS.shown_key(action, {}), keys.RUN_HISTORY_KEYS)
+        )
 
     def action_filter(self) -> None:
         field = self.query_one("#runs-filter", Input)
@@ -330,7 +332,7 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
     def action_sort(self) -> None:
         titles = [column.title for column in COLUMNS]
         following = titles[(titles.index(self._order.title) + 1) % len(titles)]
-        self._sort(self._order.by(following))
+        self._sort(self._order.toggled_by(following))
 
     def action_reverse(self) -> None:
         self._sort(SortOrder(self._order.title, not self._order.reverse))

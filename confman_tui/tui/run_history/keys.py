@@ -9,7 +9,7 @@ from confman_tui.tui.keys.table import Action, KeyTable, display
 
 _HEADING = "Run history"
 
-RUNS = KeyTable(
+RUN_HISTORY_KEYS = KeyTable(
     (
         Action("open", "enter", "open", "The run's details and graphs", _HEADING, 0),
         Action("steps", "right", "steps", "Show the steps of a series or capacity search; ← hides them", _HEADING, 1),
@@ -32,11 +32,13 @@ RUNS = KeyTable(
 
 def bindings() -> list[Binding]:
     return [
-        Binding(one.key, one.command, one.label, show=False) for one in RUNS.actions if one.id not in ("open", "steps")
+        Binding(one.key, one.command, one.label, show=False)
+        for one in RUN_HISTORY_KEYS.actions
+        if one.id not in ("open", "steps")
     ]
 
 
-def hints(is_filtered: bool, has_series: bool = False) -> tuple[KeyHint, ...]:
+def key_bar_hints(is_filtered: bool, has_series: bool = False) -> tuple[KeyHint, ...]:
     return tuple(
         KeyHint(
             display(one.key),
@@ -45,6 +47,6 @@ def hints(is_filtered: bool, has_series: bool = False) -> tuple[KeyHint, ...]:
             one.command,
             one.help,
         )
-        for one in RUNS.actions
+        for one in RUN_HISTORY_KEYS.actions
         if has_series or one.id != "steps"
     )

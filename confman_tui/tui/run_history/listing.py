@@ -9,9 +9,9 @@ from enum import StrEnum
 
 from rich.cells import cell_len
 
-from confman_tui.results.store.families import collapsed_steps, step_count_text, step_value
 from confman_tui.results.store.listing import METRIC_COLUMNS
 from confman_tui.results.store.manifest import Manifest
+from confman_tui.results.store.related_runs import collapsed_steps, step_count_text, step_value
 from confman_tui.results.verdict import STOPPED_IN_WARMUP, State, label_of
 from confman_tui.tui import numbers
 from confman_tui.tui.text import clean, fit
@@ -20,19 +20,19 @@ from confman_tui.tui.text import clean, fit
 class RunMarker(StrEnum):
     """The glyph that shows how a saved run ended."""
 
-    GOOD = "✓"
-    BROKEN = "✗"
+    PASSED = "✓"
+    FAILED = "✗"
     """Lost, diverged or phantom writes, or no request that succeeded."""
-    DOUBTFUL = "▲"
+    WARNING = "▲"
     """Passed with warnings, or inconclusive."""
     STOPPED = "■"
     OVER_LIMIT = "≥"
     """A trial of a capacity search whose rate was too high."""
-    PART = "◌"
+    INCOMPLETE = "◌"
     """The run is still in progress, or the program was killed."""
     DAMAGED = "!"
     """The run's folder can't be read."""
-    NEWER = "?"
+    NEWER_VERSION = "?"
 
 
 _FAILED_VERDICTS = ("invalid", "no success", "writes wrong", "failed")
@@ -47,9 +47,9 @@ class RunRow:
     damage: str = ""
     """Why the run's folder can't be read; empty if it can."""
     in_progress: bool = False
-    steps: int = 0
+    step_count: int = 0
     """For a series, the number of steps that the row expands into."""
-    is_open: bool = False
+    is_expanded: bool = False
     series: Manifest | None = None
     """For a step, the expanded series that it belongs to."""
 
@@ -63,10 +63,10 @@ class RunRow:
         manifest = self.manifest
         if manifest is None:
             return RunMarker.DAMAGED
-        if manifest.newer:
-            return RunMarker.NEWER
+        if manifest.has_newer_schema:
+            return RunMarker.NEWER_VERSION
         if not manifest.complete:
-            return RunMarker.PART
+            return RunMarker.INCOMPLETE
         return verdict_marker(manifest)
 
     @property
@@ -74,31 +74,31 @@ class RunRow:
         """The run's outcome in a few words."""
         words: dict[RunMarker, str] = {
             RunMarker.DAMAGED: "damaged",
-            RunMarker.NEWER: "newer version",
+            RunMarker.NEWER_VERSION: "newer version",
             RunMarker.OVER_LIMIT: State.OVER_LIMIT,
-            RunMarker.PART: "in progress" if self.in_progress else "aborted",
+            RunMarker.INCOMPLETE: "in progress" if self.in_progress else "aborted",
         }
         pieces = words.get(self.marker)
         if pieces is None and self.manifest is not None:
             # the glyph says the state where the reason needs the room
-            pieces = "passed" if self.marker is RunMarker.GOOD else clean(label_of(self.manifest.figures.verdict), 80)
+            pieces = "passed" if self.marker is RunMarker.PASSED else clean(label_of(self.manifest.figures.verdict), 80)
         return pieces or ""
 
 
 def verdict_marker(manifest: Manifest) -> RunMarker:
     metrics = manifest.figures
     if metrics.state:
-        marked = RunMarker.STOPPED if manifest.stopped_early else RunMarker.DOUBTFUL
-        markers = {"passed": RunMarker.GOOD, "failed": RunMarker.BROKEN, "marked": marked}
+        marked = RunMarker.STOPPED if manifest.stopped_early else RunMarker.WARNING
+        markers = {"passed": RunMarker.PASSED, "failed": RunMarker.FAILED, "marked": marked}
         markers[State.OVER_LIMIT] = RunMarker.OVER_LIMIT
         return markers.get(
-            metrics.state, RunMarker.STOPPED if metrics.verdict == STOPPED_IN_WARMUP else RunMarker.DOUBTFUL
+            metrics.state, RunMarker.STOPPED if metrics.verdict == STOPPED_IN_WARMUP else RunMarker.WARNING
         )
     if metrics.lost or metrics.verdict in _FAILED_VERDICTS or (metrics.requests and metrics.failed == metrics.requests):
-        return RunMarker.BROKEN
+        return RunMarker.FAILED
     if metrics.verdict in _WARNING_VERDICTS:
-        return RunMarker.DOUBTFUL
-    return RunMarker.STOPPED if manifest.stopped_early else RunMarker.GOOD
+        return RunMarker.WARNING
+    return RunMarker.STOPPED if manifest.stopped_early else RunMarker.PASSED
 
 
 @dataclass(frozen=True, slots=True)
@@ -108,12 +108,12 @@ class RunColumn:
     title: str
     width: int
     rank: int
-    text: Callable[[RunRow, int], str]
+    cell_text: Callable[[RunRow, int], str]
     """Returns a row's text for the given column width."""
     sort_key: Callable[[RunRow], float | str]
     """Returns a row's sort value: `_NO_VALUE` or an empty string if that is unknown."""
-    left: bool = False
-    ascending: bool = False
+    left_aligned: bool = False
+    sorts_ascending_first: bool = False
 
 
 _NO_VALUE = float("-inf")
@@ -124,7 +124,7 @@ _TIME_FORMATS_BY_WIDTH = {19: "%Y-%m-%d %H:%M:%S", 14: "%m-%d %H:%M:%S", 0: "%m-
 
 def _start_time_text(row: RunRow, width: int) -> str:
     if row.manifest is None:
-        return numbers.NOTHING
+        return numbers.UNKNOWN_TEXT
     moment = datetime.fromtimestamp(row.manifest.started)
     form = next(form for cells, form in _TIME_FORMATS_BY_WIDTH.items() if width >= cells)
     return f"{moment:{form}}"
@@ -142,8 +142,8 @@ def _run_name(row: RunRow, width: int) -> str:
     if row.manifest is None:
         return fit(clean(row.id, 80), width)
     name = clean(row.manifest.scenario or row.manifest.kind, 60)
-    if row.steps:
-        arrow, count = "▾ " if row.is_open else "▸ ", f" ({row.steps})"
+    if row.step_count:
+        arrow, count = "▾ " if row.is_expanded else "▸ ", f" ({row.step_count})"
         if cell_len(arrow + name + count) > width:
             name = name.rpartition("-")[2]  # write-10u-capacity: capacity
         return fit(arrow + name + count, width)
@@ -169,19 +169,41 @@ def _metric_column(title: str, width: int, rank: int) -> RunColumn:
     return RunColumn(title, width, rank, text, order)
 
 
-MARK_WIDTH = 3
+MARKER_COLUMN_WIDTH = 3
 COLUMNS: tuple[RunColumn, ...] = (
-    RunColumn("when", 19, 0, _start_time_text, lambda row: row.started, left=True),
-    RunColumn("label", 18, 8, _label_cell, lambda row: _label_cell(row, 200).casefold(), left=True, ascending=True),
+    RunColumn("when", 19, 0, _start_time_text, lambda row: row.started, left_aligned=True),
     RunColumn(
-        "scenario", 26, 1, _run_name, lambda row: _run_name(replace(row, steps=0), 80), left=True, ascending=True
+        "label",
+        18,
+        8,
+        _label_cell,
+        lambda row: _label_cell(row, 200).casefold(),
+        left_aligned=True,
+        sorts_ascending_first=True,
     ),
-    RunColumn("cluster", 15, 9, _cluster_cell, lambda row: _cluster_cell(row, 200), left=True, ascending=True),
+    RunColumn(
+        "scenario",
+        26,
+        1,
+        _run_name,
+        lambda row: _run_name(replace(row, step_count=0), 80),
+        left_aligned=True,
+        sorts_ascending_first=True,
+    ),
+    RunColumn(
+        "cluster",
+        15,
+        9,
+        _cluster_cell,
+        lambda row: _cluster_cell(row, 200),
+        left_aligned=True,
+        sorts_ascending_first=True,
+    ),
     *(_metric_column("req/s", 7, 1), _metric_column("p99 ms", 7, 2), _metric_column("failed", 7, 4)),
     *(_metric_column("elections", 9, 7), _metric_column("downtime", 9, 6), _metric_column("lost", 5, 3)),
-    RunColumn("verdict", 22, 5, _verdict_cell, lambda row: row.verdict, left=True, ascending=True),
+    RunColumn("verdict", 22, 5, _verdict_cell, lambda row: row.verdict, left_aligned=True, sorts_ascending_first=True),
 )
-BY_TITLE = {column.title: column for column in COLUMNS}
+COLUMNS_BY_TITLE = {column.title: column for column in COLUMNS}
 _TEXT_COLUMNS = ("label", "verdict", "scenario", "cluster")
 _MIN_WIDTHS = {"when": 11, "label": 10, "scenario": 15, "cluster": 8, "verdict": 12}
 
@@ -190,17 +212,17 @@ def columns_for(width: int, rows: Sequence[RunRow] = ()) -> list[tuple[RunColumn
     """Return (column, width) of the columns that fit. Text columns are narrowed first, then columns are dropped."""
     widths = {column.title: column.width for column in COLUMNS}
     for title in _TEXT_COLUMNS if rows else ():
-        column = BY_TITLE[title]
-        widths[title] = max(len(title) + 1, *(cell_len(column.text(row, column.width)) for row in rows))
+        column = COLUMNS_BY_TITLE[title]
+        widths[title] = max(len(title) + 1, *(cell_len(column.cell_text(row, column.width)) for row in rows))
     full = dict(widths)
 
     def needed() -> int:
-        return MARK_WIDTH + sum(cells + 1 for cells in widths.values())
+        return MARKER_COLUMN_WIDTH + sum(cells + 1 for cells in widths.values())
 
     if needed() > width:
         widths.update({title: min(cells, full[title]) for title, cells in _MIN_WIDTHS.items()})
     while len(widths) > 1 and needed() > width:
-        del widths[max(widths, key=lambda title: BY_TITLE[title].rank)]
+        del widths[max(widths, key=lambda title: COLUMNS_BY_TITLE[title].rank)]
     spare = width - needed()
     for title, cells in (*((title, full[title]) for title in _TEXT_COLUMNS), ("when", 14), ("when", full["when"])):
         more = min(max(cells - widths.get(title, cells), 0), max(spare, 0))
@@ -221,14 +243,14 @@ class SortOrder:
     title: str = "when"
     reverse: bool = True
 
-    def by(self, title: str) -> SortOrder:
+    def toggled_by(self, title: str) -> SortOrder:
         """Return the order by this column, reversed if the table is already sorted by it."""
         if title == self.title:
             return SortOrder(title, not self.reverse)
-        return SortOrder(title, not BY_TITLE[title].ascending)
+        return SortOrder(title, not COLUMNS_BY_TITLE[title].sorts_ascending_first)
 
     def sorted(self, rows: Sequence[RunRow]) -> list[RunRow]:
-        order = BY_TITLE[self.title].sort_key
+        order = COLUMNS_BY_TITLE[self.title].sort_key
         newest = sorted(rows, key=lambda row: row.started, reverse=True)
         known = [row for row in newest if order(row) not in (_NO_VALUE, "")]
         return sorted(known, key=order, reverse=self.reverse) + [row for row in newest if order(row) in (_NO_VALUE, "")]
@@ -237,7 +259,7 @@ class SortOrder:
     def description(self) -> str:
         if self.title == "when":
             return "newest first" if self.reverse else "oldest first"
-        text = BY_TITLE[self.title].ascending
+        text = COLUMNS_BY_TITLE[self.title].sorts_ascending_first
         ways = ("z to a", "a to z") if text else ("descending", "ascending")
         return f"by {self.title}, {ways[0] if self.reverse else ways[1]}"
 
@@ -254,7 +276,7 @@ def with_steps_folded(rows: Sequence[RunRow], expanded_ids: Collection[str]) -> 
     shown = []
     for row in (row for row in rows if row.id not in hidden):
         steps = folded.get(row.id, [])
-        shown.append(replace(row, steps=len(steps), is_open=row.id in expanded_ids) if steps else row)
+        shown.append(replace(row, step_count=len(steps), is_expanded=row.id in expanded_ids) if steps else row)
         shown += [replace(by_id[step.id], series=row.manifest) for step in steps if row.id in expanded_ids]
     return shown
 
@@ -272,7 +294,7 @@ def details_line(row: RunRow) -> str:
     run = row.manifest
     if run is None:
         return clean(row.damage or f"{row.id} can't be read", 400)
-    pieces = [step_count_text(run, row.steps) if row.steps else "", run.label, run.cluster.name]
+    pieces = [step_count_text(run, row.step_count) if row.step_count else "", run.label, run.cluster.name]
     metrics = run.figures
     if metrics.elections:
         pieces.append("1 election" if metrics.elections == 1 else f"{metrics.elections} elections")
@@ -291,6 +313,6 @@ def details_line(row: RunRow) -> str:
     if run.entries_before is not None:
         pieces.append(f"{numbers.count(run.entries_before)} keys at start")
     pieces.append(f"{run.git_branch} {run.git_commit[:7]}".strip())
-    if run.newer:
+    if run.has_newer_schema:
         pieces.insert(0, "written by a newer version of this program: what is understood is shown")
     return clean(" · ".join([run.id, *(part for part in pieces if part)]), 400)

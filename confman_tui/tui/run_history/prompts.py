@@ -10,17 +10,17 @@ from textual.widgets import Input, Static
 from confman_tui.tui.run_history.listing import RunRow
 from confman_tui.tui.screens.confirm import ConfirmDialog
 from confman_tui.tui.screens.dialog import Box
-from confman_tui.tui.screens.forms import AskDialog
+from confman_tui.tui.screens.forms import FormDialog
 from confman_tui.tui.text import clean
 
 MAX_LABEL_LENGTH = 80
 _MAX_LISTED_RUNS = 6
 
 
-class LabelDialog(AskDialog[str]):
+class LabelDialog(FormDialog[str]):
     """Prompts for a run's label; an empty result removes the label."""
 
-    YES = "label it"
+    SUBMIT_LABEL = "label it"
     """The text of the confirm button."""
 
     def __init__(self, run_id: str, current_label: str) -> None:
@@ -32,8 +32,8 @@ class LabelDialog(AskDialog[str]):
         with Box("label", "enter · esc"):
             yield Static(clean(self._run, 200), markup=False)
             yield Static("Runs of one label are compared together. Without a text the run has none.", markup=False)
-            yield from self.field("label", clean(self._current_label, MAX_LABEL_LENGTH), "")
-            yield from self.buttons()
+            yield from self.compose_field("label", clean(self._current_label, MAX_LABEL_LENGTH), "")
+            yield from self.compose_buttons()
 
     def on_mount(self) -> None:
         self.query_one(Input).max_length = MAX_LABEL_LENGTH

@@ -71,7 +71,7 @@ def _with_repeats(store: RunStore, run: StoredRun, other: StoredRun) -> tuple[St
         alike = (mine.kind, mine.scenario, mine.tier)
         same = [
             one
-            for one in reversed(store.labelled(mine.label))
+            for one in reversed(store.runs_with_label(mine.label))
             if (one.manifest.kind, one.manifest.scenario, one.manifest.tier) == alike and one.manifest.complete
         ]
     elif mine.group and mine.group != theirs.group:
@@ -84,8 +84,8 @@ def _with_repeats(store: RunStore, run: StoredRun, other: StoredRun) -> tuple[St
 def save_report(store: RunStore, runs: Sequence[StoredRun], comparison: RunComparison | None = None) -> Path:
     """Write a report of the runs, or of their comparison, and return its path. May raise `ResultsError`."""
     # imported here, so that only reports wait for it
-    from confman_tui.results.reports.writing import HTML, comparison_page, save, write_report
+    from confman_tui.results.reports.writing import HTML, render_comparison, save_report_text, write_report
 
     if comparison is not None:
-        return save(comparison_page([comparison]), store, runs, HTML, None)
+        return save_report_text(render_comparison([comparison]), store, runs, HTML, None)
     return write_report(store, runs, HTML)

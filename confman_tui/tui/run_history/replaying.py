@@ -16,7 +16,7 @@ from confman_tui.core.errors import EXIT_INTERRUPTED, EXIT_OK
 _TERMINATE_TIMEOUT_S = 2.0
 
 
-def command(run_id: str, output_dir: Path) -> list[str]:
+def replay_command(run_id: str, output_dir: Path) -> list[str]:
     """Return the command that replays this run. A replay needs no API key, and gets none (`child_environment`)."""
     return [sys.executable, "-P", "-m", "confman_tui", "replay", run_id, "--output-dir", str(output_dir)]
 

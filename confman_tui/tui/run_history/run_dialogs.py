@@ -17,7 +17,7 @@ from textual.events import Resize
 from textual.widgets import Static
 
 from confman_tui.clients.node_names import short_names
-from confman_tui.results.monitoring_text import watch_headline
+from confman_tui.results.monitoring_text import monitoring_headline_text
 from confman_tui.results.store import listing
 from confman_tui.results.store.loader import OpenedRun
 from confman_tui.results.store.manifest import Manifest
@@ -54,7 +54,7 @@ class SavedRunActions:
     replay: Callable[[StoredRun], None]
 
 
-class OpenedDialog(Dialog[None]):
+class SavedRunDialog(Dialog[None]):
     """Mixin that adds the report and replay keys. List it as the last base, since Textual styles by the first base."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
@@ -75,7 +75,7 @@ class OpenedDialog(Dialog[None]):
         self.run_actions.replay(self.saved_run.stored)
 
 
-class OpenedScenario(DetailsDialog, OpenedDialog):
+class OpenedScenario(DetailsDialog, SavedRunDialog):
     """The dialog of a saved scenario: its timeline, graphs and metrics."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
@@ -89,10 +89,10 @@ class OpenedScenario(DetailsDialog, OpenedDialog):
         super().__init__(scenario_row_of(run), names, renderer)
         self.saved_run, self.run_actions = run, actions
         self._window = TimeWindow()
-        self.course: GraphData | None = None
+        self.graph_data: GraphData | None = None
         """None until loaded."""
         self._stop = Stop()
-        self._timeline = ClusterTimeline(self._window, writes=manifest.kind != "watch", id="kept-timeline")
+        self._timeline = ClusterTimeline(self._window, show_writes=manifest.kind != "watch", id="kept-timeline")
         self._graphs = (
             ThroughputGraph(renderer, empty_text="reading …", id="kept-throughput"),
             LatencyGraph(renderer, empty_text="reading …", id="kept-latency"),
@@ -128,13 +128,13 @@ class OpenedScenario(DetailsDialog, OpenedDialog):
 
     def content_version(self) -> object:
         """Return a value that changes when the graph data has loaded, so that the dialog is filled again."""
-        return self.course is None
+        return self.graph_data is None
 
     def columns(self) -> tuple[list[Block], list[Block]]:
         """Return the blocks of text and tables for the dialog's (left, right) columns."""
         stored = self.saved_run.stored
         if self.saved_run.result is None:
-            return [text_block((f"No results: {listing.state_of(stored.manifest)}", "warn"))], [
+            return [text_block((f"No results: {listing.run_state_text(stored.manifest)}", "warn"))], [
                 listing.run_details_table(stored)
             ]
         left, right = super().columns()
@@ -144,8 +144,8 @@ class OpenedScenario(DetailsDialog, OpenedDialog):
         found = await on_thread(
             lambda: load_graph_data(self.saved_run.stored, self.saved_run.result, self._stop), "saved run"
         )
-        self.course = found
-        if (health := found.history.assessments.latest) is not None:
+        self.graph_data = found
+        if (health := found.history.health_store.latest) is not None:
             self._names = display_names(found.history.nodes, health)
         if found.span is not None:
             self._window.fit(self.saved_run.stored.manifest.scenario, *found.span)
@@ -154,14 +154,14 @@ class OpenedScenario(DetailsDialog, OpenedDialog):
 
     def _show_problems(self) -> None:
         problems = list(self.saved_run.problems)
-        if self.course is not None and self.course.problem:
-            problems.append(self.course.problem)
+        if self.graph_data is not None and self.graph_data.problem:
+            problems.append(self.graph_data.problem)
         head = self.query_one("#kept-head", Static)
         head.display = bool(problems)
         head.update(Content("\n").join(Content.assemble((f"▲ {clean(one, 400)}", self.look.warn)) for one in problems))
 
     def _draw_graphs(self) -> None:
-        found = self.course
+        found = self.graph_data
         shown = found is not None and found.span is not None
         for pane in (self._timeline, self.query_one("#kept-graphs")):
             pane.display = found is None or shown
@@ -169,7 +169,7 @@ class OpenedScenario(DetailsDialog, OpenedDialog):
             return
         axis = self._window.axis(found.span[1])
         self._timeline.show(axis, found.history)
-        for stream_graph, is_there in zip(self._stream_graphs, found.history.streaming, strict=True):
+        for stream_graph, is_there in zip(self._stream_graphs, found.history.has_watchers_and_leases, strict=True):
             stream_graph.display = is_there
         for graph in (*self._graphs, *self._stream_graphs):
             graph.show(graph.builder_for(axis, found.history, dict(self._names)))
@@ -184,10 +184,10 @@ class SavedWatchDialog(OpenedScenario):
 
     def show(self) -> None:
         stored = self.saved_run.stored
-        account = self.course.history.account if self.course is not None else RunTimeline()
-        text, manifest = listing.state_of(stored.manifest), stored.manifest
+        account = self.graph_data.history.account if self.graph_data is not None else RunTimeline()
+        text, manifest = listing.run_state_text(stored.manifest), stored.manifest
         if (view := account.watched.view) is not None:
-            text += f" · {watch_headline(account.watched, manifest.ended or view.at)}"
+            text += f" · {monitoring_headline_text(account.watched, manifest.ended or view.at)}"
         record = account.watched.health
         members = members_table(record.latest, "Members at the end") if record.latest is not None else NO_TABLE
         self.write("verdict", text_block((text, "plain")), members, findings_history_table(record))
@@ -195,29 +195,29 @@ class SavedWatchDialog(OpenedScenario):
         self.write("rest", listing.run_details_table(stored))
 
 
-class OpenedDrill(RoundsDialog, OpenedDialog):
+class SavedDrillDialog(RoundsDialog, SavedRunDialog):
     def __init__(self, run: OpenedRun, renderer: ChartRenderer, actions: SavedRunActions) -> None:
         assert run.drill is not None
-        state = initial_state_of(run)
+        state = initial_ui_state(run)
         state.drill_rounds, state.drill_ended = run.drill.rounds, run.drill
         super().__init__(state, renderer)
         self.saved_run, self.run_actions = run, actions
 
 
-class OpenedSeries(SeriesDialog, OpenedDialog):
+class SavedSeriesDialog(SeriesDialog, SavedRunDialog):
     def __init__(self, run: OpenedRun, renderer: ChartRenderer, actions: SavedRunActions) -> None:
         assert run.series is not None
-        state = initial_state_of(run)
+        state = initial_ui_state(run)
         state.series = run.series
         super().__init__(state, renderer)
         self.saved_run, self.run_actions = run, actions
 
 
-def dialog_for(run: OpenedRun, renderer: ChartRenderer, actions: SavedRunActions) -> OpenedDialog:
+def dialog_for(run: OpenedRun, renderer: ChartRenderer, actions: SavedRunActions) -> SavedRunDialog:
     if run.drill is not None:
-        return OpenedDrill(run, renderer, actions)
+        return SavedDrillDialog(run, renderer, actions)
     if run.series is not None:
-        return OpenedSeries(run, renderer, actions)
+        return SavedSeriesDialog(run, renderer, actions)
     return (SavedWatchDialog if run.stored.manifest.kind == "watch" else OpenedScenario)(run, renderer, actions)
 
 
@@ -227,7 +227,7 @@ def dialog_title(run: Manifest) -> str:
     return clean(f"{run.scenario or run.kind} · {when}{label}", 100)
 
 
-def initial_state_of(run: OpenedRun) -> UiState:
+def initial_ui_state(run: OpenedRun) -> UiState:
     state = initial_state(CATALOGUE)
     state.names = {node: clean(name, 40) for node, name in short_names(run.stored.manifest.cluster.nodes).items()}
     return state

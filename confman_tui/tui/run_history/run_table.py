@@ -15,7 +15,14 @@ from textual.message import Message
 from textual.widgets import DataTable
 
 from confman_tui.tui.colours import ThemeStyles
-from confman_tui.tui.run_history.listing import MARK_WIDTH, RunColumn, RunMarker, RunRow, SortOrder, columns_for
+from confman_tui.tui.run_history.listing import (
+    MARKER_COLUMN_WIDTH,
+    RunColumn,
+    RunMarker,
+    RunRow,
+    SortOrder,
+    columns_for,
+)
 
 CHUNK_ROWS = 60
 """Rows added at a time: Textual measures every cell of a new row, which takes a second for two thousand rows."""
@@ -53,13 +60,13 @@ class RunTable(DataTable[Text]):
         """Set while the table is rebuilt: Textual scrolls and moves the cursor then."""
 
     @property
-    def at_cursor(self) -> RunRow | None:
+    def run_at_cursor(self) -> RunRow | None:
         return (
             self._all_rows[self.cursor_row] if 0 <= self.cursor_row < min(self.row_count, len(self._all_rows)) else None
         )
 
     @property
-    def shown(self) -> Sequence[RunRow]:
+    def listed_rows(self) -> Sequence[RunRow]:
         return self._all_rows
 
     def show(
@@ -69,14 +76,14 @@ class RunTable(DataTable[Text]):
         order: SortOrder,
         cursor_id: str | None,
         *,
-        follow_far: bool = False,
+        load_to_cursor: bool = False,
     ) -> None:
         """Show these rows, with the cursor on the run ``cursor_id``. If that run is beyond the first `CHUNK_ROWS` rows,
-        the cursor moves there only with ``follow_far``."""
+        the cursor moves there only with ``load_to_cursor``."""
         self._all_rows, self._marked, self._order = rows, marked_ids, order
-        self._rebuild(cursor_id, follow_far=follow_far)
+        self._rebuild(cursor_id, load_to_cursor=load_to_cursor)
 
-    def mark(self, marked_ids: Sequence[str]) -> None:
+    def set_marked(self, marked_ids: Sequence[str]) -> None:
         before, self._marked = set(self._marked), marked_ids
         look = self._theme_styles
         for id_ in before ^ set(marked_ids):
@@ -124,24 +131,24 @@ class RunTable(DataTable[Text]):
         return ThemeStyles(self.app.current_theme.dark)
 
     def _cursor_run_id(self) -> str | None:
-        row = self.at_cursor
+        row = self.run_at_cursor
         return row.id if row is not None else None
 
-    def _rebuild(self, cursor_id: str | None, *, follow_far: bool = True) -> None:
+    def _rebuild(self, cursor_id: str | None, *, load_to_cursor: bool = True) -> None:
         if not self.is_attached or not self.size.width:
             return
         self._columns = columns_for(self._row_width, self._all_rows)
         self._clearing = True
         self.clear(columns=True)
         self._clearing = False
-        self.add_column(Text(""), width=MARK_WIDTH, key="mark")
+        self.add_column(Text(""), width=MARKER_COLUMN_WIDTH, key="mark")
         for column, width in self._columns:
             self.add_column(self._header_text(column, width), width=width + 1, key=column.title)
         self._add_chunk()
         place = next((at for at, row in enumerate(self._all_rows) if row.id == cursor_id), 0)
         if place < self.row_count:
             self.move_cursor(row=place)
-        elif follow_far:
+        elif load_to_cursor:
             self.run_worker(self._load_and_move_to(place), group="place", exclusive=True, exit_on_error=False)
 
     def _header_text(self, column: RunColumn, width: int) -> Text:
@@ -149,7 +156,7 @@ class RunTable(DataTable[Text]):
         if column.title == self._order.title:
             arrow = _SORT_ARROW_BY_REVERSE[self._order.reverse]
             title = f"{title}{arrow}" if cell_len(title) < width else f"{title[: width - 1]}{arrow}"
-        return Text(title.ljust(width) if column.left else title.rjust(width))
+        return Text(title.ljust(width) if column.left_aligned else title.rjust(width))
 
     def _preload_near(self, row: int) -> None:
         if not self._clearing and self.row_count < len(self._all_rows) and row + _PRELOAD_ROWS >= self.row_count:
@@ -166,32 +173,32 @@ class RunTable(DataTable[Text]):
         return Text.assemble(mark, (row.marker.value, marker_style(row.marker, theme)), end="")
 
     def _row_cells(self, row: RunRow, theme: ThemeStyles) -> list[Text]:
-        plain = theme.text if row.manifest is not None and row.marker is not RunMarker.PART else theme.dim
+        plain = theme.text if row.manifest is not None and row.marker is not RunMarker.INCOMPLETE else theme.dim
         cells = []
         for column, width in self._columns:
-            text = column.text(row, width)
+            text = column.cell_text(row, width)
             pad = " " * max(width - cell_len(text), 0)
             style = _highlight_style(column.title, row, theme) or plain
-            cells.append(Text(text + pad if column.left else pad + text, style, end=""))
+            cells.append(Text(text + pad if column.left_aligned else pad + text, style, end=""))
         return cells
 
 
 def marker_style(marker: RunMarker, theme: ThemeStyles) -> str:
     colours = {
-        RunMarker.GOOD: theme.good,
-        RunMarker.BROKEN: f"bold {theme.alarm}",
-        RunMarker.DOUBTFUL: f"bold {theme.warn}",
+        RunMarker.PASSED: theme.good,
+        RunMarker.FAILED: f"bold {theme.alarm}",
+        RunMarker.WARNING: f"bold {theme.warn}",
         RunMarker.STOPPED: theme.warn,
         RunMarker.OVER_LIMIT: theme.dim,
-        RunMarker.PART: theme.dim,
+        RunMarker.INCOMPLETE: theme.dim,
         RunMarker.DAMAGED: f"bold {theme.alarm}",
-        RunMarker.NEWER: f"bold {theme.warn}",
+        RunMarker.NEWER_VERSION: f"bold {theme.warn}",
     }
     return colours[marker]
 
 
 def _highlight_style(column: str, row: RunRow, theme: ThemeStyles) -> str:
-    if column == "verdict" and row.marker is not RunMarker.GOOD:
+    if column == "verdict" and row.marker is not RunMarker.PASSED:
         return marker_style(row.marker, theme)
     metrics = row.manifest.figures if row.manifest is not None else None
     if metrics is not None and ((column == "failed" and metrics.failed) or (column == "lost" and metrics.lost)):

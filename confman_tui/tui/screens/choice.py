@@ -21,12 +21,14 @@ class ChoiceDialog(Dialog[Choice], Generic[Choice]):
 
     BINDINGS: ClassVar[list[BindingType]] = [Binding("q", "dismiss_dialog", "Close", show=False)]
 
-    def __init__(self, title: str, about: str, choices: tuple[tuple[str, Choice], ...], present: int = 0) -> None:
+    def __init__(
+        self, title: str, description: str, choices: tuple[tuple[str, Choice], ...], initial_index: int = 0
+    ) -> None:
         super().__init__()
         self._title = title
-        self._description = about
+        self._description = description
         self._choices = choices
-        self._initial_index = present
+        self._initial_index = initial_index
 
     def compose(self) -> ComposeResult:
         with Box(self._title, "↑ ↓ enter · esc"):

@@ -23,12 +23,14 @@ class ConfirmDialog(Dialog[bool]):
         Binding("q", "answer_q", "Yes when quitting", show=False),
     ]
 
-    def __init__(self, title: str, facts: tuple[str, ...], warning: str, yes: str, *, q_is_yes: bool = False) -> None:
+    def __init__(
+        self, title: str, lines: tuple[str, ...], warning: str, yes_label: str, *, q_is_yes: bool = False
+    ) -> None:
         super().__init__()
         self._title = title
-        self._message_lines = facts
+        self._message_lines = lines
         self._warning = warning
-        self._confirm_label = yes
+        self._confirm_label = yes_label
         self._q_is_yes = q_is_yes
 
     def compose(self) -> ComposeResult:

@@ -14,7 +14,7 @@ from textual.message import Message
 
 from confman_tui.tui.charts.axis import TimeAxis, TimeWindow
 from confman_tui.tui.charts.renderer_client import ChartRenderer
-from confman_tui.tui.charts.vitals import VITALS
+from confman_tui.tui.charts.vitals import HEALTH_METRICS
 from confman_tui.tui.keys import hints
 from confman_tui.tui.keys.hints import KeyHint
 from confman_tui.tui.keys.table import shown_key
@@ -51,7 +51,7 @@ from confman_tui.tui.widgets.threshold_row import ThresholdRow
 
 TABLE_SHARE = (0.57, 76, 124)
 """Width of the table beside the log: its share of the terminal, and its minimum and maximum in cells."""
-OFFLINE_TIMELINE_HEIGHT = 32
+MIN_HEIGHT_FOR_OFFLINE_TIMELINE = 32
 _OFFLINE_ACTIONS = ("demo", "retry", "stop", "quit")
 
 
@@ -68,18 +68,18 @@ class Dashboard(ScreenUnderDialogs[None]):
     class LayoutChanged(Message):
         """The plan changed, or a dialog closed: panes need the current frame."""
 
-    def __init__(self, window: TimeWindow, renderer: ChartRenderer, state: UiState, start_keys: str) -> None:
+    def __init__(self, window: TimeWindow, renderer: ChartRenderer, state: UiState, scenario_keys: str) -> None:
         super().__init__()
         self._scenario_count = len(state.rows)
         self._unsupported: tuple[str, ...] = ()
         self._read_only = state.watched is not None
         self.header = Header(id="header")
         self.cards = NodeCards(id="cards")
-        self.timeline = ClusterTimeline(window, writes=not self._read_only, id="timeline")
+        self.timeline = ClusterTimeline(window, show_writes=not self._read_only, id="timeline")
         self.members = MembersPane(id="members")
         self.threshold_row = ThresholdRow(id="thresholds")
         self.last_run = LastRun(id="last-run")
-        empty, more = short_menu(state, start_keys), long_menu(state)
+        empty, more = short_menu(state, scenario_keys), long_menu(state)
         if state.replayed:
             empty, more = "no request yet", ""
         self.throughput = ThroughputGraph(renderer, empty_text=empty, long_text=more, id="throughput")
@@ -92,16 +92,16 @@ class Dashboard(ScreenUnderDialogs[None]):
         self._has_watchers_and_leases = (False, False)
         self.table = ScenarioTable(id="table")
         self.log_pane = EventLogPane(id="log")
-        self.running_row = RunningRow(start_keys, id="running")
+        self.running_row = RunningRow(scenario_keys, id="running")
         self.last_event = LastEvent(id="last-event")
         self.offline = offline.OfflinePanel(id="offline")
-        self.keys = KeyBar(id="keys")
+        self.key_bar = KeyBar(id="keys")
         self.histogram = LiveHistogram(renderer, empty_text="no request yet", id="histogram")
         self.elections = ElectionsPane(id="elections")
-        self.vitals = tuple(VitalGraph(renderer, vital) for vital in VITALS) if self._read_only else ()
+        self.health_graphs = tuple(VitalGraph(renderer, vital) for vital in HEALTH_METRICS) if self._read_only else ()
         self._reported_vitals: tuple[VitalGraph, ...] = ()
         self._member_rows = 0
-        self._time_graphs = (*self.vitals, self.throughput, self.latency, self.heartbeats, *self._stream_graphs)
+        self._time_graphs = (*self.health_graphs, self.throughput, self.latency, self.heartbeats, *self._stream_graphs)
         self._graphs = Container(*self._time_graphs, self.histogram, id="graphs")
         self._table_and_log = Container(self.table, self.log_pane, id="bottom")
         self.plan: Plan | None = None
@@ -129,7 +129,7 @@ class Dashboard(ScreenUnderDialogs[None]):
         yield self.offline
         yield self.running_row
         yield self.last_event
-        yield self.keys
+        yield self.key_bar
 
     def on_mount(self) -> None:
         self.lay_out(force=True)
@@ -176,9 +176,9 @@ class Dashboard(ScreenUnderDialogs[None]):
         """Whether the terminal is so small that it shows either the scenario table or the graphs."""
         return self.plan is not None and self.plan.graph_count > 0 and not self.plan.table and not self._read_only
 
-    def selected(self, state: UiState) -> Row | None:
+    def selected_row(self, state: UiState) -> Row | None:
         if self.table.display and self._table_and_log.display:
-            return self.table.selected
+            return self.table.selected_row
         return running_or_last_row(state) if self.running_row.display else None
 
     def switch_graph(self) -> None:
@@ -232,9 +232,9 @@ class Dashboard(ScreenUnderDialogs[None]):
             self.members: layout.cards if self._member_rows else 0,
             self.timeline: layout.timeline,
             self.elections: layout.elections,
-            self.running_row: layout.running,
+            self.running_row: layout.running_row,
             self.last_event: layout.last_event,
-            self.keys: layout.keys,
+            self.key_bar: layout.key_bar,
         }
         for pane, height in rows.items():
             pane.display = height > 0
@@ -243,7 +243,9 @@ class Dashboard(ScreenUnderDialogs[None]):
         self.cards.styles.grid_rows = f"{layout.card_lines}" if layout.card_lines else None
         self.timeline.set_class(layout.framed, "framed")
         # The panel with the attempts and their errors needs the rows more than empty lanes do.
-        self.timeline.display = layout.timeline > 0 and not (away and self.app.size.height < OFFLINE_TIMELINE_HEIGHT)
+        self.timeline.display = layout.timeline > 0 and not (
+            away and self.app.size.height < MIN_HEIGHT_FOR_OFFLINE_TIMELINE
+        )
         self._graphs.display = layout.graph_count > 0 and not away
         self.threshold_row.display = layout.thresholds > 0 and not away
         # in a small terminal the running row shows it
@@ -257,8 +259,8 @@ class Dashboard(ScreenUnderDialogs[None]):
         # Toasts may cover old data on the left of lanes and graphs, but not the present, nor the log's line with the
         # same text.
         self.set_class(self._graphs.display or self._table_and_log.display, "notes-left")
-        self.set_class(layout.graphs_beside, "notes-narrow")
-        under = layout.keys + layout.last_event + layout.running
+        self.set_class(layout.graphs_side_by_side, "notes-narrow")
+        under = layout.key_bar + layout.last_event + layout.running_row
         if self._table_and_log.display:
             under += max(layout.table, layout.log) if beside else layout.table + layout.log
         for rack in self.query("ToastRack"):
@@ -270,12 +272,12 @@ class Dashboard(ScreenUnderDialogs[None]):
         self.table.styles.width = max(low, min(high, int(width * share))) if beside else width
         self.table.styles.height = layout.table
         self.log_pane.styles.height = layout.log
-        self.running_row.display = layout.running > 0 and not away
+        self.running_row.display = layout.running_row > 0 and not away
         self.running_row.lists_scenarios = not (self._graphs.display and self.throughput.display)
         self.offline.display = away
 
     def _place_graphs(self, layout: Plan, page: tuple[TimeGraph, ...]) -> None:
-        self._graphs.set_class(layout.graphs_beside, "beside")
+        self._graphs.set_class(layout.graphs_side_by_side, "beside")
         self._graphs.set_class(len(page) > 2, "grid")
         for time_graph in self._time_graphs:
             time_graph.display = time_graph in page
@@ -288,23 +290,29 @@ class Dashboard(ScreenUnderDialogs[None]):
     def show(self, frame: Frame, live: Frame, key_hints: tuple[KeyHint, ...]) -> None:
         """Pass ``frame`` to the visible text panes; header and offline panel get ``live``, the never-frozen frame."""
         nodes, away = live.history.nodes, offline.is_offline(frame.state)
-        drills, run_is_over = frame.state.drill_row.started is not None, frame.state.last is not None
+        drills, run_is_over = frame.state.drill_row.start_event is not None, frame.state.last_result is not None
         thresholds = bool(frame.state.thresholds)
         reads, metrics = live.history.reads.has_reads, live.history.metrics.has_activity
         if self._read_only and (health := frame.state.health) is not None:
             self._member_rows = len(health.members)
             self._reported_vitals = tuple(
-                one for one in self.vitals if one in self._reported_vitals or one.vital.reported(health)
+                one for one in self.health_graphs if one in self._reported_vitals or one.vital.is_reported(health)
             )
         self._scenario_count = len(frame.state.supported_rows)
         if frame.state.unsupported != self._unsupported and not frame.state.replayed:
             self._unsupported = frame.state.unsupported
-            keys = self.running_row.start_keys = hints.scenario_keys_text(frame.state.keymap, self._unsupported)
+            keys = self.running_row.scenario_keys = hints.scenario_keys_text(frame.state.keymap, self._unsupported)
             self.throughput.idle_texts = short_menu(frame.state, keys), long_menu(frame.state)
         contents = (self._member_rows, self._reported_vitals, self._scenario_count)
         shape = (nodes, away, drills, run_is_over, thresholds, reads, metrics, *contents)
-        if frame.history.streaming != self._has_watchers_and_leases:  # show their graph without a key press
-            self._has_watchers_and_leases, self._chosen_page, self._layout_inputs = frame.history.streaming, None, None
+        if (
+            frame.history.has_watchers_and_leases != self._has_watchers_and_leases
+        ):  # show their graph without a key press
+            self._has_watchers_and_leases, self._chosen_page, self._layout_inputs = (
+                frame.history.has_watchers_and_leases,
+                None,
+                None,
+            )
         if shape != self._layout_inputs:
             self._layout_inputs = shape
             self._shown_nodes, self._is_offline, self._has_drill_row = nodes, away, drills
@@ -313,7 +321,7 @@ class Dashboard(ScreenUnderDialogs[None]):
             self.lay_out(force=True)
         assert self.plan is not None
         self.header.show(live)
-        self.keys.show(key_hints)
+        self.key_bar.show(key_hints)
         if self.cards.display:
             self.cards.show(frame, nodes, self.plan.card_style)
         if self.members.display:
@@ -349,7 +357,7 @@ class Dashboard(ScreenUnderDialogs[None]):
 
     def show_histogram(self, frame: Frame) -> None:
         if self._graphs.display and self.histogram.display:
-            self.histogram.show_of(frame.state)
+            self.histogram.show_latest_run(frame.state)
 
     def visible_graphs(self) -> Iterator[TimeGraph]:
         if self._graphs.display:

@@ -23,7 +23,7 @@ from confman_tui.results.tables import run_tables as tables
 from confman_tui.results.tables.election_text import incidents_table
 from confman_tui.results.tables.model import Table
 from confman_tui.results.tables.operations import live_operations_table, operations_table
-from confman_tui.results.tables.sentences import comparison_line, generator_bound_line
+from confman_tui.results.tables.result_notes import comparison_line, generator_bound_line
 from confman_tui.results.timeline.run_timeline import incidents_of
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.election_card import card
@@ -77,22 +77,22 @@ class DetailsDialog(ResultDialog):
         if result is None:
             used = GeneratorUseTotals()
             if row.sample is not None:
-                used.add(row.sample, row.generator)
+                used.add(row.sample, row.generator_sample)
             generator = tables.resource_usage_table(used.summary(), name, "Generator, last second")
             generator = replace(generator, heading=(), rows=[one[:2] for one in generator.rows])
-            failed = tables.failures_table(row.failed, row.error_texts, row.requests)
+            failed = tables.failures_table(row.failures_by_cause, row.error_texts, row.requests)
             operations = live_operations_table(
                 row.sample if row.scenario.workload.keys or row.scenario.workload.name else None
             )
             return [_live_counts_table(row), operations, thresholds, generator], [
                 failed,
-                tables.requests_per_node_table(row.per_node, name),
+                tables.requests_per_node_table(row.requests_per_node, name),
             ]
         outcome = result.outcome
-        left: list[Block] = [operations_table(result), tables.run_table(result), thresholds]
+        left: list[Block] = [operations_table(result), tables.run_overview_table(result), thresholds]
         left += [
             tables.latency_table(result),
-            tables.first_seconds_table(result),
+            tables.warmup_comparison_table(result),
             tables.repeat_statistics_table(result),
         ]
         left += [text_block((comparison_line(result), "plain")), tables.verification_table(result.verification, name)]

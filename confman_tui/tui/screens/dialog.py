@@ -29,10 +29,10 @@ class DialogHost(Protocol):
 class Box(VerticalScroll):
     """A dialog's frame and content. Scrolls as a whole, buttons included, even while a field has the focus."""
 
-    def __init__(self, title: str = "", keys: str = "", *, wide: bool = False, id: str | None = None) -> None:
+    def __init__(self, title: str = "", key_hints: str = "", *, wide: bool = False, id: str | None = None) -> None:
         super().__init__(id=id, classes="box wide" if wide else "box")
         self.border_title = Content(clean(title, 70))
-        self.border_subtitle = Content(keys)
+        self.border_subtitle = Content(key_hints)
 
 
 class Dialog(ModalScreen[Result]):

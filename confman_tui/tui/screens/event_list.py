@@ -14,7 +14,7 @@ from textual.widgets import Static
 from confman_tui.tui.screens.dialog import Box, Dialog
 from confman_tui.tui.state.event_log import Topic, next_topic
 from confman_tui.tui.state.ui_state import UiState
-from confman_tui.tui.widgets.log_pane import lines_of
+from confman_tui.tui.widgets.log_pane import entry_or_card_lines
 
 MAX_EVENTS = 300
 """Showing more events would slow the TUI."""
@@ -66,6 +66,8 @@ class EventsDialog(Dialog[None]):
         entries = self._state.log.newest_first(self._topic)[:MAX_EVENTS]
         now, names = self._clock(), self._state.names
         lines = [
-            line for one in entries for line in lines_of(one, width, self.look, names, room=MAX_INDENTED_ROWS, now=now)
+            line
+            for one in entries
+            for line in entry_or_card_lines(one, width, self.look, names, pane_height=MAX_INDENTED_ROWS, now=now)
         ]
         text.update(Content("\n").join(lines) if lines else Content.assemble(("nothing yet", self.look.dim)))

@@ -11,7 +11,7 @@ from textual.content import Content
 from textual.widgets import Static
 
 from confman_tui.history.finding import Finding
-from confman_tui.results.tables.evidence import axis_lines
+from confman_tui.results.tables.evidence import evidence_chart_lines
 from confman_tui.results.tables.findings import findings_table
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.colours import ThemeStyles
@@ -25,7 +25,7 @@ def finding_blocks(findings: Sequence[Finding], title: str = "Checks") -> list[B
 
 def _evidence_lines(finding: Finding, width: int, look: ThemeStyles) -> list[Content]:
     notes = text_block(*((note, "plain") for note in finding.evidence.notes), title=f"Evidence: {finding.check}")
-    axis = axis_lines(finding.evidence, width)
+    axis = evidence_chart_lines(finding.evidence, width)
     return [
         *table_lines(notes, width, look),
         *(Content.assemble((text, look.alarm if bad else look.text)) for text, bad in axis),

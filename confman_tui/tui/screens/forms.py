@@ -21,23 +21,23 @@ _ROLLING_RESTART_DESCRIPTION = (
 )
 
 
-class AskDialog(Dialog[Result]):
+class FormDialog(Dialog[Result]):
     """A form: a dialog with a text, validated fields and two buttons."""
 
-    YES = "start"
-    NO = "cancel"
+    SUBMIT_LABEL = "start"
+    CANCEL_LABEL = "cancel"
 
-    def field(self, name: str, value: str, hint: str, placeholder: str = "") -> ComposeResult:
+    def compose_field(self, name: str, value: str, hint: str, placeholder: str = "") -> ComposeResult:
         with Horizontal(classes="field"):
             yield Label(name)
             yield Input(value, placeholder, id=name, compact=True, select_on_focus=True)
             yield Label(hint, classes="hint")
 
-    def buttons(self) -> ComposeResult:
+    def compose_buttons(self) -> ComposeResult:
         yield Static("", id="wrong", markup=False)
         with Container(classes="buttons"):
-            yield Button(f"enter  {self.YES}", id="yes", variant="primary", compact=True)
-            yield Button(f"esc  {self.NO}", id="no", compact=True)
+            yield Button(f"enter  {self.SUBMIT_LABEL}", id="yes", variant="primary", compact=True)
+            yield Button(f"esc  {self.CANCEL_LABEL}", id="no", compact=True)
 
     def read_form(self) -> Result:
         """Return the dialog's result, or raise ValueError with a sentence for the user."""
@@ -64,15 +64,15 @@ class AskDialog(Dialog[Result]):
         self.dismiss(wanted)
 
 
-class DrillDialog(AskDialog[tuple[str, int]]):
+class DrillDialog(FormDialog[tuple[str, int]]):
     """The form that starts an election drill; its result is (fault kind, number of rounds)."""
 
-    YES = "start the drill"
+    SUBMIT_LABEL = "start the drill"
 
-    def __init__(self, kinds: tuple[str, ...], present: str, rounds: int) -> None:
+    def __init__(self, fault_kinds: tuple[str, ...], initial_kind: str, rounds: int) -> None:
         super().__init__()
-        self._kinds = kinds
-        self._initial_kind = present
+        self._kinds = fault_kinds
+        self._initial_kind = initial_kind
         self._rounds = rounds
 
     def compose(self) -> ComposeResult:
@@ -80,8 +80,8 @@ class DrillDialog(AskDialog[tuple[str, int]]):
             yield Static(id="about", markup=False)
             width = max(map(len, self._kinds), default=0)
             yield OptionList(*(Option(Content(f"{kind:<{width}}  {FAULT_DESCRIPTIONS[kind]}")) for kind in self._kinds))
-            yield from self.field("rounds", str(self._rounds), "1 to 1000")
-            yield from self.buttons()
+            yield from self.compose_field("rounds", str(self._rounds), "1 to 1000")
+            yield from self.compose_buttons()
 
     def on_mount(self) -> None:
         faults = self.query_one(OptionList)
@@ -102,15 +102,15 @@ class DrillDialog(AskDialog[tuple[str, int]]):
         return kind, from_fields({"rounds": self.query_one("#rounds", Input).value}).rounds
 
 
-class SweepDialog(AskDialog[tuple[int, ...]]):
+class SweepDialog(FormDialog[tuple[int, ...]]):
     """The form for the key counts at which a sweep measures."""
 
-    YES = "start the sweep"
+    SUBMIT_LABEL = "start the sweep"
 
-    def __init__(self, sizes: tuple[int, ...], seeded_text: str) -> None:
+    def __init__(self, sizes: tuple[int, ...], seeded_keys_note: str) -> None:
         super().__init__()
         self._sizes = sizes
-        self._seeded_text = seeded_text
+        self._seeded_text = seeded_keys_note
 
     def compose(self) -> ComposeResult:
         with Box("key-count sweep", "enter · esc"):
@@ -118,8 +118,8 @@ class SweepDialog(AskDialog[tuple[int, ...]]):
                 "Reads and writes are measured at each of these key counts on the cluster." + self._seeded_text,
                 markup=False,
             )
-            yield from self.field("entries", ", ".join(map(str, self._sizes)), "ascending, with commas")
-            yield from self.buttons()
+            yield from self.compose_field("entries", ", ".join(map(str, self._sizes)), "ascending, with commas")
+            yield from self.compose_buttons()
 
     def on_mount(self) -> None:
         self.query_one(Input).focus()

@@ -57,7 +57,7 @@ _PANE_KEYS = (
 
 
 TWO_COLUMN_WIDTH = 110
-KEY_INDENT, MEANING_INDENT = 11, 26
+KEY_INDENT, GLOSSARY_INDENT = 11, 26
 
 
 class HelpDialog(Dialog[None]):
@@ -98,22 +98,22 @@ class HelpDialog(Dialog[None]):
         for action in self._table.actions:
             if action.section != section:
                 section = action.section
-                columns.heading(section)
-            columns.entry(self._shown_key(action.id), action.help, self.look.strong)
+                columns.add_heading(section)
+            columns.add_entry(self._shown_key(action.id), action.help, self.look.strong)
         return columns.lines
 
     def _glossary_lines(self, width: int) -> list[Content]:
-        columns = _Columns(self.look, width, MEANING_INDENT if width >= 56 else 16)
-        columns.heading("Metrics")
+        columns = _Columns(self.look, width, GLOSSARY_INDENT if width >= 56 else 16)
+        columns.add_heading("Metrics")
         for name, meaning in _METRIC_HELP:
-            columns.entry(name, meaning, self.look.strong)
+            columns.add_entry(name, meaning, self.look.strong)
         if "zoom_in" in self._table.by_id:
-            columns.heading("In the panes")
+            columns.add_heading("In the panes")
             for keys, meaning in _PANE_KEYS:
-                columns.entry(keys, meaning, self.look.strong)
-        columns.heading("Nodes")
+                columns.add_entry(keys, meaning, self.look.strong)
+        columns.add_heading("Nodes")
         for state, meaning in STATE_HELP.items():
-            columns.entry(f"{STATE_GLYPHS[state]} {STATE_TEXT[state]}", meaning, self.look.state(state))
+            columns.add_entry(f"{STATE_GLYPHS[state]} {STATE_TEXT[state]}", meaning, self.look.state(state))
         return columns.lines
 
 
@@ -126,12 +126,12 @@ class _Columns:
         self._indent = indent
         self.lines: list[Content] = []
 
-    def heading(self, text: str) -> None:
+    def add_heading(self, text: str) -> None:
         if self.lines:
             self.lines.append(Content(""))
         self.lines.append(Content.assemble((text, f"bold {self._look.accent}")))
 
-    def entry(self, left: str, right: str, style: str) -> None:
+    def add_entry(self, left: str, right: str, style: str) -> None:
         indent = self._indent
         if cell_len(left) + 3 > indent:
             self.lines.append(Content.assemble("  ", (left, style)))

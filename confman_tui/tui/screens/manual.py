@@ -15,7 +15,7 @@ from confman_tui import docs
 from confman_tui.core import signals
 from confman_tui.core.errors import EXIT_INTERRUPTED, EXIT_OK
 from confman_tui.tui.screens.choice import ChoiceDialog
-from confman_tui.tui.textual_hacks import CrashKeepingApp, ScreenUnderDialogs
+from confman_tui.tui.textual_hacks import CrashRecordingApp, ScreenUnderDialogs
 
 MIN_WIDTH_FOR_CONTENTS = 140
 """In a terminal at least this wide, the table of contents is shown when the manual opens."""
@@ -108,7 +108,7 @@ class ManualScreen(ScreenUnderDialogs[None], ModalScreen[None]):
             self.app.exit(EXIT_OK)
 
 
-class ManualApp(CrashKeepingApp):
+class ManualApp(CrashRecordingApp):
     """The manual without a dashboard."""
 
     CSS_PATH = Path(__file__).parents[1] / "styles" / "dialogs.tcss"

@@ -8,7 +8,7 @@ from textual.widgets import Input
 from confman_tui.session.events import ConfigurationChanged
 from confman_tui.settings import Settings, from_fields
 from confman_tui.tui.screens.dialog import Box
-from confman_tui.tui.screens.forms import AskDialog
+from confman_tui.tui.screens.forms import FormDialog
 
 
 def _number_text(value: float | None) -> str:
@@ -22,15 +22,15 @@ def _exact_size_text(size: int) -> str:
     return f"{size}B"
 
 
-class OverridesDialog(AskDialog[Settings]):
+class OverridesDialog(FormDialog[Settings]):
     """The form for the next runs' settings. Each field accepts what its flag accepts; empty means the default."""
 
-    YES = "apply"
-    NO = "cancel"
+    SUBMIT_LABEL = "apply"
+    CANCEL_LABEL = "cancel"
 
-    def __init__(self, present: ConfigurationChanged) -> None:
+    def __init__(self, config: ConfigurationChanged) -> None:
         super().__init__()
-        self._current_config = present
+        self._current_config = config
 
     def compose(self) -> ComposeResult:
         present = self._current_config
@@ -38,15 +38,19 @@ class OverridesDialog(AskDialog[Settings]):
         rate = ", ".join(map(str, present.rate_steps)) or _number_text(present.rate)
         payload = ", ".join(map(_exact_size_text, present.payload_steps)) or _exact_size_text(present.payload_bytes)
         with Box("settings of the next runs", "tab · enter · esc"):
-            yield from self.field("users", users, "1, 10, 50: a series", "per scenario")
-            yield from self.field("rate", rate, "req/s; 100, 200: a series", "closed loop")
-            yield from self.field("duration", _number_text(present.duration_s), "such as 30 or 2m", "per scenario")
-            yield from self.field("payload", payload, "10, 1KB, 1MB: a series", "1KB")
-            yield from self.field("warmup", _number_text(present.warmup_s), "seconds, not measured", "0")
-            yield from self.field("repeat", str(present.repeat), "runs of each scenario", "1")
-            yield from self.field("routing", present.routing or "", "round-robin, pinned", "healthy")
-            yield from self.field("keepalive", _number_text(present.keepalive_s), "round-robin timeout, s", "40")
-            yield from self.buttons()
+            yield from self.compose_field("users", users, "1, 10, 50: a series", "per scenario")
+            yield from self.compose_field("rate", rate, "req/s; 100, 200: a series", "closed loop")
+            yield from self.compose_field(
+                "duration", _number_text(present.duration_s), "such as 30 or 2m", "per scenario"
+            )
+            yield from self.compose_field("payload", payload, "10, 1KB, 1MB: a series", "1KB")
+            yield from self.compose_field("warmup", _number_text(present.warmup_s), "seconds, not measured", "0")
+            yield from self.compose_field("repeat", str(present.repeat), "runs of each scenario", "1")
+            yield from self.compose_field("routing", present.routing or "", "round-robin, pinned", "healthy")
+            yield from self.compose_field(
+                "keepalive", _number_text(present.keepalive_s), "round-robin timeout, s", "40"
+            )
+            yield from self.compose_buttons()
 
     def on_mount(self) -> None:
         self.query_one("#users").focus()

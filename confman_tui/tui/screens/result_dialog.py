@@ -19,7 +19,7 @@ from confman_tui.tui.screens.dialog import Box, Dialog
 from confman_tui.tui.text import clean, wrap
 from confman_tui.tui.widgets.graphs.graph import ResultGraph
 
-BESIDE_WIDTH, LOW_HEIGHT = 104, 32
+SIDE_BY_SIDE_WIDTH, LOW_HEIGHT = 104, 32
 """From this terminal width on, the dialog has two columns; below this terminal height, graphs get fewer rows."""
 _MAX_WRAPPED_LINES = 12
 
@@ -48,7 +48,7 @@ class ResultDialog(Dialog[None]):
         self.set_interval(0.5, self._update_if_changed)
 
     def on_resize(self, event: Resize) -> None:
-        self.set_class(event.size.width >= BESIDE_WIDTH, "beside")
+        self.set_class(event.size.width >= SIDE_BY_SIDE_WIDTH, "beside")
         self.set_class(event.size.height < LOW_HEIGHT, "low")
         self.call_after_refresh(self._update_if_changed)
 

@@ -15,7 +15,7 @@ from confman_tui.results.graphs.of_series import series_graphs
 from confman_tui.results.tables.model import Table
 from confman_tui.results.tables.series_table import (
     insignificant_change_lines,
-    series_metric_texts,
+    series_headline_texts,
     steps_table,
     stopped_early_text,
 )
@@ -76,7 +76,7 @@ class SeriesDialog(ResultDialog):
         elif found is not None:
             self.write("verdict", text_block(sentence(series) if series.points else (found.cut_short, "warn")))
         elif done < wanted and not series.stopped_early:
-            so_far = "; ".join(series_metric_texts(series))
+            so_far = "; ".join(series_headline_texts(series))
             self.write("verdict", text_block((so_far, "plain"), (f"{done} of {wanted} steps done", "warn")))
         else:
             self.write(

@@ -8,13 +8,13 @@ from confman_tui.tui.screens.choice import ChoiceDialog
 
 
 class TierDialog(ChoiceDialog[str]):
-    def __init__(self, present: str) -> None:
+    def __init__(self, current_tier: str) -> None:
         names = list(TIERS)
         super().__init__(
             "tier",
             "Another tier's data is seeded after the present one's has been removed.",
-            tuple((_tier_label(tier, present), tier.name) for tier in TIERS.values()),
-            names.index(present) if present in names else 0,
+            tuple((_tier_label(tier, current_tier), tier.name) for tier in TIERS.values()),
+            names.index(current_tier) if current_tier in names else 0,
         )
 
 

@@ -13,7 +13,7 @@ class Batch:
 
     names: tuple[str, ...] = ()
     results: tuple[ScenarioResult, ...] = ()
-    over: bool = False
+    finished: bool = False
     """Whether the session has become idle since the batch began."""
 
     def with_result(self, result: ScenarioResult) -> Batch:

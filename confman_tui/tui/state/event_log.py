@@ -42,16 +42,16 @@ class LogLine(EventLine):
     step_of: str | None = None
     """Set if the line is a step that an election's summary card also shows: the base URL of the lost node, or an empty
     string if the step is not about one node. None for all other lines."""
-    fact: FactObserved | None = None
+    source_event: FactObserved | None = None
     """The source event of a line about a node, to reword the line once the member's name is known."""
 
     @property
-    def shown_at(self) -> int:
+    def time_centiseconds(self) -> int:
         """The epoch time in hundredths of a second, as displayed; the sort key of lines."""
         return round(self.at * 1000) // 10
 
     @property
-    def plain(self) -> str:
+    def plain_text(self) -> str:
         return f"{numbers.time_of_day(self.at)} {self.glyph} {self.text}"
 
 
@@ -67,7 +67,7 @@ class EventLog:
         if line.election is not None:
             self._drop_outdated_election_lines(line.election.origin)
         place = len(self.lines)
-        while place and self.lines[place - 1].shown_at > line.shown_at:
+        while place and self.lines[place - 1].time_centiseconds > line.time_centiseconds:
             place -= 1
         if place == len(self.lines):
             self.lines.append(line)
@@ -87,8 +87,8 @@ class EventLog:
 
     def rename_nodes(self, names: Mapping[str, str]) -> None:
         for place, line in enumerate(list(self.lines)):
-            if line.fact is not None:
-                self.lines[place] = describe(line.fact, names, (), line.at) or line
+            if line.source_event is not None:
+                self.lines[place] = describe(line.source_event, names, (), line.at) or line
         self.revision += 1
 
     def copy(self) -> EventLog:
@@ -162,23 +162,25 @@ def next_topic(topic: Topic | None) -> Topic | None:
 def election_line(election: Election, names: Mapping[str, str], *, ongoing: bool = False) -> LogLine:
     at = election.origin + election_duration_s(election)
     text = election_text(election, names, ongoing=ongoing)
-    return LogLine(at, "◔", text, Topic.CLUSTER, event_text.election_level(election), election, ongoing)
+    return LogLine(at, "◔", text, Topic.CLUSTER, event_text.election_log_level(election), election, ongoing)
 
 
 def describe(event: Event, names: Mapping[str, str], known: Collection[float], now: float) -> LogLine | None:
     """Return the event's log line, if any. ``known`` holds the start times of the elections that are already logged."""
     if isinstance(event, ElectionMeasured):
         return election_line(event.election, names)
-    line = event_text.line_of(event, lambda node: name_of(node, names), known, now)
+    line = event_text.log_line_of(event, lambda node: name_of(node, names), known, now)
     if line is None:
         return None
     way_out = "; 'remove leftovers' deletes them" if isinstance(event, LeftoversFound) else ""
     fact = event if isinstance(event, FactObserved) else None
     text = clean(line.text) + way_out
-    return LogLine(line.at, line.glyph, text, line.topic, line.level, step_of=_election_step_node(event), fact=fact)
+    return LogLine(
+        line.at, line.glyph, text, line.topic, line.level, step_of=_election_step_node(event), source_event=fact
+    )
 
 
-def deferred_text(event: RunDeferred | DeferredRunDropped, stop_key: str = "") -> str:
+def deferred_run_message(event: RunDeferred | DeferredRunDropped, stop_key: str = "") -> str:
     text = clean(event_text.deferred_run_text(event))
     if not stop_key or isinstance(event, DeferredRunDropped) or event.after:
         return text

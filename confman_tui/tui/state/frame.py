@@ -26,6 +26,6 @@ class Frame:
     now: float
     events_behind: int | None = None
     """Events that have arrived since the view was frozen; None while it is live."""
-    screen_lag_s: float = 0.0
-    closing_since: float | None = None
+    tui_lag_s: float = 0.0
+    quit_started_at: float | None = None
     replay: ReplayPosition | None = None

@@ -23,7 +23,7 @@ LIVE_HISTOGRAM_S = 15
 
 
 class RowStatus(StrEnum):
-    NEVER = "never"
+    NOT_RUN = "never"
     QUEUED = "queued"
     RUNNING = "running"
     DONE = "done"
@@ -33,15 +33,15 @@ class RowStatus(StrEnum):
 @dataclass(slots=True)
 class Row:
     scenario: Scenario
-    status: RowStatus = RowStatus.NEVER
-    started: ScenarioStarted | None = None
+    status: RowStatus = RowStatus.NOT_RUN
+    start_event: ScenarioStarted | None = None
     sample: SecondSample | None = None
-    generator: GeneratorSample | None = None
+    generator_sample: GeneratorSample | None = None
     requests: int = 0
-    failed: Counter[Cause] = field(default_factory=Counter)
+    failures_by_cause: Counter[Cause] = field(default_factory=Counter)
     error_texts: Counter[str] = field(default_factory=Counter)
-    per_node: Counter[str] = field(default_factory=Counter)
-    max_us: int | None = None
+    requests_per_node: Counter[str] = field(default_factory=Counter)
+    max_latency_us: int | None = None
     recent_latencies: deque[LatencyBuckets] = field(default_factory=lambda: deque(maxlen=LIVE_HISTOGRAM_S))
     result: ScenarioResult | None = None
     verdict: Verdict | None = None
@@ -53,15 +53,15 @@ class Row:
 
     def start(self, event: ScenarioStarted) -> None:
         self.status = RowStatus.RUNNING
-        self.started = event
+        self.start_event = event
         self.sample = None
-        self.generator = None
+        self.generator_sample = None
         self.result = self.verdict = None
         self.requests = 0
-        self.failed = Counter()
+        self.failures_by_cause = Counter()
         self.error_texts = Counter()
-        self.per_node = Counter()
-        self.max_us = None
+        self.requests_per_node = Counter()
+        self.max_latency_us = None
         self.recent_latencies.clear()
         self.rate = event.rate
         self.limit = None
@@ -70,12 +70,12 @@ class Row:
     def add(self, sample: SecondSample) -> None:
         self.sample = sample
         self.requests += sample.ok + sample.failures
-        self.failed.update(sample.failed)
+        self.failures_by_cause.update(sample.failed)
         self.error_texts.update(sample.error_texts)
-        self.per_node.update(sample.per_node)
+        self.requests_per_node.update(sample.per_node)
         self.recent_latencies.append(LatencyBuckets(sample.latencies))
         if sample.max_us is not None:
-            self.max_us = max(self.max_us or 0, sample.max_us)
+            self.max_latency_us = max(self.max_latency_us or 0, sample.max_us)
 
     def end(self, result: ScenarioResult) -> None:
         self.status = RowStatus.STOPPED if result.outcome.stopped_early else RowStatus.DONE
@@ -89,15 +89,15 @@ class Row:
     def copy(self) -> Row:
         return replace(
             self,
-            failed=Counter(self.failed),
+            failures_by_cause=Counter(self.failures_by_cause),
             error_texts=Counter(self.error_texts),
-            per_node=Counter(self.per_node),
+            requests_per_node=Counter(self.requests_per_node),
             recent_latencies=deque(self.recent_latencies, maxlen=LIVE_HISTOGRAM_S),
         )
 
     @property
     def failures(self) -> int:
-        return self.result.outcome.failures if self.result else sum(self.failed.values())
+        return self.result.outcome.failures if self.result else sum(self.failures_by_cause.values())
 
 
 def workload_row(started: ScenarioStarted, key: str) -> Row:

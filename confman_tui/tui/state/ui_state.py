@@ -65,11 +65,11 @@ class UiState:
     running_scenario: str | None = None
     rate: float | None = None
     """The present run's target rate in requests per second; None: closed loop, or no run."""
-    queue: list[str] = field(default_factory=list)
+    queued_scenarios: list[str] = field(default_factory=list)
     deferred: RunDeferred | None = None
     """A requested run that waits until the session is idle."""
     sample: SecondSample | None = None
-    generator: GeneratorSample | None = None
+    generator_sample: GeneratorSample | None = None
     limit: GeneratorBound | None = None
     """Since when and why the load generator limits the run; None if it doesn't."""
     open_downtime: WriteWindow | None = None
@@ -87,10 +87,10 @@ class UiState:
     drill_rounds: tuple[DrillRound, ...] = ()
     drill_ended: DrillEnded | None = None
     """The last drill's verdict; None while one runs."""
-    ended: dict[str, ScenarioResult | DrillEnded | RunSeries] = field(default_factory=dict)
+    results_by_name: dict[str, ScenarioResult | DrillEnded | RunSeries] = field(default_factory=dict)
     """The latest result of each scenario, drill and series, by name."""
     batch: Batch = field(default_factory=Batch)
-    last: ScenarioResult | None = None
+    last_result: ScenarioResult | None = None
     """The last run's result, until something new runs."""
     thresholds: tuple[ThresholdResult, ...] = ()
     series: RunSeries | None = None
@@ -99,16 +99,16 @@ class UiState:
     log: EventLog = field(default_factory=EventLog)
     cluster_found: bool = False
     exit_reasons: ExitReasons = field(default_factory=ExitReasons)
-    events: int = 0
+    event_count: int = 0
     """The number of events so far, without periodic status updates; shows how far a frozen view is behind."""
 
     @property
     def exit_code(self) -> int:
-        return self.exit_reasons.code if self.cluster_found else self.exit_reasons.code_with(EXIT_NO_CLUSTER)
+        return self.exit_reasons.exit_code if self.cluster_found else self.exit_reasons.exit_code_with(EXIT_NO_CLUSTER)
 
     @property
     def pending_scenarios(self) -> tuple[str, ...]:
-        return (*self.queue, *(self.deferred.names if self.deferred is not None else ()))
+        return (*self.queued_scenarios, *(self.deferred.names if self.deferred is not None else ()))
 
     @property
     def searching_capacity(self) -> bool:
@@ -146,25 +146,29 @@ class UiState:
 
     @property
     def supported_rows(self) -> tuple[Row, ...]:
-        return tuple(row for name, row in self.rows.items() if name not in self.unsupported or row.started is not None)
+        return tuple(
+            row for name, row in self.rows.items() if name not in self.unsupported or row.start_event is not None
+        )
 
     @property
     def shown_rows(self) -> tuple[Row, ...]:
-        drills = (self.drill_row,) if self.drill_row.started is not None else ()
+        drills = (self.drill_row,) if self.drill_row.start_event is not None else ()
         return (*self.supported_rows, *drills)
 
     @property
-    def last_span(self) -> tuple[float, float] | None:
+    def last_run_span(self) -> tuple[float, float] | None:
         """The last run's (start, end) times, warm-up included."""
-        if self.last is None:
+        if self.last_result is None:
             return None
-        row = self.row(self.last.catalogue_name)
-        began = row.started.at if row is not None and row.started is not None else self.last.outcome.started
-        return began, self.last.outcome.ended
+        row = self.row(self.last_result.catalogue_name)
+        began = (
+            row.start_event.at if row is not None and row.start_event is not None else self.last_result.outcome.started
+        )
+        return began, self.last_result.outcome.ended
 
     @property
     def last_drill(self) -> DrillEnded | None:
-        return self.drill_ended if self.last is not None and self.last.name == DRILL.name else None
+        return self.drill_ended if self.last_result is not None and self.last_result.name == DRILL.name else None
 
     @property
     def ack_rate(self) -> int:
@@ -180,7 +184,7 @@ class UiState:
             rows={name: row.copy() for name, row in self.rows.items()},
             drill_row=self.drill_row.copy(),
             names=dict(self.names),
-            queue=list(self.queue),
+            queued_scenarios=list(self.queued_scenarios),
             last_fault=dict(self.last_fault),
             crashed_nodes=dict(self.crashed_nodes),
             log=self.log.copy(),

@@ -52,7 +52,7 @@ MAX_ELECTIONS = 500
 
 
 def queue_scenarios(state: UiState, names: Sequence[str]) -> None:
-    state.queue = [name for name in names if name in state.rows]
+    state.queued_scenarios = [name for name in names if name in state.rows]
     state.batch = Batch(tuple(names))
     _mark_queued(state, names)
 
@@ -64,24 +64,24 @@ def _mark_queued(state: UiState, names: Sequence[str]) -> None:
             row.status = RowStatus.QUEUED
 
 
-def note_ended(state: UiState, name: str, ended: ScenarioResult | DrillEnded | RunSeries) -> None:
+def store_result(state: UiState, name: str, ended: ScenarioResult | DrillEnded | RunSeries) -> None:
     """Store a run's result, replacing an earlier result of the same name."""
-    state.ended.pop(name, None)
-    state.ended[name] = ended
+    state.results_by_name.pop(name, None)
+    state.results_by_name[name] = ended
 
 
 def _unmark_queued(state: UiState, names: Sequence[str]) -> None:
     for name in names:
         row = state.rows.get(name)
         if row is not None and row.status is RowStatus.QUEUED:
-            row.status = RowStatus.DONE if row.result else RowStatus.NEVER
+            row.status = RowStatus.DONE if row.result else RowStatus.NOT_RUN
 
 
 def apply(state: UiState, event: Event, now: float) -> bool:
     """Apply ``event`` to ``state``. Return True if it needs an immediate redraw, False for a routine update."""
     match event:
         case ClusterChanged(news) | ElectionMeasured(news) if state.watched is not None:
-            state.watched.take(news)
+            state.watched.add(news)
     if isinstance(event, ClusterChanged):
         state.view = event.view
         state.loop_lag_s = event.loop_lag_s
@@ -114,7 +114,7 @@ def apply(state: UiState, event: Event, now: float) -> bool:
     if isinstance(event, StreamsSampled | MetricsScraped):
         return False  # the history keeps it
     if isinstance(event, GeneratorWatched):
-        state.generator = event.sample
+        state.generator_sample = event.sample
         return False
     if isinstance(event, ThresholdsChanged) and not event.broken:
         _apply_run_event(state, event)
@@ -126,13 +126,13 @@ def apply(state: UiState, event: Event, now: float) -> bool:
     line = describe(event, state.names, {election.origin for election in state.elections}, now)
     if line is not None:
         state.log.add(line)
-    state.events += 1
+    state.event_count += 1
     _apply_event(state, event)
     return not isinstance(event, SampleRecorded)
 
 
 def _apply_event(state: UiState, event: Event) -> None:
-    state.exit_reasons.take(event)
+    state.exit_reasons.add_from_event(event)
     match event:
         case PhaseChanged():
             _change_phase(state, event)
@@ -160,16 +160,16 @@ def _apply_event(state: UiState, event: Event) -> None:
         case DrillEnded():
             state.drill_rounds, state.drill_ended = event.rounds, event
             state.verification = event.verification or state.verification
-            note_ended(state, DRILL.name, event)
+            store_result(state, DRILL.name, event)
         case SeriesStepEnded(series):
             state.series = series
         case SeriesEnded(series):
             state.series = series
             for name in series.scenarios:
-                state.ended.pop(name, None)  # its last step
-            note_ended(state, series.title, series)
+                state.results_by_name.pop(name, None)  # its last step
+            store_result(state, series.title, series)
             # the last trial of a search is usually one that failed
-            if series.capacity is not None and (at := series.capacity.best_trial) is not None:
+            if series.capacity is not None and (at := series.capacity.best_trial_index) is not None:
                 best = series.points[at].results[0]
                 state.thresholds = best.thresholds
                 if (row := state.row(best.catalogue_name)) is not None:
@@ -189,10 +189,10 @@ def _add_late_writes(state: UiState, name: str, keys: Sequence[BrokenKey]) -> No
         if row.result is not None and row.result.name == name:
             result = result_with_phantoms(row.result, keys)
             row.end(result)
-            if state.last is not None and state.last.name == name:
-                state.last, state.thresholds = result, row.thresholds
-            if result.catalogue_name in state.ended and name != DRILL.name:
-                note_ended(state, result.catalogue_name, result)
+            if state.last_result is not None and state.last_result.name == name:
+                state.last_result, state.thresholds = result, row.thresholds
+            if result.catalogue_name in state.results_by_name and name != DRILL.name:
+                store_result(state, result.catalogue_name, result)
 
 
 def _apply_run_event(state: UiState, event: Event) -> None:
@@ -200,12 +200,12 @@ def _apply_run_event(state: UiState, event: Event) -> None:
         case ScenarioStarted(name):
             state.running_scenario = name
             state.rate = event.rate
-            state.last = None
-            if state.batch.over:
+            state.last_result = None
+            if state.batch.finished:
                 state.batch = Batch()
             state.thresholds = ()
-            if name in state.queue:
-                state.queue.remove(name)
+            if name in state.queued_scenarios:
+                state.queued_scenarios.remove(name)
             if (row := state.row(name)) is None:
                 row = state.rows[name] = workload_row(
                     event, state.keymap.get("workload", WORKLOAD_HOTKEY).split(",")[0]
@@ -216,7 +216,7 @@ def _apply_run_event(state: UiState, event: Event) -> None:
             _mark_queued(state, event.names)
         case DeferredRunDropped(names):
             state.deferred = None
-            _unmark_queued(state, [name for name in names if name not in state.queue])
+            _unmark_queued(state, [name for name in names if name not in state.queued_scenarios])
         case RateChanged(name, _, rate):
             state.rate = rate
             if (row := state.row(name)) is not None:
@@ -226,7 +226,7 @@ def _apply_run_event(state: UiState, event: Event) -> None:
             state.limit = event.limit
             if (row := state.row(name)) is not None:
                 row.add(sample)
-                row.generator = event.generator
+                row.generator_sample = event.generator
         case ThresholdsChanged(name, thresholds=thresholds):
             state.thresholds = thresholds
             if (row := state.row(name)) is not None:
@@ -238,9 +238,9 @@ def _apply_run_event(state: UiState, event: Event) -> None:
             state.running_scenario = state.rate = None
             state.sample = None
             state.limit = None
-            state.last, state.thresholds = result, result.thresholds
+            state.last_result, state.thresholds = result, result.thresholds
             state.batch = state.batch.with_result(result)
-            note_ended(state, result.catalogue_name, result)
+            store_result(state, result.catalogue_name, result)
             if (row := state.row(result.catalogue_name)) is not None:
                 row.end(result)
         case _:
@@ -260,8 +260,8 @@ def _change_phase(state: UiState, event: PhaseChanged) -> None:
     if event.phase is Phase.DRILL and state.drill_ended is not None:
         state.drill_rounds, state.drill_ended = (), None
     if event.phase in (Phase.IDLE, Phase.OFFLINE, Phase.CLOSED):
-        _unmark_queued(state, state.queue)
-        state.queue, state.batch = [], replace(state.batch, over=True)
+        _unmark_queued(state, state.queued_scenarios)
+        state.queued_scenarios, state.batch = [], replace(state.batch, finished=True)
         state.running_scenario = state.rate = None
         waiting, state.deferred = state.deferred, None
         if waiting is not None and event.phase is Phase.IDLE:

@@ -26,9 +26,11 @@ class WindowFitter:
             case ScenarioStarted() | FaultCaused() | FactObserved(fact=Fact(kind=FactKind.LEADER_LOST)):
                 if self._window.fitted:
                     self._window.go_live()
-            case PhaseChanged(phase=Phase.IDLE) if (last := state.last) is not None and last is not self.last_fitted:
+            case PhaseChanged(phase=Phase.IDLE) if (
+                last := state.last_result
+            ) is not None and last is not self.last_fitted:
                 self.last_fitted = last
-                if (span := state.last_span) is not None:
+                if (span := state.last_run_span) is not None:
                     self._window.fit(last.name, *span)
             case _:
                 pass

@@ -22,7 +22,7 @@ def metrics_line(history: MetricsHistory, node: str, now: float, width: int, loo
         return None
     if latest.detail:
         return Content.assemble((fit(f"no metrics: {clean(latest.detail, 80)}", width), look.dim))
-    until = history.known_until(node)
+    until = history.last_span_end(node)
     if until is None or now - until > MAX_SCRAPE_AGE_S:
         return None
     parts = []

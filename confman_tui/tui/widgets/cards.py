@@ -58,15 +58,15 @@ class NodeCard(Lines):
     def __init__(self, node: str, *, id: str | None = None) -> None:
         super().__init__(id=id)
         self.node = node
-        self.style_name = CardStyle.FULL
+        self.card_style = CardStyle.FULL
         self._frame: Frame | None = None
         self._title: Content | None = None
         self._border_color = ""
 
     def show(self, frame: Frame, style: CardStyle) -> None:
         self._frame = frame
-        if style is not self.style_name or not self.classes:
-            self.style_name = style
+        if style is not self.card_style or not self.classes:
+            self.card_style = style
             self.set_class(style is CardStyle.FULL, "full")
         if style is CardStyle.FULL:
             self._update_border(frame)
@@ -113,10 +113,10 @@ class NodeCard(Lines):
         if frame is None:
             return ()
         view = self._node_view(frame)
-        if self.style_name is CardStyle.FULL:
+        if self.card_style is CardStyle.FULL:
             return self._full_card_lines(frame, view, width, height, look)
         color = f"bold {look.state(view.state)}"
-        if self.style_name is CardStyle.CHIP:
+        if self.card_style is CardStyle.CHIP:
             glyph, word = STATE_GLYPHS[view.state], STATE_TEXT[view.state]
             name = name_of(self.node, frame.state.names)
             return (line(width, [Part(f"{glyph} {name}", color), Part(word, look.state(view.state), 1)], gap=" "),)
@@ -235,7 +235,7 @@ def _ping_text(view: NodeView) -> str:
 
 def _cpu_text(frame: Frame, node: str) -> str:
     """Return the node process's CPU use in per cent of a core; empty if it is remote or unknown."""
-    watched = frame.state.generator
+    watched = frame.state.generator_sample
     cpu = watched.node_cpu.get(node) if watched is not None else None
     return f"cpu {numbers.per_cent(cpu)}" if cpu is not None else ""
 

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from textual.content import Content
 
 from confman_tui.tui.colours import ThemeStyles
-from confman_tui.tui.election_card import election_duration_s, one_line
+from confman_tui.tui.election_card import election_duration_s, one_line_card
 from confman_tui.tui.keys.table import shown_key
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.widgets.lines import FrameLines
@@ -36,8 +36,10 @@ class ElectionsPane(FrameLines):
         lines = []
         if state.ongoing_election is not None:
             whole_s = max(whole_s, frame.now - state.ongoing_election.origin)
-            lines.append(one_line(state.ongoing_election, state.names, width, look, full_bar_s=whole_s, now=frame.now))
-        lines += [one_line(election, state.names, width, look, full_bar_s=whole_s) for election in done]
+            lines.append(
+                one_line_card(state.ongoing_election, state.names, width, look, full_bar_s=whole_s, now=frame.now)
+            )
+        lines += [one_line_card(election, state.names, width, look, full_bar_s=whole_s) for election in done]
         if not lines:
             kill, drill = (shown_key(action, state.keymap) for action in ("kill", "drill"))
             way = (

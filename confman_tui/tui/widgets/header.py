@@ -24,22 +24,24 @@ class Header(FrameLines):
         name = Part("confman-tui", f"bold {look.accent}", 1)
         if frame.replay is not None:
             name = header_parts.replay_badge(frame.replay, look)
-        own = header_parts.generator(frame, look) if state.watched is None else []
+        own = header_parts.generator_status(frame, look) if state.watched is None else []
         health = _health_parts(state.health, look)
         first = line(
-            width, [name, *health, *header_parts.cluster(state, look), *header_parts.polling_interval(state, look)], own
+            width,
+            [name, *health, *header_parts.cluster_summary(state, look), *header_parts.polling_interval(state, look)],
+            own,
         )
         right = header_parts.activity(frame, look, width)
         if frame.events_behind is not None:
             behind = "1 event" if frame.events_behind == 1 else f"{frame.events_behind} events"
             frozen = f" ‖ view held · {behind} behind · {shown_key('hold', frame.state.keymap)} resumes "
-            right = [Part(frozen, look.pill(look.warn), 1, f" ‖ held · {behind} behind ")]
-        left = [header_parts.writes_badge(frame, look), header_parts.leadership(state, look)]
+            right = [Part(frozen, look.badge(look.warn), 1, f" ‖ held · {behind} behind ")]
+        left = [header_parts.writes_badge(frame, look), header_parts.leader_status(state, look)]
         if state.watched is not None:
             left = [header_parts.leader_badge(state.watched, frame, look)]
-            right = [header_parts.elections(state.watched, look)]
+            right = [header_parts.election_counts(state.watched, look)]
         if state.health is not None and (blocked := _unavailable_badge(state.health, look)) is not None:
-            left = [blocked, header_parts.leadership(state, look)]
+            left = [blocked, header_parts.leader_status(state, look)]
         if height == 1 and frame.replay is not None:
             left = [name, *left]
         second = line(width, left, right)
@@ -61,6 +63,6 @@ def _unavailable_badge(health: ClusterHealth, look: ThemeStyles) -> Part | None:
     if health.state is not Health.UNAVAILABLE or health.findings[0].kind in (Problem.NO_LEADER, Problem.NO_QUORUM):
         return None
     if (kind := health.findings[0].kind) is not Problem.ALARM:
-        return Part(f" ✕ {kind.replace('_', ' ').upper()} ", look.pill(look.alarm))
+        return Part(f" ✕ {kind.replace('_', ' ').upper()} ", look.badge(look.alarm))
     alarms = ", ".join(health.alarms)
-    return Part(f" ✕ WRITES BLOCKED: {alarms} alarm ", look.pill(look.alarm), 0, f" ✕ {alarms} ", 0)
+    return Part(f" ✕ WRITES BLOCKED: {alarms} alarm ", look.badge(look.alarm), 0, f" ✕ {alarms} ", 0)

@@ -7,7 +7,7 @@ from confman_tui.cluster.states import STATE_TEXT, UNREACHABLE_STATES, ClusterVi
 from confman_tui.cluster.watch_summary import WatchSummary
 from confman_tui.load.metrics.saturation import CPU_LIMIT, GeneratorLimit, exceeded_limit
 from confman_tui.load.run_model import SecondSample
-from confman_tui.results.tables.sentences import read_routing_text
+from confman_tui.results.tables.result_notes import read_routing_text
 from confman_tui.session.events import Phase
 from confman_tui.settings.options.demo import timing_text
 from confman_tui.tui import numbers
@@ -54,21 +54,21 @@ def writes_badge(frame: Frame, look: ThemeStyles) -> Part:
     if state.open_downtime is not None:
         seconds = now - state.open_downtime.start
         lasted = numbers.short_seconds(seconds) if seconds < 60 else numbers.minutes_and_seconds(seconds)
-        return Part(f" ✕ WRITE DOWNTIME {lasted} ", look.pill(look.alarm), 0, f" ✕ DOWNTIME {lasted} ", 4)
+        return Part(f" ✕ WRITE DOWNTIME {lasted} ", look.badge(look.alarm), 0, f" ✕ DOWNTIME {lasted} ", 4)
     if state.running_scenario is not None and (sample := state.sample) is not None and sample.still_stalled:
         users = f"{sample.still_stalled:,} user{'s' * (sample.still_stalled != 1)}"
         lasted = numbers.short_seconds(sample.client_stall_s or 0.0)
-        return Part(f" ▲ client stall {lasted} · {users} ", look.pill(look.warn), 0, f" ▲ stall {lasted} ", 4)
+        return Part(f" ▲ client stall {lasted} · {users} ", look.badge(look.warn), 0, f" ▲ stall {lasted} ", 4)
     if state.last_ack is None or now - state.last_ack > MAX_ACK_AGE_S + 0.5:
         # nothing writes, and a probe would take capacity from the run's reads
-        return _reads_badge(state, look) or Part(" ○ no write traffic ", look.pill(look.dim), 0)
+        return _reads_badge(state, look) or Part(" ○ no write traffic ", look.badge(look.dim), 0)
     if state.view is not None and state.view.leader is None and now - state.last_ack > _MAX_ACK_AGE_WITHOUT_LEADER_S:
         # too short yet to count as write downtime
-        return Part(" ▲ writes wait for a leader ", look.pill(look.warn), 0, " ▲ writes wait ", 4)
+        return Part(" ▲ writes wait for a leader ", look.badge(look.warn), 0, " ▲ writes wait ", 4)
     if state.running_scenario is None:
-        return Part(" ● probe writes succeed ", look.pill(look.good), 0, " ● probe ok ", 4)
+        return Part(" ● probe writes succeed ", look.badge(look.good), 0, " ● probe ok ", 4)
     per_second = f"{numbers.count(state.ack_rate)}/s"
-    return Part(f" ● writes succeed · {per_second} ", look.pill(look.good), 0, f" ● writes {per_second} ", 4)
+    return Part(f" ● writes succeed · {per_second} ", look.badge(look.good), 0, f" ● writes {per_second} ", 4)
 
 
 def _reads_badge(state: UiState, look: ThemeStyles) -> Part | None:
@@ -76,27 +76,27 @@ def _reads_badge(state: UiState, look: ThemeStyles) -> Part | None:
     if sample is None or not (sample.reads_ok or sample.reads_failed):
         return None
     if not sample.reads_ok:
-        return Part(" ✕ ALL READS FAIL ", look.pill(look.alarm), 0)
+        return Part(" ✕ ALL READS FAIL ", look.badge(look.alarm), 0)
     per_second = f"{numbers.rate(sample.reads_ok / max(sample.end - sample.start, 1e-3))}/s"
-    return Part(f" ● reads succeed · {per_second} ", look.pill(look.good), 0, f" ● reads {per_second} ", 4)
+    return Part(f" ● reads succeed · {per_second} ", look.badge(look.good), 0, f" ● reads {per_second} ", 4)
 
 
 def leader_badge(watched: WatchSummary, frame: Frame, look: ThemeStyles) -> Part:
     view, state = watched.view, frame.state
     if view is None:
-        return Part(" ○ polling the nodes ", look.pill(look.dim), 0)
+        return Part(" ○ polling the nodes ", look.badge(look.dim), 0)
     if view.leader is None:
         seconds = numbers.short_seconds(watched.current_leaderless_s(frame.now))
         text = f" ✕ NO LEADER for {seconds} ({no_leader_reason(view, state)}) "
-        return Part(text, look.pill(look.alarm), 0, " ✕ NO LEADER ", 4)
+        return Part(text, look.badge(look.alarm), 0, " ✕ NO LEADER ", 4)
     name = name_of(view.leader, state.names)
     term = "" if view.term is None else f", term {view.term}"
-    return Part(f" ★ {name} leads{term} ", look.pill(look.good), 0, f" ★ {name} leads ", 4)
+    return Part(f" ★ {name} leads{term} ", look.badge(look.good), 0, f" ★ {name} leads ", 4)
 
 
-def elections(watched: WatchSummary, look: ThemeStyles) -> Part:
+def election_counts(watched: WatchSummary, look: ThemeStyles) -> Part:
     """Return the number of elections by cause, and the longest time without a leader."""
-    counts = {cause: count for cause, count in watched.elections.items() if count}
+    counts = {cause: count for cause, count in watched.election_counts.items() if count}
     many = sum(counts.values())
     causes = ", ".join(f"{count} {cause.text}" for cause, count in counts.items())
     if not many:
@@ -106,7 +106,7 @@ def elections(watched: WatchSummary, look: ThemeStyles) -> Part:
     return Part(full_text, look.warn, 1, text)
 
 
-def leadership(state: UiState, look: ThemeStyles) -> Part:
+def leader_status(state: UiState, look: ThemeStyles) -> Part:
     view = state.view
     if view is None:
         return Part("")
@@ -142,15 +142,15 @@ def no_leader_reason(view: ClusterView, state: UiState) -> str:
 def activity(frame: Frame, look: ThemeStyles, width: int) -> list[Part]:
     """Return the present activity, with a progress bar if its end is known, and the key that stops it."""
     state = frame.state
-    if frame.closing_since is not None:
+    if frame.quit_started_at is not None:
         word = _PHASE_LABELS[state.phase] if state.phase is not Phase.IDLE else "stopping"
-        gone = numbers.short_seconds(frame.now - frame.closing_since)
+        gone = numbers.short_seconds(frame.now - frame.quit_started_at)
         return [
             Part(f"quitting: {word} · {gone}", f"bold {look.warn}", 1, "quitting"),
             Part(f"{shown_key('quit', state.keymap)} quits at once", look.dim, 4),
         ]
     row = state.rows.get(state.running_scenario or "")
-    if row is not None and row.started is not None and state.phase in (Phase.RUNNING, Phase.STOPPING):
+    if row is not None and row.start_event is not None and state.phase in (Phase.RUNNING, Phase.STOPPING):
         return _run_progress(frame, look, width)
     word = _PHASE_LABELS[state.phase]
     if state.phase is Phase.DRILL and state.drill_rounds:
@@ -195,16 +195,16 @@ def _next_scenario(state: UiState, look: ThemeStyles) -> list[Part]:
 def _run_progress(frame: Frame, look: ThemeStyles, width: int) -> list[Part]:
     state = frame.state
     row = state.rows[state.running_scenario or ""]
-    assert row.started is not None
-    elapsed, planned = max(0.0, frame.now - row.started.at), row.started.duration_s
+    assert row.start_event is not None
+    elapsed, planned = max(0.0, frame.now - row.start_event.at), row.start_event.duration_s
     parts = [Part(f"▸ {row.scenario.name}", f"bold {look.accent}", 1)]
     if position := state.batch.position(row.scenario.name):
         parts.append(Part(position, look.accent, 2))
-    if elapsed < row.started.warmup_s:
+    if elapsed < row.start_event.warmup_s:
         parts.append(Part("warming up", look.warn, 3))
-        planned = row.started.warmup_s
+        planned = row.start_event.warmup_s
     else:
-        elapsed -= row.started.warmup_s
+        elapsed -= row.start_event.warmup_s
     if planned:
         elapsed = min(elapsed, planned)
         parts.append(Part(numbers.bar(elapsed / planned, 16 if width >= 100 else 8), look.accent, 5))
@@ -221,16 +221,16 @@ def _run_progress(frame: Frame, look: ThemeStyles, width: int) -> list[Part]:
         flight = f", {state.sample.in_flight} in flight" if state.sample and state.sample.in_flight else ""
         parts.append(Part(f"stopping{flight}", f"bold {look.warn}", 2, "stopping"))
     parts += _next_scenario(state, look)
-    if row.started.step:
-        parts.append(Part(clean(row.started.step, 60), look.dim, 6))
-    if text := read_routing_text(row.started.reads):
+    if row.start_event.step:
+        parts.append(Part(clean(row.start_event.step, 60), look.dim, 6))
+    if text := read_routing_text(row.start_event.reads):
         parts.append(Part(text, look.dim, 6))
-    if row.started.runs > 1:
-        parts.append(Part(f"run {row.started.run} of {row.started.runs}", look.dim, 6))
+    if row.start_event.runs > 1:
+        parts.append(Part(f"run {row.start_event.run} of {row.start_event.runs}", look.dim, 6))
     return parts
 
 
-def generator(frame: Frame, look: ThemeStyles) -> list[Part]:
+def generator_status(frame: Frame, look: ThemeStyles) -> list[Part]:
     """Return the load generator's status: ok, busy (overloaded in the last second), or the run's bottleneck."""
     sample: SecondSample | None = frame.state.sample
     limit = frame.state.limit
@@ -240,15 +240,15 @@ def generator(frame: Frame, look: ThemeStyles) -> list[Part]:
         if limit.advice:
             parts.append(Part(f"try {clean(limit.advice, 80)}", f"bold {look.warn}", 8))
         return parts
-    if sample is not None and exceeded_limit(sample, frame.state.generator) is not None:
+    if sample is not None and exceeded_limit(sample, frame.state.generator_sample) is not None:
         return [Part("generator ● busy", look.warn, 4), Part(_short_limit_reason(frame), look.warn, 7)]
-    if frame.screen_lag_s >= TUI_LAG_LIMIT_S:
-        return [Part(f"generator ● ok, TUI lag {frame.screen_lag_s * 1000:.0f} ms", look.warn, 4)]
+    if frame.tui_lag_s >= TUI_LAG_LIMIT_S:
+        return [Part(f"generator ● ok, TUI lag {frame.tui_lag_s * 1000:.0f} ms", look.warn, 4)]
     parts = [Part("load generator ● ok", look.good, 4, "generator ● ok", 7)]
     cpu = _busiest_cpu(sample) if sample is not None else None
     if cpu is not None:
         parts.append(Part(f"cpu {numbers.per_cent(cpu)}", look.dim, 8))
-    lag = max(sample.hub_lag_s if sample is not None else frame.state.loop_lag_s, frame.screen_lag_s)
+    lag = max(sample.hub_lag_s if sample is not None else frame.state.loop_lag_s, frame.tui_lag_s)
     parts.append(Part(f"event-loop lag {lag * 1000:.1f} ms", look.dim, 9))
     if sample is not None:
         oldest = f", oldest {numbers.short_seconds(sample.oldest_in_flight_s)}" if sample.in_flight else ""
@@ -265,7 +265,7 @@ def _short_limit_reason(frame: Frame) -> str:
     sample = frame.state.sample
     if sample is None:
         return ""
-    if exceeded_limit(sample, frame.state.generator) is GeneratorLimit.LAG:
+    if exceeded_limit(sample, frame.state.generator_sample) is GeneratorLimit.LAG:
         return f"event-loop lag {sample.hub_lag_s * 1000:.0f} ms"
     cpu = _busiest_cpu(sample)
     return f"cpu {numbers.per_cent(cpu)}" if cpu > CPU_LIMIT else "no free core"
@@ -285,14 +285,14 @@ def replay_badge(position: ReplayPosition, look: ThemeStyles) -> Part:
     place = f"{numbers.minutes_and_seconds(position.position_s)} of {numbers.minutes_and_seconds(position.length_s)}"
     speed = f"{position.speed:g} ×"
     glyph, word = ("■", "ended") if position.ended else ("‖", f"paused, {speed}") if position.paused else ("▶", speed)
-    return Part(f" {glyph} REPLAY {place} · {word} ", look.pill(look.accent), 0, f" {glyph} REPLAY {place} ", 4)
+    return Part(f" {glyph} REPLAY {place} · {word} ", look.badge(look.accent), 0, f" {glyph} REPLAY {place} ", 4)
 
 
 def _node_count_text(count: int) -> str:
     return "1 node" if count == 1 else f"{count} nodes"
 
 
-def cluster(state: UiState, look: ThemeStyles) -> list[Part]:
+def cluster_summary(state: UiState, look: ThemeStyles) -> list[Part]:
     """Return the cluster, its data, and the settings of the next runs."""
     config = state.config
     if config is None:

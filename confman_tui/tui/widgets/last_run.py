@@ -22,13 +22,14 @@ from confman_tui.tui.widgets.lines import FrameLines
 def batch_parts(state: UiState, look: ThemeStyles) -> list[Part]:
     """Return the overall verdict and metrics of scenarios that were started together; empty until they have ended."""
     batch = state.batch
-    if not (batch.over and batch.results):
+    if not (batch.finished and batch.results):
         return []
     whole = batch.ended_count == len(batch.names)
     found, names, metrics = overall_verdict(batch.results, () if whole else [ExitReason(EXIT_OK, "", STOPPED_EARLY)])
     count = f"all {batch.ended_count}" if whole else f"{batch.ended_count} of {len(batch.names)}"
     head = f"{verdict.mark(found)} {count} scenarios" + ":" * (found.state is not State.PASSED)
-    short = f"{head} {'passed (warnings)' if found.state is State.MARKED and whole else verdict_prefix(found)}"
+    warned = found.state is State.PASSED_WITH_WARNINGS and whole
+    short = f"{head} {'passed (warnings)' if warned else verdict_prefix(found)}"
     parts = [
         Part(clean(f"{head} {verdict_prefix(found, names)}"), verdict.style(found, look), 0, short, HeadlineTopic.OTHER)
     ]
@@ -43,15 +44,15 @@ class LastRun(FrameLines):
 
     def lines_of(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         state = frame.state
-        if state.last is None:
+        if state.last_result is None:
             return ()
         if together := batch_parts(state, look):
             return (line(width, together, gap=" · "),)
-        parts = verdict.parts(state.last_drill or state.last, state.last.name, look)
+        parts = verdict.parts(state.last_drill or state.last_result, state.last_result.name, look)
         series = state.series
         if series is not None and series.capacity is not None and series.points:
-            is_last = series.points[-1].results[0].outcome.started == state.last.outcome.started
+            is_last = series.points[-1].results[0].outcome.started == state.last_result.outcome.started
             parts = verdict.parts(series, "capacity", look) if is_last and not state.searching_capacity else parts
-        span = state.last_span
+        span = state.last_run_span
         when = [Part(f"{format_clock(span[0])} to {format_clock(span[1])}", look.dim, 99)] if span is not None else []
         return (line(width, parts, when, gap=" · "),)

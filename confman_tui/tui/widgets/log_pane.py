@@ -97,7 +97,7 @@ class EventLogPane(Lines, can_focus=True):
         return self.topic
 
     @property
-    def chosen(self) -> LogLine | None:
+    def selected_line(self) -> LogLine | None:
         return self._entries[self.cursor] if self.cursor < len(self._entries) else None
 
     def action_move(self, rows: int) -> None:
@@ -199,34 +199,42 @@ class EventLogPane(Lines, can_focus=True):
     def _entry_rows(
         self, entry: LogLine, width: int, pane_height: int, look: ThemeStyles, max_rows: int = _MAX_ROWS
     ) -> list[Content]:
-        return lines_of(entry, width, look, self._names, room=pane_height, now=self._now, max_rows=max_rows)
+        return entry_or_card_lines(
+            entry, width, look, self._names, pane_height=pane_height, now=self._now, max_rows=max_rows
+        )
 
 
-def lines_of(
+def entry_or_card_lines(
     entry: LogLine,
     width: int,
     look: ThemeStyles,
     names: Mapping[str, str],
     *,
-    room: int,
+    pane_height: int,
     now: float,
     max_rows: int = _MAX_ROWS,
 ) -> list[Content]:
     if entry.election is None:
-        return entry_lines(entry, width, look, room, max_rows, now)
+        return entry_lines(entry, width, look, pane_height, max_rows, now)
     clock = numbers.log_time(entry.election.origin, now, 0)
     head = Content.assemble((clock, look.dim), (f" {entry.glyph} ", f"bold {look.level(entry.level)}"))
     return card(entry.election, names, width, look, head=head, now=now if entry.ongoing else None)
 
 
 def entry_lines(
-    entry: LogLine, width: int, look: ThemeStyles, room: int = 0, max_rows: int = _MAX_ROWS, now: float | None = None
+    entry: LogLine,
+    width: int,
+    look: ThemeStyles,
+    pane_height: int = 0,
+    max_rows: int = _MAX_ROWS,
+    now: float | None = None,
 ) -> list[Content]:
-    """Wrap an entry to ``max_rows`` rows or, if ``room`` is set, in full, with less indent if it exceeds that."""
+    """Wrap an entry to ``max_rows`` rows or, if ``pane_height`` is set, in full, with less indent if it exceeds
+    that."""
     clock = numbers.log_time(entry.at, entry.at if now is None else now, 2 if width >= 34 else 0)
     indent = len(clock) + 3
-    texts = wrap(entry.text, width - indent, _UNLIMITED_ROWS if room else max_rows) or [""]
-    if room and len(texts) > room:
+    texts = wrap(entry.text, width - indent, _UNLIMITED_ROWS if pane_height else max_rows) or [""]
+    if pane_height and len(texts) > pane_height:
         indent, texts = 2, [texts[0], *wrap(entry.text[len(texts[0]) :].strip(), width - 2, _UNLIMITED_ROWS)]
     color = look.level(entry.level)
     rows = [Content.assemble((clock, look.dim), (f" {entry.glyph} ", f"bold {color}"), (texts[0], color))]
@@ -250,7 +258,7 @@ class LastEvent(Lines):
         if newest is not self._line:
             self._line = newest
             # the tooltip has the full text if it does not fit
-            self.tooltip = None if newest is None else Content(newest.plain)
+            self.tooltip = None if newest is None else Content(newest.plain_text)
         self.redraw()
 
     def on_click(self) -> None:

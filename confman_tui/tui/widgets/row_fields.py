@@ -7,13 +7,13 @@ from confman_tui.tui import numbers
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.rows import Row, RowStatus
 from confman_tui.tui.verdict import mark
-from confman_tui.tui.widgets.throughput_change import change_of, format_change
+from confman_tui.tui.widgets.throughput_change import format_change, throughput_change_of
 
 
 def row_fields(frame: Frame, row: Row) -> dict[str, str]:
     """Return the row's formatted values by column title (``req/s``, ``p99``, …); unknown values may be missing."""
-    scenario, started, sample = row.scenario, row.started, row.sample
-    fields = {"users": str(scenario.users), "time": numbers.NOTHING, "failed": ""}
+    scenario, started, sample = row.scenario, row.start_event, row.sample
+    fields = {"users": str(scenario.users), "time": numbers.UNKNOWN_TEXT, "failed": ""}
     if row.status is RowStatus.QUEUED:
         fields["time"] = "queued"
     elif row.status is RowStatus.RUNNING and started is not None:
@@ -42,7 +42,7 @@ def row_fields(frame: Frame, row: Row) -> dict[str, str]:
             fields["p99"] = numbers.milliseconds(sample.p99_us)
             fields["uncorr"] = numbers.milliseconds(sample.uncorrected_p99_us) if row.rate is not None else ""
             fields["waiting"] = numbers.count(sample.not_started) if sample.not_started else ""
-            fields["max"] = numbers.milliseconds(row.max_us)
+            fields["max"] = numbers.milliseconds(row.max_latency_us)
     elif row.result is not None and row.verdict is not None:
         result, outcome = row.result, row.result.outcome
         fields["time"] = f"{mark(row.verdict)} {result.duration_s:.1f} s"
@@ -61,10 +61,10 @@ def row_fields(frame: Frame, row: Row) -> dict[str, str]:
         fields["max"] = numbers.milliseconds(outcome.max_us)
         fields["p99.9"] = numbers.milliseconds(outcome.p999_us)
         fields["requests"] = numbers.count(outcome.requests)
-        if (change := change_of(result)) is not None:
+        if (change := throughput_change_of(result)) is not None:
             fields["change"] = format_change(change)
         verified = result.verification
         if verified is not None:
             known = verified.conclusive or verified.failed
-            fields["lost"] = numbers.count(verified.lost) if known else numbers.NOTHING
+            fields["lost"] = numbers.count(verified.lost) if known else numbers.UNKNOWN_TEXT
     return fields

@@ -18,7 +18,7 @@ from confman_tui.tui.widgets.last_run import batch_parts
 from confman_tui.tui.widgets.lines import FrameLines
 from confman_tui.tui.widgets.row_fields import row_fields
 from confman_tui.tui.widgets.scenario_menu import other_run_menu_entries
-from confman_tui.tui.widgets.throughput_change import change_of, change_style
+from confman_tui.tui.widgets.throughput_change import change_style, throughput_change_of
 
 
 def running_or_last_row(state: UiState) -> Row | None:
@@ -30,9 +30,9 @@ def running_or_last_row(state: UiState) -> Row | None:
 class RunningRow(FrameLines):
     """Two lines with the present or last run's metrics; before the first run, how to start one."""
 
-    def __init__(self, start_keys: str, *, id: str | None = None) -> None:
+    def __init__(self, scenario_keys: str, *, id: str | None = None) -> None:
         super().__init__(id=id)
-        self.start_keys = start_keys
+        self.scenario_keys = scenario_keys
         self.lists_scenarios = True
 
     def lines_of(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
@@ -64,7 +64,7 @@ class RunningRow(FrameLines):
             for title, rank in (("req/s", 0), ("p50", 2), ("p95", 4), ("p99", 1), ("max", 3))
             if title in fields
         ]
-        if metrics and (change := change_of(row.result)) is not None:
+        if metrics and (change := throughput_change_of(row.result)) is not None:
             metrics.insert(1, Part(fields["change"], change_style(change, look), 2))
         if metrics and fields.get("uncorr"):
             metrics.append(Part(f"uncorrected p99 {fields['uncorr']}", look.text, 3, f"uncorr. {fields['uncorr']}"))
@@ -93,7 +93,7 @@ class RunningRow(FrameLines):
             lines[-1].append((key, name))
             used += needed
         if len(lines) > height or used > width:
-            return (line(width, [Part(f"{self.start_keys} start a scenario", look.text)]),)
+            return (line(width, [Part(f"{self.scenario_keys} start a scenario", look.text)]),)
         return [
             Content("  ").join(
                 Content.assemble((key, f"bold {look.accent}"), (f" {name}", look.text)) for key, name in group

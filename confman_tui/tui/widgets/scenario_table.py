@@ -22,7 +22,7 @@ from confman_tui.tui.text import fit
 from confman_tui.tui.verdict import style
 from confman_tui.tui.widgets.lines import Lines
 from confman_tui.tui.widgets.row_fields import row_fields
-from confman_tui.tui.widgets.throughput_change import change_of, change_style
+from confman_tui.tui.widgets.throughput_change import change_style, throughput_change_of
 
 
 @dataclass(frozen=True, slots=True)
@@ -32,13 +32,13 @@ class ScenarioColumn:
     title: str
     width: int
     rank: int
-    left: bool = False
+    left_aligned: bool = False
 
 
 COLUMNS = (
-    ScenarioColumn("scenario", 18, 0, left=True),
+    ScenarioColumn("scenario", 18, 0, left_aligned=True),
     ScenarioColumn("users", 5, 7),
-    ScenarioColumn("time", 11, 1, left=True),
+    ScenarioColumn("time", 11, 1, left_aligned=True),
     ScenarioColumn("keys", 7, 8),
     ScenarioColumn("req/s", 7, 0),
     ScenarioColumn("p50", 6, 4),
@@ -58,9 +58,9 @@ _KEY_COLUMN_WIDTH = 3
 CURSOR = "›"
 
 
-def columns_for(width: int, *, open_loop: bool = False, compared: bool = False) -> tuple[ScenarioColumn, ...]:
+def columns_for(width: int, *, open_loop: bool = False, with_change: bool = False) -> tuple[ScenarioColumn, ...]:
     chosen = list(COLUMNS)
-    for wanted, columns in ((open_loop, OPEN_LOOP_COLUMNS), (compared, CHANGE_COLUMN)):
+    for wanted, columns in ((open_loop, OPEN_LOOP_COLUMNS), (with_change, CHANGE_COLUMN)):
         for before, column in columns.items() if wanted else ():
             chosen.insert(next(place for place, other in enumerate(chosen, 1) if other.title == before), column)
     while chosen and _KEY_COLUMN_WIDTH + sum(column.width + 1 for column in chosen) > width:
@@ -104,7 +104,9 @@ class ScenarioTable(Lines, can_focus=True):
         self._frame = frame
         running = frame.state.running_scenario
         if frame.state.replayed:  # a replay's jump may skip a whole run
-            began = [(row.started.at, row.scenario.name) for row in frame.state.shown_rows if row.started is not None]
+            began = [
+                (row.start_event.at, row.scenario.name) for row in frame.state.shown_rows if row.start_event is not None
+            ]
             running = max(began)[1] if began else None
         # a row chosen by the user stays chosen
         if (
@@ -118,7 +120,7 @@ class ScenarioTable(Lines, can_focus=True):
         rows, key = frame.state.rows.values(), shown_key("details", frame.state.keymap)
         bound = any(row.limit for row in rows)
         reasons = [GENERATOR_BOUND] * bound + [
-            label_of(row.verdict.why) for row in rows if row.verdict and row.verdict.why
+            label_of(row.verdict.main_reason) for row in rows if row.verdict and row.verdict.main_reason
         ]
         hint = f"▲ {reasons[0]}: {key} for details" if reasons else ""
         if hint != (self.border_subtitle or ""):
@@ -130,7 +132,7 @@ class ScenarioTable(Lines, can_focus=True):
         return [row.scenario.name for row in self._frame.state.shown_rows] if self._frame else []
 
     @property
-    def selected(self) -> Row | None:
+    def selected_row(self) -> Row | None:
         rows = self._frame.state.shown_rows if self._frame else ()
         return rows[self.cursor] if self.cursor < len(rows) else None
 
@@ -165,7 +167,7 @@ class ScenarioTable(Lines, can_focus=True):
         columns = columns_for(
             width,
             open_loop=any(row.rate is not None for row in frame.state.rows.values()),
-            compared=any(change_of(row.result) is not None for row in frame.state.rows.values()),
+            with_change=any(throughput_change_of(row.result) is not None for row in frame.state.rows.values()),
         )
         self._gap = "  " if _KEY_COLUMN_WIDTH + sum(column.width + 2 for column in columns) <= width else " "
         titles = ("key", *(column.title for column in columns))
@@ -218,9 +220,9 @@ class ScenarioTable(Lines, can_focus=True):
             f"{CURSOR if at_cursor else ' '}{row.scenario.key}",
             *(fields.get(column.title, "") for column in columns),
         )
-        base = f"bold {look.accent}" if running else (look.text if row.status is not RowStatus.NEVER else look.dim)
+        base = f"bold {look.accent}" if running else (look.text if row.status is not RowStatus.NOT_RUN else look.dim)
         styles = {"failed": f"bold {look.alarm}"} if row.failures else {}
-        if (change := change_of(row.result)) is not None:
+        if (change := throughput_change_of(row.result)) is not None:
             styles["change"] = change_style(change, look)
         if row.verdict is not None and row.verdict.reasons:
             styles["time"] = style(row.verdict, look)
@@ -244,6 +246,6 @@ def _table_line(
     spans: list[tuple[str, str]] = [(values[0].ljust(_KEY_COLUMN_WIDTH), key_style)]
     for column, value in zip(columns, values[1:], strict=True):
         pad = " " * max(0, column.width - cell_len(value))
-        text = value + pad if column.left else pad + value
+        text = value + pad if column.left_aligned else pad + value
         spans.append((gap + text, styles.get(column.title, style)))
     return Content.assemble(*spans)

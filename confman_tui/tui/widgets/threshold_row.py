@@ -10,14 +10,14 @@ from textual.content import Content
 
 from confman_tui.results.model import ThresholdResult, ThresholdState
 from confman_tui.results.thresholds.grammar import ThresholdError, parse_saved
-from confman_tui.results.thresholds.text import GLYPHS, STATE_LABELS, current_value_text
+from confman_tui.results.thresholds.text import STATE_LABELS, THRESHOLD_GLYPHS, current_value_text
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.text import clean, fit
 from confman_tui.tui.widgets.lines import FrameLines
 
 _GAP = "   "
-_STATES_BY_PRIORITY = (ThresholdState.BROKEN, ThresholdState.UNKNOWN, ThresholdState.OPEN, ThresholdState.HELD)
+_STATES_BY_PRIORITY = (ThresholdState.FAILED, ThresholdState.UNKNOWN, ThresholdState.PENDING, ThresholdState.PASSED)
 
 
 class ThresholdRow(FrameLines):
@@ -41,13 +41,13 @@ def _threshold_text(threshold: ThresholdResult) -> str:
         condition = str(replace(parse_saved(threshold.expression), scenario=None, abort=False))
     except ThresholdError:  # from an edited recording
         condition = threshold.expression
-    return f"{GLYPHS[threshold.state]} {clean(condition, 200)}: {current_value_text(threshold)}"
+    return f"{THRESHOLD_GLYPHS[threshold.state]} {clean(condition, 200)}: {current_value_text(threshold)}"
 
 
 def _style(threshold: ThresholdResult, look: ThemeStyles) -> str:
     if threshold.failed:
         return f"bold {look.alarm}"
-    return look.good if threshold.state is ThresholdState.HELD else look.dim
+    return look.good if threshold.state is ThresholdState.PASSED else look.dim
 
 
 def _join_styled_texts(pieces: Sequence[tuple[str, str]]) -> Content:
@@ -65,7 +65,7 @@ def _styled_texts_that_fit(
         pieces = [(_threshold_text(one), _style(one, look)) for one in ordered[:shown]]
         rest = ordered[shown:]
         counts = {state: sum(one.state is state for one in rest) for state in _STATES_BY_PRIORITY}
-        more = [f"{count} {GLYPHS[state]} {STATE_LABELS[state]}" for state, count in counts.items() if count]
+        more = [f"{count} {THRESHOLD_GLYPHS[state]} {STATE_LABELS[state]}" for state, count in counts.items() if count]
         if more:
             pieces.append((f"and {', '.join(more)}", look.dim))
         if cell_len(_GAP.join(text for text, _ in pieces)) <= width:

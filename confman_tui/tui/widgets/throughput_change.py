@@ -5,10 +5,10 @@ from __future__ import annotations
 from confman_tui.results.model import Change, ScenarioResult
 from confman_tui.tui.colours import ThemeStyles
 
-MAX_PERCENT = 999
+MAX_SHOWN_PERCENT = 999
 
 
-def change_of(result: ScenarioResult | None) -> Change | None:
+def throughput_change_of(result: ScenarioResult | None) -> Change | None:
     """Return the change in a run's requests per second, or None if no earlier run is comparable."""
     comparison = result.comparison if result is not None else None
     if comparison is None:
@@ -18,7 +18,9 @@ def change_of(result: ScenarioResult | None) -> Change | None:
 
 def format_change(change: Change) -> str:
     per_cent = round(change.change * 100)
-    text = "±0 %" if per_cent == 0 else f">+{MAX_PERCENT} %" if per_cent > MAX_PERCENT else f"{per_cent:+d} %"
+    text = (
+        "±0 %" if per_cent == 0 else f">+{MAX_SHOWN_PERCENT} %" if per_cent > MAX_SHOWN_PERCENT else f"{per_cent:+d} %"
+    )
     return f"{'↑' if per_cent > 0 else '↓'}{text}" if per_cent and beyond_noise(change) else text
 
 

@@ -23,7 +23,7 @@ from typing import Final
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.errors import Entry
 from confman_tui.clients.http_failures import printable_line
-from confman_tui.clients.leader_requests import LeaderOf, LeaderRequests
+from confman_tui.clients.leader_requests import LeaderGetter, LeaderRequests
 from confman_tui.core.errors import EXIT_USAGE, ClusterError
 from confman_tui.core.processes import started_at
 from confman_tui.settings.tiers import case_collisions, owner_namespace
@@ -43,7 +43,7 @@ class LeaseHeldError(ClusterError):
 
 
 @dataclass(frozen=True, slots=True)
-class Owner:
+class TierOwner:
     """A program that uses a tier."""
 
     user: str
@@ -55,7 +55,7 @@ class Owner:
     """When the program claimed the tier, in ISO 8601 with the time zone."""
 
     @classmethod
-    def this_program(cls) -> Owner:
+    def this_program(cls) -> TierOwner:
         try:
             user = getpass.getuser()
         except (OSError, KeyError, ImportError):
@@ -64,7 +64,7 @@ class Owner:
         return cls(user, socket.gethostname(), os.getpid(), started_at(os.getpid()) or 0.0, since)
 
     @classmethod
-    def parse(cls, text: str) -> Owner | None:
+    def parse(cls, text: str) -> TierOwner | None:
         try:
             item = json.loads(text)
             owner = cls(item["user"], item["host"], item["pid"], item["started"], item["since"])
@@ -101,7 +101,7 @@ class Owner:
         return printable_line(f"{self.user}@{self.host}, pid {self.pid}, since {self.since}")
 
 
-def _tier_in_use_error(tier: str, owner: Owner | None) -> LeaseHeldError:
+def _tier_in_use_error(tier: str, owner: TierOwner | None) -> LeaseHeldError:
     whom = str(owner) if owner is not None else "an unidentified program"
     text = f"tier {tier} of this cluster is in use by another confman-tui ({whom}): wait for it, or use another tier"
     if owner is None or not owner.on_this_machine:
@@ -117,7 +117,7 @@ class _FileLock:
         self._handle: int | None = fd
 
     @classmethod
-    def acquire(cls, path: Path, tier: str, owner: Owner) -> _FileLock:
+    def acquire(cls, path: Path, tier: str, owner: TierOwner) -> _FileLock:
         while True:
             handle = os.open(path, os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, 0o600)
             try:
@@ -128,7 +128,7 @@ class _FileLock:
                     os.pwrite(handle, json.dumps(asdict(owner)).encode(), 0)
                     return cls(path, handle)
             except BlockingIOError:
-                holder = Owner.parse(os.pread(handle, 4096, 0).decode("utf-8", "replace"))
+                holder = TierOwner.parse(os.pread(handle, 4096, 0).decode("utf-8", "replace"))
                 os.close(handle)
                 raise _tier_in_use_error(tier, holder) from None
             except BaseException:
@@ -143,7 +143,7 @@ class _FileLock:
             os.close(handle)
 
 
-class Lease:
+class TierLease:
     """This program's claim to one tier of one cluster."""
 
     def __init__(self, tier: str, key: str, lock: _FileLock) -> None:
@@ -153,11 +153,11 @@ class Lease:
 
     @classmethod
     async def acquire(
-        cls, client: ClusterClient, leader_of: LeaderOf, nodes: Sequence[str], tier: str, folder: Path
-    ) -> Lease:
+        cls, client: ClusterClient, leader_of: LeaderGetter, nodes: Sequence[str], tier: str, folder: Path
+    ) -> TierLease:
         """Claim a tier. Programs with the same ``nodes`` share a lock file in ``folder``, which must exist. Raises
         LeaseHeldError if the tier is in use, and ClusterError if writes fail or the credentials are rejected."""
-        me = Owner.this_program()
+        me = TierOwner.this_program()
         cluster = blake2b("\n".join(sorted(nodes)).encode(), digest_size=8).hexdigest()
         lock = _FileLock.acquire(folder / f"lease-{cluster}-{tier}.lock", tier, me)
         lease = cls(tier, f"owner-{secrets.token_hex(6)}", lock)
@@ -168,7 +168,7 @@ class Lease:
             raise
         return lease
 
-    async def _claim(self, client: ClusterClient, requests: LeaderRequests, tier: str, owner: Owner) -> None:
+    async def _claim(self, client: ClusterClient, requests: LeaderRequests, tier: str, owner: TierOwner) -> None:
         space, key = self.namespace, self._key
         if client.system.facts.ignores_case:
             paths = [one.path for one in await requests.run_on_leader(client.list_namespaces)]
@@ -213,11 +213,11 @@ class Lease:
             await requests.run_on_leader(lambda leader: client.delete_namespace(leader, self.namespace))
 
     async def release(
-        self, client: ClusterClient, leader_of: LeaderOf, *, within_s: float = _RELEASE_TIMEOUT_S
+        self, client: ClusterClient, leader_of: LeaderGetter, *, timeout_s: float = _RELEASE_TIMEOUT_S
     ) -> bool:
         """Release the tier; return False on failure. A leftover claim blocks no later program on this machine."""
         try:
-            async with asyncio.timeout(within_s):
+            async with asyncio.timeout(timeout_s):
                 await self._withdraw_claim(client, LeaderRequests(leader_of, stall_timeout_s=_RELEASE_RETRY_FOR_S))
         except (ClusterError, TimeoutError):
             return False
@@ -229,13 +229,13 @@ class Lease:
         self._lock.release()
 
 
-async def _list_claims(client: ClusterClient, node: str, namespace: str) -> list[tuple[Entry, Owner | None]]:
-    return [(entry, Owner.parse(entry.value)) for entry in await client.list_entries(node, namespace)]
+async def _list_claims(client: ClusterClient, node: str, namespace: str) -> list[tuple[Entry, TierOwner | None]]:
+    return [(entry, TierOwner.parse(entry.value)) for entry in await client.list_entries(node, namespace)]
 
 
-async def owners(client: ClusterClient, node: str, tiers: Sequence[str]) -> dict[str, Owner]:
+async def tier_owners(client: ClusterClient, node: str, tiers: Sequence[str]) -> dict[str, TierOwner]:
     """Return the current owner of each claimed tier. Programs on other machines are assumed to be running."""
-    found: dict[str, Owner] = {}
+    found: dict[str, TierOwner] = {}
     for tier in tiers:
         for _, owner in await _list_claims(client, node, owner_namespace(tier)):
             if owner is not None and not owner.has_exited and (tier not in found or found[tier].is_this_program):

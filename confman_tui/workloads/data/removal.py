@@ -1,4 +1,5 @@
-"""Finds and removes the benchmark's data on a cluster. Only our own namespaces (`is_ours`) are ever deleted."""
+"""Finds and removes the benchmark's data on a cluster. Only our own namespaces (`is_benchmark_namespace`) are ever
+deleted."""
 
 from __future__ import annotations
 
@@ -9,18 +10,18 @@ from dataclasses import dataclass
 
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.errors import Entry, KeyReadOnlyError
-from confman_tui.clients.leader_requests import LeaderOf, LeaderRequests, Progress, StoppedError
+from confman_tui.clients.leader_requests import LeaderGetter, LeaderRequests, Progress, StoppedError
 from confman_tui.core.errors import ClusterError
 from confman_tui.settings.tiers import (
     NAMESPACE_PREFIX,
     SHARED_NAMESPACES,
     TIERS,
-    is_ours,
+    is_benchmark_namespace,
     namespaces_of,
     owner_namespace,
     workload_namespaces,
 )
-from confman_tui.workloads.data.lease import Owner, owners
+from confman_tui.workloads.data.lease import TierOwner, tier_owners
 from confman_tui.workloads.streams.lease_registry import revoke_registered
 
 MAX_PASSES = 5
@@ -37,51 +38,53 @@ class UsedTier:
     """A tier (one of the benchmark's data sets) that another running program has claimed."""
 
     tier: str
-    owner: Owner
+    owner: TierOwner
     namespaces: tuple[str, ...]
 
 
 @dataclass(frozen=True, slots=True)
-class Survey:
+class DataInventory:
     """The benchmark's namespaces on a cluster, who uses them, and how much other data there is."""
 
-    others: str
+    other_data_text: str
     """Other programs' data as text, such as ``3 namespaces`` or ``12,345 keys``; empty if none is visible."""
-    free: tuple[str, ...]
+    unclaimed_namespaces: tuple[str, ...]
     """The benchmark's namespaces that no other program is known to use, sorted by name."""
-    used: tuple[UsedTier, ...]
+    used_tiers: tuple[UsedTier, ...]
     """Tiers that other programs have claimed. If claimed from another machine, they may also count as unclaimed."""
     other_keys: int | None = None
     """The number of other programs' keys; None if they were not counted."""
 
 
-async def leftovers(client: ClusterClient, node: str, *, claimed_elsewhere: bool = True) -> tuple[str, ...]:
-    """Return the benchmark's namespaces that no other program uses; see `survey`."""
-    return (await survey(client, node, claimed_elsewhere=claimed_elsewhere)).free
+async def leftover_namespaces(
+    client: ClusterClient, node: str, *, ignore_remote_claims: bool = True
+) -> tuple[str, ...]:
+    """Return the benchmark's namespaces that no other program uses; see `take_inventory`."""
+    return (await take_inventory(client, node, ignore_remote_claims=ignore_remote_claims)).unclaimed_namespaces
 
 
-async def survey(
-    client: ClusterClient, node: str, *, claimed_elsewhere: bool = True, other_keys: int | None = None
-) -> Survey:
+async def take_inventory(
+    client: ClusterClient, node: str, *, ignore_remote_claims: bool = True, other_keys: int | None = None
+) -> DataInventory:
     """Find the benchmark's data on the cluster, and who uses it.
 
     This process's namespaces count as unclaimed. ``bench-probe`` and ``bench-registers`` are included if they have a
-    key, because keys can exist without their namespace. With ``claimed_elsewhere``, tiers claimed from another
+    key, because keys can exist without their namespace. With ``ignore_remote_claims``, tiers claimed from another
     machine count as unclaimed too: only the user knows whether that program still runs. ``other_keys``, the number of
     other programs' keys, is queried if None."""
     paths = {namespace.path for namespace in await client.list_namespaces(node)}
-    found = {path for path in paths if is_ours(path)}
+    found = {path for path in paths if is_benchmark_namespace(path)}
     namesakes = {path.lower() for path in paths - found} if client.system.facts.ignores_case else set()
     for shared in SHARED_NAMESPACES:
         if shared not in found | namesakes and await client.list_entries(node, shared, first=1):
             found.add(shared)
     used, free = [], set(found)
-    for tier, owner in (await owners(client, node, tuple(TIERS))).items():
+    for tier, owner in (await tier_owners(client, node, tuple(TIERS))).items():
         if owner.is_this_program:
             continue
         of_tier = {*namespaces_of(TIERS[tier]), *workload_namespaces(tier), owner_namespace(tier)}
         used.append(UsedTier(tier, owner, tuple(sorted(found & of_tier))))
-        if owner.on_this_machine or not claimed_elsewhere:
+        if owner.on_this_machine or not ignore_remote_claims:
             free -= {*of_tier, *SHARED_NAMESPACES}
     if client.system.facts.has_namespaces:
         count, unit = len(paths - found), "namespace"
@@ -89,7 +92,7 @@ async def survey(
         other_keys = await count_other_keys(client, node) if other_keys is None else other_keys
         count, unit = other_keys, "key"
     others = f"{count:,} {unit}{'s' if count != 1 else ''}" if count else ""
-    return Survey(others, tuple(sorted(free)), tuple(used), other_keys)
+    return DataInventory(others, tuple(sorted(free)), tuple(used), other_keys)
 
 
 async def count_other_keys(client: ClusterClient, node: str) -> int:
@@ -100,9 +103,9 @@ async def count_other_keys(client: ClusterClient, node: str) -> int:
         return 0
 
 
-async def remove(
+async def remove_namespaces(
     client: ClusterClient,
-    leader_of: LeaderOf,
+    leader_of: LeaderGetter,
     namespaces: Sequence[str],
     progress: Progress,
     stop: asyncio.Event,
@@ -112,7 +115,7 @@ async def remove(
     The shared ``bench-probe`` and ``bench-registers`` stay while another program uses another tier. Raises ValueError
     for a namespace that is not ours, and ClusterError if the cluster accepts no writes or other writes keep coming.
     """
-    others = [name for name in namespaces if not is_ours(name)]
+    others = [name for name in namespaces if not is_benchmark_namespace(name)]
     if others:
         raise ValueError(f"not this program's namespaces: {', '.join(others)}")
     requests = LeaderRequests(leader_of, stop)
@@ -147,7 +150,7 @@ async def remove(
 
 
 async def _other_tiers_in_use(client: ClusterClient, node: str, to_delete: Sequence[str]) -> bool:
-    used = await owners(client, node, [tier for tier in TIERS if owner_namespace(tier) not in to_delete])
+    used = await tier_owners(client, node, [tier for tier in TIERS if owner_namespace(tier) not in to_delete])
     return any(not owner.is_this_program for owner in used.values())
 
 
@@ -177,10 +180,14 @@ async def delete_entry(client: ClusterClient, requests: LeaderRequests, entry: E
 
 
 async def remove_keys(
-    client: ClusterClient, leader_of: LeaderOf, namespace: str, to_delete: Callable[[str], bool], stop: asyncio.Event
+    client: ClusterClient,
+    leader_of: LeaderGetter,
+    namespace: str,
+    to_delete: Callable[[str], bool],
+    stop: asyncio.Event,
 ) -> None:
     """Run `delete_keys` until ``stop`` is set. Raises ClusterError, or ValueError if the namespace is not ours."""
-    if not is_ours(namespace):
+    if not is_benchmark_namespace(namespace):
         raise ValueError(f"not this program's namespace: {namespace}")
     with contextlib.suppress(StoppedError):
         await delete_keys(client, LeaderRequests(leader_of, stop), namespace, to_delete)

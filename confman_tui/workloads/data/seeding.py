@@ -1,4 +1,5 @@
-"""Seeds the benchmark's data, and restores the seeded state. Writes only to our own namespaces (`is_ours`)."""
+"""Seeds the benchmark's data, and restores the seeded state. Writes only to our own namespaces
+(`is_benchmark_namespace`)."""
 
 from __future__ import annotations
 
@@ -11,9 +12,9 @@ from dataclasses import dataclass
 
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.errors import Entry
-from confman_tui.clients.leader_requests import LeaderOf, LeaderRequests, Progress, StoppedError
+from confman_tui.clients.leader_requests import LeaderGetter, LeaderRequests, Progress, StoppedError
 from confman_tui.core.errors import ClusterError
-from confman_tui.settings.tiers import Tier, is_ours, namespaces_of
+from confman_tui.settings.tiers import Tier, is_benchmark_namespace, namespaces_of
 from confman_tui.workloads.data.key_registry import Key
 from confman_tui.workloads.data.removal import MAX_PASSES, delete_keys
 from confman_tui.workloads.data.seeded_values import seeded_value
@@ -31,7 +32,7 @@ _STOP_GRACE_S = 0.4
 
 async def seed(
     client: ClusterClient,
-    leader_of: LeaderOf,
+    leader_of: LeaderGetter,
     tier: Tier,
     payload_bytes: int,
     progress: Progress,
@@ -53,9 +54,9 @@ async def seed(
     return await _write_until_stopped(client, requests, keys, payload_bytes, progress)
 
 
-async def fill(
+async def seed_more_keys(
     client: ClusterClient,
-    leader_of: LeaderOf,
+    leader_of: LeaderGetter,
     namespaces: Sequence[str],
     count: int,
     payload_bytes: int,
@@ -63,7 +64,7 @@ async def fill(
     stop: asyncio.Event,
 ) -> tuple[Key, ...]:
     """Seed ``count`` more keys evenly over our namespaces (else ValueError), and return the keys written."""
-    if not all(is_ours(name) for name in namespaces):
+    if not all(is_benchmark_namespace(name) for name in namespaces):
         raise ValueError("not this program's namespaces")
     requests = LeaderRequests(leader_of, stop)
     keys = [(namespaces[number % len(namespaces)], key) for number, key in enumerate(_random_keys(count))]
@@ -72,7 +73,7 @@ async def fill(
 
 async def seed_key_space(
     client: ClusterClient,
-    leader_of: LeaderOf,
+    leader_of: LeaderGetter,
     keys: KeySpace,
     sizes: Mapping[int, float],
     progress: Progress,
@@ -147,7 +148,7 @@ def _random_keys(count: int) -> list[str]:
 
 async def reset_to_seeded(
     client: ClusterClient,
-    leader_of: LeaderOf,
+    leader_of: LeaderGetter,
     namespaces: Sequence[str],
     keys: Iterable[Key],
     value_bytes: int,
@@ -159,7 +160,7 @@ async def reset_to_seeded(
     because Confman's lists omit large ones. After ``stop`` is set, the current namespace gets a short time to finish,
     so that it does not lack keys. Raises ValueError for a namespace that is not ours, and ClusterError if writes fail,
     other writes keep coming, or a stop interrupted a namespace."""
-    others = [name for name in namespaces if not is_ours(name)]
+    others = [name for name in namespaces if not is_benchmark_namespace(name)]
     if others:
         raise ValueError(f"not this program's namespaces: {', '.join(others)}")
     seeded: dict[str, set[str]] = {name: set() for name in namespaces}

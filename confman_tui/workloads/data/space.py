@@ -18,7 +18,7 @@ from confman_tui.systems.vitals import Vitals
 
 USABLE_SHARE = 0.95
 """The share of the quota that the benchmark may fill. The rest is for other clients, and for deleting our keys."""
-DEFAULT_QUOTA = 2 * 1024**3
+DEFAULT_QUOTA_BYTES = 2 * 1024**3
 """etcd's default, assumed for nodes that report their size but not their quota."""
 QUERY_TIMEOUT_S = 5.0
 _KEY_OVERHEAD_BYTES, _MAX_PAGE_SLACK_BYTES = 200, 4096
@@ -26,71 +26,71 @@ _KEY_OVERHEAD_BYTES, _MAX_PAGE_SLACK_BYTES = 200, 4096
 
 
 @dataclass(frozen=True, slots=True)
-class Space:
+class QuotaSpace:
     """The free quota on the fullest node."""
 
-    left: int | None = None
+    free_bytes: int | None = None
     """None if there is no quota, or the quota is unknown."""
-    limit: int | None = None
+    limit_bytes: int | None = None
     """The database size that our writes stay below."""
-    reclaimable: int = 0
+    reclaimable_bytes: int = 0
     """Unused bytes of the database file, which count against the quota until the file is defragmented."""
-    assumed: bool = False
-    """Whether no node reported its quota, so that `DEFAULT_QUOTA` or no limit is assumed."""
-    read_on: frozenset[str] = field(default=frozenset(), compare=False)
+    quota_assumed: bool = False
+    """Whether no node reported its quota, so that `DEFAULT_QUOTA_BYTES` or no limit is assumed."""
+    reporting_endpoints: frozenset[str] = field(default=frozenset(), compare=False)
     """The endpoints whose quota was read."""
 
     @classmethod
-    async def query(cls, client: ClusterClient, nodes: Iterable[str]) -> Space:
+    async def query(cls, client: ClusterClient, nodes: Iterable[str]) -> QuotaSpace:
         """Query the nodes' free space concurrently, if their system has a quota. Nodes that time out are ignored."""
         found: dict[str, Vitals] = {}
 
         async def ask(node: str) -> None:
             with contextlib.suppress(TimeoutError):
                 async with asyncio.timeout(QUERY_TIMEOUT_S):
-                    found[node] = await client.database(node)
+                    found[node] = await client.database_usage(node)
 
         await asyncio.gather(*map(ask, nodes))
         read_on = frozenset(node for node, vitals in found.items() if vitals.quota_bytes is not None)
-        return replace(cls.from_vitals(list(found.values())), read_on=read_on)
+        return replace(cls.from_vitals(list(found.values())), reporting_endpoints=read_on)
 
     @classmethod
-    def from_vitals(cls, nodes: Sequence[Vitals]) -> Space:
+    def from_vitals(cls, nodes: Sequence[Vitals]) -> QuotaSpace:
         nodes = [node for node in nodes if (node.quota_bytes or 0) >= 0]  # a negative quota is none
         reported_quota = min(filter(None, (node.quota_bytes for node in nodes)), default=None)
         spaces = []
         for node in nodes:
             used = max(node.db_bytes or 0, node.db_in_use_bytes or 0)
-            if reported_quota is None and used > DEFAULT_QUOTA:
-                return cls(assumed=True)
+            if reported_quota is None and used > DEFAULT_QUOTA_BYTES:
+                return cls(quota_assumed=True)
             if used or node.quota_bytes:
-                limit = int(USABLE_SHARE * (node.quota_bytes or reported_quota or DEFAULT_QUOTA))
+                limit = int(USABLE_SHARE * (node.quota_bytes or reported_quota or DEFAULT_QUOTA_BYTES))
                 spaces.append(
                     cls(max(0, limit - used), limit, used - (node.db_in_use_bytes or used), reported_quota is None)
                 )
-        return min(spaces, key=lambda space: space.left or 0, default=cls())
+        return min(spaces, key=lambda space: space.free_bytes or 0, default=cls())
 
-    def with_db_size(self, db_bytes: int) -> Space:
-        return self if self.limit is None else replace(self, left=max(0, self.limit - db_bytes))
+    def with_db_size(self, db_bytes: int) -> QuotaSpace:
+        return self if self.limit_bytes is None else replace(self, free_bytes=max(0, self.limit_bytes - db_bytes))
 
-    def fits(self, entries: float, value_bytes: int) -> bool:
-        return self.left is None or stored_bytes(entries, value_bytes) <= self.left
+    def fits(self, writes: float, value_bytes: int) -> bool:
+        return self.free_bytes is None or stored_bytes(writes, value_bytes) <= self.free_bytes
 
-    def check(self, what: str, entries: float, value_bytes: int) -> None:
-        """Raise UsageError unless this many writes fit into the quota; the message names ``what``."""
-        self.check_bytes(what, stored_bytes(entries, value_bytes))
+    def check(self, writer_name: str, writes: float, value_bytes: int) -> None:
+        """Raise UsageError unless this many writes fit into the quota; the message names ``writer_name``."""
+        self.check_bytes(writer_name, stored_bytes(writes, value_bytes))
 
-    def check_bytes(self, what: str, size: int) -> None:
-        if self.left is not None and size > self.left:
+    def check_bytes(self, writer_name: str, size: int) -> None:
+        if self.free_bytes is not None and size > self.free_bytes:
             fix = "compact its history and defragment it"
-            if self.reclaimable >= size - self.left:
-                fix = f"defragment it, which frees {format_size(self.reclaimable)}"
+            if self.reclaimable_bytes >= size - self.free_bytes:
+                fix = f"defragment it, which frees {format_size(self.reclaimable_bytes)}"
             raise UsageError(
-                f"{what} would take up to {format_size(size)} on each node, and "
-                f"{format_size(self.left or 0)} of the cluster's quota is left: write less, or {fix}"
+                f"{writer_name} would take up to {format_size(size)} on each node, and "
+                f"{format_size(self.free_bytes or 0)} of the cluster's quota is left: write less, or {fix}"
             )
 
 
-def stored_bytes(entries: float, value_bytes: int) -> int:
+def stored_bytes(writes: float, value_bytes: int) -> int:
     """Return an upper estimate of what this many writes add to a node's database."""
-    return round(entries * (value_bytes + _KEY_OVERHEAD_BYTES + min(value_bytes, _MAX_PAGE_SLACK_BYTES)))
+    return round(writes * (value_bytes + _KEY_OVERHEAD_BYTES + min(value_bytes, _MAX_PAGE_SLACK_BYTES)))

@@ -21,20 +21,20 @@ from confman_tui.systems.streams.interface import MALFORMED, Call, Response
 
 _T = TypeVar("_T")
 
-CONNECTIONS = 16
+MAX_REQUESTS_IN_FLIGHT = 16
 """Open watches don't count toward this limit."""
 RETRY_S = 0.1
 
 
 def stream_connections(watchers: int, leases: int) -> int:
     """Return how many connections to one node watchers and leases may use, including timed-out requests."""
-    return watchers + 2 * CONNECTIONS if watchers or leases else 0
+    return watchers + 2 * MAX_REQUESTS_IN_FLIGHT if watchers or leases else 0
 
 
-async def sleep_unless(seconds: float, unless: asyncio.Event) -> None:
+async def sleep_or_until_set(seconds: float, event: asyncio.Event) -> None:
     with suppress(TimeoutError):
         async with asyncio.timeout(seconds):
-            await unless.wait()
+            await event.wait()
 
 
 async def send_call(client: ClusterClient, node: str, call: Call[_T], limit: int = bounds.MB) -> _T:
@@ -57,16 +57,18 @@ async def send_call(client: ClusterClient, node: str, call: Call[_T], limit: int
 
 
 @dataclass(frozen=True, slots=True)
-class Attempt(Generic[_T]):
+class CallAttempt(Generic[_T]):
     node: str
     start: float
     end: float
     result: _T | None
     """None if the call failed, which the checks treat as indeterminate."""
 
-    def operation(self, kind: Kind, client: int, *, key: str = "", value: int = 0, revision: int = 0) -> Operation:
+    def to_operation(
+        self, kind: Kind, client_id: int, *, key: str = "", value: int = 0, revision: int = 0
+    ) -> Operation:
         outcome = WriteOutcome.UNKNOWN if self.result is None else WriteOutcome.ACKNOWLEDGED
-        return Operation(kind, "", key, value, self.start, self.end, self.node, outcome, None, client, revision)
+        return Operation(kind, "", key, value, self.start, self.end, self.node, outcome, None, client_id, revision)
 
 
 class Caller:
@@ -83,7 +85,7 @@ class Caller:
         """The message of the latest failure."""
         self.refused = False
         """Whether a request was refused in a way that a retry can't fix."""
-        self._request_slots = asyncio.Semaphore(CONNECTIONS)
+        self._request_slots = asyncio.Semaphore(MAX_REQUESTS_IN_FLIGHT)
         self._stalled: dict[str, float] = {}
         """Members whose last request timed out, and when each may get the next. Consul counts an abandoned request
         against its connection limit for as long as it hangs, so they get one at a time."""
@@ -92,12 +94,12 @@ class Caller:
         """Return the member at position ``turn`` of a round robin over `members`."""
         return self.members[turn % len(self.members)]
 
-    async def attempt(self, turn: int, call: Call[_T], timeout_s: float) -> Attempt[_T]:
+    async def attempt(self, turn: int, call: Call[_T], timeout_s: float) -> CallAttempt[_T]:
         """Try a call once on ``member(turn)`` or the next usable member. Waiting for a connection is not timed."""
         async with self._request_slots:
             return await self.attempt_now(await self._wait_for_member(turn, timeout_s), call, timeout_s)
 
-    async def attempt_now(self, node: str, call: Call[_T], timeout_s: float) -> Attempt[_T]:
+    async def attempt_now(self, node: str, call: Call[_T], timeout_s: float) -> CallAttempt[_T]:
         """Try a call once on ``node``, without waiting for a free connection."""
         start, result = self.clock(), None
         try:
@@ -111,7 +113,7 @@ class Caller:
             self._stalled.pop(node, None)
             self.error = str(error)
             self.refused |= isinstance(error, KeyRefusedError | KeyReadOnlyError | RejectedError)
-        return Attempt(node, start, self.clock(), result)
+        return CallAttempt(node, start, self.clock(), result)
 
     async def _wait_for_member(self, turn: int, timeout_s: float) -> str:
         while True:

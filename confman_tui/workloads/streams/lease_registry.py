@@ -8,11 +8,11 @@ from confman_tui.clients import bounds
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.leader_requests import LeaderRequests
 from confman_tui.systems.streams import STREAMS
-from confman_tui.workloads.streams.calls import CONNECTIONS, send_call
+from confman_tui.workloads.streams.calls import MAX_REQUESTS_IN_FLIGHT, send_call
 
 KEY = "leases"
 """The key, in the run's first namespace, that holds the range of lease IDs."""
-MAX_SERIALS = 999_999
+MAX_LEASES_PER_RUN = 999_999
 
 
 async def register(client: ClusterClient, node: str, namespace: str, run: int, serials: int) -> None:
@@ -37,5 +37,5 @@ async def revoke_registered(client: ClusterClient, requests: LeaderRequests, nam
     leases = await requests.run_on_leader(
         lambda node: send_call(client, node, system.granted(run, serials), bounds.MAX_BUFFERED_BYTES)
     )
-    await requests.for_each(leases, revoke, CONNECTIONS)
+    await requests.for_each(leases, revoke, MAX_REQUESTS_IN_FLIGHT)
     await requests.run_on_leader(lambda node: client.delete_entry(node, namespace, KEY))

@@ -11,7 +11,7 @@ from confman_tui.history.operation import Kind
 from confman_tui.history.stream_records import FINAL
 from confman_tui.systems.streams.interface import GrantedLease, LeaseState
 from confman_tui.workloads.streams import lease_registry
-from confman_tui.workloads.streams.calls import RETRY_S, Caller, sleep_unless
+from confman_tui.workloads.streams.calls import RETRY_S, Caller, sleep_or_until_set
 
 MAX_RENEWALS_PER_S = 300
 """The limit on renewals per second. All come from one process, which needs headroom to catch up after an election."""
@@ -55,23 +55,23 @@ class LeaseHolders:
         await asyncio.gather(*self._renewal_tasks)
 
     async def _keep_alive(self, holder_id: int, lease: GrantedLease) -> None:
-        await sleep_unless(self._interval_s * holder_id / self._count, self._finishing)
+        await sleep_or_until_set(self._interval_s * holder_id / self._count, self._finishing)
         for turn in count(holder_id):
             is_final = FINAL if self._finishing.is_set() else 0
             caller = self._caller
             renewal = await caller.attempt(turn, caller.system.renew(lease), _RENEW_TIMEOUT_S)
             ttl_s = renewal.result
             caller.record(
-                renewal.operation(Kind.LEASE_RENEW, holder_id, key=lease.id, value=is_final, revision=ttl_s or 0)
+                renewal.to_operation(Kind.LEASE_RENEW, holder_id, key=lease.id, value=is_final, revision=ttl_s or 0)
             )
             if ttl_s:
                 if is_final:
                     return
-                await sleep_unless(renewal.start + self._interval_s - caller.clock(), self._finishing)
+                await sleep_or_until_set(renewal.start + self._interval_s - caller.clock(), self._finishing)
             elif ttl_s == 0 and await self._confirm_lost(holder_id, lease, turn, is_final):
                 if is_final:
                     return
-                await sleep_unless(self._interval_s, self._finishing)
+                await sleep_or_until_set(self._interval_s, self._finishing)
                 lease = await self._grant(holder_id)
             else:
                 await self._back_off()
@@ -85,7 +85,9 @@ class LeaseHolders:
         call = caller.system.check(lease, f"{self._namespace}/lease-{lease.id}")
         check = await caller.attempt(member_index, call, _WRITE_TIMEOUT_S)
         caller.record(
-            check.operation(Kind.LEASE_CHECK, holder_id, key=lease.id, value=is_final, revision=int(check.result or 0))
+            check.to_operation(
+                Kind.LEASE_CHECK, holder_id, key=lease.id, value=is_final, revision=int(check.result or 0)
+            )
         )
         return check.result not in (None, LeaseState.ALIVE)
 
@@ -98,7 +100,7 @@ class LeaseHolders:
             else:
                 grant = await caller.attempt(next(turns), call, _WRITE_TIMEOUT_S)
             if (lease := grant.result) is not None:
-                caller.record(grant.operation(Kind.LEASE_GRANT, holder_id, key=lease.id, revision=lease.ttl_s))
+                caller.record(grant.to_operation(Kind.LEASE_GRANT, holder_id, key=lease.id, revision=lease.ttl_s))
                 return lease
             await self._back_off()
 
@@ -107,7 +109,7 @@ class LeaseHolders:
         async with self._registry_lock:
             while serial >= self._registered_serial_limit:
                 serials = self._registered_serial_limit + self._count
-                if serials > lease_registry.MAX_SERIALS:
+                if serials > lease_registry.MAX_LEASES_PER_RUN:
                     raise ClusterError(f"{serial:,} leases were lost")
                 try:
                     node = caller.member(next(turns))

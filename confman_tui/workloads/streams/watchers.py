@@ -16,7 +16,7 @@ from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.stream_records import FINAL
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.systems.streams.interface import MALFORMED, Call, Changes, Response
-from confman_tui.workloads.streams.calls import RETRY_S, Caller, sleep_unless
+from confman_tui.workloads.streams.calls import RETRY_S, Caller, sleep_or_until_set
 
 WRITERS = 24
 """The number of concurrent writers. It is enough to keep the write rate while some hang at a failed leader, which would
@@ -99,7 +99,7 @@ class Watchers:
         clock, step = self._caller.clock, 1 / writes_per_s(self._count)
         due, period = clock() + writer_index * step, self._writer_count * step
         for turn in count(writer_index):
-            await sleep_unless(due - clock(), self._finishing)
+            await sleep_or_until_set(due - clock(), self._finishing)
             if self._finishing.is_set():
                 return
             await self._put(turn, 0, _PUT_TIMEOUT_S)
@@ -117,7 +117,7 @@ class Watchers:
             put = await caller.attempt(member_index, call(), timeout_s)
         else:
             put = await caller.attempt_now(caller.member(member_index), call(), timeout_s)
-        caller.record(put.operation(Kind.WATCH_PUT, is_final, value=number, revision=put.result or 0))
+        caller.record(put.to_operation(Kind.WATCH_PUT, is_final, value=number, revision=put.result or 0))
         return put.result or 0
 
     async def _put_until_acknowledged(self, is_final: int) -> int:

@@ -51,13 +51,13 @@ async def test_a_late_phantom_is_reported_once_with_its_run_and_each_nodes_value
         appears(trio, 3, 0, 1, 2, value="not what was refused")
         appears(trio, 10, 0, 1, 2)  # known from the verification
         reading = await reading_of(late, trio, 0, 1)
-        ((run, (one,)),) = reading.found.items()
+        ((run, (one,)),) = reading.phantoms_by_run.items()
         assert (run, one.key, one.breach) == ("write-1u", f"{SPACES[1]}/key-{1:012x}", Breach.LATE_PHANTOM)
         assert list(one.holds.values()) == ["nothing", "a refused value", "not read"]
-        assert (reading.read, reading.total, late.unread) == (4, 4, 0)
+        assert (reading.read_count, reading.write_count, late.unread) == (4, 4, 0)
         appears(trio, 11, 2)
         again = await reading_of(late, trio, 0, 1, 2)
-        assert [(run, [one.key for one in keys]) for run, keys in again.found.items()] == [
+        assert [(run, [one.key for one in keys]) for run, keys in again.phantoms_by_run.items()] == [
             ("write-10u", [f"{SPACES[1]}/key-{11:012x}"])
         ]
 
@@ -69,4 +69,4 @@ async def test_unreadable_keys_are_counted():
         appears(trio, 0, 0, 1, 2)
         for nodes, stop in (((0, 1, 2), True), ((), False)):
             reading = await reading_of(late, trio, *nodes, stop=stop)
-            assert (reading.found, reading.read, reading.total, late.unread) == ({}, 0, 2, 2)
+            assert (reading.phantoms_by_run, reading.read_count, reading.write_count, late.unread) == ({}, 0, 2, 2)

@@ -44,7 +44,7 @@ def test_a_verdict_holds_whatever_the_unread_nodes_hold(nodes):
     least = quorum_of(len(nodes))
     assert (fate is WriteFate.LOST) == all(count >= least for count in lacking), "a majority lacks it, in every case"
     all_right = all(state is KeyState.GOOD for state in shown.values())
-    assert (fate is WriteFate.KEPT) == (all_right and all(count >= least for count in possible))
+    assert (fate is WriteFate.DURABLE) == (all_right and all(count >= least for count in possible))
     if fate is WriteFate.DIVERGED:
         assert any(state in WRONG and node not in behind for node, state in shown.items())
     if fate is WriteFate.NOT_CAUGHT_UP:

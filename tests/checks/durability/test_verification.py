@@ -278,18 +278,18 @@ async def test_writes_read_from_only_one_of_three_nodes_are_inconclusive():
         for number in range(30):
             trio.lose(*lost_at(number), 1, 2)
         gone = [UnreadNode(node, "refused for 9 s") for node in trio.urls[1:]]
-        result = await verify(http, book.log, trio.urls[:1], without=gone, reread_s=0.1)
+        result = await verify(http, book.log, trio.urls[:1], skipped_nodes=gone, reread_s=0.1)
         assert (result.checked, result.lost, result.diverged, result.unproven) == (30, 0, 0, 30)
         assert (result.nodes_read, result.nodes) == (1, 3)
         assert (result.conclusive, result.passed, result.failed, result.inconclusive) == (False, False, False, True)
         assert result.note.endswith("1 of 3 nodes were read, which is not a majority")
         # what one node alone shows is enough for what is wrong on it
         trio.lose(*lost_at(3), 0)
-        result = await verify(http, book.log, trio.urls[:1], without=gone, reread_s=0.1)
+        result = await verify(http, book.log, trio.urls[:1], skipped_nodes=gone, reread_s=0.1)
         assert (result.diverged, result.unproven, result.failed, result.inconclusive) == (1, 29, True, True)
         # of four nodes two are no majority either
         more = [*gone, UnreadNode("http://127.0.0.1:1", "refused")]
-        result = await verify(http, book.log, trio.urls[1:], without=more[1:], reread_s=0.1)
+        result = await verify(http, book.log, trio.urls[1:], skipped_nodes=more[1:], reread_s=0.1)
         assert (result.nodes_read, result.nodes, result.conclusive) == (2, 4, False)
 
 
@@ -313,10 +313,10 @@ async def test_writes_missing_on_a_node_that_is_behind_are_not_caught_up_and_it_
         # It is left out from the beginning.
         left_out = (UnreadNode(late, "refused for 30 s"),)
         trio.nodes[2].reads = trio.nodes[2].listings = 0
-        result = await verify(http, book.log, trio.urls[:2], reread_s=0.1, without=left_out)
+        result = await verify(http, book.log, trio.urls[:2], reread_s=0.1, skipped_nodes=left_out)
         assert (result.diverged, result.without) == (1, left_out)
         assert (trio.nodes[2].reads, trio.nodes[2].listings) == (0, 0)
-        result = await verify(http, book.log, (), without=left_out)
+        result = await verify(http, book.log, (), skipped_nodes=left_out)
         assert not result.conclusive
         assert (result.lost, result.without) == (0, left_out)
         assert result.note.startswith(f"not read: :{port} (refused for 30 s); no node was left")
@@ -413,7 +413,7 @@ def test_slices_hold_each_key_once_with_all_its_writes(writes, size, positions):
     found = [(key, demanded) for work in works for key, demanded in work.expectations.items()]
     assert len(found) == len(dict(found)), "each key once"
     assert dict(found) == {key: expectation_of(by_key[key]) for key in wanted}
-    assert all(work.entries == 100 + len(by_key) for work in works)
+    assert all(work.namespace_key_count == 100 + len(by_key) for work in works)
 
 
 outcomes = st.sampled_from(list(WriteOutcome)[:3])

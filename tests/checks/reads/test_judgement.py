@@ -11,7 +11,7 @@ from confman_tui.checks.reads.analysis import ReadGuarantee, analyse_reads
 from confman_tui.cluster.elections import Fault, FaultKind
 from confman_tui.history.linearizability import Interval, Search
 from confman_tui.history.operation import Operation
-from confman_tui.history.register import GARBAGE, NOT_READY, apply, register_history
+from confman_tui.history.register import INVALID_VALUE, NOT_READY, apply, register_history
 from confman_tui.history.write_outcome import WriteOutcome
 from tests.support.every_order import fits_in_some_order
 from tests.support.operations import register_read, register_write
@@ -103,7 +103,7 @@ def test_a_write_of_unknown_outcome_that_happens_after_a_later_one_makes_nothing
     [
         read(7, 2.5),
         read(3, 2.5),
-        read(GARBAGE, 2.5),
+        read(INVALID_VALUE, 2.5),
     ],
     ids=["never written", "before it was written", "no value of a register"],
 )

@@ -19,10 +19,10 @@ from confman_tui.systems import SYSTEMS
 def test_stale_reads_are_a_warning_that_says_what_was_promised(system, consistency, promised, words):
     found, promise = read_promise(SYSTEMS[system].facts, consistency)
     finding = reads_finding(ReadsVerdict(99, linearizable=False, stale=1, promised=found, promise=promise))
-    assert (found, finding.reason.code, finding.reason.word) == (promised, 0, "stale reads")
+    assert (found, finding.exit_reason.code, finding.exit_reason.word) == (promised, 0, "stale reads")
     assert words in finding.summary
 
 
 def test_fresh_reads_are_a_plain_pass():
     finding = reads_finding(ReadsVerdict(99, linearizable=True, promised=False, promise="not promised"))
-    assert (finding.reason, "promise" in finding.summary) == (None, False)
+    assert (finding.exit_reason, "promise" in finding.summary) == (None, False)

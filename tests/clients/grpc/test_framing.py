@@ -21,8 +21,8 @@ from confman_tui.clients.grpc.errors import (
     NotProcessedError,
     TooLargeError,
 )
-from confman_tui.clients.grpc.framing import PREFIX, Channel
-from confman_tui.clients.grpc.gateway import LongRange, Route
+from confman_tui.clients.grpc.framing import MESSAGE_PREFIX, Channel
+from confman_tui.clients.grpc.gateway import RangeStreamTranslator, Route
 
 HEADERS = [(":status", "200"), ("content-type", "application/grpc")]
 OK = [("grpc-status", "0")]
@@ -31,7 +31,7 @@ RANGE = Route(False, "node:2379", "/v3/kv/range", [("Authorization", TOKEN)])
 
 
 def prefixed(message):
-    return PREFIX.pack(0, len(message)) + message
+    return MESSAGE_PREFIX.pack(0, len(message)) + message
 
 
 def frame(kind, flags, stream, payload=b""):
@@ -208,7 +208,7 @@ def test_a_long_range_is_translated_piece_by_piece(values, piece):
     data = prefixed(CODECS["RangeResponse"].encode(json.dumps(body).encode()))
     channel = in_call(limit=piece + 220)
     channel.receive(BEGIN + frame(0, 0, 1, data[:5]))
-    translator, text = LongRange(RANGE, channel), b""
+    translator, text = RangeStreamTranslator(RANGE, channel), b""
     for part in (*(frame(0, 0, 1, data[at : at + piece]) for at in range(5, len(data), piece)), END):
         channel.receive(part)
         text += translator.next_part(channel)

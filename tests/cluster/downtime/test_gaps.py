@@ -127,7 +127,7 @@ def replay(writes, step=0.2):
         if kind == 0:
             stream.started(at)
             if write.ack is None and write.node:
-                stream.evidence.failed(at, write.node)
+                stream.evidence.record_failed_write(at, write.node)
         else:
             stream.acknowledged(at, write.start, None, write.node)
     clock = (events[-1][0] if events else EPOCH) + 1.0
@@ -219,7 +219,7 @@ def seen_by(writes):
         closed,
         slots,
         stream.windows,
-        stream.usual.threshold_s,
+        stream.usual_gap.downtime_threshold_s,
         stream.history.counts_per_bin(EPOCH, end + 1),
         stream.history.longest_gap(EPOCH, end),
         stream.last_processed_ack,
@@ -362,11 +362,11 @@ def test_another_clients_measurement_lies_within_the_interval(seed):
     for started, ack, node in outage.writes:
         stream.started(started)
         if ack is None:
-            stream.evidence.failed(started, node)
+            stream.evidence.record_failed_write(started, node)
         else:
             stream.acknowledged(ack, started, None, node)
     for at, node, leads in outage.polls:
-        stream.evidence.polled(at, at + 0.002, node, leads)
+        stream.evidence.record_poll(at, at + 0.002, node, leads)
     [window] = stream.drain(EPOCH + 30).closed
     assert window.seconds is not None
     assert window.end is not None
@@ -382,11 +382,11 @@ def test_attempts_at_a_dead_node_prove_nothing_about_the_next_leader():
         for write in [*steady(EPOCH, EPOCH + 10, 0.02), *failing(EPOCH + 10, EPOCH + 12, 0.02)]:
             stream.started(write.start)
             if write.ack is None:
-                stream.evidence.failed(write.start, "a")
+                stream.evidence.record_failed_write(write.start, "a")
             else:
                 stream.acknowledged(write.ack, write.start, None, "a")
         if denied is not None:
-            stream.evidence.polled(denied, denied + 0.002, "b", leads=False)
+            stream.evidence.record_poll(denied, denied + 0.002, "b", leads=False)
         stream.started(EPOCH + 12)
         stream.acknowledged(EPOCH + 12.005, EPOCH + 12, None, "b")
         return stream.drain(EPOCH + 13).closed
@@ -420,10 +420,10 @@ def test_without_earlier_writes_it_starts_at_the_last_poll_of_a_healthy_leader()
             stream.acknowledged(write.ack, write.start, None, "a")
         for turn in range(100):
             at = EPOCH + turn * 0.25
-            stream.evidence.polled(at, at + 0.002, "a", leads=at < EPOCH + 20.1 or goes_on)
+            stream.evidence.record_poll(at, at + 0.002, "a", leads=at < EPOCH + 20.1 or goes_on)
         for write in failing(EPOCH + 20.3, EPOCH + 21, 0.05):
             stream.started(write.start)
-            stream.evidence.failed(write.start, "b")
+            stream.evidence.record_failed_write(write.start, "b")
         stream.started(EPOCH + 21)
         stream.acknowledged(EPOCH + 21.005, EPOCH + 21, None, "b")
         [found] = stream.drain(EPOCH + 22).closed
@@ -445,7 +445,7 @@ def test_nothing_acknowledged_yet_is_an_open_window_from_the_first_attempt():
     for n in range(10):
         stream.started(EPOCH + n * 0.1)
     assert stream.drain(EPOCH + 0.95).open_window is None, "the cluster may only be slow"
-    stream.evidence.failed(EPOCH, "a")
+    stream.evidence.record_failed_write(EPOCH, "a")
     drained = stream.drain(EPOCH + 1.0)
     assert drained.open_window is not None
     assert drained.open_window.start == EPOCH
@@ -553,7 +553,7 @@ def test_memory_is_bounded():
         stream.acknowledged(at + 0.01, at)
         if n % 10 == 0:
             stream.drain(at)
-    held = {**stream.__dict__, **stream.history.__dict__, **stream.usual.__dict__}
+    held = {**stream.__dict__, **stream.history.__dict__, **stream.usual_gap.__dict__}
     sizes = {name: len(value) for name, value in held.items() if hasattr(value, "__len__")}
     assert max(sizes.values()) < 2_000, sizes
 
@@ -565,7 +565,7 @@ def test_writes_that_never_left_this_machine_are_no_time_without_writes():
         stream.acknowledged(at + 0.01, at)
     for tenth in range(13, 49):
         stream.started(tenth / 10)
-        stream.withdraw(tenth / 10)
+        stream.withdraw_start(tenth / 10)
     assert stream.drain(10.0).closed == ()
 
 
@@ -609,10 +609,10 @@ def test_a_follower_that_forwards_writes_is_no_evidence_of_downtime():
     evidence = WriteStream().evidence
     for tenth in range(20):
         for node in "ab":
-            evidence.polled(tenth / 10, tenth / 10, node, leads=node == "a")
+            evidence.record_poll(tenth / 10, tenth / 10, node, leads=node == "a")
     evidence.process_reports()
     assert evidence.last_unwritable_at("b", 1.0, 2.0) is None
-    evidence.polled(2.0, 2.0, "a", leads=False)
+    evidence.record_poll(2.0, 2.0, "a", leads=False)
     evidence.process_reports()
     assert evidence.last_unwritable_at("b", 1.0, 2.0) == 1.9
 
@@ -625,6 +625,6 @@ def test_a_lost_leader_is_downtime_even_if_writes_usually_take_as_long(failed_po
         stream.acknowledged(write.ack, write.start, None, "b")
     for tenth in range(200):
         at = EPOCH + tenth / 10
-        stream.evidence.polled(at, at, "a", leads=not 151 <= tenth < 151 + failed_polls)
-        stream.evidence.polled(at, at, "b", leads=tenth >= 164 and failed_polls > 1)
+        stream.evidence.record_poll(at, at, "a", leads=not 151 <= tenth < 151 + failed_polls)
+        stream.evidence.record_poll(at, at, "b", leads=tenth >= 164 and failed_polls > 1)
     assert [round(window.seconds, 1) for window in stream.drain(EPOCH + 30).closed] == [1.4] * (failed_polls > 1)

@@ -49,24 +49,24 @@ def span(since, until, *heartbeats_ms, deleted_bytes=0):
 
 def test_it_knows_what_a_node_did_in_any_stretch_of_time():
     history = MetricsHistory()
-    assert history.strain("a", 0, 100) is None, "nothing is known"
+    assert history.slowdown_causes("a", 0, 100) is None, "nothing is known"
     history.add(NodeScrape("a", 10.0))
     history.add(span(10, 15, 2, 3))
     history.add(NodeScrape("a", 20.0, "timed out"))
     history.add(span(15, 25, 4, 640))
     history.add(span(25, 30, 1, deleted_bytes=4096))
-    assert history.known_until("a") == 30
+    assert history.last_span_end("a") == 30
     assert history.activity("a", 30, 40) is None, "nothing is known of that time"
 
-    calm = history.strain("a", 11, 12)
+    calm = history.slowdown_causes("a", 11, 12)
     assert calm is not None
     assert not calm
-    slow = history.strain("a", 14, 16)
+    slow = history.slowdown_causes("a", 14, 16)
     assert slow
     assert slow.slow_heartbeats is not None
     assert 500 <= slow.slow_heartbeats.slowest_over_ms <= 640 <= slow.slow_heartbeats.slowest_at_most_ms
     assert slow.slow_flushes is None
-    cut = history.strain("a", 26, 27)
+    cut = history.slowdown_causes("a", 26, 27)
     assert cut
     assert (cut.snapshot_bytes, cut.slow_heartbeats) == (4096, None)
     whole = history.activity("a", 0, 100)

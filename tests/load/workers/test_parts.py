@@ -11,7 +11,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from confman_tui.core.percentiles import nearest_ranks
+from confman_tui.core.percentiles import histogram_percentiles
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load.metrics.second_counts import OperationCounts, SecondCounts
 from confman_tui.load.metrics.totals import RunTotals
@@ -22,7 +22,7 @@ from confman_tui.load.workers.master_side.merge import LATE_WORKER_WAIT_S, Secon
 from confman_tui.load.workers.plan import WorkerShare
 from confman_tui.load.workers.protocol import messages
 from confman_tui.load.workers.protocol.messages import PrepareRun, SecondCounted, UseTargets, WriteBatch, WritesReported
-from confman_tui.settings.scenarios import Reads
+from confman_tui.settings.scenarios import ReadRouting
 from confman_tui.settings.workload import OperationKind
 from confman_tui.systems.interface import Access, Account
 from tests.support.load_runs import API_KEY, Book, plan, second_of
@@ -129,7 +129,7 @@ def test_values_other_than_bytes_are_refused(data):
 
 
 def test_a_plan_goes_over_the_wire_with_its_secrets_only_to_local_workers():
-    whole = replace(plan(csv_prefix=Path("somewhere")), rate=12.5, warmup_s=3.0, workers=2, reads=Reads.FOLLOWERS)
+    whole = replace(plan(csv_prefix=Path("somewhere")), rate=12.5, warmup_s=3.0, workers=2, reads=ReadRouting.FOLLOWERS)
     whole = replace(whole, access=Access("etcd", Account("bench", "its password"), "serializable"))
     share, targets = WorkerShare(1, 2, 3, "abcde", "worker-2"), Targets("http://a:1", ("http://a:1",))
     local: PrepareRun = over_the_wire(PrepareRun.of(7, whole, share, targets, observed=True, local=True))
@@ -140,7 +140,7 @@ def test_a_plan_goes_over_the_wire_with_its_secrets_only_to_local_workers():
     assert back.plan == replace(whole, csv_prefix=None, api_key="", access=Access("etcd", None, "serializable"))
     assert isinstance(back.plan.keys[0], tuple)
     assert type(back.plan.target) is type(whole.target)
-    assert type(back.plan.reads) is Reads
+    assert type(back.plan.reads) is ReadRouting
     assert (back.run, back.share, back.targets, back.observed) == (7, share, targets, True)
 
 
@@ -249,13 +249,13 @@ def test_nothing_is_dropped_and_percentiles_are_those_of_the_pooled_values(
     for name in "abc":
         merger.leave(name)
     whole += [*merger.pop_complete(at), *merger.pop_remaining()]
-    assert merger.pending == 0
+    assert merger.pending_requests == 0
     for second in whole:
         pooled = sum((Counter(part.latencies) for part in second.by_operation().values()), Counter())
         sample = totals.add(second)
         samples.append(sample)
         assert sample.ok == pooled.total()
-        assert sample.p99_us == (nearest_ranks(pooled, [99])[0] if pooled else None)
+        assert sample.p99_us == (histogram_percentiles(pooled, [99])[0] if pooled else None)
     ends = [100.0, *(second.end for second in whole)]
     assert [second.start for second in whole] == ends[:-1]
     assert ends == sorted(set(ends))
@@ -265,7 +265,7 @@ def test_nothing_is_dropped_and_percentiles_are_those_of_the_pooled_values(
     assert outcome.reads_ok + outcome.writes_ok == len(everything)
     assert outcome.failures == sum(failed for *_rest, failed, _delay in reported)
     if everything:
-        exact = nearest_ranks(Counter(everything), [50])[0]
+        exact = histogram_percentiles(Counter(everything), [50])[0]
         assert outcome.p50_us is not None
         assert exact <= outcome.p50_us <= exact * 1.001
         assert outcome.max_us == everything[-1]
@@ -280,7 +280,11 @@ def test_nothing_is_dropped_and_percentiles_are_those_of_the_pooled_values(
                 assert figure is None
                 continue
             assert figure is not None
-            assert nearest_ranks(pooled, [percent])[0] <= figure <= nearest_ranks(pooled, [percent])[0] * 1.001
+            assert (
+                histogram_percentiles(pooled, [percent])[0]
+                <= figure
+                <= histogram_percentiles(pooled, [percent])[0] * 1.001
+            )
     assert sum(held.requests for held in outcome.by_node) == outcome.requests
 
 

@@ -18,8 +18,8 @@ from confman_tui.load.run_model import SecondSample
 from confman_tui.load.workers.master_side.launcher import Launcher
 from confman_tui.load.workers.master_side.merge import SecondsMerger
 from confman_tui.load.workers.plan import WaitProgress, WorkerError, WorkerPlan
-from confman_tui.settings.scenarios import Reads, Target
-from confman_tui.settings.worker_token import VARIABLE
+from confman_tui.settings.scenarios import ReadRouting, Target
+from confman_tui.settings.worker_token import TOKEN_VARIABLE
 from tests.support.confman_server import Server
 from tests.support.load_agreement import check_bookings, check_locust_files, check_totals, rows
 from tests.support.load_runs import API_KEY, KEYS, Book, plan, replace, run, wait_until
@@ -164,7 +164,9 @@ def test_readers_of_all_workers_are_spread_over_the_nodes(engine, server):
 
 
 @pytest.mark.heavy
-@pytest.mark.parametrize(("reads", "read", "written"), [(Reads.ENTRY, {0}, {0}), (Reads.FOLLOWERS, {0, 2}, {1})])
+@pytest.mark.parametrize(
+    ("reads", "read", "written"), [(ReadRouting.ENTRY, {0}, {0}), (ReadRouting.FOLLOWERS, {0, 2}, {1})]
+)
 def test_reads_of_all_workers_go_where_they_are_sent_to(engine, server, reads, read, written):
     with Server() as leader, Server() as third:
         servers = (server, leader, third)
@@ -478,7 +480,7 @@ def test_a_worker_from_elsewhere_gives_its_times_on_the_masters_clock(bare, serv
     remote = WorkerPlan(0, remote=1, wait_s=20.0, token=TOKEN)
     waited_for = bare.wait_for_workers(remote, on_wait=lambda waiting: addresses.append(waiting.address))
     wait_until(lambda: bool(addresses))
-    environment = {**os.environ, "PYTHONPATH": str(tmp_path), "CONFMAN_BENCH_API_KEY": API_KEY, VARIABLE: TOKEN}
+    environment = {**os.environ, "PYTHONPATH": str(tmp_path), "CONFMAN_BENCH_API_KEY": API_KEY, TOKEN_VARIABLE: TOKEN}
     command = [sys.executable, "-m", "confman_tui", "worker", "--master", addresses[0]]
     worker = subprocess.Popen(command, env=environment, stderr=subprocess.PIPE, text=True)
     try:

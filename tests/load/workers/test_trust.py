@@ -11,7 +11,7 @@ from confman_tui.core.errors import EXIT_NO_CLUSTER, UsageError
 from confman_tui.load.engine import Engine
 from confman_tui.load.workers.certificate_check import first_certificate_error
 from confman_tui.load.workers.plan import WorkerError, WorkerPlan
-from confman_tui.settings.worker_token import VARIABLE
+from confman_tui.settings.worker_token import TOKEN_VARIABLE
 from tests.support.hubs import on_a_hub
 from tests.support.load_runs import plan, replace, wait_until
 from tests.support.odd_servers import free_port
@@ -90,7 +90,7 @@ def test_a_worker_without_the_ca_takes_no_plan_and_both_sides_say_why(tmp_path):
             WorkerPlan(0, 1, token=TOKEN), on_wait=lambda waited: addresses.append(waited.address)
         )
         wait_until(lambda: bool(addresses))
-        worker = StartedProgram(["worker", "--master", addresses[-1]], home, **{VARIABLE: TOKEN})
+        worker = StartedProgram(["worker", "--master", addresses[-1]], home, **{TOKEN_VARIABLE: TOKEN})
         try:
             waiting.result(DEADLINE_S)
             engine.set_targets(node, (node,))

@@ -130,7 +130,7 @@ def test_a_difference_in_the_cluster_is_named_and_compared(tmp_path, changes, sa
     old = keep(tmp_path, "old", cluster=before)
     new = keep(tmp_path, "new", cluster=msgspec.structs.replace(before, **changes))
     found = compare_runs([old], [new])
-    assert (found.experiment, found.not_comparable) == ((said,), ())
+    assert (found.cluster_differences, found.not_comparable) == ((said,), ())
     assert f"what differed: {said}" in comparison_text([found])
 
 
@@ -268,5 +268,5 @@ def test_runs_that_can_not_be_compared(tmp_path):
 
 def test_each_metric_has_a_verdict(tmp_path):
     found = compare_runs(runs(tmp_path, "old", range(5)), runs(tmp_path, "new", range(10, 15)))
-    assert found.with_verdict(ComparisonVerdict.NO_DIFFERENCE) == found.metrics
+    assert found.metrics_with_verdict(ComparisonVerdict.NO_DIFFERENCE) == found.metrics
     assert all(one.old is not None and one.new is not None and one.p is not None for one in found.metrics)

@@ -27,7 +27,7 @@ from confman_tui.results.model import (
     Unit,
 )
 from confman_tui.settings.fault_kinds import FaultKind
-from confman_tui.settings.scenarios import Reads
+from confman_tui.settings.scenarios import ReadRouting
 from tests.support import result_samples
 
 _KEYS = {
@@ -139,13 +139,13 @@ def _with_everything():
         watch=WatchUse(WatchPace(0.25, 0.05, 0.0125), 40, 3, 1.5, 12),
         node_metrics=(NodeMetrics(result_samples.NODES[0], result_samples.node_activity()),),
         generator_bound=GeneratorBound(12, "a reason", "an advice", result_samples.START + 3),
-        reads=Reads.ENTRY,
+        reads=ReadRouting.ENTRY,
         request_timeout_s=30.0,
         scenario="write-stress-10u",
         fsync=True,
         thresholds=(
             ThresholdResult(
-                "read.max<1 abort", ThresholdState.BROKEN, Unit.MICROSECONDS, 1e6, 1.5e6, "a", aborted=True
+                "read.max<1 abort", ThresholdState.FAILED, Unit.MICROSECONDS, 1e6, 1.5e6, "a", aborted=True
             ),
             ThresholdResult("lost.count==0", ThresholdState.UNKNOWN, Unit.COUNT, 0.0, None, "not verified"),
         ),

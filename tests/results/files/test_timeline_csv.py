@@ -37,7 +37,7 @@ def test_a_row_has_the_seconds_figures(tmp_path):
     fault = result_samples.election().fault
     assert fault is not None
     marks = [fault_mark(fault), election_mark(result_samples.election())]
-    writer.append_row(result_samples.sample(0), result_samples.view(), marks, without_writes=True)
+    writer.append_row(result_samples.sample(0), result_samples.view(), marks, has_write_downtime=True)
     writer.append_row(result_samples.sample(1, p50_us=None, p95_us=None, p99_us=None, max_us=None, failed={}))
     assert writer.close() == path
     first, second = _rows(path)
@@ -146,7 +146,7 @@ def test_a_full_disk_ends_the_timeline_but_not_the_run(tmp_path):
     writer = TimelineWriter(path, result_samples.NODES)
     for second in range(3):
         writer.append_row(result_samples.sample(second))
-    assert writer.trouble == f"{path} can't be written: the disk is full"
+    assert writer.write_error == f"{path} can't be written: the disk is full"
     assert writer.close() is None
     assert path.read_text() == "earlier"
 
@@ -154,7 +154,7 @@ def test_a_full_disk_ends_the_timeline_but_not_the_run(tmp_path):
 def test_a_missing_folder_ends_the_timeline_but_not_the_run(tmp_path):
     writer = TimelineWriter(tmp_path / "gone" / "a_timeline.csv", result_samples.NODES)
     writer.append_row(result_samples.sample())
-    assert "no such file or directory" in writer.trouble
+    assert "no such file or directory" in writer.write_error
     assert writer.close() is None
 
 

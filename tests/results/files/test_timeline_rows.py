@@ -20,7 +20,7 @@ def test_written_data_is_read_back(tmp_path):
     assert held.rows[0].at == START
     assert [row.seconds for row in (held.rows[0], held.rows[-1])] == pytest.approx([1.0, 1.25])
     silent = held.rows[21]
-    assert (silent.ok, silent.failed, silent.p99_us, silent.leader, silent.without_writes) == (
+    assert (silent.ok, silent.failed, silent.p99_us, silent.leader, silent.has_write_downtime) == (
         *(0, {Cause.REFUSED: 42}, None, None, True),
     )
     assert silent.states["127.0.0.1:6100"] is NodeState.REFUSED

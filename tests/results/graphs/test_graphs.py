@@ -6,10 +6,10 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from confman_tui.core.percentiles import nearest_ranks
+from confman_tui.core.percentiles import histogram_percentiles
 from confman_tui.results.graphs.model import Axis
 from confman_tui.results.graphs.of_latency import PERCENTILES, histogram_graph, percentile_graph
-from confman_tui.results.graphs.of_series import series_graphs, value_label
+from confman_tui.results.graphs.of_series import series_graphs, step_tick_label
 from confman_tui.results.latencies import Latencies
 from confman_tui.results.model import RunSeries, SeriesKind, SeriesPoint
 from tests.support import result_samples
@@ -57,7 +57,7 @@ def test_latencies_are_the_programs_own_percentiles_and_shares(slots):
     dots = next(line.points for line in curve.lines if line.kind == "dots")
     known = dict(zip((-math.log10(1 - percent / 100) for percent in PERCENTILES.values()), PERCENTILES, strict=True))
     for x, ms in filter(None, dots):
-        assert ms * 1000 == pytest.approx(nearest_ranks(slots, [PERCENTILES[known[x]]])[0])
+        assert ms * 1000 == pytest.approx(histogram_percentiles(slots, [PERCENTILES[known[x]]])[0])
     (_, ys) = zip(*lines(curve)["run-0"], strict=True)
     assert list(ys) == sorted(ys)
     assert ys[-1] == max(slots) / 1000
@@ -76,7 +76,7 @@ def test_without_a_request_there_is_no_graph():
 
 @given(st.floats(1e-3, 1e9), st.integers(1, 12))
 def test_ticks_are_round_and_within_their_axis(highest, most):
-    for axis in (Axis.up_to(highest, most), Axis.log_around([highest / 7, highest])):
+    for axis in (Axis.up_to(highest, most), Axis.log_covering([highest / 7, highest])):
         ticks = [value for value, _ in axis.ticks(max(most, 2))]
         assert axis.low * 0.999 <= ticks[0] <= ticks[-1] <= axis.high * 1.001
         assert axis.position(highest) <= 1
@@ -95,4 +95,4 @@ def test_ticks_are_round_and_within_their_axis(highest, most):
     ],
 )
 def test_values_on_an_axis(kind, value, label):
-    assert value_label(kind, value) == label
+    assert step_tick_label(kind, value) == label

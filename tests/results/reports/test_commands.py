@@ -28,7 +28,7 @@ def no_ci(monkeypatch):
 
 def settings_of(folder, *words):
     parsed = parse(["report", "--output-dir", str(folder), *words])
-    return resolve(parsed.command, parsed.flags, {}, words=parsed.words).settings
+    return resolve(parsed.command, parsed.flags, {}, arguments=parsed.words).settings
 
 
 def report(folder, *words):
@@ -177,8 +177,8 @@ def test_a_program_reports_on_its_own_runs(tmp_path):
 
 
 def test_the_report_on_a_repeated_run_has_the_earlier_ones(tmp_path):
-    broken = ThresholdResult("write.p(99)<50ms", ThresholdState.BROKEN, Unit.MICROSECONDS, 50_000, 110_400)
-    held = replace(broken, state=ThresholdState.HELD, value=20_000)
+    broken = ThresholdResult("write.p(99)<50ms", ThresholdState.FAILED, Unit.MICROSECONDS, 50_000, 110_400)
+    held = replace(broken, state=ThresholdState.PASSED, value=20_000)
     for number, threshold in enumerate((broken, held), 1):
         figures = replace(compared_runs.figures_of(number), thresholds=(threshold,))
         compared_runs.keep(tmp_path, f"run-{number}", figures, group="run-1", repeat=number, repeats=2)

@@ -27,7 +27,7 @@ def no_ci(monkeypatch):
 
 def report(folder, *words):
     parsed = parse(["report", "--output-dir", str(folder), *words])
-    return run_report(resolve(parsed.command, parsed.flags, {}, words=parsed.words).settings)[0]
+    return run_report(resolve(parsed.command, parsed.flags, {}, arguments=parsed.words).settings)[0]
 
 
 def two_labels(folder, slower=1.3, after="after", ended=None, **changes):

@@ -11,12 +11,12 @@ from confman_tui.cluster.elections import FaultKind
 from confman_tui.history.finding import Bar, Evidence, Finding, FindingStatus
 from confman_tui.history.log import OperationLog
 from confman_tui.results.model import RunFault
-from confman_tui.results.reports.building import report_of
+from confman_tui.results.reports.building import build_report
 from confman_tui.results.reports.conditions import cluster_text
-from confman_tui.results.reports.evidence_picture import evidence_picture
-from confman_tui.results.reports.html import html
+from confman_tui.results.reports.evidence_chart import evidence_chart
+from confman_tui.results.reports.html import render_html
 from confman_tui.results.reports.model import RunData
-from confman_tui.results.reports.sources import data_of
+from confman_tui.results.reports.sources import load_run_data
 from confman_tui.results.reports.svg import colour
 from tests.support.report_runs import keep
 from tests.support.result_samples import NODES
@@ -32,14 +32,14 @@ from tests.support.result_samples import NODES
 )
 def test_the_header_names_the_system(system, demo, words):
     document = {"cluster": {"system": system, "nodes": ["http://10.0.0.1:2379"]}, "settings": {"demo": demo}}
-    assert cluster_text(RunData("", document=document)) == words
+    assert cluster_text(RunData("", environment=document)) == words
 
 
 def test_the_top_graph_names_each_fault(tmp_path):
-    data = data_of(keep(tmp_path, "one"))
+    data = load_run_data(keep(tmp_path, "one"))
     assert data.result is not None
     result = replace(data.result, faults=(RunFault(FaultKind.KILL, NODES[0], 20.0, "you"),))
-    page = html([report_of(replace(data, result=result))])
+    page = render_html([build_report(replace(data, result=result))])
     assert "⚑ kill" in page[page.index("<h3>Throughput") : page.index("<h3>Latency</h3>")]
 
 
@@ -49,7 +49,7 @@ def test_evidence_counts_from_the_start_of_the_run(monkeypatch):
         registry, "CHECKS", [lambda _: Finding("own", FindingStatus.FAILED, "", evidence=Evidence((), bars))]
     )
     (finding,) = registry.run_checks(RunHistory(OperationLog(), started=1000.0))
-    drawn = evidence_picture(finding)
+    drawn = evidence_chart(finding)
     assert drawn is not None
     assert "read: 10.5 s to 10.59 s" in drawn.svg
     assert re.findall(r">(\d+) s</text>", drawn.svg) == ["10", "8", "6", "4"]

@@ -7,10 +7,10 @@ import pytest
 from confman_tui.cluster.elections import WriteWindow
 from confman_tui.cluster.states import ClusterView, NodeState, NodeView
 from confman_tui.results.files.timeline_rows import Timeline, read_timeline
-from confman_tui.results.reports.building import report_of
+from confman_tui.results.reports.building import build_report
 from confman_tui.results.reports.chart_data import MAX_ROWS_DRAWN, time_chart_data
-from confman_tui.results.reports.sources import data_of
-from confman_tui.results.reports.time_pictures import throughput, time_charts
+from confman_tui.results.reports.sources import load_run_data
+from confman_tui.results.reports.time_charts import throughput_graph, time_charts
 from confman_tui.results.store.run_store import RunStore
 from confman_tui.results.timeline.cluster_events import ClusterChanged, ElectionMeasured, WindowClosed
 from confman_tui.results.timeline.run_timeline import RunTimeline
@@ -92,7 +92,7 @@ def test_no_line_leads_over_a_second_without_success_or_a_long_one(minute):
     rows[5] = replace(rows[5], start=rows[4].end).with_duration(1.0)
     story = time_chart_data(Timeline(tuple(rows)), RunTimeline(), (), ())
     assert story is not None
-    at = [(round(point[0], 1), point[1]) for point in throughput(story).lines[0].points if point is not None]
+    at = [(round(point[0], 1), point[1]) for point in throughput_graph(story).lines[0].points if point is not None]
     assert [second for second, _ in at] == [0, 0.5, 1.5, 2, 2, 2.5, 3, 3, 3.5, 4, 4, 6, 8, 8, 8.5, 9]
     assert len({y for _, y in at[4:7]}) == len({y for _, y in at[10:13]}) == 1
 
@@ -110,8 +110,8 @@ def test_a_watch_has_lanes_and_no_graphs():
 def test_a_watch_names_members_and_their_trouble_lasts_to_its_end(tmp_path):
     screen_runs.keep_watch(tmp_path)
     store = RunStore(tmp_path)
-    report = report_of(data_of(store.find("latest")))
-    found = lanes(report.story)
+    report = build_report(load_run_data(store.find("latest")))
+    found = lanes(report.time_chart_data)
     assert found["leader"] == [("n1", 0.0, 30.0)]
     assert found["n3"] == [("follower", 0.0, 10.0), ("down", 10.0, 30.0)]
     (findings,) = [table for table in report.wide_tables if table.title == "Health findings"]

@@ -15,10 +15,10 @@ from confman_tui.results.files.summary import read_summary, save_result
 from confman_tui.results.model import ThresholdState
 from confman_tui.results.previous_run import PreviousRun
 from confman_tui.results.statistics.first_seconds import first_seconds_differ
-from confman_tui.results.statistics.repeats import median_of, merge_repeats, spreads, values_of
+from confman_tui.results.statistics.repeats import median_of, merge_repeats, spread_by_metric, values_of
 from confman_tui.results.store.manifest import ClusterInfo, write_manifest
+from confman_tui.results.tables.result_notes import comparison_line, first_seconds_line
 from confman_tui.results.tables.results_table import results_table
-from confman_tui.results.tables.sentences import comparison_line, first_seconds_line
 from confman_tui.results.thresholds.evaluation import check_value
 from confman_tui.results.thresholds.grammar import parse
 from confman_tui.results.verdict import verdict_of
@@ -29,7 +29,7 @@ def test_repeats_hold_each_run_and_their_spread():
     result = result_samples.repeated([100, 104, 96, 102, 98])
     assert [run.number for run in result.repeats] == [1, 2, 3, 4, 5]
     assert result.outcome.rps == 98, "the last run's, as its files are"
-    rps = spreads(result)["rps"]
+    rps = spread_by_metric(result)["rps"]
     assert (rps.runs, rps.median, rps.min, rps.max, rps.mean) == (5, 100, 96, 104, 100)
     assert median_of(result, "rps") == 100
     document = scenario_document(result)
@@ -45,10 +45,10 @@ def test_repeats_hold_each_run_and_their_spread():
 @pytest.mark.parametrize(
     ("text", "values", "state", "worst"),
     [
-        ("write.p(99)<50ms", (20_000, 45_000, 30_000), ThresholdState.HELD, 45_000),
-        ("write.p(99)<50ms", (20_000, 90_000, 30_000), ThresholdState.BROKEN, 90_000),
-        ("write.rps>80", (90.0, 85.0, 95.0), ThresholdState.HELD, 85.0),
-        ("write.rps>80", (70.0, 60.0, 95.0), ThresholdState.BROKEN, 60.0),
+        ("write.p(99)<50ms", (20_000, 45_000, 30_000), ThresholdState.PASSED, 45_000),
+        ("write.p(99)<50ms", (20_000, 90_000, 30_000), ThresholdState.FAILED, 90_000),
+        ("write.rps>80", (90.0, 85.0, 95.0), ThresholdState.PASSED, 85.0),
+        ("write.rps>80", (70.0, 60.0, 95.0), ThresholdState.FAILED, 60.0),
     ],
 )
 def test_a_threshold_has_the_worst_value_of_all_runs(text, values, state, worst):
@@ -56,7 +56,7 @@ def test_a_threshold_has_the_worst_value_of_all_runs(text, values, state, worst)
     runs = [replace(result_samples.run(100), thresholds=(check_value(threshold, value),)) for value in values]
     [found] = reduce(merge_repeats, runs).thresholds
     assert (found.state, found.value) == (state, worst)
-    assert [run.thresholds[0].state for run in runs][-1] is ThresholdState.HELD, "the last run's own stays"
+    assert [run.thresholds[0].state for run in runs][-1] is ThresholdState.PASSED, "the last run's own stays"
 
 
 def test_a_run_without_success_fails_all_of_them():
@@ -107,7 +107,7 @@ def test_a_run_that_was_stopped_counts_for_no_spread():
 
 def test_runs_without_success_have_a_spread_of_what_there_is():
     nothing = result_samples.run(0, p99_us=None)
-    assert list(spreads(merge_repeats(nothing, nothing))) == ["rps"]
+    assert list(spread_by_metric(merge_repeats(nothing, nothing))) == ["rps"]
     assert "p99" not in results_table([merge_repeats(nothing, nothing)]).split("elections")[0].split("\n\n")[-1]
 
 

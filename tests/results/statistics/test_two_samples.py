@@ -50,7 +50,7 @@ def test_welch_as_scipy_has_it(old, new, stats):
     assert found.high == pytest.approx(float(interval.high))
     known = error_of_means(before, after)
     assert known is not None
-    assert known.freedom == pytest.approx(float(expected.df), rel=1e-9)
+    assert known.degrees_of_freedom == pytest.approx(float(expected.df), rel=1e-9)
 
 
 def test_welch_of_one_run_and_of_runs_without_spread(stats):

@@ -23,7 +23,7 @@ from tests.support.waiting import DEADLINE_S
 def said(folder, *words, **environ):
     """What the command prints on stdout."""
     parsed = parse(["runs", *words, "--output-dir", str(folder)])
-    text, code = run_runs(resolve(parsed.command, parsed.flags, environ, words=parsed.words).settings)
+    text, code = run_runs(resolve(parsed.command, parsed.flags, environ, arguments=parsed.words).settings)
     assert code == 0
     return text
 

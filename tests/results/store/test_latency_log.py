@@ -36,7 +36,7 @@ def test_each_second_is_read_back(tmp_path):
         log.append_interval(START + number, START + number + 1, latencies)
     log.close()
     log.append_interval(START, START + 1, {1: 1})
-    assert log.trouble == ""
+    assert log.write_error == ""
     reader = HistogramLogReader(str(tmp_path / "read.hlog"), _reference())
     for number, latencies in enumerate(seconds):
         found = reader.get_next_interval_histogram()
@@ -77,11 +77,11 @@ def test_a_full_disk_is_reported_and_the_rest_is_dropped(tmp_path):
         resource.setrlimit(resource.RLIMIT_FSIZE, before)
         signal.signal(signal.SIGXFSZ, handler)
     log.close()
-    assert log.trouble == f"{tmp_path / 'write.hlog'} can't be written: file too large"
+    assert log.write_error == f"{tmp_path / 'write.hlog'} can't be written: file too large"
 
 
 def test_a_file_that_can_not_be_made(tmp_path):
     log = LatencyLog(tmp_path / "no" / "read.hlog", START)
     log.append_interval(START, START + 1, {1: 1})
     log.close()
-    assert "read.hlog can't be written: no such file or directory" in log.trouble
+    assert "read.hlog can't be written: no such file or directory" in log.write_error

@@ -41,7 +41,7 @@ def test_fields_missing_in_early_versions_are_unknown(folder):
 def test_of_a_newer_version_what_is_understood_is_taken(folder):
     _changed(folder, schema_version=SCHEMA_VERSION + 1, watch={"every": "poll"}, users="ten", mood="good", label="new")
     found = read_manifest(folder)
-    assert found.newer
+    assert found.has_newer_schema
     assert (found.users, found.watch, found.label, found.payload_bytes) == (None, None, "new", 1024)
 
 

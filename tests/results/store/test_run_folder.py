@@ -11,7 +11,7 @@ from confman_tui.results.files.output_folder import ResultsError, publish
 from confman_tui.results.files.summary import save_result
 from confman_tui.results.results_only import results_only
 from confman_tui.results.store.manifest import read_manifest
-from confman_tui.results.store.run_folder import RUNS, RunFolder
+from confman_tui.results.store.run_folder import RUNS_FOLDER, RunFolder
 from confman_tui.results.store.run_store import RunStore
 from tests.support import result_samples
 from tests.support.kept_runs import kept, manifest
@@ -20,7 +20,7 @@ from tests.support.kept_runs import kept, manifest
 def test_it_is_named_by_local_time_scenario_and_tier(tmp_path):
     folder = kept(tmp_path)
     assert re.fullmatch(r"\d{4}-\d\d-\d\dT\d\d\.\d\d\.\d\d-write-10u-small", folder.id)
-    assert folder.path == tmp_path / RUNS / folder.id
+    assert folder.path == tmp_path / RUNS_FOLDER / folder.id
 
 
 def test_a_name_that_is_taken_gets_a_number(tmp_path):
@@ -32,7 +32,7 @@ def test_a_name_that_is_taken_gets_a_number(tmp_path):
 
 def test_a_label_that_a_person_gives_meanwhile_stays(tmp_path):
     folder = kept(tmp_path, 0, complete=False, label="first")
-    RunStore(tmp_path).label(folder.id, "second")
+    RunStore(tmp_path).set_label(folder.id, "second")
     folder.update(complete=True)
     assert (read_manifest(folder.path).label, folder.manifest.label) == ("second", "second")
     assert not folder.removed
@@ -52,7 +52,7 @@ def test_files_get_a_place_in_the_output_folder_and_stay(tmp_path):
     with (tmp_path / stats.name).open("w") as stream:
         stream.write("another program's")
     assert stats.read_text() == "new"
-    assert sorted(os.listdir(tmp_path)) == [RUNS, stats.name]  # noqa: PTH208
+    assert sorted(os.listdir(tmp_path)) == [RUNS_FOLDER, stats.name]  # noqa: PTH208
 
 
 def test_a_file_that_can_not_be_placed_is_reported_and_the_earlier_one_stays_whole(tmp_path):
@@ -63,12 +63,12 @@ def test_a_file_that_can_not_be_placed_is_reported_and_the_earlier_one_stays_who
     with pytest.raises(ResultsError, match=r"a.csv can't be written: is a directory"):
         publish({stats: tmp_path / stats.name})
     assert stats.read_text() == "new"
-    assert sorted(path.name for path in tmp_path.iterdir()) == ["a.csv", RUNS]
+    assert sorted(path.name for path in tmp_path.iterdir()) == ["a.csv", RUNS_FOLDER]
 
 
 def test_a_folder_that_can_not_be_made(tmp_path):
-    (tmp_path / RUNS).write_text("no folder")
-    with pytest.raises(ResultsError, match=f"{tmp_path / RUNS}: the run can't be saved there"):
+    (tmp_path / RUNS_FOLDER).write_text("no folder")
+    with pytest.raises(ResultsError, match=f"{tmp_path / RUNS_FOLDER}: the run can't be saved there"):
         RunFolder(tmp_path, manifest())
     with pytest.raises(ResultsError, match="the run can't be saved there"):
         RunFolder(Path("/proc/self"), manifest())
@@ -82,11 +82,11 @@ def test_the_results_of_a_folder_are_those_at_its_top(tmp_path):
         results_only(tmp_path)
     save_result(result_samples.result("read-1u"), result_samples.settings_for(tmp_path), result_samples.CLUSTER)
     alone = results_only(tmp_path, as_json=True)
-    shutil.rmtree(tmp_path / RUNS)
+    shutil.rmtree(tmp_path / RUNS_FOLDER)
     assert results_only(tmp_path, as_json=True) == alone
 
 
 def test_a_run_that_never_began_leaves_nothing(tmp_path):
     folder = kept(tmp_path)
     folder.discard()
-    assert list((tmp_path / RUNS).iterdir()) == []
+    assert list((tmp_path / RUNS_FOLDER).iterdir()) == []

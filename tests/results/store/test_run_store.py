@@ -14,7 +14,7 @@ import pytest
 from confman_tui.core.errors import UsageError
 from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.store.manifest import FILE_NAME
-from confman_tui.results.store.run_folder import RUNS, RunFolder
+from confman_tui.results.store.run_folder import RUNS_FOLDER, RunFolder
 from confman_tui.results.store.run_store import RunStore
 from tests.support import result_samples
 from tests.support.kept_runs import HOUR_S, kept, manifest
@@ -27,7 +27,7 @@ def test_newest_first_and_what_fits(tmp_path):
     assert [one.id for one in store.runs(scenario="read-10u")] == [folders[1].id]
     assert len(store.runs(scenario=("read-10u", "write-10u"))) == 3
     assert [one.id for one in store.runs(since=result_samples.START + 1.5 * HOUR_S)] == [folders[2].id]
-    assert [one.id for one in store.runs(label="before")] == [one.id for one in store.labelled("before")]
+    assert [one.id for one in store.runs(label="before")] == [one.id for one in store.runs_with_label("before")]
     assert store.runs(scenario="read-1u") == ()
 
 
@@ -90,9 +90,9 @@ def test_a_run_gives_its_files(tmp_path):
 def test_a_label_is_given_and_taken_away(tmp_path):
     folder = kept(tmp_path)
     store = RunStore(tmp_path)
-    store.label(folder.id, "before the fix")
+    store.set_label(folder.id, "before the fix")
     assert [one.label for one in store.runs()] == ["before the fix"]
-    store.label("latest", "")
+    store.set_label("latest", "")
     assert [one.label for one in RunStore(tmp_path).runs()] == [""]
 
 
@@ -124,7 +124,7 @@ def test_all_but_the_newest_go_and_steps_with_their_series(tmp_path):
     assert {one.id for one in store.runs()} == {series.id, step.id, orphan.id}
     assert store.prune(2) == ()
     assert len(store.prune(0)) == 3
-    assert [path.name for path in (tmp_path / RUNS).iterdir() if path.is_dir()] == []
+    assert [path.name for path in (tmp_path / RUNS_FOLDER).iterdir() if path.is_dir()] == []
 
 
 def test_a_run_that_is_under_way_stays(tmp_path):
@@ -142,7 +142,7 @@ def test_a_run_that_is_under_way_stays(tmp_path):
 
 
 def test_the_index_of_an_earlier_release_is_ignored(tmp_path):
-    run, index = kept(tmp_path), tmp_path / RUNS / "index.sqlite"
+    run, index = kept(tmp_path), tmp_path / RUNS_FOLDER / "index.sqlite"
     index.write_bytes(b"any content")
     store = RunStore(tmp_path)
     assert [one.id for one in store.runs()] == [run.id]
@@ -153,8 +153,8 @@ def test_the_index_of_an_earlier_release_is_ignored(tmp_path):
 def test_a_damaged_run_is_reported_and_the_others_work(tmp_path):
     good, bad = kept(tmp_path, 0), kept(tmp_path, 1)
     (bad.path / FILE_NAME).write_text("{")
-    (tmp_path / RUNS / "stray file").write_text("")
-    (tmp_path / RUNS / "stray folder").mkdir()
+    (tmp_path / RUNS_FOLDER / "stray file").write_text("")
+    (tmp_path / RUNS_FOLDER / "stray folder").mkdir()
     store = RunStore(tmp_path)
     for _ in range(2):
         assert [one.id for one in store.runs()] == [good.id]
@@ -166,7 +166,7 @@ def _work(folder, number, times):
     store = RunStore(folder)
     for turn in range(times):
         mine = RunFolder(folder, manifest(number, scenario=f"write-{turn}u"))
-        store.label(mine.id, f"of {number}")
+        store.set_label(mine.id, f"of {number}")
         assert mine.id in [one.id for one in store.runs(label=f"of {number}")], store.problems
         assert not store.problems
         if turn % 2:

@@ -31,7 +31,7 @@ COMMANDS |= {"export": export_history, "replay": lambda settings: (requested_run
 
 def said(output_dir, *words):
     parsed = parse([*map(str, words), "--output-dir", str(output_dir)])
-    return COMMANDS[words[0]](resolve(parsed.command, parsed.flags, {}, words=parsed.words).settings)[0]
+    return COMMANDS[words[0]](resolve(parsed.command, parsed.flags, {}, arguments=parsed.words).settings)[0]
 
 
 def test_a_search_is_one_row_that_opens_into_its_trials(tmp_path):

@@ -19,11 +19,11 @@ def writer_for(tmp_path, errors, kind="sweep"):
 def test_a_late_phantom_in_a_step_fails_the_series_in_the_run_history(tmp_path):
     errors, series = [], result_samples.sweep()
     writer = writer_for(tmp_path, errors)
-    writer.series(series)
+    writer.write_series(series)
     assert RunStore(tmp_path).find("latest").manifest.figures.state == "passed"
     point = series.points[0]
     stem = step_stem(series.kind, point.results[0].catalogue_name, point.value)
-    writer.series(series_with_phantoms(series, stem, [BrokenKey("space/key", Breach.PHANTOM)]))
+    writer.write_series(series_with_phantoms(series, stem, [BrokenKey("space/key", Breach.PHANTOM)]))
     assert RunStore(tmp_path).find("latest").manifest.figures.state == "failed"
     assert errors == []
 
@@ -31,7 +31,7 @@ def test_a_late_phantom_in_a_step_fails_the_series_in_the_run_history(tmp_path):
 def test_the_run_is_saved_if_it_can_not_be_published(tmp_path):
     errors = []
     (tmp_path / "small-sweep.csv").mkdir()
-    assert writer_for(tmp_path, errors).series(result_samples.sweep()).files == ()
+    assert writer_for(tmp_path, errors).write_series(result_samples.sweep()).files == ()
     assert len(errors) == 1
     assert "small-sweep.csv can't be written" in errors[0]
     assert RunStore(tmp_path).find("latest").series().points
@@ -40,10 +40,10 @@ def test_the_run_is_saved_if_it_can_not_be_published(tmp_path):
 def test_a_run_that_the_user_removed_is_only_published_again(tmp_path):
     errors = []
     writer = writer_for(tmp_path, errors)
-    writer.series(result_samples.sweep())
+    writer.write_series(result_samples.sweep())
     shutil.rmtree(writer.folder.path)
     (tmp_path / "small-sweep.json").unlink()
-    writer.series(result_samples.sweep())
+    writer.write_series(result_samples.sweep())
     assert (tmp_path / "small-sweep.json").exists()
     assert errors == []
     assert RunStore(tmp_path).runs() == ()

@@ -9,7 +9,7 @@ from confman_tui.cluster.elections import ElectionCause
 from confman_tui.cluster.polling_mode import WatchPace, WatchUse
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.run_model import Cause
-from confman_tui.results.tables.peaks import peak_lines
+from confman_tui.results.tables.peaks import peak_throughput_lines
 from confman_tui.results.tables.results_table import results_table
 from tests.support import result_samples
 
@@ -75,7 +75,7 @@ def _rates(name, reads, writes, **changes):
 
 
 def _peaks(*results):
-    return peak_lines(results)
+    return peak_throughput_lines(results)
 
 
 def test_peaks_of_like_with_like_have_a_ratio():

@@ -6,11 +6,11 @@ from confman_tui.core.errors import UsageError
 from confman_tui.results.thresholds.listing import help_text
 from confman_tui.results.thresholds.metrics import METRICS
 from confman_tui.results.thresholds.selection import (
-    check,
     configured_thresholds,
     planned_scenarios,
-    runnable_names,
+    runnable_scenario_names,
     thresholds_for_run,
+    validate_thresholds,
 )
 from confman_tui.settings import resolve
 from confman_tui.settings.resolution import Flags
@@ -47,7 +47,7 @@ def test_a_table_by_scenario_in_the_settings_file(tmp_path):
     drill = "unavailable.max<5s, elections.serving.max<3s"
     """
     found = resolved(file=file, folder=tmp_path)
-    check(found)
+    validate_thresholds(found)
     assert [str(one) for one in configured_thresholds(found.settings)] == [
         "lost.count==0",
         "write-10u: write.p(99)<50ms",
@@ -71,7 +71,7 @@ def test_a_table_by_scenario_in_the_settings_file(tmp_path):
 )
 def test_a_wrong_file_names_itself_and_what_is_allowed(tmp_path, file, named):
     with pytest.raises(UsageError) as caught:
-        check(resolved(file=file, folder=tmp_path))
+        validate_thresholds(resolved(file=file, folder=tmp_path))
     for word in (str(tmp_path / "config.toml"), *named):
         assert word in str(caught.value)
     assert "\n" not in str(caught.value)
@@ -97,7 +97,7 @@ def test_a_wrong_file_names_itself_and_what_is_allowed(tmp_path, file, named):
 )
 def test_an_impossible_threshold_gives_a_one_sentence_error(flags, environ, named):
     with pytest.raises(UsageError) as caught:
-        check(resolved(flags, environ))
+        validate_thresholds(resolved(flags, environ))
     for word in named:
         assert word in str(caught.value)
     assert caught.value.exit_code == 2
@@ -105,15 +105,15 @@ def test_an_impossible_threshold_gives_a_one_sentence_error(flags, environ, name
 
 def test_thresholds_for_other_scenarios_in_the_file_are_ignored(tmp_path):
     flags: Flags = {"headless": True, "scenario": ["read-1u"]}
-    check(resolved(flags, file='threshold = "write-1u: write.p(99)<1"', folder=tmp_path))
-    check(resolved({"threshold": ["write-1u: write.p(99)<1", "read-7u: read.rps>1"]}))
+    validate_thresholds(resolved(flags, file='threshold = "write-1u: write.p(99)<1"', folder=tmp_path))
+    validate_thresholds(resolved({"threshold": ["write-1u: write.p(99)<1", "read-7u: read.rps>1"]}))
 
 
 def test_each_run_has_those_that_are_its_own():
     texts = ["write.p(99)<50ms", "read.p(99)<5ms", "write-10u: write.max<1s", "read-50u: read.max<1s", "lost.count==0"]
     asked = configured_thresholds(resolved({"threshold": texts}).settings)
 
-    every = runnable_names(resolved().settings)
+    every = runnable_scenario_names(resolved().settings)
 
     def of(scenario, users, share, chosen=every):
         return [
@@ -138,7 +138,7 @@ def test_each_run_has_those_that_are_its_own():
 
 
 def test_the_scenarios_to_run():
-    assert planned_scenarios(resolved().settings) == runnable_names(resolved().settings)
+    assert planned_scenarios(resolved().settings) == runnable_scenario_names(resolved().settings)
     assert planned_scenarios(resolved({"headless": True, "scenario": ["read-1u"]}).settings) == ("read-1u",)
     assert planned_scenarios(resolved({"demo": True}, command="drill").settings) == ("drill",)
     assert planned_scenarios(resolved({"demo": True}, command="sweep").settings) == ("read-1u", "write-1u")

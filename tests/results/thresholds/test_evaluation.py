@@ -25,7 +25,7 @@ from confman_tui.results.thresholds.evaluation import check_against_result
 from confman_tui.results.thresholds.grammar import parse
 from confman_tui.results.thresholds.text import (
     format_threshold_value,
-    threshold_count_text,
+    pass_fail_count_text,
     threshold_failure_text,
     threshold_line,
 )
@@ -61,29 +61,29 @@ def mixed():
 @pytest.mark.parametrize(
     ("text", "state", "value"),
     [
-        ("write.p(99)<50ms", ThresholdState.BROKEN, 110_400),
-        ("write.p(99)<110400us", ThresholdState.BROKEN, 110_400),
-        ("write.p(99)<=110400us", ThresholdState.HELD, 110_400),
-        ("write.med<50", ThresholdState.HELD, 34_120),
-        ("requests.max<2s", ThresholdState.HELD, 1_630_123),
-        ("write.rps>80", ThresholdState.HELD, 88.0),
-        ("write.rps>90", ThresholdState.BROKEN, 88.0),
-        ("write.count>=1320", ThresholdState.HELD, 1320),
-        ("failures.rate<1%", ThresholdState.HELD, 12 / 1332),
-        ("failures.rate<0.5%", ThresholdState.BROKEN, 12 / 1332),
-        ("failures.count<12", ThresholdState.BROKEN, 12),
-        ("unavailable.max<5s", ThresholdState.HELD, 1.62),
-        ("unavailable.max<1s", ThresholdState.BROKEN, 1.62),
-        ("unavailable.count==1", ThresholdState.HELD, 1),
-        ("elections.count==0", ThresholdState.BROKEN, 1),
-        ("elections.serving.max<2s", ThresholdState.HELD, 1.43),
-        ("lost.count==0", ThresholdState.HELD, 0),
-        ("writes.stale.count==0", ThresholdState.HELD, 0),
-        ("writes.acknowledged.count>1000", ThresholdState.HELD, 1320),
-        ("not_started.count==0", ThresholdState.HELD, 0),
-        ("reads.stale.max<500ms", ThresholdState.HELD, 0.45),
-        ("reads.stale.max<400ms", ThresholdState.BROKEN, 0.45),
-        ("reads.stale.count==0", ThresholdState.BROKEN, 3),
+        ("write.p(99)<50ms", ThresholdState.FAILED, 110_400),
+        ("write.p(99)<110400us", ThresholdState.FAILED, 110_400),
+        ("write.p(99)<=110400us", ThresholdState.PASSED, 110_400),
+        ("write.med<50", ThresholdState.PASSED, 34_120),
+        ("requests.max<2s", ThresholdState.PASSED, 1_630_123),
+        ("write.rps>80", ThresholdState.PASSED, 88.0),
+        ("write.rps>90", ThresholdState.FAILED, 88.0),
+        ("write.count>=1320", ThresholdState.PASSED, 1320),
+        ("failures.rate<1%", ThresholdState.PASSED, 12 / 1332),
+        ("failures.rate<0.5%", ThresholdState.FAILED, 12 / 1332),
+        ("failures.count<12", ThresholdState.FAILED, 12),
+        ("unavailable.max<5s", ThresholdState.PASSED, 1.62),
+        ("unavailable.max<1s", ThresholdState.FAILED, 1.62),
+        ("unavailable.count==1", ThresholdState.PASSED, 1),
+        ("elections.count==0", ThresholdState.FAILED, 1),
+        ("elections.serving.max<2s", ThresholdState.PASSED, 1.43),
+        ("lost.count==0", ThresholdState.PASSED, 0),
+        ("writes.stale.count==0", ThresholdState.PASSED, 0),
+        ("writes.acknowledged.count>1000", ThresholdState.PASSED, 1320),
+        ("not_started.count==0", ThresholdState.PASSED, 0),
+        ("reads.stale.max<500ms", ThresholdState.PASSED, 0.45),
+        ("reads.stale.max<400ms", ThresholdState.FAILED, 0.45),
+        ("reads.stale.count==0", ThresholdState.FAILED, 3),
     ],
 )
 def test_a_run_of_writes(text, state, value):
@@ -117,7 +117,7 @@ def test_many_thresholds_read_a_histogram_once(monkeypatch):
     monkeypatch.setattr(evaluation, "decode_buckets", lambda text: decoded.append(text) or decode_buckets(text))
     result = mixed()
     for percent in range(1, 90):
-        assert judged(f"write.p({percent}.5)<1s", result).state is ThresholdState.HELD
+        assert judged(f"write.p({percent}.5)<1s", result).state is ThresholdState.PASSED
     assert decoded == [result.outcome.write_histogram]
 
 
@@ -156,21 +156,21 @@ def test_a_threshold_without_data_is_unknown_and_fails(text, result, why):
 
 def test_a_lost_write_is_known_even_where_not_all_could_be_judged():
     broken = replace(RESULT, verification=replace(KEPT, unread=3, lost=2))
-    assert judged("lost.count==0", broken).state is ThresholdState.BROKEN
+    assert judged("lost.count==0", broken).state is ThresholdState.FAILED
 
 
 def test_zero_stale_reads_needs_enough_reads():
     fresh = replace(RESULT, reads_verdict=ReadsVerdict(reads=711, registers=3, enough=True, note="the search gave up"))
     assert judged("reads.stale.max<500ms", fresh).value == judged("reads.stale.count==0", fresh).value == 0
     few = replace(RESULT, reads_verdict=replace(STALE, enough=False))
-    assert judged("reads.stale.max<400ms", few).state is ThresholdState.BROKEN
+    assert judged("reads.stale.max<400ms", few).state is ThresholdState.FAILED
 
 
 def test_no_outage_is_zero_unless_there_were_no_writes():
     calm = replace(RESULT, elections=(), outages=())
     assert judged("unavailable.max<5s", calm).value == 0.0
     reads = result_samples.run(100.0)
-    assert judged("unavailable.max<5s", reads).state is ThresholdState.HELD
+    assert judged("unavailable.max<5s", reads).state is ThresholdState.PASSED
     blind = replace(reads, watch=WatchUse(WatchPace(probe_s=0.0)))
     assert judged("unavailable.max<5s", blind).state is ThresholdState.UNKNOWN
 
@@ -182,7 +182,7 @@ def test_each_failed_threshold_is_its_own_reason():
         (9, "threshold write.p(99)<50ms failed: 110 ms"),
         (9, "threshold elections.count==0 failed: 1"),
     ]
-    assert threshold_count_text(ended) == "2 of 3 thresholds failed"
+    assert pass_fail_count_text(ended) == "2 of 3 thresholds failed"
 
 
 def test_table_and_json_hold_them_and_old_files_load():
@@ -215,14 +215,14 @@ def test_of_repeated_runs_the_worst_counts():
     fast = replace(fast, thresholds=(judged("write.p(99)<50ms", fast), judged("lost.count==0", fast)))
     for runs in ((slow, fast), (fast, slow)):
         whole = merge_repeats(*runs)
-        assert [one.state for one in whole.thresholds] == [ThresholdState.BROKEN, ThresholdState.HELD]
+        assert [one.state for one in whole.thresholds] == [ThresholdState.FAILED, ThresholdState.PASSED]
         assert whole.thresholds[0].value == 110_400
 
 
 def test_late_phantoms_are_judged_again():
     result = replace(RESULT, thresholds=(judged("phantom.count==0"), judged("write.p(99)<50ms")))
     late = result_with_phantoms(result, [BrokenKey("bench-small-000/key-a", Breach.LATE_PHANTOM)])
-    assert [one.state for one in late.thresholds] == [ThresholdState.BROKEN, ThresholdState.BROKEN]
+    assert [one.state for one in late.thresholds] == [ThresholdState.FAILED, ThresholdState.FAILED]
     assert late.thresholds[0].value == 1
 
 
@@ -284,10 +284,10 @@ def test_a_series_shows_the_thresholds_of_each_step(tmp_path):
 @pytest.mark.parametrize(
     ("text", "state", "value"),
     [
-        ("elections.spurious==0", ThresholdState.BROKEN, 1.0),
-        ("elections.node_gone==0", ThresholdState.HELD, 0.0),
-        ("elections.injected<=1", ThresholdState.HELD, 1.0),
-        ("elections.count<=2", ThresholdState.HELD, 2.0),
+        ("elections.spurious==0", ThresholdState.FAILED, 1.0),
+        ("elections.node_gone==0", ThresholdState.PASSED, 0.0),
+        ("elections.injected<=1", ThresholdState.PASSED, 1.0),
+        ("elections.count<=2", ThresholdState.PASSED, 2.0),
     ],
 )
 def test_elections_count_by_cause(text, state, value):
@@ -301,4 +301,4 @@ def test_elections_count_by_cause(text, state, value):
 def test_undetermined_causes_leave_a_threshold_unjudged():
     ended = judged("elections.spurious==0")
     assert (ended.state, ended.why) == (ThresholdState.UNKNOWN, "the causes of its elections were not checked")
-    assert judged("elections.spurious==0", replace(RESULT, elections=())).state is ThresholdState.HELD
+    assert judged("elections.spurious==0", replace(RESULT, elections=())).state is ThresholdState.PASSED

@@ -9,7 +9,7 @@ from hypothesis import strategies as st
 from confman_tui.results.model import Unit
 from confman_tui.results.thresholds.grammar import OPERATORS, Threshold, ThresholdError, parse
 from confman_tui.results.thresholds.metrics import METRICS, PERCENTILE, Metric
-from confman_tui.settings.scenarios import DRILL_NAME, names
+from confman_tui.settings.scenarios import DRILL_NAME, builtin_names
 
 K6_VALID = [
     # aggregation, operator, value: as k6 documents them, with and without spaces
@@ -159,7 +159,7 @@ def thresholds(draw):
         amount = draw(st.decimals(0, 100 if unit else Decimal("0.9999"), places=4))
     percent = draw(st.just(0) | st.integers(10_000, 1_000_000)) / 10_000 if aggregation == PERCENTILE else None
     window_s = draw(st.none() | st.integers(1, 600)) if metric.supports_windows else None
-    scenario = draw(st.none() | st.sampled_from([*names(), DRILL_NAME, "read-77u"]))
+    scenario = draw(st.none() | st.sampled_from([*builtin_names(), DRILL_NAME, "read-77u"]))
     sign = draw(st.sampled_from(sorted(OPERATORS)))
     return Threshold(
         metric.name, aggregation, sign, amount.normalize(), unit, percent, window_s, scenario, draw(st.booleans())

@@ -18,9 +18,9 @@ from confman_tui.settings.workload import OperationKind
 from tests.support import result_samples
 
 OPEN, HELD, BROKEN, UNKNOWN = (
-    ThresholdState.OPEN,
-    ThresholdState.HELD,
-    ThresholdState.BROKEN,
+    ThresholdState.PENDING,
+    ThresholdState.PASSED,
+    ThresholdState.FAILED,
     ThresholdState.UNKNOWN,
 )
 KEPT = Verification(acknowledged=1320, checked=1320, nodes_read=3, nodes=3)
@@ -64,12 +64,12 @@ class Run:
         sample = second(self.number, writes, reads, failed, **changes)
         self.news += self.live.add_sample(sample, outages, elections)
         self.number += 1
-        return [one.state for one in self.live.current]
+        return [one.state for one in self.live.current_results]
 
 
 def test_nothing_is_checked_before_there_is_data():
     run = Run("write.p(99)<50ms", "lost.count==0", "read.rps>1", "failures.rate<1%", "elections.count==0")
-    assert [one.state for one in run.live.current] == [OPEN] * 5
+    assert [one.state for one in run.live.current_results] == [OPEN] * 5
     assert run.second() == [OPEN, OPEN, OPEN, OPEN, HELD]
     assert run.second([10_000]) == [HELD, OPEN, OPEN, HELD, HELD]
     assert run.second([10_000], reads=[1] * 9) == [HELD, OPEN, HELD, HELD, HELD]
@@ -78,8 +78,8 @@ def test_nothing_is_checked_before_there_is_data():
 def test_the_first_seconds_do_not_break_what_can_recover():
     run = Run("write.p(99)<50ms abort", "write.max<50ms")
     assert run.second([90_000]) == [OPEN, BROKEN]
-    assert run.live.current[0].value == 90_000
-    assert run.live.abort() is None
+    assert run.live.current_results[0].value == 90_000
+    assert run.live.take_aborting_result() is None
     assert run.second([10_000] * 99) == [HELD, BROKEN]
 
 
@@ -88,7 +88,7 @@ def test_counts_that_are_to_be_reached_are_not_yet_broken():
     assert run.second([1, 1]) == [OPEN, OPEN, HELD]
     assert run.second([1]) == [HELD, HELD, HELD]
     assert run.second([1]) == [HELD, BROKEN, BROKEN]
-    ended = run.live.final(result_samples.result(outcome=result_samples.outcome(writes_ok=2)))
+    ended = run.live.final_results(result_samples.result(outcome=result_samples.outcome(writes_ok=2)))
     assert [one.state for one in ended] == [BROKEN, BROKEN, HELD], "the result decides"
 
 
@@ -105,10 +105,10 @@ def test_a_window_is_judged_when_it_is_full_and_each_second_anew():
     assert run.second([10_000] * 9) == [BROKEN]
     assert run.news[0].value == 90_000
     assert run.second([10_000] * 9) == [BROKEN], "one full window broke it"
-    [standing] = run.live.current
+    [standing] = run.live.current_results
     assert standing.value == 90_000
     assert standing.why == "now 10 ms, in 1 of 2 windows, first after 3 s"
-    [ended] = run.live.final(result_samples.result())
+    [ended] = run.live.final_results(result_samples.result())
     assert (ended.state, ended.value, ended.why) == (BROKEN, 90_000, "in 1 of 2 windows, first after 3 s")
     assert len(run.news) == 1, "reported once"
 
@@ -117,7 +117,7 @@ def test_the_worst_window_is_the_value_that_it_ends_with():
     run = Run("write.rps[2s]>1", "write.p(50)[2s]<1s")
     for writes in ([1] * 9, [1] * 3, [500] * 5, [1] * 9):
         run.second(writes)
-    ended = run.live.final(result_samples.result())
+    ended = run.live.final_results(result_samples.result())
     assert [one.state for one in ended] == [HELD, HELD]
     assert ended[0].value == pytest.approx(4.0)
     assert ended[1].value == 500
@@ -128,7 +128,7 @@ def test_a_window_that_was_never_full_or_had_nothing_to_judge_is_unknown():
     run.second([1])
     run.second([])
     run.second([], end=result_samples.START + 2.2)  # what is cut off at the end is no second
-    ended = run.live.final(result_samples.result())
+    ended = run.live.final_results(result_samples.result())
     assert [one.state for one in ended] == [UNKNOWN, UNKNOWN, HELD, HELD]
     assert ended[0].why == "no window was full, the run lasted 2.2 s"
     assert ended[1].why == "nothing to check in 1 of 2 windows"
@@ -157,7 +157,7 @@ def test_a_windows_figures_are_exact(seconds, window_s, percent):
             continue
         window = seconds[number - window_s : number]
         all_writes, all_reads = ([one for pair in window for one in pair[kind]] for kind in (0, 1))
-        values = [one.value for one in run.live.current]
+        values = [one.value for one in run.live.current_results]
         for at, held in enumerate((all_writes, all_reads, [*all_writes, *all_reads])):
             exact = [percentile(held, percent), max(held), min(held), sum(held) / len(held)] if held else [None] * 4
             assert values[4 * at : 4 * at + 4] == [None if one is None else pytest.approx(one) for one in exact]
@@ -167,22 +167,22 @@ def test_over_the_run_reads_and_writes_stand_apart():
     run = Run("write.p(99)>0", "read.p(99)>0", "read.avg>0", "requests.min>0")
     for _ in range(3):
         run.second([1000, 1000], [100, 200])
-    assert [one.value for one in run.live.current] == [1000, 200, 150, 100]
+    assert [one.value for one in run.live.current_results] == [1000, 200, 150, 100]
 
 
 def test_abort_ends_the_run_once_and_stays_broken():
     run = Run("failures.rate<10%", "write.p(99)<50ms abort")
     run.second([10_000])
     run.second([10_000])
-    assert run.live.abort() is None
+    assert run.live.take_aborting_result() is None
     run.second([90_000] * 9)
-    ends = run.live.abort()
+    ends = run.live.take_aborting_result()
     assert ends is not None
     assert (ends.expression, ends.aborted) == ("write.p(99)<50ms abort", True)
-    assert run.live.abort() is None
+    assert run.live.take_aborting_result() is None
     # the requests in flight made the whole run's figure good again
     better = result_samples.result(outcome=replace(result_samples.outcome(), p99_us=40_000))
-    ended = run.live.final(better)
+    ended = run.live.final_results(better)
     assert [(one.state, one.aborted) for one in ended] == [(HELD, False), (BROKEN, True)]
 
 
@@ -193,9 +193,9 @@ def test_elections_and_outages_as_they_come():
     assert run.second([1], outages=[0.9], elections=[stalled]) == [HELD, HELD, HELD, OPEN]
     found = run.second([1], outages=[0.9, 1.62], elections=[stalled, result_samples.election()])
     assert found == [BROKEN, BROKEN, HELD, BROKEN]
-    assert run.live.current[2].value == pytest.approx(2.52)
+    assert run.live.current_results[2].value == pytest.approx(2.52)
     outages = tuple(Outage(result_samples.START + 5, length, 0.1) for length in (0.9, 1.62))
-    ended = run.live.final(result_samples.result(verification=KEPT, outages=outages))
+    ended = run.live.final_results(result_samples.result(verification=KEPT, outages=outages))
     assert [one.value for one in ended] == [1, pytest.approx(1.62), pytest.approx(2.52), pytest.approx(1.43)]
 
 

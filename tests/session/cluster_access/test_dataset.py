@@ -9,7 +9,7 @@ import pytest
 
 from confman_tui.cli import make_demo
 from confman_tui.clients.client import ClusterClient
-from confman_tui.core.errors import EXIT_UNWRITTEN, ClusterError
+from confman_tui.core.errors import EXIT_SAVE_FAILED, ClusterError
 from confman_tui.session.events import (
     ClusterChanged,
     LeftoversFound,
@@ -19,9 +19,9 @@ from confman_tui.session.events import (
     ProgressMade,
 )
 from confman_tui.session.running import changes
-from confman_tui.session.running.series import run_series
+from confman_tui.session.running.series import run_scenarios_in_turn
 from confman_tui.session.session import Session
-from confman_tui.workloads.data.lease import Lease, LeaseHeldError
+from confman_tui.workloads.data.lease import LeaseHeldError, TierLease
 from tests.support.keys import ADMIN
 from tests.support.ready_cluster import ready_cluster
 from tests.support.session_events import RecordedEvents, settings_for
@@ -82,7 +82,7 @@ async def test_fresh_gives_each_scenario_the_same_entries(cluster, tmp_path):
     async with benchmark(cluster, tmp_path) as (session, _):
         session.settings = replace(session.settings, fresh=True, duration_s=0.4)
         await session.open()
-        results = await run_series(session, ["write-10u", "read-1u", "write-1u"])
+        results = await run_scenarios_in_turn(session, ["write-10u", "read-1u", "write-1u"])
         assert {result.entries_before for result in results} <= {100, 101}, "seeded, and the probe's own key"
         assert results[0].outcome.requests > 0
     assert await namespaces(cluster) == set()
@@ -93,7 +93,7 @@ async def test_a_leader_that_dies_before_the_entries_are_counted_ends_no_run(clu
         session.settings = replace(session.settings, duration_s=0.4)
         await session.open()
         await asyncio.to_thread(cluster.kill, cluster.urls[0])
-        counting = asyncio.create_task(run_series(session, ["read-1u"]))
+        counting = asyncio.create_task(run_scenarios_in_turn(session, ["read-1u"]))
         await asyncio.to_thread(cluster.restart, cluster.urls[0])
         (result,) = await counting
         assert result.entries_before in (100, 101)
@@ -108,14 +108,14 @@ async def test_a_tier_in_use_leaves_the_present_one_as_it_is(cluster, tmp_path, 
         async def held(*arguments):
             raise LeaseHeldError("tier large of this cluster is in use")
 
-        monkeypatch.setattr(Lease, "acquire", held)
+        monkeypatch.setattr(TierLease, "acquire", held)
         with pytest.raises(LeaseHeldError):
             await changes.choose_tier(session, "large")
         monkeypatch.undo()
         assert session.settings.tier == "small"
         assert await namespaces(cluster) == seeded
         session.settings = replace(session.settings, duration_s=0.4)
-        (result,) = await run_series(session, ["read-1u"])
+        (result,) = await run_scenarios_in_turn(session, ["read-1u"])
         assert result.tier == "small"
         assert result.outcome.failures == 0
     assert await namespaces(cluster) == set()
@@ -140,7 +140,7 @@ async def test_a_change_of_tier_that_is_stopped_keeps_what_is_there_ours(cluster
         assert session.settings.tier == "small"
         assert "bench-large-owner" not in await namespaces(cluster)
         session.settings = replace(session.settings, duration_s=0.4)
-        (result,) = await run_series(session, ["read-1u"])
+        (result,) = await run_scenarios_in_turn(session, ["read-1u"])
         assert result.outcome.failures == 0, "seeded anew"
     assert await namespaces(cluster) == set()
 
@@ -185,11 +185,11 @@ async def test_waiting_for_a_leader_before_a_run_is_shown_and_can_be_stopped(clu
         async with asyncio.timeout(DEADLINE_S):
             await lost.wait()
         recorded.when(lambda event: isinstance(event, ProgressMade) and event.activity is Phase.WAITING, session.stop)
-        assert await run_series(session, ["write-1u"]) == ()
+        assert await run_scenarios_in_turn(session, ["write-1u"]) == ()
         phases = [event.phase for event in recorded.events if isinstance(event, PhaseChanged)]
         assert phases[-2:] == [Phase.WAITING, Phase.IDLE]
         cluster.restart(cluster.urls[0])
-        results = await run_series(session, ["write-1u"])
+        results = await run_scenarios_in_turn(session, ["write-1u"])
         assert results[0].outcome.writes_ok > 0
     assert await namespaces(cluster) == set()
 
@@ -204,7 +204,7 @@ async def test_a_run_that_can_not_begin_leaves_the_probe_as_it_was(cluster, tmp_
         await session.open()
         monkeypatch.setattr(session.engine, "run", broken)
         with pytest.raises(ClusterError, match="can't begin"):
-            await run_series(session, ["read-1u"])
+            await run_scenarios_in_turn(session, ["read-1u"])
         monkeypatch.undo()
         assert not session.cluster.monitor.recording_writes
     assert await namespaces(cluster) == set()
@@ -216,9 +216,9 @@ async def test_a_run_without_a_folder_still_has_results(cluster, tmp_path):
         shutil.rmtree(tmp_path / "results")
         (tmp_path / "results").touch()
         session.settings = replace(session.settings, duration_s=0.5)
-        (result,) = await run_series(session, ["read-1u"])
+        (result,) = await run_scenarios_in_turn(session, ["read-1u"])
         assert result.outcome.reads_ok > 0
-        assert session.exit_reasons.code == EXIT_UNWRITTEN
+        assert session.exit_reasons.exit_code == EXIT_SAVE_FAILED
         assert not session.cluster.monitor.recording_writes
 
 
@@ -244,7 +244,7 @@ async def test_seeding_that_is_stopped_goes_on_with_the_next_run(cluster, tmp_pa
         await session.open()
         assert session.is_open
         session.settings = replace(session.settings, duration_s=0.4)
-        (result,) = await run_series(session, ["read-1u"])
+        (result,) = await run_scenarios_in_turn(session, ["read-1u"])
         assert result.entries_before >= 100
         assert result.outcome.failures == 0
     assert await namespaces(cluster) == set()

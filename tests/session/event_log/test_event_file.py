@@ -30,7 +30,7 @@ def write(path, events=STORY):
         writer.write(at, event)
     writer.close()
     assert not writer.error
-    assert writer.lost == 0
+    assert writer.dropped_events == 0
     return path
 
 
@@ -206,7 +206,7 @@ def test_a_full_disk_is_reported_once_and_the_run_goes_on(tmp_path):
         writer.write(*notice(number))
     writer.close()
     assert said == ["/dev/full can't be written: the disk is full"]
-    assert writer.lost >= 4
+    assert writer.dropped_events >= 4
 
 
 def test_a_file_that_can_not_be_created_is_reported(tmp_path):

@@ -13,7 +13,7 @@ from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.session.commands import SessionCommands
 from confman_tui.session.event_log.replay import REFUSAL_TEXT, SPEEDS, RecordedEvents, ReplayClock, ReplaySession
 from confman_tui.session.events import Event, Level, NoticeGiven
-from confman_tui.settings.volume import Volume
+from confman_tui.settings.volume import SeedVolume
 from tests.support.event_files import record
 from tests.support.screen_story import START, election_run
 
@@ -35,8 +35,8 @@ def session_of(path):
 def test_the_recording_begins_with_its_run(tmp_path):
     """Events from before say how things stood then; they are no idle time at the start."""
     recording = RecordedEvents(record(tmp_path, notices(10.0, 500.0, 520.0), started=500.0))
-    assert (recording.start, recording.end, recording.seconds, len(recording)) == (500.0, 520.0, 20.0, 3)
-    assert recording.count_until(recording.start) == 2
+    assert (recording.start, recording.end, recording.duration_s, len(recording)) == (500.0, 520.0, 20.0, 3)
+    assert recording.event_count_until(recording.start) == 2
 
 
 def test_a_recording_without_events_is_rejected(tmp_path):
@@ -47,37 +47,37 @@ def test_a_recording_without_events_is_rejected(tmp_path):
 def test_a_time_far_ahead_is_damage(tmp_path):
     recording = RecordedEvents(record(tmp_path, notices(10.0, 20.0, 30.0, 1e9)))
     assert recording.end == 30.0
-    assert "a damaged part was left out" in recording.remark
+    assert "a damaged part was left out" in recording.skipped_events_text
 
 
 def test_a_skipped_event_stays_skipped_and_is_counted_once(tmp_path):
     recording = RecordedEvents(record(tmp_path, notices(10.0, 11.0, 12.0)))
     for _ in range(2):
-        recording.leave_out(1, ValueError("makes no sense"))
+        recording.skip_invalid_event(1, ValueError("makes no sense"))
     assert [at for at, _ in recording.events(0, 3)] == [10.0, 12.0]
-    assert "a damaged part was left out" in recording.remark
+    assert "a damaged part was left out" in recording.skipped_events_text
 
 
 def test_events_are_due_when_the_clock_reaches_them(tmp_path):
     session, clock, passed = session_of(record(tmp_path, STORY))
-    found = list(session.due())
+    found = list(session.pop_due_events())
     assert {at for at, _ in found} == {START}
     for _ in range(4000):
         passed[0] += 0.0371
-        found += session.due()
+        found += session.pop_due_events()
     assert found == STORY
     assert clock.ended
-    assert list(session.due()) == []
+    assert list(session.pop_due_events()) == []
 
 
 def test_seeking_skips_or_repeats_events(tmp_path):
     session, clock, _ = session_of(record(tmp_path, STORY))
     before = session.seek(START + 50)
     assert before == sum(at <= START + 50 for at, _ in STORY)
-    assert list(session.due()) == []
+    assert list(session.pop_due_events()) == []
     session.seek(START + 40)
     clock.seek(START + 42)
-    assert [at for at, _ in session.due()] == [at for at, _ in STORY if START + 40 < at <= START + 42]
+    assert [at for at, _ in session.pop_due_events()] == [at for at, _ in STORY if START + 40 < at <= START + 42]
 
 
 def test_the_clock_has_speeds_pauses_and_ends():
@@ -91,7 +91,7 @@ def test_the_clock_has_speeds_pauses_and_ends():
     clock.pause(False)
     assert clock.change_speed(1)
     passed[0] += 3
-    assert (clock(), clock.position, clock.speed) == (1008.0, 8.0, 2.0)
+    assert (clock(), clock.elapsed_s, clock.speed) == (1008.0, 8.0, 2.0)
     clock.seek(5000.0)
     assert (clock(), clock.ended) == (1060.0, True)
     clock.seek(-5.0)
@@ -112,7 +112,7 @@ def test_the_clock_has_no_other_speeds():
 
 _QUIET = {"start", "report_tui_lag", "preview_fault", "preview_drill", "quit", "leftover_data_text", "join"}
 _ARGUMENTS: dict[str, tuple[Any, ...]] = {
-    "confirm_seeding": (Volume(1, 1),),
+    "confirm_seeding": (SeedVolume(1, 1),),
     "run_scenarios": (["write-10u"],),
     "choose_tier": ("large",),
     "override": (1, 2.0),

@@ -61,7 +61,7 @@ def meter(
     clock=time.monotonic,
     load_thread=lambda: None,
 ):
-    return CpuMeter(nodes, own_pids=own_pids, responding=lambda: nodes, load_thread=load_thread, monotonic=clock)
+    return CpuMeter(nodes, demo_pids=own_pids, responding=lambda: nodes, load_thread=load_thread, monotonic=clock)
 
 
 TICKS_S = 0.05
@@ -261,7 +261,7 @@ async def test_the_nodes_processes_are_found_before_a_run_begins(monkeypatch):
     answering = []
     with child(LISTEN, "0", "idle") as (_, port):
         node = f"http://127.0.0.1:{port}"
-        measure = CpuMeter([node], own_pids=None, responding=lambda: answering)
+        measure = CpuMeter([node], demo_pids=None, responding=lambda: answering)
         watch = GeneratorMonitor(measure, lambda: 0.0, lambda event: None)
         watch.start()
         try:

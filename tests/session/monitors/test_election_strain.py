@@ -5,7 +5,7 @@ from dataclasses import replace
 from confman_tui.clients.metrics.activity import Durations, NodeActivity, NodeScrape
 from confman_tui.cluster.elections import ElectionCause
 from confman_tui.cluster.metrics.history import MetricsHistory
-from confman_tui.session.monitors.election_strain import METRICS_TIMEOUT_S, ElectionStrain
+from confman_tui.session.monitors.election_strain import METRICS_TIMEOUT_S, ElectionOverloadExplainer
 from tests.support import result_samples
 
 OLD, NEW, _ = result_samples.NODES
@@ -21,7 +21,7 @@ def did(node, since, until, heartbeats, deleted_bytes=0):
 
 def test_the_spike_is_named_once_the_metrics_of_that_time_are_there():
     metrics = MetricsHistory()
-    strain = ElectionStrain(metrics)
+    strain = ElectionOverloadExplainer(metrics)
     metrics.add(did(OLD, -6.0, -1.0, Durations(20, 60.0, 2.5, 5.0)))
     assert strain.with_strain_evidence(SPURIOUS) == SPURIOUS
     assert strain.pop_newly_explained(STOOD + 0.5) == ()
@@ -43,12 +43,14 @@ def test_an_abandoned_heartbeat_round_shows_as_a_slow_follower_response():
     metrics.add(NodeScrape(OLD, STOOD + 0.1, activity=activity))
     again = replace(SPURIOUS, new_leader=OLD)
     words = "it answered; on the old leader a follower's heartbeat response took 1,509 ms, in the 2 s around it"
-    assert {ElectionStrain(metrics).with_strain_evidence(one).evidence for one in (SPURIOUS, again)} == {words}
+    assert {ElectionOverloadExplainer(metrics).with_strain_evidence(one).evidence for one in (SPURIOUS, again)} == {
+        words
+    }
 
 
 def test_without_strain_or_metrics_nothing_is_added():
     metrics = MetricsHistory()
-    strain = ElectionStrain(metrics)
+    strain = ElectionOverloadExplainer(metrics)
     gone = result_samples.election(fault=None, cause=ElectionCause.NODE_GONE)
     assert strain.with_strain_evidence(gone) is gone
     assert strain.with_strain_evidence(SPURIOUS) == SPURIOUS

@@ -17,7 +17,7 @@ NODES = ("http://127.0.0.1:6100", "http://127.0.0.1:6200", "http://127.0.0.1:630
 
 def test_each_step_of_an_election_in_progress_is_reported():
     events: list[Event] = []
-    book = SimpleNamespace(stream=WriteStream(), slow=())
+    book = SimpleNamespace(stream=WriteStream(), slow_writes=())
     monitor = SimpleNamespace(
         nodes=NODES, recorder=book, metrics=MetricsHistory(), facts=CONFMAN.facts, register_listeners=[]
     )

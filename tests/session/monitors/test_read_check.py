@@ -130,7 +130,7 @@ async def test_a_value_is_fresh_that_is_read_before_its_write_is_known_to_have_e
     assert isinstance(shown, RegistersRead)
     assert [counts[1:] for counts in shown.counts] == [(1, 0, 0), (1, 0, 0)]
     assert shown.first is None
-    check.drop()
+    check.abort()
 
 
 async def test_a_read_after_a_fault_is_over_belongs_to_it_for_a_while_and_longer_where_it_was_this_nodes():
@@ -151,7 +151,7 @@ async def test_a_read_after_a_fault_is_over_belongs_to_it_for_a_while_and_longer
 async def test_a_run_that_broke_down_has_its_registers_dropped():
     check, registers, events = check_of({"check-reads": "on"})
     check.begin("write-10u")
-    check.drop()
+    check.abort()
     registers.on_register(read(1, 1.0))
     assert registers.stopped == 1
     assert await verdict_of(check, registers) is None
@@ -175,20 +175,20 @@ UNEXPLAINED = ReadsVerdict(
 )
 def test_non_linearizable_reads_fail_only_in_strict_mode(verdict, strict, code):
     reasons = ExitReasons()
-    reasons.take(ScenarioEnded(result_samples.result(reads_verdict=verdict, strict_reads=strict)))
-    assert reasons.code == code
+    reasons.add_from_event(ScenarioEnded(result_samples.result(reads_verdict=verdict, strict_reads=strict)))
+    assert reasons.exit_code == code
 
 
 def test_the_finding():
     unready = reads_finding(replace(UNEXPLAINED, stale_unready=1, read_your_writes_broken=1))
-    assert (unready.status, unready.reason) == ("warning", None)
+    assert (unready.status, unready.exit_reason) == ("warning", None)
     assert unready.summary == (
         "not linearizable, 2 of 100 reads stale (up to 0.50 ± 0.01 s old, 2 from :6200, "
         "1 before the node was ready), 1 read-your-writes violation"
     )
     few = reads_finding(ReadsVerdict(reads=5, refused=3, registers=1, note="too few"), strict=True)
     assert few.summary == "undecided, 0 of 5 reads stale, 3 reads failed; too few"
-    assert few.reason.word == "reads undecided"
+    assert few.exit_reason.word == "reads undecided"
 
 
 async def test_each_broken_read_has_a_row(tmp_path):

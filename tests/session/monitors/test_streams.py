@@ -6,7 +6,7 @@ from types import SimpleNamespace
 import pytest
 
 from confman_tui.core.errors import UsageError
-from confman_tui.session.monitors.streams import planned_streams
+from confman_tui.session.monitors.streams import planned_watchers_and_leases
 from confman_tui.settings import resolve
 from confman_tui.settings.scenarios import by_name
 from confman_tui.systems.interface import Access
@@ -14,7 +14,7 @@ from confman_tui.systems.interface import Access
 
 def planned(system, name, users=10, **changes):
     workload = replace(by_name(name).workload, **changes)
-    return planned_streams(
+    return planned_watchers_and_leases(
         SimpleNamespace(scenario=name, users=users, rate=None, workload=workload, access=Access(system))
     )
 

@@ -34,7 +34,10 @@ def search(outcome, ceiling=100_000):
 def test_one_wrong_trial_does_not_change_the_result(limit, wrong):
     found = search(lambda rate, number: SUSTAINED if (rate <= limit) != (number == wrong) else OVERLOADED)
     assert 0.95 * limit <= found.rps <= limit
-    assert found.sentence == f"sustains {found.rps:,} writes/s at p99 < 50 ms; {found.failing.rate:,} does not"
+    assert (
+        found.result_text
+        == f"sustains {found.rps:,} writes/s at p99 < 50 ms; {found.lowest_failed_trial.rate:,} does not"
+    )
 
 
 @given(st.integers(20, 30_000))
@@ -44,11 +47,11 @@ def test_it_backs_off_after_an_election(limit):
         if trial.outcome is ELECTION:
             assert all(later.rate <= 0.8 * trial.rate for later in found.trials[at + 1 :])
     assert found.confirmed
-    assert found.sentence.endswith("caused an election")
+    assert found.result_text.endswith("caused an election")
 
 
 def test_a_limit_that_is_not_the_clusters_gives_at_least():
-    assert "at least 400 writes/s" in search(lambda rate, _: SUSTAINED if rate <= 400 else GENERATOR).sentence
+    assert "at least 400 writes/s" in search(lambda rate, _: SUSTAINED if rate <= 400 else GENERATOR).result_text
     mixed = (Trial(100, SUSTAINED), Trial(104, OVERLOADED), Trial(104, GENERATOR))
     assert Capacity("", "", mixed).is_lower_bound
     capped = search(lambda *_: SUSTAINED, ceiling=300)
@@ -96,7 +99,7 @@ def test_failed_trials_are_expected_but_no_capacity_or_too_little_fails():
 
     found = search(lambda rate, _: SUSTAINED if rate <= 88 else OVERLOADED)
     assert exit_code(found) == 0
-    assert exit_code(replace(found, unmet=OBJECTIVE.unmet(trial_result()))) == 9
+    assert exit_code(replace(found, unmet=OBJECTIVE.throughput_failures(trial_result()))) == 9
     assert exit_code(search(lambda *_: OVERLOADED)) == 9
     assert exit_code(search(lambda *_: GENERATOR)) == 11
 

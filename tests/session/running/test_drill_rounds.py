@@ -13,7 +13,7 @@ from confman_tui.results.verdict import verdict_of
 from confman_tui.session.events import DrillRound
 from confman_tui.session.running.drill_rounds import run_rounds
 from confman_tui.session.running.drill_rules import DrillPlan, drill_verdict
-from confman_tui.settings.fault_means import FaultMeans
+from confman_tui.settings.fault_injection import FaultInjectionMethods
 from tests.support.operations import register_read
 from tests.support.simulation import NODES, Command, SimulatedHost
 
@@ -150,7 +150,7 @@ async def test_a_node_that_returns_late_is_waited_for_as_long_as_was_asked():
 
 
 async def test_without_a_restart_command_a_supervisor_is_waited_for():
-    ended = await run_rounds(await warmed(SimulatedHost(wait_s=5.0, means=FaultMeans(signals=True))), PLAN)
+    ended = await run_rounds(await warmed(SimulatedHost(wait_s=5.0, means=FaultInjectionMethods(signals=True))), PLAN)
     assert ended.rounds[0].no_return.startswith("did not come back: still down after 5 s, and no --restart-cmd")
     assert ended.exit_code == 4
 
@@ -335,7 +335,7 @@ async def test_a_rolling_restart_halts_when_a_member_does_not_return(trouble):
         host._read = lambda node, leader: host.returns.on_operation(
             register_read("register", node, node, host.clock, host.clock, WriteOutcome.ACKNOWLEDGED, 0)
         )
-        host.recovery_after = host.returns.so_far
+        host.recovery_after = host.returns.partial_recovery
     ended = await run_rounds(host, ROLLING)
     assert (str(verdict_of(ended)), len(host.faults)) == ("failed: node did not come back", 1)
     assert ended.verdict.startswith("0 of 3 members restarted")
@@ -377,9 +377,16 @@ NOTHING = Verification(unknown=5, note="nothing to check: no write was acknowled
         ([measured(0.9), measured(None, judged=False)], KEPT, ONE, {}, 0, "1 of 1 rounds checked"),
         ([measured(None, judged=False)], KEPT, ONE, {}, 1, "0 of 1 rounds checked"),
         ([], KEPT, LIMIT, {}, 4, "could not be checked"),
-        ([measured(0.9)], KEPT, ONE, {"gone": "http://x:1 did not come back"}, 4, "http://x:1 did not come back"),
-        ([measured(0.9)], KEPT, ONE, {"unrecovered": 1}, 4, "did not come back"),
-        ([measured(9.9)], LOST, LIMIT, {"gone": "x"}, 5, "2 acknowledged writes lost"),
+        (
+            [measured(0.9)],
+            KEPT,
+            ONE,
+            {"lost_node_text": "http://x:1 did not come back"},
+            4,
+            "http://x:1 did not come back",
+        ),
+        ([measured(0.9)], KEPT, ONE, {"unrecovered_rounds": 1}, 4, "did not come back"),
+        ([measured(9.9)], LOST, LIMIT, {"lost_node_text": "x"}, 5, "2 acknowledged writes lost"),
         ([measured(0.9)], replace(KEPT, phantom=1), ONE, {}, 5, "1 refused write present"),
         ([measured(0.9)], NOTHING, ONE, {}, 11, "not verified (nothing to check"),
         (

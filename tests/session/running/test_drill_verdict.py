@@ -16,8 +16,8 @@ from tests.support import result_samples
         (errors.EXIT_OK, True, errors.EXIT_GENERATOR_BOUND, State.FAILED),
         (errors.EXIT_NO_SUCCESS, True, errors.EXIT_GENERATOR_BOUND, State.FAILED),
         (errors.EXIT_UNAVAILABLE, True, errors.EXIT_UNAVAILABLE, State.FAILED),
-        (errors.EXIT_LOST, True, errors.EXIT_LOST, State.FAILED),
-        (errors.EXIT_OK, False, errors.EXIT_OK, State.MARKED),
+        (errors.EXIT_DATA_LOSS, True, errors.EXIT_DATA_LOSS, State.FAILED),
+        (errors.EXIT_OK, False, errors.EXIT_OK, State.PASSED_WITH_WARNINGS),
     ],
 )
 def test_a_drill_says_it_in_its_verdict(code, strict, expected, state):

@@ -7,7 +7,7 @@ import json
 import pytest
 
 from confman_tui.cli import make_demo
-from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_LOST
+from confman_tui.core.errors import EXIT_DATA_LOSS, EXIT_INCONCLUSIVE
 from confman_tui.results.store.run_store import RunStore
 from confman_tui.session.events import (
     LateWritesFound,
@@ -17,7 +17,7 @@ from confman_tui.session.events import (
     SampleRecorded,
     VerificationEnded,
 )
-from confman_tui.session.running.series import run_series
+from confman_tui.session.running.series import run_scenarios_in_turn
 from confman_tui.session.session import Session
 from tests.support.lying_servers import LyingCluster, Whole, WritesOfTheRun
 from tests.support.session_events import RecordedEvents, settings_for
@@ -56,7 +56,7 @@ async def test_refused_writes_are_read_once_more_before_their_data_is_removed(tm
         session = Session(settings_for(cluster.nodes, tmp_path, *flags), recorded, make_demo)
         try:
             await session.open()
-            await run_series(session, ["write-1u"])
+            await run_scenarios_in_turn(session, ["write-1u"])
             (found,) = recorded.of(LateWritesFound)
             at = recorded.events.index(found)
             verified = [n for n, event in enumerate(recorded.events) if isinstance(event, VerificationEnded)]
@@ -80,7 +80,7 @@ async def test_refused_writes_are_read_once_more_before_their_data_is_removed(tm
     assert kept is not None
     assert kept.verification is not None
     assert kept.verification.late == 1
-    assert session.exit_reasons.code == EXIT_LOST
+    assert session.exit_reasons.exit_code == EXIT_DATA_LOSS
     assert len(recorded.of(LateWritesFound)) == 1, "reported once"
 
 
@@ -91,7 +91,7 @@ async def test_the_end_waits_as_long_as_was_asked_for_unless_the_program_is_to_e
         session = Session(settings_for(cluster.nodes, tmp_path, *flags), recorded, make_demo)
         try:
             await session.open()
-            await run_series(session, ["write-1u"])
+            await run_scenarios_in_turn(session, ["write-1u"])
             waits = asyncio.create_task(session.check_late_writes())
             await recorded.until(
                 lambda: any("late effects of rejected writes" in event.detail for event in recorded.of(PhaseChanged))
@@ -105,7 +105,7 @@ async def test_the_end_waits_as_long_as_was_asked_for_unless_the_program_is_to_e
             await session.close()
     (found,) = recorded.of(LateWritesFound)
     assert list(found.keys[0].holds.values()) == ["nothing", "a refused value", "nothing"]
-    assert session.exit_reasons.code == EXIT_LOST
+    assert session.exit_reasons.exit_code == EXIT_DATA_LOSS
     assert not [event for event in recorded.of(NoticeGiven) if "could not be read" in event.text]
     phases = [event.phase for event in recorded.of(PhaseChanged)]
     assert Phase.CLEANING in phases, "the data goes all the same"
@@ -117,7 +117,7 @@ async def test_the_writes_of_an_interrupted_run_are_not_judged(tmp_path):
         session = Session(settings_for(cluster.nodes, tmp_path, ("duration", "60s")), recorded, make_demo)
         try:
             await session.open()
-            running = asyncio.create_task(run_series(session, ["write-1u"]))
+            running = asyncio.create_task(run_scenarios_in_turn(session, ["write-1u"]))
             await recorded.until(lambda: any(event.sample.ok for event in recorded.of(SampleRecorded)))
             session.interrupt()
             (result,) = await running
@@ -127,7 +127,7 @@ async def test_the_writes_of_an_interrupted_run_are_not_judged(tmp_path):
     assert verified is not None
     assert verified.acknowledged > 0
     assert (verified.checked, verified.unread, verified.inconclusive) == (0, len_of(verified), True)
-    assert session.exit_reasons.code == EXIT_INCONCLUSIVE
+    assert session.exit_reasons.exit_code == EXIT_INCONCLUSIVE
     (line,) = session.exit_reasons.lines()
     assert line.startswith("exit code 11: write-1u: acknowledged writes could not be checked: ")
 

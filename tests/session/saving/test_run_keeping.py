@@ -9,16 +9,16 @@ from hdrh.histogram import HdrHistogram
 from hdrh.log import HistogramLogReader
 
 from confman_tui.cli import make_demo
-from confman_tui.core.errors import EXIT_UNWRITTEN
+from confman_tui.core.errors import EXIT_SAVE_FAILED
 from confman_tui.load.engine import EngineClosedError
 from confman_tui.load.metrics.histogram import HIGHEST_US, LOWEST_US, SIGNIFICANT_DIGITS
-from confman_tui.results.store.run_folder import RUNS
+from confman_tui.results.store.run_folder import RUNS_FOLDER
 from confman_tui.results.store.run_store import RunStore
 from confman_tui.session.event_log.event_reader import EventsReader
-from confman_tui.session.event_log.recording import EVENTS
+from confman_tui.session.event_log.recording import EVENT_LOG_NAME
 from confman_tui.session.events import NoticeGiven, SampleRecorded, ScenarioEnded, ScenarioStarted
 from confman_tui.session.running import changes
-from confman_tui.session.running.series import run_series, run_sweep
+from confman_tui.session.running.series import run_scenarios_in_turn, run_sweep
 from confman_tui.session.saving.run_manifest import manifest_fields_of_plan
 from confman_tui.session.session import Session
 from tests.support.kept_files import contents
@@ -70,7 +70,7 @@ def test_a_runs_payload_is_what_it_writes_or_else_what_it_reads(write_share, siz
 async def test_each_repeat_is_saved_and_the_latest_is_published(tmp_path):
     flags = (SHORT, ("repeat", "2"), ("label", f"with {ADMIN}"))
     async with opened(tmp_path, *flags) as (session, recorded):
-        (result,) = await run_series(session, ["mixed-10u"])
+        (result,) = await run_scenarios_in_turn(session, ["mixed-10u"])
     store = store_in(tmp_path)
     newest, first = store.runs()
     assert store.problems == ()
@@ -117,7 +117,7 @@ def assert_without_the_key(folder):
 
 def assert_every_event(run, shown):
     """The file has what a front end got from the run's start to its end, and before it how things stood."""
-    reader = EventsReader(run.path(EVENTS))
+    reader = EventsReader(run.path(EVENT_LOG_NAME))
     kept = list(reader)
     assert (reader.damaged, reader.unknown) == (0, 0)
     names = [type(event).__name__ for _, event in kept]
@@ -132,9 +132,9 @@ def assert_every_event(run, shown):
 @pytest.mark.heavy
 async def test_series_sweeps_and_their_steps_are_saved(tmp_path):
     async with opened(tmp_path, ("users", "1,2"), ("step", "300ms"), ("warmup", "0")) as (session, _):
-        await run_series(session, ["write-1u"])
+        await run_scenarios_in_turn(session, ["write-1u"])
         (series,) = session.series
-        changes.override(session, None, 0.3, None)
+        changes.override_run_settings(session, None, 0.3, None)
         changes.set_sweep_sizes(session, (110,))
         await run_sweep(session)
     store = store_in(tmp_path)
@@ -170,12 +170,12 @@ async def test_series_sweeps_and_their_steps_are_saved(tmp_path):
 async def test_a_run_that_cannot_be_saved_is_reported_at_once_and_still_runs(tmp_path):
     """Its files stand in the output folder all the same."""
     (tmp_path / "results").mkdir()
-    (tmp_path / "results" / RUNS).write_text("somebody's file")
+    (tmp_path / "results" / RUNS_FOLDER).write_text("somebody's file")
     async with opened(tmp_path, SHORT) as (session, recorded):
-        (result,) = await run_series(session, ["write-1u"])
+        (result,) = await run_scenarios_in_turn(session, ["write-1u"])
     assert result.outcome.writes_ok > 0
     assert result.run_id == ""
-    assert session.exit_reasons.code == EXIT_UNWRITTEN
+    assert session.exit_reasons.exit_code == EXIT_SAVE_FAILED
     noticed = next(n for n, event in enumerate(recorded.events) if isinstance(event, NoticeGiven) and event.calls_for)
     seconds = next(n for n, event in enumerate(recorded.events) if isinstance(event, SampleRecorded))
     assert noticed < seconds
@@ -188,22 +188,24 @@ async def test_a_run_that_cannot_be_saved_is_reported_at_once_and_still_runs(tmp
 async def test_a_disk_that_fills_up_in_the_middle_costs_the_run_nothing_else(tmp_path):
     """A folder that is taken away stands for it: earlier runs are whole, and the figures are there."""
     async with opened(tmp_path, SHORT) as (session, recorded):
-        await run_series(session, ["write-1u"])
+        await run_scenarios_in_turn(session, ["write-1u"])
         (earlier,) = store_in(tmp_path).runs()
         folder, before = store_in(tmp_path).find(earlier.id).folder, dict[str, bytes]()
 
         def take_away():
             before.update({path.name: path.read_bytes() for path in folder.iterdir()})
             (second,) = [
-                path for path in (tmp_path / "results" / RUNS).iterdir() if path.is_dir() and path.name != earlier.id
+                path
+                for path in (tmp_path / "results" / RUNS_FOLDER).iterdir()
+                if path.is_dir() and path.name != earlier.id
             ]
             second.rename(tmp_path / "away")
             second.write_text("no folder")
 
         recorded.when(lambda event: isinstance(event, SampleRecorded), take_away)
-        (result,) = await run_series(session, ["write-1u"])
+        (result,) = await run_scenarios_in_turn(session, ["write-1u"])
     assert result.outcome.writes_ok > 0
-    assert session.exit_reasons.code == EXIT_UNWRITTEN
+    assert session.exit_reasons.exit_code == EXIT_SAVE_FAILED
     assert len(before) > 5
     assert {path.name: path.read_bytes() for path in folder.iterdir()} == before
 
@@ -218,7 +220,7 @@ async def test_a_run_that_breaks_down_is_marked(tmp_path):
 
         recorded.when(lambda event: isinstance(event, ScenarioStarted), close_engine)
         with pytest.raises(EngineClosedError):
-            await run_series(session, ["write-1u"])
+            await run_scenarios_in_turn(session, ["write-1u"])
     runs = store_in(tmp_path).runs()
     assert [one.complete for one in runs] == [False]
     assert runs[0].ended is not None

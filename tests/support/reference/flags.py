@@ -16,7 +16,7 @@ def updated(text: str) -> str:
     """A page with its tables as the code has them."""
     text = replace_blocks(text, "flags", lambda group, _: table(_HEADING, map(_row, GROUPS[group])))
     rows = [
-        (f"`{one.name}`", one.description, ", ".join(f"`{name}`" for name in one.shown_aggregations)) for one in METRICS
+        (f"`{one.name}`", one.description, ", ".join(f"`{name}`" for name in one.aggregation_labels)) for one in METRICS
     ]
     return replace_blocks(text, "thresholds", lambda *_: table(("metric", "meaning", "aggregations"), rows))
 

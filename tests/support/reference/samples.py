@@ -27,7 +27,7 @@ from confman_tui.faults.report import faults_finding
 from confman_tui.history import jepsen
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.operation import Kind, Operation
-from confman_tui.history.stream_records import announcement
+from confman_tui.history.stream_records import client_count_marker
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load.metrics.generator_use import GAUGES, GeneratorUse, MeanAndMax
 from confman_tui.load.run_model import RunOutcome
@@ -49,7 +49,7 @@ from confman_tui.results.task_errors import locustfile_finding
 from confman_tui.results.verdict import verdict_from_reasons
 from confman_tui.session import events
 from confman_tui.session.cluster_access.connection import ClusterConnection
-from confman_tui.session.watch.watch_lines import last_line, lines_of
+from confman_tui.session.watch.watch_lines import json_lines_of, summary_json_line
 from tests.support import program
 from tests.support.operations import log_of
 from tests.support.result_samples import NODES, START, settings_for, sweep, user_series
@@ -171,7 +171,10 @@ def _operation(kind: Kind, at: float, revision: int = 2) -> Operation:
 def _findings() -> Samples:
     watches = (_operation(Kind.WATCH_OPEN, 1, 1), _operation(Kind.WATCH_PUT, 2), _operation(Kind.WATCH_EVENT, 2))
     leases = (_operation(Kind.LEASE_GRANT, 1), _operation(Kind.LEASE_RENEW, 2))
-    announced = (announcement(Kind.WATCH_OPEN, 1, 0, every_event=True), announcement(Kind.LEASE_GRANT, 1, 5))
+    announced = (
+        client_count_marker(Kind.WATCH_OPEN, 1, 0, every_event=True),
+        client_count_marker(Kind.LEASE_GRANT, 1, 5),
+    )
     found = run_checks(RunHistory(log_of(*announced, *watches, *leases, _operation(Kind.CAS, 1)), ended=9))
     assert len(found) == len(CHECKS), "a check has no operations in this history"
     others = (
@@ -207,7 +210,7 @@ def _watch() -> Samples:
         full(events.NoticeGiven),
         events.HealthChanged(health, raised=(alarm,), cleared=(alarm,)),
     )
-    for line in (*(line for event in news for line in lines_of(event, START)), last_line(session)):
+    for line in (*(line for event in news for line in json_lines_of(event, START)), summary_json_line(session)):
         yield from _event(line)
 
 

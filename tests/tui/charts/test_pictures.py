@@ -16,14 +16,14 @@ from confman_tui.load.run_model import Cause
 from confman_tui.results.graphs.model import Axis
 from confman_tui.results.graphs.ticks import log_ceil, log_floor, log_ticks, milliseconds_label, nice_step, rate_label
 from confman_tui.session import events
-from confman_tui.tui.charts.axis import SPANS, TimeAxis, TimeWindow
-from confman_tui.tui.charts.drawing import draw, to_rows
-from confman_tui.tui.charts.graphs import LatencyPlot, ThroughputPlot, bucket_seconds, time_ticks
+from confman_tui.tui.charts.axis import ZOOM_SPANS_S, TimeAxis, TimeWindow
+from confman_tui.tui.charts.drawing import ansi_to_rows, draw
+from confman_tui.tui.charts.graphs import LatencyPlot, ThroughputPlot, seconds_per_point_for, time_ticks
 from confman_tui.tui.charts.grid import Grid
 from confman_tui.tui.charts.lanes import Lanes, fit_label
 from confman_tui.tui.charts.palette import CAUSE_ROLES, LANE_GLYPHS, STATE_GLYPHS, role_colors, term_color
 from confman_tui.tui.charts.strips import Row, StripCache, changed_spans, row_of
-from confman_tui.tui.charts.ticks import LinearScale, LogScale, linear_top
+from confman_tui.tui.charts.ticks import LinearScale, LogScale, linear_top_and_step
 from confman_tui.tui.history.history import History
 from confman_tui.tui.widgets.cards import sparkline
 from tests.support.chart_history import NODES, SAMPLE, T0, Feed, view
@@ -98,14 +98,14 @@ def test_a_held_window_stands_still_until_it_is_released():
     window.freeze(T0 + 100)
     held = window.axis(T0 + 160)
     assert (held.start, held.end, held.now) == (before.start, before.end, T0 + 100)
-    assert window.held
+    assert window.frozen
     assert "held" in window.title
     window.unfreeze()
     assert window.live
     assert window.axis(T0 + 160).end >= T0 + 160
 
 
-@pytest.mark.parametrize("span", SPANS)
+@pytest.mark.parametrize("span", ZOOM_SPANS_S)
 @pytest.mark.parametrize("columns", [20, 50, 110, 190])
 def test_time_labels_have_room_and_end_with_now(span, columns):
     axis = TimeWindow(span).axis(T0)
@@ -131,7 +131,7 @@ def test_steps_are_round(span, most):
 
 @given(st.floats(0, 1e7), st.integers(1, 8))
 def test_a_linear_axis_holds_its_values(highest, most):
-    top, step = linear_top(highest, most)
+    top, step = linear_top_and_step(highest, most)
     assert top >= highest
     ticks = [value for value, _ in Axis(0, top).ticks(most)]
     assert ticks[0] == 0
@@ -242,7 +242,7 @@ def test_cells_keep_their_content_while_the_axis_moves():
 
 @pytest.mark.heavy
 @pytest.mark.parametrize("width", [20, 28, 60, 120, 200])
-@pytest.mark.parametrize("span", SPANS)
+@pytest.mark.parametrize("span", ZOOM_SPANS_S)
 def test_lanes_have_the_width_asked_for(width, span):
     history = filled(90)
     for line in lane_texts(history, TimeWindow(span).axis(T0 + 90), width, cursor=5):
@@ -416,7 +416,7 @@ def test_a_picture_gives_only_what_changed():
 
 def test_ansi_becomes_rows_of_whole_width():
     ansi = "\x1b[0m\x1b[38;5;17mab\x1b[0m  \x1b[38;5;18mc\x1b[0m\n\x1b[48;5;15mzz"
-    assert to_rows(ansi, 8) == [["ab  ", 1, "c   ", 2], ["zz      ", 1]]
+    assert ansi_to_rows(ansi, 8) == [["ab  ", 1, "c   ", 2], ["zz      ", 1]]
 
 
 # Graphs
@@ -437,15 +437,15 @@ def test_graphs_fill_their_cells_exactly(width, height, span):
 
 def test_no_series_exceeds_max_points():
     history = filled(700)
-    for span in SPANS:
+    for span in ZOOM_SPANS_S:
         axis = TimeWindow(span).axis(T0 + 700)
         for plot in (ThroughputPlot(), LatencyPlot()):
             spec = plot.spec(axis, history, 100, 20)
             assert spec is not None
             for layer in spec.layers:
                 if layer.kind != "columns":
-                    assert sum(len(xs) for xs, _ in layer.runs) <= 180
-        assert span / bucket_seconds(span) <= 120
+                    assert sum(len(xs) for xs, _ in layer.segments) <= 180
+        assert span / seconds_per_point_for(span) <= 120
 
 
 def test_an_election_on_the_graphs():
@@ -485,7 +485,9 @@ def test_a_warm_up_is_dotted_as_far_as_it_has_passed():
     assert dotted(58) == list(range(20, 30))
     spec = ThroughputPlot().spec(TimeAxis(T0, T0 + 60, T0 + 35), history, 65, 14)
     assert spec is not None
-    areas = {layer.role: (layer.runs[0][0][0], layer.runs[0][0][-1]) for layer in spec.layers if layer.kind == "area"}
+    areas = {
+        layer.role: (layer.segments[0][0][0], layer.segments[0][0][-1]) for layer in spec.layers if layer.kind == "area"
+    }
     assert areas == {"ok": (30.0, 35.0), "dim": (20.0, 30.0)}
 
 
@@ -521,7 +523,7 @@ def lines_of(samples):
     assert latency is not None
     area = next(layer for layer in throughput.layers if layer.kind == "area")
     p99 = next(layer for layer in latency.layers if layer.role == "p99")
-    return area.runs, p99.runs
+    return area.segments, p99.segments
 
 
 def second(start, ok=100, lasted=1.0):

@@ -53,9 +53,9 @@ def test_a_copy_stays_as_it_is():
     store = seen(RegistersRead(((T0 + 1, 1, 0, 0),), T0 + 1))
     kept = store.copy()
     store.add(RegistersRead(((T0 + 2, 0, 1, 0),), T0 + 2, stale(T0 + 2, 0.5)))
-    assert kept.oldest(T0, T0 + 9) is None
+    assert kept.stalest_read(T0, T0 + 9) is None
     assert [one.stale for one in kept.per_cell(T0, 1.0, 4)] == [0, 0, 0, 0]
-    assert store.oldest(T0, T0 + 9) == stale(T0 + 2, 0.5)
+    assert store.stalest_read(T0, T0 + 9) == stale(T0 + 2, 0.5)
 
 
 def test_reads_have_a_lane_only_where_they_are_checked():
@@ -78,7 +78,7 @@ def test_the_lane_takes_its_row_from_what_has_rows_to_give(width, height):
     before = plan(width, height, 3, 6)
     for made in (before, with_thresholds(before)):
         after = with_reads(made)
-        assert after.total == made.total
+        assert after.total_rows == made.total_rows
         assert after.timeline - made.timeline in (0, 1)
         assert after.log == 0 or after.log >= MIN_LOG_ROWS
     # at 60 × 20 there is none to give

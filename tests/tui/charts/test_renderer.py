@@ -181,7 +181,7 @@ async def test_a_command_that_does_not_exist_is_reported():
 async def test_a_graph_that_can_not_be_drawn_is_reported_and_the_child_lives(renderer):
     answers: list[Rows] = []
     broken = spec()
-    broken.layers[0].runs = [([0.0, 1.0], ["x", "y"])]  # type: ignore[list-item]
+    broken.layers[0].segments = [([0.0, 1.0], ["x", "y"])]  # type: ignore[list-item]
     renderer.request("a", broken, answers.append)
     await until(lambda: renderer.idle)
     assert answers == []

@@ -34,7 +34,7 @@ def test_two_runs_differ_without_colour_and_end_with_their_requests(size):
     graph = percentile_graph([OLD, NEW])
     old, new = (layer for layer in spec_of(graph, *size).layers if layer.kind == "line")
     assert (old.heavy, new.heavy) == (False, True)
-    assert (old.runs[0][1][-1], new.runs[0][1][-1]) == (14.99, 29.98)
+    assert (old.segments[0][1][-1], new.segments[0][1][-1]) == (14.99, 29.98)
     assert "p90" in (labels := text_of(graph, *size)[-1])
     assert "p99.99" not in labels
 
@@ -85,7 +85,7 @@ def test_colour_blind_people_can_distinguish_the_two(dark):
 
 def test_a_label_near_the_edge_is_shortened_rather_than_put_beside_the_line_before():
     marks = [
-        MarkSpec(at, f"term {term} ▮1.28s", "term-0", shorter=(f"term {term}", f"T{term}", "▮1.28s"))
+        MarkSpec(at, f"term {term} ▮1.28s", "term-0", short_labels=(f"term {term}", f"T{term}", "▮1.28s"))
         for at, term in ((12.0, 2), (27.0, 3), (42.0, 4))
     ]
     resolve_label_overlaps(marks, 52, 52.0)

@@ -15,7 +15,7 @@ from confman_tui.tui.base_app import STYLES
 from confman_tui.tui.charts.axis import TimeWindow
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.history.history import History
-from confman_tui.tui.widgets.graphs.base import PictureWidget
+from confman_tui.tui.widgets.graphs.base import ChartWidget
 from confman_tui.tui.widgets.graphs.graph import LatencyGraph, ThroughputGraph
 from confman_tui.tui.widgets.graphs.timeline import ClusterTimeline
 from tests.support.chart_history import Feed
@@ -61,7 +61,7 @@ class Board(App[None]):
 
     def show(self):
         axis = self.window.axis(self.time)
-        for widget in self.query(PictureWidget):
+        for widget in self.query(ChartWidget):
             if isinstance(widget, ClusterTimeline):
                 widget.show(axis, self.history)
             elif isinstance(widget, ThroughputGraph | LatencyGraph):
@@ -95,7 +95,7 @@ async def test_everything_is_drawn_at_the_widgets_size(size):
         app.advance(50)
         await until(lambda: drawn(graph) and drawn(app.query_one(LatencyGraph)))
         await pilot.pause()
-        for widget in app.query(PictureWidget):
+        for widget in app.query(ChartWidget):
             assert {len(line) for line in lines(widget)} == {widget.size.width}
         assert len(lines(timeline)) == 5
         assert timeline.region.height == 7

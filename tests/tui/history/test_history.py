@@ -200,10 +200,10 @@ def test_a_moment_has_its_metrics():
     assert during.faults == (fault,)
     before = history.moment(fault.at - 3, T0 + 40)
     assert (before.leader, before.term) == (NODES[0], 6)
-    assert before.bucket is not None
+    assert before.request_metrics is not None
     assert before.acks_per_s > 50
     beyond = history.moment(T0 + 50, T0 + 40)
-    assert (beyond.leader, beyond.states, beyond.bucket) == (None, {}, None)
+    assert (beyond.leader, beyond.states, beyond.request_metrics) == (None, {}, None)
 
 
 def test_health_gives_the_slowest_poll_of_each_second():

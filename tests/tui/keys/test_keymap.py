@@ -37,7 +37,7 @@ async def test_the_users_keys_win_over_defaults_that_came_later(tmp_path):
     assert check_keymap({"kill": "b", "revive": "r"}) == {"kill": "b", "revive": "r", "put_back": ""}
     async with open_screen(tmp_path, keymap={"kill": "b"}) as board:
         assert "b kill leader" in board.text()
-        log = " ".join(line.plain for line in board.app.state.log.lines)
+        log = " ".join(line.plain_text for line in board.app.state.log.lines)
         assert "reset data: no key, since [keys] gives b to another action; put_back there sets one" in log
         await board.press("b")
         await until(lambda: bool(board.asked("cause_fault")), "the fault")

@@ -8,13 +8,15 @@ import pytest
 
 from confman_tui.cli import main
 from confman_tui.tui.keys.keymap import check_keymap
-from confman_tui.tui.keys.listing import listing
+from confman_tui.tui.keys.listing import key_help_text
 from confman_tui.tui.keys.table import ACTIONS
 
 
 def test_each_action_has_a_line_that_the_settings_file_takes():
     """The id as TOML wants it, the default key by its name, and the words of the help."""
-    lines = {action.id: [x for x in listing().splitlines() if x.endswith(f"  {action.help}")] for action in ACTIONS}
+    lines = {
+        action.id: [x for x in key_help_text().splitlines() if x.endswith(f"  {action.help}")] for action in ACTIONS
+    }
     assert {len(found) for found in lines.values()} == {1}
     table = "\n".join("{} = '{}'".format(*line.split()[:2]) for (line,) in lines.values())
     keys = tomllib.loads(table)
@@ -23,7 +25,7 @@ def test_each_action_has_a_line_that_the_settings_file_takes():
 
 
 def test_the_example_keymap_is_valid():
-    _, _, example = listing().partition("\n  [keys]\n")
+    _, _, example = key_help_text().partition("\n  [keys]\n")
     keys = tomllib.loads(example)
     assert keys == {"kill": "K,f9"}
     check_keymap(keys)
@@ -32,7 +34,7 @@ def test_the_example_keymap_is_valid():
 @pytest.mark.parametrize("argv", [["--help-keys"], ["drill", "--help-keys"], ["--demo", "--help-keys"]])
 def test_the_flag_prints_it_and_nothing_else_happens(argv, capsys):
     assert main(argv) == 0
-    assert capsys.readouterr() == (f"{listing()}\n", "")
+    assert capsys.readouterr() == (f"{key_help_text()}\n", "")
 
 
 def test_it_helps_also_where_the_settings_file_is_wrong(tmp_path, monkeypatch, capsys):

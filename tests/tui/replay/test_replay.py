@@ -13,7 +13,7 @@ from confman_tui.tui.keys.table import ACTIONS
 from confman_tui.tui.replay import keyframes
 from confman_tui.tui.replay.app import ReplayApp
 from confman_tui.tui.replay.keyframes import Keyframe, Keyframes
-from confman_tui.tui.replay.keys import REPLAY, replay_keymap
+from confman_tui.tui.replay.keys import REPLAY_KEYS, replay_keymap
 from confman_tui.tui.state.ui_state import initial_state
 from tests.support.event_files import record
 from tests.support.replayed import open_replay
@@ -135,17 +135,17 @@ async def test_the_next_election_is_not_passed_over_however_near_it_is(tmp_path)
 async def test_neither_keys_nor_clicks_ask_the_session_for_anything(tmp_path, monkeypatch):
     """Whatever they do live; and what would, is answered, which is no part of the recording."""
     async with open_replay(record(tmp_path, STORY)) as replay:
-        sink = replay.app.source._sink
+        sink = replay.app.replay_session._sink
         asked: list[str] = []
 
         def note(notice):
             asked.append("refused")
             sink(notice)
 
-        monkeypatch.setattr(replay.app.source, "_sink", note)
-        monkeypatch.setattr(replay.app.source, "preview_fault", lambda *_: asked.append("fault"))
+        monkeypatch.setattr(replay.app.replay_session, "_sink", note)
+        monkeypatch.setattr(replay.app.replay_session, "preview_fault", lambda *_: asked.append("fault"))
         await replay.wait(48.0)
-        own = {key for action in REPLAY.actions for key in action.key.split(",")}
+        own = {key for action in REPLAY_KEYS.actions for key in action.key.split(",")}
         await replay.press(*sorted({action.key for action in ACTIONS} - own))
         assert replay.app.screen is replay.app.dashboard
         for row in (1, 2, 8):
@@ -162,10 +162,10 @@ async def test_neither_keys_nor_clicks_ask_the_session_for_anything(tmp_path, mo
 
 def test_a_replay_has_its_own_bindings_only():
     commands = {binding.action for binding in ReplayApp.BINDINGS if isinstance(binding, Binding)}
-    assert commands == {action.command for action in REPLAY.actions} | {"interrupt", "repaint"}
+    assert commands == {action.command for action in REPLAY_KEYS.actions} | {"interrupt", "repaint"}
     live = {action.id for action in ACTIONS}
     touching = {"kill", "pause", "isolate", "fault", "revive", "drill", "sweep", "put_back", "suite", "tier", "demo"}
-    assert touching <= live - set(REPLAY.by_id)
+    assert touching <= live - set(REPLAY_KEYS.by_id)
 
 
 async def test_help_and_palette_offer_the_keys_of_a_replay_only(tmp_path):
@@ -203,7 +203,7 @@ def test_keys_of_the_settings_file_hold_where_they_do_not_collide():
 
 
 def test_each_key_of_a_replay_means_one_thing():
-    keys = [key for action in REPLAY.actions for key in action.key.split(",")]
+    keys = [key for action in REPLAY_KEYS.actions for key in action.key.split(",")]
     assert len(set(keys)) == len(keys)
 
 
@@ -224,7 +224,7 @@ def blank():
 def visible(picture):
     """What a picture shows, as values."""
     state, history = picture.state, picture.history
-    rows = [(row.status, row.requests, row.sample, row.result, dict(row.failed)) for row in state.shown_rows]
+    rows = [(row.status, row.requests, row.sample, row.result, dict(row.failures_by_cause)) for row in state.shown_rows]
     end = START + 100
     return (
         *(
@@ -234,7 +234,7 @@ def visible(picture):
             state.open_downtime,
             state.elections,
             state.last_fault,
-            state.ended,
+            state.results_by_name,
         ),
         *(rows, list(state.log.lines), state.log.revision, state.events, state.exit_code, picture.window.fitted_run),
         *(
@@ -259,7 +259,7 @@ def test_a_keyframe_equals_applying_all_earlier_events(tmp_path):
         fresh = Keyframe(blank())
         for at, event in story[:count]:
             fresh.apply(at, event)
-        assert visible(frames.at(count)) == visible(fresh), count
+        assert visible(frames.after_events(count)) == visible(fresh), count
 
 
 def test_the_marks_of_a_recording(tmp_path):
@@ -274,9 +274,9 @@ def test_an_event_that_makes_no_sense_is_left_out_for_good(tmp_path):
     story = [*STORY[:20], senseless, *STORY[20:]]
     recording = RecordedEvents(record(tmp_path, story))
     frames = Keyframes(recording, blank)
-    assert "a damaged part was left out" in recording.remark
+    assert "a damaged part was left out" in recording.skipped_events_text
     assert list(recording.events(0, len(recording))) == STORY
-    assert frames.at(len(recording)).state.log.revision > 0
+    assert frames.after_events(len(recording)).state.log.revision > 0
 
 
 def test_an_unknown_event_costs_nothing_else(tmp_path):
@@ -287,4 +287,4 @@ def test_an_unknown_event_costs_nothing_else(tmp_path):
     assert line.startswith(b"[")
     recording._lines[3] = recording._lines[3]._replace(name="MoonRose")
     Keyframes(recording, blank)
-    assert "an event of a kind that this version does not know" in recording.remark
+    assert "an event of a kind that this version does not know" in recording.skipped_events_text

@@ -16,7 +16,7 @@ async def test_v_checks_the_run_again_and_its_details_show_the_same_evidence(tmp
             return " ".join(str(text.content) for text in board.app.screen.query("#findings, #verdict"))
 
         await board.press("h")
-        await until(lambda: board.app.screen.table.shown, "the runs")
+        await until(lambda: board.app.screen.table.listed_rows, "the runs")
         for key in ("v", "enter"):
             await board.press(key)
             await until(lambda: "8 lost: acknowledged by" in shown(), "the evidence")

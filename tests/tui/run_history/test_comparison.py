@@ -24,7 +24,7 @@ async def compared(board):
     await board.press("h")
     history = board.app.screen
     assert isinstance(history, HistoryScreen)
-    await until(lambda: len(history.table.shown) >= 2, "the runs read")
+    await until(lambda: len(history.table.listed_rows) >= 2, "the runs read")
     await board.press("space", "space", "c")
     await until(lambda: board.app.screen is not history or bool(board.toasts()), "the runs compared")
     await board.pilot.pause()
@@ -79,7 +79,7 @@ async def test_labels_pool_their_runs_and_then_there_is_a_verdict(tmp_path):
         await board.press("h")
         history = board.app.screen
         assert isinstance(history, HistoryScreen)
-        await until(lambda: len(history.table.shown) == 8, "the runs read")
+        await until(lambda: len(history.table.listed_rows) == 8, "the runs read")
         await board.press("space", *["down"] * 4, "space", "c")
         await until(lambda: board.app.screen is not history, "the runs compared")
         await board.drawn()

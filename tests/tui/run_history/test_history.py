@@ -14,7 +14,7 @@ from confman_tui.results.store.run_store import RunStore
 from confman_tui.session.events import Phase, PhaseChanged, ScenarioStarted
 from confman_tui.tui.run_history import reading
 from confman_tui.tui.run_history.history_screen import HistoryScreen
-from confman_tui.tui.run_history.listing import BY_TITLE
+from confman_tui.tui.run_history.listing import COLUMNS_BY_TITLE
 from confman_tui.tui.run_history.prompts import LabelDialog
 from confman_tui.tui.run_history.run_table import CHUNK_ROWS, RunTable
 from confman_tui.tui.screens.confirm import ConfirmDialog
@@ -45,7 +45,7 @@ async def opened(board, runs=1):
     await board.press("h")
     screen = board.app.screen
     assert isinstance(screen, HistoryScreen)
-    await until(lambda: len(screen.table.shown) >= runs, "the runs read")
+    await until(lambda: len(screen.table.listed_rows) >= runs, "the runs read")
     await board.pilot.pause()
     return screen
 
@@ -57,7 +57,7 @@ async def works(board, condition, what):
 
 
 def shown_ids(screen):
-    return [row.id for row in screen.table.shown]
+    return [row.id for row in screen.table.listed_rows]
 
 
 @pytest.mark.heavy
@@ -137,8 +137,8 @@ async def test_l_labels_a_run_and_an_empty_text_takes_the_label_away(tmp_path):
         await board.press(*"[red]2", "enter")
         await works(board, lambda: store.find(ids[1]).manifest.label == "[red]2", "the label written")
         await works(board, lambda: "[red]2" in board.text(), "the label shown")
-        assert screen.table.at_cursor is not None
-        assert screen.table.at_cursor.id == ids[1], "the cursor stays where it was"
+        assert screen.table.run_at_cursor is not None
+        assert screen.table.run_at_cursor.id == ids[1], "the cursor stays where it was"
         await board.press("l")
         board.app.screen.query_one(Input).value = ""
         await board.press("enter")
@@ -290,7 +290,7 @@ async def test_the_screen_goes_on_while_a_slow_disk_is_read(tmp_path, monkeypatc
         screen = board.app.screen
         assert isinstance(screen, HistoryScreen)
         goes_on.set()
-        await works(board, lambda: len(screen.table.shown) == 3, "the runs read")
+        await works(board, lambda: len(screen.table.listed_rows) == 3, "the runs read")
 
 
 @pytest.mark.heavy
@@ -308,11 +308,11 @@ async def test_many_runs_are_laid_out_as_they_are_needed(tmp_path):
         await board.press("end")
         await works(board, lambda: table.row_count == many, "all rows laid out")
         assert table.cursor_row == many - 1
-        last = table.at_cursor
+        last = table.run_at_cursor
         assert last is not None
         screen.reload()
         await works(board, lambda: table.row_count < many, "the runs read anew")
-        await works(board, lambda: table.at_cursor == last, "the cursor on its run again")
+        await works(board, lambda: table.run_at_cursor == last, "the cursor on its run again")
         await board.press("s")
         assert table.row_count == CHUNK_ROWS
         assert table.cursor_row == 0
@@ -348,5 +348,5 @@ async def test_a_search_is_one_row_that_the_arrows_open_and_close(tmp_path):
         assert "over the limit" in board.text()
         await board.press("down", "down", "left")
         assert shown_ids(screen) == [search.id]
-        assert screen.table.at_cursor.id == search.id
-    assert BY_TITLE["scenario"].text(screen.table.shown[0], 15) == "▸ capacity (2)"
+        assert screen.table.run_at_cursor.id == search.id
+    assert COLUMNS_BY_TITLE["scenario"].cell_text(screen.table.listed_rows[0], 15) == "▸ capacity (2)"

@@ -8,7 +8,7 @@ from rich.cells import cell_len
 from confman_tui.results.store.manifest import Manifest, ManifestMetrics
 from confman_tui.tui.run_history.listing import (
     COLUMNS,
-    MARK_WIDTH,
+    MARKER_COLUMN_WIDTH,
     RunMarker,
     RunRow,
     SortOrder,
@@ -33,14 +33,14 @@ DAMAGED = RunRow("2025-11-24T16.00.00-write-1u-small", None, "/x/run.json is bro
 @pytest.mark.parametrize(
     ("made", "mood", "words"),
     [
-        (row(figures=GOOD), RunMarker.GOOD, "passed"),
-        (row(figures=ManifestMetrics(lost=2, verdict="2 lost")), RunMarker.BROKEN, "2 lost"),
-        (row(figures=ManifestMetrics(verdict="no success")), RunMarker.BROKEN, "no success"),
-        (row(figures=ManifestMetrics(verdict="generator-bound")), RunMarker.DOUBTFUL, "generator-bound"),
+        (row(figures=GOOD), RunMarker.PASSED, "passed"),
+        (row(figures=ManifestMetrics(lost=2, verdict="2 lost")), RunMarker.FAILED, "2 lost"),
+        (row(figures=ManifestMetrics(verdict="no success")), RunMarker.FAILED, "no success"),
+        (row(figures=ManifestMetrics(verdict="generator-bound")), RunMarker.WARNING, "generator-bound"),
         (row(figures=ManifestMetrics(verdict="stopped early"), stopped_early=True), RunMarker.STOPPED, "stopped early"),
-        (row(complete=False), RunMarker.PART, "aborted"),
-        (RunRow("x", manifest(complete=False), in_progress=True), RunMarker.PART, "in progress"),
-        (row(schema_version=99), RunMarker.NEWER, "newer version"),
+        (row(complete=False), RunMarker.INCOMPLETE, "aborted"),
+        (RunRow("x", manifest(complete=False), in_progress=True), RunMarker.INCOMPLETE, "in progress"),
+        (row(schema_version=99), RunMarker.NEWER_VERSION, "newer version"),
         (DAMAGED, RunMarker.DAMAGED, "damaged"),
     ],
 )
@@ -51,11 +51,11 @@ def test_how_a_run_ended_is_a_glyph_and_words(made, mood, words):
 @pytest.mark.parametrize("width", [40, 56, 76, 116, 196])
 def test_the_columns_fit_and_the_widest_screen_has_all(width):
     chosen = columns_for(width)
-    assert MARK_WIDTH + sum(cells + 1 for _, cells in chosen) <= width
+    assert MARKER_COLUMN_WIDTH + sum(cells + 1 for _, cells in chosen) <= width
     assert next(column.title for column, _ in chosen) == "when"
     assert len(chosen) == len(COLUMNS) or width < 116
     for shown in (row(figures=GOOD, label="before the fix of the log's flush"), DAMAGED):
-        assert all(cell_len(column.text(shown, cells)) <= cells for column, cells in chosen)
+        assert all(cell_len(column.cell_text(shown, cells)) <= cells for column, cells in chosen)
 
 
 def test_the_smallest_screen_still_says_when_what_and_how_fast():
@@ -69,9 +69,9 @@ def test_each_column_sorts_and_what_is_not_known_comes_last():
     none = row(2, complete=False)
     rows = [fast, slow, none, DAMAGED]
     assert SortOrder().sorted(rows) == [none, slow, fast, DAMAGED], "newest first"
-    assert SortOrder().by("req/s").sorted(rows) == [fast, slow, none, DAMAGED]
-    assert SortOrder().by("req/s").by("req/s").sorted(rows) == [slow, fast, none, DAMAGED]
-    assert SortOrder().by("label").sorted(rows)[:2] == [slow, fast]
+    assert SortOrder().toggled_by("req/s").sorted(rows) == [fast, slow, none, DAMAGED]
+    assert SortOrder().toggled_by("req/s").toggled_by("req/s").sorted(rows) == [slow, fast, none, DAMAGED]
+    assert SortOrder().toggled_by("label").sorted(rows)[:2] == [slow, fast]
     for column in COLUMNS:
         for reverse in (True, False):
             order = SortOrder(column.title, reverse)
@@ -114,7 +114,7 @@ def test_the_line_below_adds_to_the_columns():
 def test_untrusted_text_is_cleaned():
     hostile = RunRow("x", manifest(label="[red]\x1b[31m\u202e", scenario="a\nb"))
     for column, cells in columns_for(196):
-        text = column.text(hostile, cells)
+        text = column.cell_text(hostile, cells)
         assert text.isprintable()
     assert "\x1b" not in details_line(hostile)
 
@@ -122,4 +122,4 @@ def test_untrusted_text_is_cleaned():
 def test_a_step_is_listed_under_its_series():
     step: Manifest = manifest(kind="step", parent="2025-11-24T16.00.00-read-10u_users-small")
     name = next(column for column in COLUMNS if column.title == "scenario")
-    assert name.text(RunRow(step.id, step), 20) == "· write-10u"
+    assert name.cell_text(RunRow(step.id, step), 20) == "· write-10u"

@@ -6,7 +6,7 @@ import pytest
 
 from confman_tui.history.stream_records import StreamSample
 from confman_tui.session.events import DrillEnded, StreamsSampled
-from confman_tui.tui.run_history.run_dialogs import OpenedDialog, OpenedDrill, OpenedScenario, OpenedSeries
+from confman_tui.tui.run_history.run_dialogs import OpenedScenario, SavedDrillDialog, SavedRunDialog, SavedSeriesDialog
 from confman_tui.tui.screens.dialog import Box, Dialog
 from tests.support import result_samples, screen_runs, screen_story
 from tests.support.screen import open_screen
@@ -35,13 +35,13 @@ async def open_first(board):
     """Open the newest run, and wait for all that is read of it."""
     await board.press("h")
     history = board.app.screen
-    await until(lambda: history.table.shown, "the runs read")  # type: ignore[attr-defined]
+    await until(lambda: history.table.listed_rows, "the runs read")  # type: ignore[attr-defined]
     await board.press("enter")
-    await until(lambda: isinstance(board.app.screen, OpenedDialog), "the run read")
+    await until(lambda: isinstance(board.app.screen, SavedRunDialog), "the run read")
     screen = board.app.screen
-    assert isinstance(screen, OpenedDialog)
+    assert isinstance(screen, SavedRunDialog)
     if isinstance(screen, OpenedScenario):
-        await until(lambda: screen.course is not None, "its events read")
+        await until(lambda: screen.graph_data is not None, "its events read")
     await board.pilot.pause()
     await board.drawn()
     return screen
@@ -127,12 +127,12 @@ async def test_a_drill_and_a_series_open_as_they_end(tmp_path):
     drill = next(event for event in screen_story.drill(START, rounds=3) if isinstance(event, DrillEnded))
     screen_runs.keep_drill(tmp_path / "drill", drill)
     async with open_screen(tmp_path / "drill") as board:
-        assert isinstance(await open_first(board), OpenedDrill)
+        assert isinstance(await open_first(board), SavedDrillDialog)
         assert "rounds checked, write downtime" in board.text()
         assert "p replay · o report" in board.text()
     screen_runs.keep_series(tmp_path / "series", result_samples.user_series({1: 1500.0, 10: 3000.0, 50: 3100.0}))
     async with open_screen(tmp_path / "series") as board:
-        assert isinstance(await open_first(board), OpenedSeries)
+        assert isinstance(await open_first(board), SavedSeriesDialog)
         assert "knee at 10 users" in board.text()
 
 

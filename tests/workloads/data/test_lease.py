@@ -17,7 +17,7 @@ from hypothesis import strategies as st
 from confman_tui.settings.tiers import PROBE_NAMESPACE, owner_namespace
 from confman_tui.workloads.data import lease as lease_module
 from confman_tui.workloads.data import removal
-from confman_tui.workloads.data.lease import Lease, LeaseHeldError, Owner, owners
+from confman_tui.workloads.data.lease import LeaseHeldError, TierLease, TierOwner, tier_owners
 from tests.support.waiting import DEADLINE_S
 from tests.support.watched_cluster import watched_client
 
@@ -73,20 +73,20 @@ async def test_the_second_program_refuses_and_names_the_first(demo, tmp_path, sa
     async with watched_client(demo.urls) as (client, watch), holder("small", theirs, demo.urls) as other:
         assert await line(other) == "held"
         with pytest.raises(LeaseHeldError) as caught:
-            await Lease.acquire(client, watch.leader, demo.urls, "small", tmp_path)
+            await TierLease.acquire(client, watch.leader, demo.urls, "small", tmp_path)
         assert f"pid {other.pid}," in str(caught.value)
         assert socket.gethostname() in str(caught.value)
         # Another tier is free, and what the other one uses is no leftover.
-        mine = await Lease.acquire(client, watch.leader, demo.urls, "large", tmp_path)
+        mine = await TierLease.acquire(client, watch.leader, demo.urls, "large", tmp_path)
         leader = watch.leader()
         assert leader is not None
         await client.put_namespace(leader, "bench-small-000")
         await client.put_entry(leader, PROBE_NAMESPACE, "p", "x")
-        assert await removal.leftovers(client, leader) == (owner_namespace("large"),)
-        assert set(await owners(client, leader, ("small", "large", "xlarge"))) == {"small", "large"}
+        assert await removal.leftover_namespaces(client, leader) == (owner_namespace("large"),)
+        assert set(await tier_owners(client, leader, ("small", "large", "xlarge"))) == {"small", "large"}
         # The probe's namespace is everybody's: it stays while the other program writes there.
         go_on = asyncio.Event()
-        await removal.remove(client, watch.leader, (PROBE_NAMESPACE,), lambda *_: None, go_on)
+        await removal.remove_namespaces(client, watch.leader, (PROBE_NAMESPACE,), lambda *_: None, go_on)
         assert len(await client.list_entries(leader, PROBE_NAMESPACE)) == 1
         assert await mine.release(client, watch.leader)
         assert not await present(client, watch, "large")
@@ -95,13 +95,13 @@ async def test_the_second_program_refuses_and_names_the_first(demo, tmp_path, sa
         other.stdin.close()
         assert await line(other) == "released: True"
         assert await other.wait() == 0
-        mine = await Lease.acquire(client, watch.leader, demo.urls, "small", tmp_path)
+        mine = await TierLease.acquire(client, watch.leader, demo.urls, "small", tmp_path)
         assert await mine.release(client, watch.leader)
         assert not await present(client, watch, "small")
-        found = await removal.leftovers(client, leader)
+        found = await removal.leftover_namespaces(client, leader)
         assert found == (PROBE_NAMESPACE, "bench-small-000")
-        await removal.remove(client, watch.leader, found, lambda *_: None, go_on)
-        assert await removal.leftovers(client, leader) == ()
+        await removal.remove_namespaces(client, watch.leader, found, lambda *_: None, go_on)
+        assert await removal.leftover_namespaces(client, leader) == ()
         assert locks(tmp_path) == []
 
 
@@ -113,26 +113,28 @@ async def test_a_killed_programs_lease_is_a_leftover(demo, tmp_path):
             await other.wait()
         leader = watch.leader()
         assert leader is not None
-        assert await removal.leftovers(client, leader) == (owner_namespace("small"),)
-        mine = await Lease.acquire(client, watch.leader, demo.urls, "small", tmp_path)
+        assert await removal.leftover_namespaces(client, leader) == (owner_namespace("small"),)
+        mine = await TierLease.acquire(client, watch.leader, demo.urls, "small", tmp_path)
         assert await mine.release(client, watch.leader)
-        assert await removal.leftovers(client, leader) == ()
+        assert await removal.leftover_namespaces(client, leader) == ()
 
 
 async def test_a_program_of_another_machine_is_refused_with_a_way_out(demo, tmp_path):
     async with watched_client(demo.urls) as (client, watch):
         leader = watch.leader()
         assert leader is not None
-        far = replace(Owner.this_program(), user="ann", host="far-away", pid=17)
+        far = replace(TierOwner.this_program(), user="ann", host="far-away", pid=17)
         space = owner_namespace("small")
         await client.put_namespace(leader, space)
         await client.put_entry(leader, space, "owner-1", json.dumps(asdict(far)))
         with pytest.raises(LeaseHeldError, match=r"ann@far-away, pid 17, .*`confman-tui clean`"):
-            await Lease.acquire(client, watch.leader, demo.urls, "small", tmp_path)
-        assert await removal.leftovers(client, leader, claimed_elsewhere=False) == ()
-        assert await removal.leftovers(client, leader) == (space,)
-        await removal.remove(client, watch.leader, (space,), lambda *_: None, asyncio.Event())
-        await (await Lease.acquire(client, watch.leader, demo.urls, "small", tmp_path)).release(client, watch.leader)
+            await TierLease.acquire(client, watch.leader, demo.urls, "small", tmp_path)
+        assert await removal.leftover_namespaces(client, leader, ignore_remote_claims=False) == ()
+        assert await removal.leftover_namespaces(client, leader) == (space,)
+        await removal.remove_namespaces(client, watch.leader, (space,), lambda *_: None, asyncio.Event())
+        await (await TierLease.acquire(client, watch.leader, demo.urls, "small", tmp_path)).release(
+            client, watch.leader
+        )
 
 
 async def test_an_unreadable_claim_is_respected(demo, tmp_path):
@@ -143,14 +145,14 @@ async def test_an_unreadable_claim_is_respected(demo, tmp_path):
         await client.put_namespace(leader, space)
         await client.put_entry(leader, space, "owner-1", "\x1b[2Jhello")
         with pytest.raises(LeaseHeldError, match="an unidentified program"):
-            await Lease.acquire(client, watch.leader, demo.urls, "small", tmp_path)
+            await TierLease.acquire(client, watch.leader, demo.urls, "small", tmp_path)
         await client.delete_namespace(leader, space)
 
 
 async def test_of_two_that_begin_at_once_at_most_one_stays(demo, tmp_path, monkeypatch):
     """As from two machines: each with a lock folder of its own, and none of the claims of a process here."""
-    monkeypatch.setattr(Owner, "has_exited", property(lambda owner: False))
-    monkeypatch.setattr(Owner, "is_this_program", property(lambda owner: False))
+    monkeypatch.setattr(TierOwner, "has_exited", property(lambda owner: False))
+    monkeypatch.setattr(TierOwner, "is_this_program", property(lambda owner: False))
     async with watched_client(demo.urls) as (client, watch):
         kept = 0
         for attempt in range(6):
@@ -158,12 +160,12 @@ async def test_of_two_that_begin_at_once_at_most_one_stays(demo, tmp_path, monke
             for folder in folders:
                 folder.mkdir()
             results = await asyncio.gather(
-                *(Lease.acquire(client, watch.leader, demo.urls, "small", folder) for folder in folders),
+                *(TierLease.acquire(client, watch.leader, demo.urls, "small", folder) for folder in folders),
                 return_exceptions=True,
             )
-            leases = [result for result in results if isinstance(result, Lease)]
+            leases = [result for result in results if isinstance(result, TierLease)]
             assert len(leases) <= 1
-            assert all(isinstance(result, Lease | LeaseHeldError) for result in results)
+            assert all(isinstance(result, TierLease | LeaseHeldError) for result in results)
             kept += len(leases)
             for lease in leases:
                 assert await lease.release(client, watch.leader)
@@ -176,7 +178,7 @@ async def test_of_two_that_begin_at_once_at_most_one_stays(demo, tmp_path, monke
 async def test_a_lease_is_given_back_here_even_when_the_cluster_is_gone(demo, tmp_path, monkeypatch):
     monkeypatch.setattr(lease_module, "_RELEASE_RETRY_FOR_S", 0.1)
     async with watched_client(demo.urls) as (client, watch):
-        mine = await Lease.acquire(client, watch.leader, demo.urls, "small", tmp_path)
+        mine = await TierLease.acquire(client, watch.leader, demo.urls, "small", tmp_path)
         assert not await mine.release(client, lambda: None)
         assert locks(tmp_path) == []
         mine.release_local_lock()
@@ -186,11 +188,11 @@ async def test_a_lease_is_given_back_here_even_when_the_cluster_is_gone(demo, tm
 
 
 def test_an_owner_is_known_by_its_process_and_not_by_its_pid_alone():
-    me = Owner.this_program()
+    me = TierOwner.this_program()
     assert me.on_this_machine
     assert me.is_this_program
     assert not me.has_exited
-    assert Owner.parse(json.dumps(asdict(me))) == me
+    assert TierOwner.parse(json.dumps(asdict(me))) == me
     assert replace(me, started=me.started - 1000).has_exited
     assert not replace(me, started=me.started - 1000).is_this_program
     free = next(pid for pid in range(2**22 - 1, 0, -1) if not psutil.pid_exists(pid))
@@ -203,7 +205,7 @@ def test_an_owner_is_known_by_its_process_and_not_by_its_pid_alone():
 
 @given(st.text(max_size=50) | st.dictionaries(st.text(max_size=5), st.integers() | st.text()).map(json.dumps))
 def test_any_text_is_an_owner_or_none(text):
-    assert Owner.parse(text) is None
+    assert TierOwner.parse(text) is None
 
 
 @given(
@@ -212,7 +214,7 @@ def test_any_text_is_an_owner_or_none(text):
     )
 )
 def test_an_owner_of_any_values_can_be_shown(item):
-    owner = Owner.parse(json.dumps(item))
+    owner = TierOwner.parse(json.dumps(item))
     if owner is not None:
         assert str(owner).isprintable()
         assert isinstance(owner.has_exited, bool)

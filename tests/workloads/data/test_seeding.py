@@ -78,11 +78,11 @@ async def test_seeding_cleaning_and_everything_between(demo, go_on):
         assert after == seeded
 
         await client.put_entry(leader, PROBE_NAMESPACE, "p", "x")
-        found = await removal.leftovers(client, leader)
+        found = await removal.leftover_namespaces(client, leader)
         assert found == (PROBE_NAMESPACE, *names)
-        await removal.remove(client, watch.leader, found, ignore, go_on)
+        await removal.remove_namespaces(client, watch.leader, found, ignore, go_on)
         assert await contents(client, leader, found) == {}
-        assert await removal.leftovers(client, leader) == ()
+        assert await removal.leftover_namespaces(client, leader) == ()
         assert (await client.get_entry(leader, "bench-mine", "k")) is not None
         await client.delete_namespace(leader, "bench-mine")
         assert await client.count_entries(leader) == before
@@ -97,7 +97,7 @@ async def test_strays_without_a_namespace_are_removed_too(demo, go_on):
             await client.put_entry(leader, name, f"late-{number}", "x")
         assert not await client.delete_namespace(leader, name)
         assert len(await client.list_entries(leader, name)) == 5
-        await removal.remove(client, watch.leader, (name, "bench-large-008"), ignore, go_on)
+        await removal.remove_namespaces(client, watch.leader, (name, "bench-large-008"), ignore, go_on)
         assert await client.list_entries(leader, name) == []
         assert name not in [one.path for one in await client.list_namespaces(leader)]
 
@@ -115,7 +115,7 @@ async def test_a_write_that_comes_after_its_namespace_went_is_removed_too(demo, 
             return entries
 
         monkeypatch.setattr(client, "list_entries", list_then_write)
-        await removal.remove(client, watch.leader, (name,), ignore, go_on)
+        await removal.remove_namespaces(client, watch.leader, (name,), ignore, go_on)
         assert late.is_set()
         leader = watch.leader()
         assert leader is not None
@@ -126,7 +126,7 @@ async def test_only_our_own_namespaces_are_ever_removed(demo, go_on):
     async with watched_client(demo.urls) as (client, watch):
         for name in ("bench-mine", "bench-small-0", "production"):
             with pytest.raises(ValueError, match=name):
-                await removal.remove(client, watch.leader, ("bench-small-000", name), ignore, go_on)
+                await removal.remove_namespaces(client, watch.leader, ("bench-small-000", name), ignore, go_on)
             with pytest.raises(ValueError, match=name):
                 await seeding.reset_to_seeded(client, watch.leader, (name,), (), 1024, ignore, go_on)
 
@@ -150,9 +150,9 @@ async def test_seeding_can_be_stopped_and_returns_the_written_keys(demo, go_on):
         assert len(found) < len(keys) + seeding.SMALL_REQUEST_CONCURRENCY, (
             "more than what was in progress when it was cut off"
         )
-        await removal.remove(client, watch.leader, names, ignore, go_on)
+        await removal.remove_namespaces(client, watch.leader, names, ignore, go_on)
         stop.set()
-        await removal.remove(client, watch.leader, names, ignore, stop)
+        await removal.remove_namespaces(client, watch.leader, names, ignore, stop)
 
 
 @pytest.mark.heavy
@@ -184,7 +184,7 @@ async def test_seeding_and_cleaning_go_through_an_election(mortal, go_on):
                 mortal.pause(now_leading)
 
         try:
-            await removal.remove(client, watch.leader, namespaces_of(SMALL), pause_at, go_on)
+            await removal.remove_namespaces(client, watch.leader, namespaces_of(SMALL), pause_at, go_on)
         finally:
             mortal.resume(killed[-1])
         assert len(killed) == 2

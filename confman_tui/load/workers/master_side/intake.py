@@ -38,7 +38,7 @@ class Intake:
     def on_refused(self) -> None:
         self.refused_connections += 1
         if self.refused_connections == 1:
-            self._master.report(
+            self._master.report_problem(
                 f"a connection to {self._master.address} without the workers' token was refused; further ones are "
                 "only counted"
             )
@@ -55,7 +55,7 @@ class Intake:
             return
         self.dropped_messages += 1
         if self.dropped_messages == 1:
-            self._master.report(
+            self._master.report_problem(
                 f"a message at {self._master.address} was dropped: {sanitize_text(why)}; further ones are only counted"
             )
 
@@ -153,7 +153,9 @@ class Intake:
         if client_id not in self._wrong_version_ids and len(self._wrong_version_ids) < _MAX_REPORTED_WORKERS:
             self._wrong_version_ids.add(client_id)
             who = sanitize_text(hello.get("name") or "a worker", 60)
-            self._master.report(f"{who} was refused: it runs confman-tui {their_version}, and this is {our_version}")
+            self._master.report_problem(
+                f"{who} was refused: it runs confman-tui {their_version}, and this is {our_version}"
+            )
 
     def _unique_name(self, requested: str) -> str:
         taken = {worker.name for worker in self._master.workers.values()}

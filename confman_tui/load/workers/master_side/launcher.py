@@ -69,7 +69,7 @@ class Launcher:
         self._folder: Path | None = None
         self._started_count = 0
         self._all_exited_cleanly = True
-        self.alive: dict[int, LocalWorker] = {}
+        self.workers_by_pid: dict[int, LocalWorker] = {}
         """Workers by process ID; those that have ended stay until `reap`."""
 
     def start(self) -> LocalWorker:
@@ -83,7 +83,7 @@ class Launcher:
         except OSError as error:
             raise WorkerError(f"{name} can't be started: {error.strerror or error}") from None
         worker = LocalWorker(name, process, log, secrets.token_hex(16))
-        self.alive[process.pid] = worker
+        self.workers_by_pid[process.pid] = worker
         host, port = self._address
         with contextlib.suppress(OSError):  # it has already ended, which the wait for it will notice
             process.send(WorkerConfig(host, port, name, CONNECT_TIMEOUT_S, self._token, clock_anchor(), worker.ticket))
@@ -105,7 +105,7 @@ class Launcher:
         """Wait for the workers that were told to quit, kill any that don't, and remove the logs if all exited cleanly.
         Yields to gevent meanwhile, so that the quit messages are sent."""
         until = time.monotonic() + EXIT_TIMEOUT_S
-        for worker in list(self.alive.values()):
+        for worker in list(self.workers_by_pid.values()):
             # closing its standard input would end it too, but without time to leave properly
             while worker.process.poll() is None and time.monotonic() < until:
                 gevent.sleep(_EXIT_POLL_S)
@@ -116,7 +116,7 @@ class Launcher:
             shutil.rmtree(folder, ignore_errors=True)
 
     def _kill_and_forget(self, worker: LocalWorker) -> None:
-        self.alive.pop(worker.pid, None)
+        self.workers_by_pid.pop(worker.pid, None)
         worker.process.end(0.0)
 
 

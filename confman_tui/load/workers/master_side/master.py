@@ -28,7 +28,7 @@ from confman_tui.load.workers.plan import WaitProgress, WorkerError, WorkerPlan
 from confman_tui.load.workers.protocol import messages
 from confman_tui.load.workers.protocol.messages import FromMaster, MessageKind
 from confman_tui.settings import worker_token
-from confman_tui.settings.values import host_port
+from confman_tui.settings.values import format_host_port
 
 log = logging.getLogger(__name__)
 
@@ -60,13 +60,13 @@ class Master:
             stop_timeout=LONGEST_REQUEST_S + STOP_GRACE_S,
         )
         host, port = plan.bind
-        token = plan.token or worker_token.generated_token()
+        token = plan.token or worker_token.generate_token()
         self.intake = Intake(self)
         """Admits workers and filters their messages."""
         self.runner: Any = locust_master.start_master_runner(self.environment, host, port, token, self.intake)
         self.environment.runner = self.runner
         everywhere = host in ("*", "0.0.0.0", "::")
-        self.address = host_port(socket.gethostname() if everywhere else host, self.runner.server.port)
+        self.address = format_host_port(socket.gethostname() if everywhere else host, self.runner.server.port)
         local_host = "::1" if host == "::" else "127.0.0.1" if everywhere else host
         self._launcher = Launcher((local_host, self.runner.server.port), token)
         self._watcher = gevent.spawn(self._monitor_workers)
@@ -129,13 +129,13 @@ class Master:
     def _kill_unjoined_workers(self, started: list[LocalWorker]) -> None:
         joined = {worker.local.pid for worker in self.workers.values() if worker.local is not None}
         for local in started:
-            if local.pid not in joined and local.pid in self._launcher.alive:
+            if local.pid not in joined and local.pid in self._launcher.workers_by_pid:
                 self._launcher.reap(local)
 
     def _raise_if_start_failed(self, started: list[LocalWorker]) -> None:
         for local in started:
             how = local.describe_exit()
-            if how and local.pid in self._launcher.alive:
+            if how and local.pid in self._launcher.workers_by_pid:
                 self._launcher.reap(local)
                 self._kill_unjoined_workers(started)
                 raise WorkerError(f"{local.name} can't be started: it {how}")
@@ -155,7 +155,7 @@ class Master:
         for worker in workers:
             worker.in_run, worker.prepared, worker.late, worker.drained = True, False, False, None
             worker.last_message_at = now()
-            worker.pulse = None
+            worker.latest_status = None
         return workers
 
     def end_run(self) -> None:
@@ -163,7 +163,7 @@ class Master:
         for worker in self.workers.values():
             worker.in_run = False
         joined = {worker.local.pid for worker in self.workers.values() if worker.local is not None}
-        for local in list(self._launcher.alive.values()):
+        for local in list(self._launcher.workers_by_pid.values()):
             if local.pid not in joined:
                 self._launcher.reap(local)  # it was given up while its process still runs
 
@@ -189,18 +189,18 @@ class Master:
         if self._closed:
             return
         if reported:
-            self.trouble(worker, message)
+            self.report_worker_problem(worker, message)
         if self.run is not None and worker.in_run:
             self.run.on_lost(worker)
 
-    def trouble(self, worker: WorkerRecord, message: str) -> None:
+    def report_worker_problem(self, worker: WorkerRecord, message: str) -> None:
         """Report a problem with a worker, and mark the current run as invalid if the worker takes part in it."""
         if self.run is not None and worker.in_run:
             self.run.on_trouble(message)
             message += "; the run continues with less load than requested"
-        self.report(message)
+        self.report_problem(message)
 
-    def report(self, message: str) -> None:
+    def report_problem(self, message: str) -> None:
         """Pass a message about a problem to ``on_trouble``, unless the master is closed."""
         if not self._closed:
             self._on_trouble(message)
@@ -211,7 +211,7 @@ class Master:
         return next(
             (
                 local
-                for local in self._launcher.alive.values()
+                for local in self._launcher.workers_by_pid.values()
                 if local.pid not in joined and hmac.compare_digest(local.ticket.encode(), ticket.encode())
             ),
             None,
@@ -248,7 +248,9 @@ class Master:
             and at - worker.last_message_at > WORKER_LATE_AFTER_S
         ):
             worker.late = True
-            self.trouble(worker, f"{worker.name} is late: it has sent nothing for {at - worker.last_message_at:.1f} s")
+            self.report_worker_problem(
+                worker, f"{worker.name} is late: it has sent nothing for {at - worker.last_message_at:.1f} s"
+            )
 
     # -- the end
 

@@ -83,7 +83,7 @@ class DistributedRun:
     @property
     def health(self) -> EngineHealth:
         """The run's current state; safe to read from any thread."""
-        pulses = [worker.pulse for worker in tuple(self._workers) if worker.pulse is not None]
+        pulses = [worker.latest_status for worker in tuple(self._workers) if worker.latest_status is not None]
         users, in_flight = sum(pulse.users for pulse in pulses), sum(pulse.in_flight for pulse in pulses)
         return EngineHealth(self.began is not None, self._stopping, users, in_flight)
 
@@ -120,7 +120,7 @@ class DistributedRun:
                 checker.check_writes(message, emitter.started, now(), nodes)
                 message.replay(self._observer)
             case Pulse(oldest_s=oldest_s):
-                worker.pulse = message
+                worker.latest_status = message
                 if self._emitter is not None and oldest_s > self._emitter.totals.stall_threshold_s:
                     self._report_trouble("a request is stalled")
             case TroubleSeen(what=what):
@@ -141,7 +141,7 @@ class DistributedRun:
     def on_stats(self, worker: WorkerRecord, report: Stats) -> bool:
         checker = self._report_checkers.get(worker.id)
         if checker is not None:
-            checker.stats(report, now() - self._emitter.started if self._emitter is not None else 0.0)
+            checker.check_locust_stats(report, now() - self._emitter.started if self._emitter is not None else 0.0)
             for error in report["errors"].values():
                 error["error"] = sanitize_text(error["error"])
         return checker is not None
@@ -295,7 +295,7 @@ class DistributedRun:
             checker, drained = self._report_checkers[worker.id], worker.drained
             received = checker.requests, checker.locust_requests
             if drained is not None and (drained.requests, drained.reported) != received:
-                self._master.trouble(
+                self._master.report_worker_problem(
                     worker,
                     f"{worker.name} says that it sent {drained.requests} requests and reported {drained.reported} to "
                     f"Locust; {received[0]} and {received[1]} came in",

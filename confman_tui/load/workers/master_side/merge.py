@@ -42,7 +42,7 @@ class SecondsMerger:
             self._last_number_by_worker[worker] = inf if last else max(self._last_number_by_worker[worker], number)
 
     @property
-    def pending(self) -> int:
+    def pending_requests(self) -> int:
         """The number of requests in the reports that have not been merged yet."""
         return sum(second.requests for _number, _worker, second in self._unmerged)
 

@@ -33,7 +33,7 @@ class WorkerRecord:
     """Whether the worker was reported as silent for too long during the current run."""
     drained: WorkerDrained | None = None
     """The worker's report that its last request has ended; None until then."""
-    pulse: Pulse | None = None
+    latest_status: Pulse | None = None
     """The worker's latest status report, with its users and requests in flight."""
 
     @property
@@ -78,4 +78,4 @@ class MasterInterface(Protocol):
 
     def drop_worker(self, worker: WorkerRecord, message: str, *, reported: bool = True) -> None: ...
 
-    def report(self, message: str) -> None: ...
+    def report_problem(self, message: str) -> None: ...

@@ -67,7 +67,7 @@ class Gatekeeper(Protocol):
     def has_backlog(self) -> bool:
         """Whether received messages are waiting in the queue for their consumer."""
 
-    def make_room(self, connection: GatedConnection) -> None:
+    def free_buffer_space(self, connection: GatedConnection) -> None:
         """Free buffer space for a connection by closing others if needed. Raises BadSender if it must be closed."""
 
     def on_message(self, connection: GatedConnection, data: bytes) -> None:
@@ -182,7 +182,7 @@ class GatedConnection:
 
     def _forward_to_libzmq(self, data: bytes) -> None:
         while data and not self._outbound_greenlet.ready():
-            self._gatekeeper.make_room(self)
+            self._gatekeeper.free_buffer_space(self)
             self.buffered_bytes += len(data)
             self._unix_socket.sendall(data)
             self._wait_for_buffer_space()

@@ -17,7 +17,7 @@ from confman_tui.load.run_model import RunPlan
 from confman_tui.load.workers.plan import WorkerShare
 from confman_tui.load.workers.protocol.envelope import Stats
 from confman_tui.load.workers.protocol.messages import SecondCounted, WritesReported, sanitize_text
-from confman_tui.settings.tiers import is_ours
+from confman_tui.settings.tiers import is_benchmark_namespace
 from confman_tui.settings.values import MAX_ENTRIES, MAX_PAYLOAD, MAX_RATE, MAX_USERS
 from confman_tui.settings.workload import MAX_KEYS, MAX_LIST_SIZE, WRITE_KINDS, OperationKind
 
@@ -101,7 +101,7 @@ class WorkerReportChecker:
         keys = self._key_space
         return write.kind in self._kinds and keys is not None and keys.contains(write.namespace, write.key)
 
-    def stats(self, report: Stats, elapsed_s: float) -> None:
+    def check_locust_stats(self, report: Stats, elapsed_s: float) -> None:
         """Check a worker's report of Locust statistics, which arrived ``elapsed_s`` seconds into the run. The number of
         distinct seconds in the reports is limited, because Locust stores a count for each. Their times are not checked,
         because the worker's system clock may be wrong."""
@@ -145,7 +145,10 @@ def check_plan(plan: RunPlan, share: WorkerShare) -> None:
         and all(1 <= size <= plan.payload_bytes and 0 < weight < inf for size, weight in plan.workload.value_sizes)
         and (keys is not None or plan.workload.mix.keys() <= {OperationKind.GET, OperationKind.PUT})
         and (keys is None or (1 <= keys.count <= MAX_KEYS and 0 <= keys.listed <= MAX_LIST_SIZE))
-        and (keys is None or (all(map(is_ours, keys.namespaces)) and re.fullmatch("[0-9a-f]{6}", keys.token)))
+        and (
+            keys is None
+            or (all(map(is_benchmark_namespace, keys.namespaces)) and re.fullmatch("[0-9a-f]{6}", keys.token))
+        )
         and 1 <= plan.payload_bytes <= MAX_PAYLOAD
         and (plan.rate is None or 0 <= plan.rate <= MAX_RATE)
         and 0 < plan.request_timeout_s <= _MAX_RUN_S

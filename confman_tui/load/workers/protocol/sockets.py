@@ -41,7 +41,7 @@ from confman_tui.load.workers.protocol import envelope
 from confman_tui.load.workers.protocol.envelope import MAX_MASTER_MESSAGE_BYTES, InvalidMessage
 from confman_tui.load.workers.protocol.gate import HANDSHAKE_TIMEOUT_S, BadSender, GatedConnection
 from confman_tui.load.workers.protocol.listeners import listen, private_socket_pair
-from confman_tui.settings.values import host_port
+from confman_tui.settings.values import format_host_port
 
 MAX_UNJOINED_CONNECTIONS = 128
 """The limit on connections of workers not yet admitted. All possible workers (64 local, 64 remote) fit at once."""
@@ -154,7 +154,7 @@ class MasterSocket:
     def has_backlog(self) -> bool:
         return not self._queue.empty()
 
-    def make_room(self, connection: GatedConnection) -> None:
+    def free_buffer_space(self, connection: GatedConnection) -> None:
         """Close the connections of workers not yet admitted, largest buffer first, while together they exceed
         `MAX_UNJOINED_BYTES`, so that they can't crowd out other connections."""
         if not self._is_unjoined(connection):
@@ -245,7 +245,7 @@ class WorkerSocket(BaseSocket):
         zmq_socket.setsockopt(zmq.IPV6, 1)  # beside IPv4
         zmq_socket.setsockopt(zmq.CONNECT_TIMEOUT, _CONNECT_TIMEOUT_MS)
         self.host, self._port, self._unreachable = host, port, False
-        zmq_socket.connect(f"tcp://{host_port(host, port)}")
+        zmq_socket.connect(f"tcp://{format_host_port(host, port)}")
 
     def try_next_address(self, name: str) -> None:
         """If connecting fails, go on to the next address of this host name. libzmq only ever tries one, IPv6 first."""
@@ -261,10 +261,10 @@ class WorkerSocket(BaseSocket):
         zmq_socket: Any = self.socket
         zmq_socket.setsockopt(zmq.LINGER, 0)  # or it would keep trying to deliver to the old address
         with contextlib.suppress(zmq.ZMQError):
-            zmq_socket.disconnect(f"tcp://{host_port(self.host, self._port)}")
+            zmq_socket.disconnect(f"tcp://{format_host_port(self.host, self._port)}")
         self.host = hosts[(hosts.index(self.host) + 1) % len(hosts)] if self.host in hosts else hosts[0]
         self._unreachable = False
-        zmq_socket.connect(f"tcp://{host_port(self.host, self._port)}")
+        zmq_socket.connect(f"tcp://{format_host_port(self.host, self._port)}")
 
     def send(self, msg: Message) -> None:
         """Send without waiting. Raises RPCError if libzmq gave up because the peer speaks another protocol."""

@@ -19,7 +19,7 @@ TitlePart = tuple[str, str]
 """(text, role): a piece of a border's title; role "" is the border's own colour."""
 
 
-class PictureWidget(DirectCellsWidget):
+class ChartWidget(DirectCellsWidget):
     """Base of the graphs and the timeline: shows rows of (text, role number) in the current theme's colours. A role is
     a name from `palette.role_colors` or `palette.term_role`, plus any of ``bold``, ``reverse``, ``dim``."""
 
@@ -40,7 +40,7 @@ class PictureWidget(DirectCellsWidget):
     def _recolour_borders(self) -> None:
         if self._titles is not None:
             titles, self._titles = self._titles, None
-            self.set_borders(*titles)
+            self.set_border_titles(*titles)
 
     @property
     def is_drawable(self) -> bool:
@@ -110,7 +110,7 @@ class PictureWidget(DirectCellsWidget):
             dim="dim" in words[1:] or None,
         )
 
-    def set_borders(self, title: Sequence[TitlePart], subtitle: Sequence[TitlePart]) -> None:
+    def set_border_titles(self, title: Sequence[TitlePart], subtitle: Sequence[TitlePart]) -> None:
         titles = (tuple(title), tuple(subtitle))
         if titles == self._titles:
             return

@@ -16,17 +16,17 @@ from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.charts.sizing import LegendItem, legend_of, spec_of
 from confman_tui.tui.charts.spec import GraphSpec
 from confman_tui.tui.charts.strips import Row
-from confman_tui.tui.charts.vitals import Vital, VitalPlot
+from confman_tui.tui.charts.vitals import HealthMetric, HealthMetricPlot
 from confman_tui.tui.history.history import History
-from confman_tui.tui.widgets.graphs.base import PictureWidget, TitlePart
+from confman_tui.tui.widgets.graphs.base import ChartWidget, TitlePart
 
-Build = Callable[[int, int], GraphSpec | None]
+SpecBuilder = Callable[[int, int], GraphSpec | None]
 """Takes (width, height) in cells and returns the graph's spec; None when there is nothing to draw."""
 
 _graph_numbers = count(1)
 
 
-class GraphWidget(PictureWidget):
+class GraphWidget(ChartWidget):
     """One graph, drawn by the renderer process: Textual has no plots, and drawing here would delay the load."""
 
     TITLE: ClassVar[str] = ""
@@ -40,7 +40,7 @@ class GraphWidget(PictureWidget):
         self._renderer = renderer
         self._empty_text = empty_text
         self._key = f"graph-{next(_graph_numbers)}"
-        self._build: Build | None = None
+        self._build: SpecBuilder | None = None
         self._requested_spec: GraphSpec | None = None
 
     @property
@@ -63,7 +63,7 @@ class GraphWidget(PictureWidget):
     def on_unmount(self) -> None:
         self._renderer.cancel(self._key)
 
-    def show(self, build: Build | None) -> None:
+    def show(self, build: SpecBuilder | None) -> None:
         """Request the drawing that ``build`` describes, unless the widget is hidden or nothing changed."""
         self._build = build
         if not self.is_drawable:
@@ -79,7 +79,9 @@ class GraphWidget(PictureWidget):
             self._paint_placeholder(width, height)
         elif spec != self._requested_spec:
             self._requested_spec = spec
-            on_drawn = partial(self.paint, roles=[_bold_if_term_or_p99(role) for role in spec.roles()], size=self.size)
+            on_drawn = partial(
+                self.paint, roles=[_bold_if_term_or_p99(role) for role in spec.colour_roles()], size=self.size
+            )
             self._renderer.request(self._key, spec, on_drawn)
 
     def on_painted(self) -> None:
@@ -106,7 +108,7 @@ class GraphWidget(PictureWidget):
                 break
             room -= len(text)
             subtitle.append((text, role))
-        self.set_borders([(self.title, "")], subtitle)
+        self.set_border_titles([(self.title, "")], subtitle)
 
 
 def _bold_if_term_or_p99(role: str) -> str:
@@ -124,7 +126,7 @@ class TimeGraph(GraphWidget):
         super().__init__(renderer, **options)
         self.plot = self.PLOT()
 
-    def builder_for(self, axis: TimeAxis, history: History, names: dict[str, str]) -> Build:
+    def builder_for(self, axis: TimeAxis, history: History, names: dict[str, str]) -> SpecBuilder:
         self.plot.names = names
         return partial(self.plot.spec, axis, history)
 
@@ -150,7 +152,7 @@ class ThroughputGraph(TimeGraph):
         self.idle_texts = self._empty_text, self._long_text
         """The (short, long) placeholder texts that are shown while nothing runs."""
 
-    def builder_for(self, axis: TimeAxis, history: History, names: dict[str, str]) -> Build:
+    def builder_for(self, axis: TimeAxis, history: History, names: dict[str, str]) -> SpecBuilder:
         """Return the spec builder, hiding the scenario menu during a run so that it can't flash up at the start."""
         self._empty_text, self._long_text = self.idle_texts if axis.origin is None else ("no request yet", "")
         return super().builder_for(axis, history, names)
@@ -181,7 +183,7 @@ class LatencyGraph(TimeGraph):
     def title(self) -> str:
         return self._health_check_plot.TITLE if self._shows_health_checks else super().title
 
-    def builder_for(self, axis: TimeAxis, history: History, names: dict[str, str]) -> Build:
+    def builder_for(self, axis: TimeAxis, history: History, names: dict[str, str]) -> SpecBuilder:
         """Return the spec builder, which falls back to health check latency in a period without requests."""
         self._health_check_plot.names = names
 
@@ -207,15 +209,15 @@ class HeartbeatGraph(TimeGraph):
 
 
 class VitalGraph(TimeGraph):
-    """Graphs one cluster health metric (a `Vital`), for the ``watch`` command."""
+    """Graphs one cluster health metric (a `HealthMetric`), for the ``watch`` command."""
 
-    PLOT = VitalPlot
+    PLOT = HealthMetricPlot
     AGGREGATE = "max"
 
-    def __init__(self, renderer: ChartRenderer, vital: Vital) -> None:
+    def __init__(self, renderer: ChartRenderer, vital: HealthMetric) -> None:
         super().__init__(renderer, empty_text=vital.empty_text)
         self.vital = vital
-        self.plot = VitalPlot(vital)
+        self.plot = HealthMetricPlot(vital)
 
     @property
     def title(self) -> str:

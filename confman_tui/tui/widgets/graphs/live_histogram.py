@@ -14,7 +14,7 @@ class LiveHistogram(ResultGraph):
     TITLE = "latency histogram"
     _last_drawn_inputs: object = None
 
-    def show_of(self, state: UiState) -> None:
+    def show_latest_run(self, state: UiState) -> None:
         """Show the current or last run; redraw only after a new one-second sample or the end of a run."""
         row, done = state.running_row, [row.result for row in state.shown_rows if row.result is not None]
         last = max(done, key=lambda result: result.outcome.ended, default=None)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import ClassVar
 
-from confman_tui.results.graphs.of_streams import LEASES, WATCHES, StreamView
+from confman_tui.results.graphs.of_streams import LEASE_GRAPH, WATCH_GRAPH, StreamGraphDefinition
 from confman_tui.tui.charts.axis import TimeAxis
 from confman_tui.tui.charts.graphs import TimePlot
 from confman_tui.tui.charts.palette import member_role
@@ -17,7 +17,7 @@ _MEMBER_COLOR_ROLES = tuple(map(member_role, range(5)))
 
 
 class _WatchPlot(TimePlot):
-    VIEW: ClassVar[StreamView] = WATCHES
+    VIEW: ClassVar[StreamGraphDefinition] = WATCH_GRAPH
     status = ""
     """The title's status text, as of the end of the visible period."""
 
@@ -29,7 +29,7 @@ class _WatchPlot(TimePlot):
 
 
 class _LeasePlot(_WatchPlot):
-    VIEW = LEASES
+    VIEW = LEASE_GRAPH
 
 
 class WatchGraph(TimeGraph):

@@ -23,13 +23,13 @@ from confman_tui.tui.history.moments import Moment
 from confman_tui.tui.node_names import display_names, name_of
 from confman_tui.tui.numbers import milliseconds, short_seconds
 from confman_tui.tui.text import clean
-from confman_tui.tui.widgets.graphs.base import PictureWidget, TitlePart
+from confman_tui.tui.widgets.graphs.base import ChartWidget, TitlePart
 
 _LEGEND_MIN_SHARE = 0.01
 """The legend names a node state only if it covers this share of the axis."""
 
 
-class ClusterTimeline(PictureWidget, can_focus=True):
+class ClusterTimeline(ChartWidget, can_focus=True):
     """A lane per node, a lane of acknowledged writes and a line of Raft terms, on the dashboard's time axis."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
@@ -54,10 +54,10 @@ class ClusterTimeline(PictureWidget, can_focus=True):
             self.at = at
             """Seconds since the epoch; None when there is no cursor."""
 
-    def __init__(self, window: TimeWindow, *, writes: bool = True, id: str | None = None) -> None:
+    def __init__(self, window: TimeWindow, *, show_writes: bool = True, id: str | None = None) -> None:
         super().__init__(id=id)
         self._window = window
-        self._lanes = Lanes(writes=writes)
+        self._lanes = Lanes(writes=show_writes)
         self._axis_and_history: tuple[TimeAxis, History] | None = None
         self._names: dict[str, str] = {}
         self._hovered_column: int | None = None
@@ -67,7 +67,7 @@ class ClusterTimeline(PictureWidget, can_focus=True):
         """Show this period of the history; to be called twice a second at most."""
         self._axis_and_history = (axis, history)
         names = {
-            node: clean(name, 40) for node, name in display_names(history.nodes, history.assessments.latest).items()
+            node: clean(name, 40) for node, name in display_names(history.nodes, history.health_store.latest).items()
         }
         if names != self._names:
             self._names = names
@@ -119,11 +119,11 @@ class ClusterTimeline(PictureWidget, can_focus=True):
         grid = self._grid()
         if grid is None or self._axis_and_history is None:
             return
-        newest = min(grid.cell(self._axis_and_history[0].now), grid.cells - 1)
+        newest = min(grid.cell_at(self._axis_and_history[0].now), grid.cells - 1)
         current = self._cursor_column(grid)
         target = newest if current is None else min(max(current + cells, 0), newest)
         self._hovered_column = None
-        self._cursor_time = grid.middle(target)
+        self._cursor_time = grid.cell_midpoint_time(target)
         self._cursor_changed()
 
     def action_drop_cursor(self) -> None:
@@ -133,7 +133,7 @@ class ClusterTimeline(PictureWidget, can_focus=True):
     def action_scroll_time(self, fraction: float) -> None:
         if self._axis_and_history is not None:
             axis, history = self._axis_and_history
-            self._window.scroll(fraction, axis.now, history.first)
+            self._window.scroll(fraction, axis.now, history.earliest_time)
             self.post_message(self.ViewChanged())
 
     def action_zoom(self, zoom_in: bool) -> None:
@@ -157,20 +157,20 @@ class ClusterTimeline(PictureWidget, can_focus=True):
     def _cursor_column(self, grid: Grid) -> int | None:
         if self._hovered_column is not None:
             return self._hovered_column if self._hovered_column < grid.cells else None
-        return None if self._cursor_time is None else min(max(grid.cell(self._cursor_time), 0), grid.cells - 1)
+        return None if self._cursor_time is None else min(max(grid.cell_at(self._cursor_time), 0), grid.cells - 1)
 
     def _cursor_changed(self) -> None:
         self._draw()
         grid = self._grid()
         cursor = None if grid is None else self._cursor_column(grid)
-        self.post_message(self.CursorMoved(None if grid is None or cursor is None else grid.middle(cursor)))
+        self.post_message(self.CursorMoved(None if grid is None or cursor is None else grid.cell_midpoint_time(cursor)))
 
     def _draw(self) -> None:
         if not self.is_drawable:
             return
         grid = self._grid()
         if grid is None or self._axis_and_history is None:
-            self.set_borders([(f"cluster · {self._window.title}", "")], [])
+            self.set_border_titles([(f"cluster · {self._window.title}", "")], [])
             return
         axis, history = self._axis_and_history
         cursor = self._cursor_column(grid)
@@ -182,8 +182,10 @@ class ClusterTimeline(PictureWidget, can_focus=True):
             # blanks, since a dot is one of the glyphs
             subtitle = _parts_that_fit([*self._summary_parts(axis, history), *_glyph_legend(axis, history)], room, "  ")
         else:
-            subtitle = _parts_that_fit(self._moment_parts(history.moment(grid.middle(cursor), axis.now)), room)
-        self.set_borders([(f"cluster · {self._window.title}", "")], subtitle)
+            subtitle = _parts_that_fit(
+                self._moment_parts(history.moment(grid.cell_midpoint_time(cursor), axis.now)), room
+            )
+        self.set_border_titles([(f"cluster · {self._window.title}", "")], subtitle)
 
     def _summary_parts(self, axis: TimeAxis, history: History) -> list[TitlePart]:
         changes = len(history.account.roles.changes(axis.start, axis.end))
@@ -210,8 +212,8 @@ class ClusterTimeline(PictureWidget, can_focus=True):
                 parts.append((clean(cause, 60), "warn"))
         elif moment.acks_per_s >= 0.5:
             parts.append((f"{moment.acks_per_s:.0f} writes/s", "good"))
-        if moment.bucket is not None and moment.bucket.p99_us is not None:
-            parts.append((f"p99 {milliseconds(moment.bucket.p99_us)} ms", "p99"))
+        if moment.request_metrics is not None and moment.request_metrics.p99_us is not None:
+            parts.append((f"p99 {milliseconds(moment.request_metrics.p99_us)} ms", "p99"))
         for node, state in moment.states.items():
             if node != moment.leader:
                 parts.append((f"{STATE_GLYPHS[state]} {name_of(node, self._names)} {STATE_TEXT[state]}", ""))

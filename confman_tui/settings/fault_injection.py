@@ -25,7 +25,7 @@ SIGNALS: Final = {FaultKind.KILL: "KILL", FaultKind.STOP: "TERM", FaultKind.PAUS
 FAULT_CMD_KINDS: Final = tuple(map(FaultKind, ("kill", "restart", "pause", "resume", "isolate", "heal", "stop")))
 """The kinds of faults that ``--fault-cmd`` can inject or undo. A partition needs a command of its own."""
 _KINDS_WITH_CMD_FLAG: Final = (*FAULT_CMD_KINDS, FaultKind.PARTITION)
-FLAGS: Final = ("fault-cmd", *(f"{kind}-cmd" for kind in _KINDS_WITH_CMD_FLAG))
+COMMAND_FLAGS: Final = ("fault-cmd", *(f"{kind}-cmd" for kind in _KINDS_WITH_CMD_FLAG))
 REQUIRED_UNDO: Final = {kind: UNDONE_BY[kind] for kind in (FaultKind.PAUSE, FaultKind.PARTITION, FaultKind.ISOLATE)}
 """The faults that would outlast the program, each with the kind that undoes it."""
 _NODE_PLACEHOLDERS: Final = ("host", "port", "number", "index", "name", "member")
@@ -34,7 +34,7 @@ _PLACEHOLDER: Final = re.compile(rf"(?<!\$)\{{({'|'.join((*_NODE_PLACEHOLDERS, *
 _SAFE_NAME: Final = re.compile(r"(?a)[A-Za-z0-9][A-Za-z0-9._-]{0,252}")
 
 
-def node_command(value: str) -> str:
+def parse_node_command(value: str) -> str:
     """Validate a command for one node. Raise ValueError if it is malformed or has no node placeholder."""
     command = text(value)
     try:
@@ -47,8 +47,8 @@ def node_command(value: str) -> str:
     return command
 
 
-def fault_command(value: str) -> str:
-    command = node_command(value)
+def parse_fault_command(value: str) -> str:
+    command = parse_node_command(value)
     if not {"signal", "fault"}.intersection(_PLACEHOLDER.findall(command)):
         raise ValueError(
             "must say what is done: {signal} stands for KILL, TERM, STOP or CONT, {fault} for kill, restart and so on"
@@ -56,8 +56,8 @@ def fault_command(value: str) -> str:
     return command
 
 
-def partition_command(value: str) -> str:
-    command = node_command(value)
+def parse_partition_command(value: str) -> str:
+    command = parse_node_command(value)
     if not has_peer_placeholder(command):
         raise ValueError(
             f"must also say which node is the other end: {', '.join(f'{{{n}}}' for n in _PEER_PLACEHOLDERS)}"
@@ -85,7 +85,7 @@ class CommandTarget:
 
 
 @dataclass(frozen=True, slots=True)
-class FaultMeans:
+class FaultInjectionMethods:
     """The ways in which faults can be injected and undone on a cluster: by the demo, by signals or by commands."""
 
     demo: bool = False
@@ -93,14 +93,14 @@ class FaultMeans:
     signals: bool = False
     """Whether processes of this machine may be killed and paused."""
     commands: Mapping[FaultKind, str] = field(default_factory=dict)
-    links: bool = True
+    relays_messages: bool = True
     """Whether this program carries the demo cluster's Raft messages itself, and so can drop single ones."""
 
     @classmethod
-    def of(cls, values: Mapping[str, Any], *, demo: bool | None = None) -> FaultMeans:
+    def from_settings(cls, values: Mapping[str, Any], *, demo: bool | None = None) -> FaultInjectionMethods:
         """Build from the settings' values by field name. ``demo``, if given, overrides that setting."""
         if values["demo"] if demo is None else demo:
-            return cls(demo=True, links=values.get("system") != ETCD.facts.name)
+            return cls(demo=True, relays_messages=values.get("system") != ETCD.facts.name)
         commands: dict[FaultKind, str] = {}
         if (common := values["fault_cmd"]) is not None:
             commands = dict.fromkeys(SIGNALS if "signal" in _PLACEHOLDER.findall(common) else FAULT_CMD_KINDS, common)
@@ -123,7 +123,7 @@ class FaultMeans:
 
     def why_unsupported(self, kind: FaultKind) -> str:
         """Return a clause that says why this fault can't be injected; empty if it can."""
-        if not self.links and kind in DROPS_MESSAGES:
+        if not self.relays_messages and kind in DROPS_MESSAGES:
             return (
                 f"{kind} drops single Raft messages, which the relay between etcd's members can't do in a byte stream "
                 "(use isolate, partition or slow)"

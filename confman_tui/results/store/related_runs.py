@@ -47,7 +47,7 @@ def without_copies(runs: Iterable[Manifest]) -> list[Manifest]:
     return list({run.origin: run for run in longest_first}.values())
 
 
-class Families:
+class RelatedRuns:
     """An index of saved runs by repeat group and by parent series. Copies count once."""
 
     def __init__(self, runs: Iterable[Manifest]) -> None:

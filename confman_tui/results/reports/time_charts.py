@@ -11,12 +11,12 @@ from confman_tui.load.run_model import Cause
 from confman_tui.results.files.timeline_rows import TimelineRow
 from confman_tui.results.formatting import node_display_name, one_line
 from confman_tui.results.graphs.model import Axis, AxisUnit, Graph, Line, Mark, Point
-from confman_tui.results.graphs.of_streams import LEASES, WATCHES, StreamView
-from confman_tui.results.graphs.over_time import failure_lines, latency_lines, points_of
+from confman_tui.results.graphs.of_streams import LEASE_GRAPH, WATCH_GRAPH, StreamGraphDefinition
+from confman_tui.results.graphs.over_time import failure_lines, latency_lines, sample_points
 from confman_tui.results.reports.chart_data import Lane, Span, TimeChartData
 from confman_tui.results.reports.drawing import SvgChart, draw_graph, draw_lanes
-from confman_tui.results.reports.svg import clock
-from confman_tui.results.tables.election_text import STEPS, short_cause, step_ends, term_text
+from confman_tui.results.reports.svg import format_elapsed
+from confman_tui.results.tables.election_text import CHARTED_PHASES, phase_end_times, short_cause, term_text
 from confman_tui.results.timeline.run_timeline import IncidentKind, NodeNamer
 
 _TICK_INTERVALS_S = (
@@ -28,9 +28,11 @@ _DOWNTIME_LEGEND = {"no-writes": "write downtime"}
 
 
 def time_charts(data: TimeChartData) -> list[SvgChart]:
-    graphs = [(throughput(data), 170), (_latency_graph(data), 190), (_failures_graph(data), 90)] if data.rows else []
-    graphs += [(_watch_or_lease_graph(data, view), 170) for view in (WATCHES, LEASES)]
-    faults = [(flag.x, flag.text, flag.role) for flag in data.flags if flag.role == IncidentKind.FAULT]
+    graphs = (
+        [(throughput_graph(data), 170), (_latency_graph(data), 190), (_failures_graph(data), 90)] if data.rows else []
+    )
+    graphs += [(_watch_or_lease_graph(data, view), 170) for view in (WATCH_GRAPH, LEASE_GRAPH)]
+    faults = [(flag.x, flag.text, flag.role) for flag in data.incident_marks if flag.role == IncidentKind.FAULT]
     # the top graph names the fault lines of all
     shown = [draw_graph(graph, height, () if at else faults) for at, (graph, height) in enumerate(graphs) if graph]
     return [*shown, _cluster_swimlanes(data)]
@@ -38,22 +40,22 @@ def time_charts(data: TimeChartData) -> list[SvgChart]:
 
 def _time_axis(length_s: float) -> Axis:
     step = next((float(step) for step in _TICK_INTERVALS_S if length_s / step <= 10), 86_400.0)
-    ticks = tuple((index * step, clock(index * step)) for index in range(int(length_s / step + 1e-9) + 1))
+    ticks = tuple((index * step, format_elapsed(index * step)) for index in range(int(length_s / step + 1e-9) + 1))
     return Axis(0.0, length_s, unit=AxisUnit.SECONDS, fixed_ticks=ticks)
 
 
 def _event_marks(data: TimeChartData) -> tuple[Mark, ...]:
     warmup = [Mark(0.0, "warm-up, not measured", "warmup", data.warmup_s)] if data.warmup_s else []
-    gaps = [Mark(gap.start_s, gap.tip, "gap", gap.end_s) for gap in data.gaps]
-    lines = [flag for flag in data.flags if flag.role in (IncidentKind.FAULT, IncidentKind.ELECTION)]
+    gaps = [Mark(gap.start_s, gap.tooltip, "gap", gap.end_s) for gap in data.downtime_spans]
+    lines = [flag for flag in data.incident_marks if flag.role in (IncidentKind.FAULT, IncidentKind.ELECTION)]
     return (*warmup, *gaps, *lines)
 
 
-def throughput(data: TimeChartData) -> Graph:
+def throughput_graph(data: TimeChartData) -> Graph:
     rows = data.rows
 
     def each_second(count: Callable[[TimelineRow], float]) -> list[Point]:
-        found = points_of(rows, data.origin, lambda row: count(row) / max(row.seconds, 1e-3), edges=True)
+        found = sample_points(rows, data.origin, lambda row: count(row) / max(row.seconds, 1e-3), edges=True)
         return list(filter(None, found))
 
     lines: list[Line] = []
@@ -64,7 +66,7 @@ def throughput(data: TimeChartData) -> Graph:
         lines.append(Line("reads", "reads", each_second(lambda row: row.ok), "area", floor))
     highest = max((point[1] for line in lines for point in line.points if point is not None), default=1.0)
     if any(row.rate for row in rows):
-        target = points_of(rows, data.origin, lambda row: row.rate)
+        target = sample_points(rows, data.origin, lambda row: row.rate)
         lines.append(Line("asked", "target (--rate)", target))
         highest = max(highest, *(row.rate or 0.0 for row in rows))
     about = "Successful requests per second" + (", reads on top of writes." if len(lines) > 1 else ".")
@@ -79,16 +81,18 @@ def _latency_graph(data: TimeChartData) -> Graph | None:
         return None
     about = "Milliseconds (logarithmic), of the requests that succeeded in each second."
     about += _resolution_note(data, "the max of")
-    return Graph("Latency", about, _time_axis(data.length_s), Axis.log_around(drawn), tuple(lines), _event_marks(data))
+    return Graph(
+        "Latency", about, _time_axis(data.length_s), Axis.log_covering(drawn), tuple(lines), _event_marks(data)
+    )
 
 
-def _watch_or_lease_graph(data: TimeChartData, view: StreamView) -> Graph | None:
-    lines = view.lines(data.streams, data.origin, data.name, [f"member-{number}" for number in range(9)])
+def _watch_or_lease_graph(data: TimeChartData, view: StreamGraphDefinition) -> Graph | None:
+    lines = view.lines(data.streams, data.origin, data.name_of, [f"member-{number}" for number in range(9)])
     values = [point[1] for line in lines for point in line.points if point]
     if not values:
         return None
-    title, about = f"{view.title.capitalize()} latency", f"{view.about} At the end: {view.status(data.streams[-1])}."
-    return Graph(title, about, _time_axis(data.length_s), Axis.log_around(values), tuple(lines), _event_marks(data))
+    title, about = f"{view.title.capitalize()} latency", f"{view.caption} At the end: {view.status(data.streams[-1])}."
+    return Graph(title, about, _time_axis(data.length_s), Axis.log_covering(values), tuple(lines), _event_marks(data))
 
 
 def _failures_graph(data: TimeChartData) -> Graph | None:
@@ -104,20 +108,22 @@ def _failures_graph(data: TimeChartData) -> Graph | None:
 
 
 def _resolution_note(data: TimeChartData, aggregation: str) -> str:
-    return f" Each point is {aggregation} {data.row_s:g} s." if data.row_s > 1 else ""
+    return f" Each point is {aggregation} {data.seconds_per_row:g} s." if data.seconds_per_row > 1 else ""
 
 
 def _cluster_swimlanes(data: TimeChartData) -> SvgChart:
     about = "The leader, its term, and each node's state."
     legend = {**{f"state-{state}": text for state, text in STATE_TEXT.items()}, "no-leader": "no leader known"}
     flags = [
-        (flag.x, flag.text, flag.role) for flag in data.flags if flag.role in (IncidentKind.FAULT, IncidentKind.LOAD)
+        (flag.x, flag.text, flag.role)
+        for flag in data.incident_marks
+        if flag.role in (IncidentKind.FAULT, IncidentKind.LOAD)
     ]
     x, shades = _time_axis(data.length_s), _event_marks(data)
     return draw_lanes("Cluster", about, data.lanes, x, {**legend, **_DOWNTIME_LEGEND}, flags, shades)
 
 
-def waterfall(elections: Sequence[Election], name: NodeNamer = node_display_name) -> SvgChart | None:
+def election_waterfall(elections: Sequence[Election], name: NodeNamer = node_display_name) -> SvgChart | None:
     """Draw the phases and write downtime of the longest elections on one scale; None without elections."""
     drawn = [election for election in elections if _election_phase_spans(election)]
     if not drawn:
@@ -128,14 +134,16 @@ def waterfall(elections: Sequence[Election], name: NodeNamer = node_display_name
     about = "Seconds until each step, from the fault or from the last moment at which the old leader was seen healthy."
     about += f" The {len(shown)} longest of {len(drawn)}." if len(drawn) > len(shown) else ""
     axis = Axis.up_to(max(span.end_s for lane in rows for span in lane.spans) * 1.1, 8)
-    legend = {**{f"step-{index}": text for index, (_, text) in enumerate(STEPS)}, **_DOWNTIME_LEGEND}
+    legend = {**{f"step-{index}": text for index, (_, text) in enumerate(CHARTED_PHASES)}, **_DOWNTIME_LEGEND}
     return draw_lanes("Elections, step by step", about, rows, axis, legend, left=230)
 
 
 def _election_phase_spans(election: Election) -> list[Span]:
-    ends = step_ends(election)
+    ends = phase_end_times(election)
     steps = zip(accumulate(ends.values(), max, initial=0.0), ends.items(), strict=False)
-    return [Span(start, end, f"step-{place}", "", STEPS[place][1]) for start, (place, end) in steps if end > start]
+    return [
+        Span(start, end, f"step-{place}", "", CHARTED_PHASES[place][1]) for start, (place, end) in steps if end > start
+    ]
 
 
 def _phase_and_downtime_lanes(election: Election, name: NodeNamer) -> tuple[Lane, Lane]:

@@ -17,7 +17,7 @@ class UnlistedMembers:
     """Checks whether members missing from ``--nodes`` are alive. Sends nothing while all are listed."""
 
     def __init__(self) -> None:
-        self.requests = 0
+        self.requests_sent = 0
 
     async def check(self, cluster: ClusterConnection) -> None:
         """Request the unlisted members' liveness once. If the request fails, their state stays unknown."""
@@ -25,12 +25,12 @@ class UnlistedMembers:
         view = monitor.view
         if not (view.membership.unlisted and view.leader and view.ready and isinstance(system, ReportsLiveness)):
             return
-        self.requests += 1
+        self.requests_sent += 1
         with suppress(ClusterError, ValueError, KeyError, TypeError, RecursionError):
             response = await cluster.client.invoke(view.ready[0], system.liveness_request, MAX_HEALTH_BYTES)
             failed = system.failed_members(response.body)
             live = tuple(member.id for member in view.membership.members if member.id not in failed)
-            monitor.health.tracker.take_live_peers(view.ready[0], live, view.at)
+            monitor.health.tracker.record_live_peers(view.ready[0], live, view.at)
 
     async def check_forever(self, cluster: ClusterConnection) -> None:
         while True:

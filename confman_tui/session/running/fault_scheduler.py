@@ -17,7 +17,7 @@ from confman_tui.core.clock import Clock
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.lifecycle import FaultCycle
-from confman_tui.faults.quorum import unavailable
+from confman_tui.faults.quorum import unavailable_endpoints
 from confman_tui.session.events import Level, Phase
 from confman_tui.session.monitors.fault_tracker import COMMAND_LIMIT_S, FaultTracker
 from confman_tui.session.saving.run_faults import BY_SCHEDULE, RunFaults
@@ -55,7 +55,7 @@ class _ActiveFault:
         return -inf if self.undo_immediately else began + (self.step.for_s or inf)
 
 
-class FaultConductor:
+class FaultScheduler:
     """Injects and undoes the faults of one run's schedule at their planned times."""
 
     def __init__(
@@ -78,11 +78,11 @@ class FaultConductor:
         self._wait_reason = ""
         self._halted = False
 
-    async def conduct(self, began: Callable[[], float | None]) -> None:
-        """Carry out each step on time. ``began`` returns when the first users started, or None until then."""
+    async def run_schedule(self, get_load_start: Callable[[], float | None]) -> None:
+        """Carry out each step on time. ``get_load_start`` returns when the first users started, or None until then."""
         if self._steps and self._steps[0].at_s < FAST_POLLING_LEAD_S:
             await self._prepare_step(self._steps[0])
-        while (origin := began()) is None:
+        while (origin := get_load_start()) is None:
             await self._sleep(_CHECK_EVERY_S)
         while self._steps:
             step = self._steps[0]
@@ -116,7 +116,7 @@ class FaultConductor:
 
     async def _prepare_step(self, step: FaultStep) -> None:
         if step.kind is not None and not self._halted:
-            await self._tracker.prepare(step.kind, step.target, nodes_of_step(self._log, step), by=BY_SCHEDULE)
+            await self._tracker.prepare(step.kind, step.target, target_nodes_of_step(self._log, step), by=BY_SCHEDULE)
 
     async def _wait_until(self, at: float) -> None:
         """Sleep until the time ``at``, and meanwhile undo the faults that expire."""
@@ -141,7 +141,7 @@ class FaultConductor:
                 self._warn(f"--faults: '{step}' is waiting: {obstacle}")
             self._wait_reason = obstacle
             await self._wait_until(self._now() + _CHECK_EVERY_S)
-        self._wait_reason, nodes = "", nodes_of_step(self._log, step)
+        self._wait_reason, nodes = "", target_nodes_of_step(self._log, step)
         if not nodes:
             self._report_missed_step(kind, "", step, step.at_s, _missing_target_text(step))
         for node in nodes:
@@ -155,7 +155,7 @@ class FaultConductor:
 
     def _reason_to_delay(self, step: FaultStep, kind: FaultKind, waited_s: float) -> str:
         """Return why the step is not possible now but may be soon; empty if waiting is pointless."""
-        view, nodes = self._log.view, nodes_of_step(self._log, step)
+        view, nodes = self._log.view, target_nodes_of_step(self._log, step)
         overrunning = [
             active.cycle for active in self._active if active.cycle.needs_undo and active.planned_end_s <= step.at_s
         ]
@@ -163,7 +163,7 @@ class FaultConductor:
             cycle.node for cycle in (*overrunning, *(one for one in self._log.unrecovered() if one.recovering))
         }
         if not nodes:
-            can_elect = view.membership.spare_votes(set(view.responding) - unavailable(self._log).keys()) >= 0
+            can_elect = view.membership.spare_votes(set(view.responding) - unavailable_endpoints(self._log).keys()) >= 0
             return (
                 _missing_target_text(step) if recovering or (LEADER in (step.target, step.peer) and can_elect) else ""
             )
@@ -196,21 +196,21 @@ class FaultConductor:
         peer = peer_of_step(self._log, step) if kind is step.kind else ""
         keep_quorum = not self._intends_quorum_loss(step, node)
         try:
-            request = self._tracker.cause(kind, node, BY_SCHEDULE, amount, keep_quorum=keep_quorum, peer=peer)
+            request = self._tracker.inject(kind, node, BY_SCHEDULE, amount, keep_quorum=keep_quorum, peer=peer)
         except FaultRefusedError as error:
             self._report_missed_step(kind, node, step, planned_s, str(error))
             return False
-        self._faults.note_planned(request, step, planned_s)
+        self._faults.record_scheduled_request(request, step, planned_s)
         return True
 
     def _report_missed_step(self, kind: FaultKind, node: str, step: FaultStep, planned_s: float, why: str) -> None:
-        self._faults.note_missed(self._now(), kind, node, step, planned_s, why)
+        self._faults.record_missed_step(self._now(), kind, node, step, planned_s, why)
         self._warn(f"--faults: '{step}' was {'skipped' if kind is step.kind else 'not undone'}: {why}")
 
     # -- undoing
 
     def _run_revive_step(self, step: FaultStep) -> None:
-        nodes = set(nodes_of_step(self._log, step))
+        nodes = set(target_nodes_of_step(self._log, step))
         cycles = [one for one in self._log.awaiting_undo() if step.target == ALL or nodes.intersection(one.fault.nodes)]
         self._active = [active for active in self._active if active.cycle not in cycles]
         self._active += [_ActiveFault(cycle, step, step.at_s, undo_immediately=True) for cycle in cycles]
@@ -232,7 +232,7 @@ def _missing_target_text(step: FaultStep) -> str:
     return f"{step.target} and {step.peer} are not two nodes that are up" if step.peer else f"no {step.target} is up"
 
 
-def nodes_of_step(log: FaultLog, step: FaultStep) -> list[str]:
+def target_nodes_of_step(log: FaultLog, step: FaultStep) -> list[str]:
     if step.peer:
         return _partition_node_pair(log, step)[:1]
     return _candidate_nodes(log, step)[: 1 if step.target == FOLLOWER else None]
@@ -250,8 +250,8 @@ def _partition_node_pair(log: FaultLog, step: FaultStep) -> list[str]:
 
 def _candidate_nodes(log: FaultLog, step: FaultStep) -> list[str]:
     view = log.view
-    if step.number is not None:
-        return [node.node for node in view.nodes[step.number - 1 : step.number]]
+    if step.node_number is not None:
+        return [node.node for node in view.nodes[step.node_number - 1 : step.node_number]]
     away = {cycle.node for cycle in log.awaiting_undo() if cycle.fault.kind in REMOVES_NODE}
     leader = [view.leader] if view.leader is not None and view.leader not in away else []
     if step.target == LEADER:
@@ -260,7 +260,7 @@ def _candidate_nodes(log: FaultLog, step: FaultStep) -> list[str]:
     followers = [node for node in voters if node != view.leader]
     if step.target == FOLLOWER:
         return followers
-    targets = followers if view.leader_is_unlisted else [*leader, *followers]
+    targets = followers if view.leader_has_no_endpoint else [*leader, *followers]
     # The last node is spared if the quorum is lost without it: with one of two voters, for instance.
     spare_last = step.kind in REMOVES_NODE and not view.membership.unlisted
     return targets[: min(view.membership.quorum, len(targets) - spare_last)]
@@ -274,14 +274,14 @@ async def running_fault_schedule(session: Session, run: ScenarioRun) -> AsyncIte
         return
 
     def began() -> float | None:
-        run.note_began()
+        run.record_load_start()
         return run.faults.began
 
     incidents = session.cluster.incidents
-    conductor = FaultConductor(
-        incidents.tracker, run.faults, lambda text: session.notice(text, Level.WARNING), session.clock
+    conductor = FaultScheduler(
+        incidents.fault_tracker, run.faults, lambda text: session.notice(text, Level.WARNING), session.clock
     )
-    task = asyncio.create_task(conductor.conduct(began), name="fault schedule")
+    task = asyncio.create_task(conductor.run_schedule(began), name="fault schedule")
     try:
         yield
     finally:
@@ -296,8 +296,10 @@ async def running_fault_schedule(session: Session, run: ScenarioRun) -> AsyncIte
 
 
 async def wait_for_recovery(session: Session) -> None:
-    tracker = session.cluster.incidents.tracker
-    if (unsettled := tracker.unsettled()) and not session.stop_verifying.is_set():
+    tracker = session.cluster.incidents.fault_tracker
+    if (unsettled := tracker.faults_in_progress()) and not session.stop_verifying.is_set():
         names = " and ".join(dict.fromkeys(tracker.injector.short_name(cycle.node) for cycle in unsettled))
-        session.phase(Phase.VERIFYING, f"waiting for {names} to recover")
-        await tracker.settle(session.stop_verifying.is_set, COMMAND_LIMIT_S + 2 * session.settings.wait_s)
+        session.report_phase(Phase.VERIFYING, f"waiting for {names} to recover")
+        await tracker.wait_for_faults_in_progress(
+            session.stop_verifying.is_set, COMMAND_LIMIT_S + 2 * session.settings.wait_s
+        )

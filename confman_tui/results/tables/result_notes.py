@@ -5,33 +5,33 @@ from __future__ import annotations
 from collections.abc import Sequence
 from datetime import datetime
 
-from confman_tui.core.protocol_names import ETCD_PROTOCOLS, protocol_remark
+from confman_tui.core.protocol_names import ETCD_PROTOCOLS, protocol_line
 from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.load.run_model import CAUSE_TEXT, Cause, NodeOutcome
 from confman_tui.results.formatting import milliseconds, node_display_name, per_cent, rate, seconds, three_digits
 from confman_tui.results.model import Change, ScenarioResult
 from confman_tui.results.statistics.first_seconds import first_seconds_differ
 from confman_tui.settings.payload_kinds import KIND_TEXT, PayloadKind
-from confman_tui.settings.scenarios import Reads
+from confman_tui.settings.scenarios import ReadRouting
 
-READS_LABELS = {
-    Reads.ALL: "all nodes",
-    Reads.ENTRY: "the --host endpoint",
-    Reads.LEADER: "the leader",
-    Reads.FOLLOWERS: "the followers",
+READ_TARGET_LABELS = {
+    ReadRouting.ALL: "all nodes",
+    ReadRouting.ENTRY: "the --host endpoint",
+    ReadRouting.LEADER: "the leader",
+    ReadRouting.FOLLOWERS: "the followers",
 }
-MEASURE_LABELS = {"rps": "req/s", "p50_us": "p50 ms", "p95_us": "p95 ms", "p99_us": "p99 ms", "max_us": "max ms"}
+METRIC_LABELS = {"rps": "req/s", "p50_us": "p50 ms", "p95_us": "p95 ms", "p99_us": "p99 ms", "max_us": "max ms"}
 _MIN_MONITORING_SHARE = 0.01
 """The load that monitoring adds is mentioned above this share of the requests."""
 
 
-def read_routing_text(reads: Reads | None) -> str:
-    return "" if reads is None or reads is Reads.ALL else f"reads from {READS_LABELS[reads]}"
+def read_routing_text(reads: ReadRouting | None) -> str:
+    return "" if reads is None or reads is ReadRouting.ALL else f"reads from {READ_TARGET_LABELS[reads]}"
 
 
-def nodes_notes(result: ScenarioResult) -> list[str]:
+def read_distribution_notes(result: ScenarioResult) -> list[str]:
     """Return a note on which nodes served the reads; none if several users were set to read from all nodes."""
-    if result.reads is None or (result.reads is Reads.ALL and result.users != 1):
+    if result.reads is None or (result.reads is ReadRouting.ALL and result.users != 1):
         return []
     read = [node for node in result.outcome.by_node if node.reads]
     if not read:
@@ -47,7 +47,7 @@ def _read_shares_text(nodes: Sequence[NodeOutcome]) -> str:
     return ", ".join(f"{node_display_name(node.node)} {per_cent(node.reads, whole)}" for node in nodes)
 
 
-def rate_note(result: ScenarioResult) -> str:
+def target_rate_note(result: ScenarioResult) -> str:
     if result.rate is None:
         return ""
     text, changes = f"{result.rate:g} requests/s target", result.rate_changes
@@ -57,7 +57,7 @@ def rate_note(result: ScenarioResult) -> str:
     return f"{text}; max send delay: {milliseconds(round(result.outcome.schedule_lag_s * 1e6))} ms"
 
 
-def unsent_note(result: ScenarioResult) -> str:
+def unsent_requests_note(result: ScenarioResult) -> str:
     outcome = result.outcome
     if result.rate is None or not outcome.not_started:
         return ""
@@ -73,7 +73,7 @@ def users_note(result: ScenarioResult) -> str:
     return f"{result.scenario} with {result.users:,} user{'s' * (result.users != 1)}" if result.scenario else ""
 
 
-def payload_note(result: ScenarioResult) -> str:
+def payload_kind_note(result: ScenarioResult) -> str:
     kind = result.payload_kind
     return KIND_TEXT[kind] if result.outcome.writes_ok and kind not in (None, PayloadKind.RANDOM) else ""
 
@@ -136,7 +136,7 @@ def _rate_and_latency_text(rps: float, p50_us: int | None, p99_us: int | None) -
 
 def change_text(change: Change) -> str:
     """Describe a metric's change since the previous run, and whether the change exceeds run-to-run noise."""
-    name = MEASURE_LABELS[change.measure].removesuffix(" ms")
+    name = METRIC_LABELS[change.measure].removesuffix(" ms")
     more, less = ("more", "less") if change.measure == "rps" else ("longer", "shorter")
     size = f"{abs(change.change) * 100:.1f} % {more if change.change >= 0 else less}"
     if change.noise is None:
@@ -171,8 +171,8 @@ def monitoring_load_line(result: ScenarioResult) -> str:
     return f"{line} (fast polling for {use.alert_s:.1f} s)" if use.alert_s else line
 
 
-def protocol_remarks(results: Sequence[ScenarioResult]) -> list[str]:
-    named = set(map(protocol_remark, ETCD_PROTOCOLS.values()))
+def etcd_protocol_notes(results: Sequence[ScenarioResult]) -> list[str]:
+    named = set(map(protocol_line, ETCD_PROTOCOLS.values()))
     return list(dict.fromkeys(text for one in results for text in one.remarks if text in named))
 
 
@@ -180,7 +180,7 @@ def system_caveat_lines(results: Sequence[ScenarioResult], *, verbose: bool = Tr
     """Return the Raft system's caveats; ``verbose`` adds the protocol and whether the demo cluster fsyncs."""
     lines = list(dict.fromkeys(text for result in results for text in result.remarks))
     if not verbose:
-        return [text for text in lines if text not in protocol_remarks(results)]
+        return [text for text in lines if text not in etcd_protocol_notes(results)]
     ways = {result.fsync for result in results}
     if False in ways:
         lines.append("demo cluster: acknowledged writes are not fsynced (no --demo-fsync)")
@@ -189,7 +189,7 @@ def system_caveat_lines(results: Sequence[ScenarioResult], *, verbose: bool = Tr
     return lines
 
 
-def unverified_note(result: ScenarioResult) -> str:
+def unverified_writes_note(result: ScenarioResult) -> str:
     return "writes not verified" * (result.verification is None and result.outcome.writes_ok > 0)
 
 

@@ -18,12 +18,12 @@ _MAX_AXIS_TICKS = 5
 _MIN_BAR_WIDTH_FRACTION = 0.004
 
 
-def evidence_picture(finding: Finding) -> SvgChart | None:
+def evidence_chart(finding: Finding) -> SvgChart | None:
     evidence, title = finding.evidence, f"Evidence: {one_line(finding.check)}"
     about = " ".join(one_line(note, 600) for note in evidence.notes)
     if not evidence.bars:
         return SvgChart(title, about, (), Markup()) if about else None
-    (first, last), zero = evidence.span, evidence.zero
+    (first, last), zero = evidence.time_range, evidence.axis_origin
     length = max(last - first, 0.001)
     rows = []
     for bar in evidence.bars:

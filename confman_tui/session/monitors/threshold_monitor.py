@@ -16,13 +16,13 @@ from confman_tui.session.events import Phase, PhaseChanged, Sink, ThresholdsChan
 from confman_tui.session.monitors.cluster_monitor import Monitor
 
 
-class ThresholdWatch:
+class ThresholdMonitor:
     """Checks the thresholds of one run, if it has any. Used on the session's loop."""
 
     def __init__(
         self, thresholds: Sequence[Threshold], scenario: str, engine: Engine, monitor: Monitor, emit: Sink, clock: Clock
     ) -> None:
-        self.aborted = ""
+        self.abort_reason = ""
         """The text of the failed threshold that ended the run; empty if none did."""
         self._live_thresholds = LiveThresholds(thresholds) if thresholds else None
         self._scenario = scenario
@@ -33,7 +33,7 @@ class ThresholdWatch:
         self._last_reported_results: tuple[ThresholdResult, ...] = ()
         self._warmup_ended_at: float | None = None
 
-    def begin(self) -> None:
+    def emit_initial_state(self) -> None:
         if self._live_thresholds is not None:
             self._emit_state(self._live_thresholds, ())
 
@@ -47,19 +47,19 @@ class ThresholdWatch:
         broken = live.add_sample(
             sample, self._write_downtimes_s(self._warmup_ended_at, sample.end, sample.end), elections
         )
-        if broken or live.current != self._last_reported_results:
+        if broken or live.current_results != self._last_reported_results:
             self._emit_state(live, broken)
-        if running and (ends := live.abort()) is not None:
-            self.aborted = threshold_failure_text(ends)
-            self._emit(PhaseChanged(Phase.STOPPING, self._clock(), self.aborted))
+        if running and (ends := live.take_aborting_result()) is not None:
+            self.abort_reason = threshold_failure_text(ends)
+            self._emit(PhaseChanged(Phase.STOPPING, self._clock(), self.abort_reason))
             self._engine.stop_run()
 
     def final_results(self, result: ScenarioResult) -> tuple[ThresholdResult, ...]:
-        return self._live_thresholds.final(result) if self._live_thresholds is not None else ()
+        return self._live_thresholds.final_results(result) if self._live_thresholds is not None else ()
 
     def _write_downtimes_s(self, began: float, ended: float, now: float) -> list[float]:
-        return downtime_durations(self._monitor.windows, self._monitor.open_window, began, ended, now)
+        return downtime_durations(self._monitor.ended_downtimes, self._monitor.open_downtime, began, ended, now)
 
     def _emit_state(self, thresholds: LiveThresholds, newly_failed: tuple[ThresholdResult, ...]) -> None:
-        self._last_reported_results = thresholds.current
+        self._last_reported_results = thresholds.current_results
         self._emit(ThresholdsChanged(self._scenario, self._clock(), self._last_reported_results, newly_failed))

@@ -9,9 +9,9 @@ from hypothesis import strategies as st
 from confman_tui.cluster.elections import ElectionCause, FaultKind
 from confman_tui.history.finding import FindingStatus
 from confman_tui.session.events import FaultCaused
-from confman_tui.session.running.fault_conductor import FaultConductor
+from confman_tui.session.running.fault_scheduler import FaultScheduler
 from confman_tui.session.saving.run_faults import RunFaults
-from confman_tui.settings.fault_means import FAULT_CMD_KINDS, FaultMeans
+from confman_tui.settings.fault_injection import FAULT_CMD_KINDS, FaultInjectionMethods
 from confman_tui.settings.fault_schedule import parse
 from tests.support.simulation import NODES, Command, SimulatedHost
 
@@ -20,7 +20,9 @@ FAILS, IDLE, QUICK = Command(0.1, None, "ended with code 1"), Command(0.1, None)
 
 
 def commanded(**commands):
-    host = SimulatedHost(wait_s=5.0, means=FaultMeans(commands=dict.fromkeys(FAULT_CMD_KINDS, "do {fault} {port}")))
+    host = SimulatedHost(
+        wait_s=5.0, means=FaultInjectionMethods(commands=dict.fromkeys(FAULT_CMD_KINDS, "do {fault} {port}"))
+    )
     host.commands = dict.fromkeys(FAULT_CMD_KINDS, QUICK) | {FaultKind(kind): how for kind, how in commands.items()}
     return host
 
@@ -36,14 +38,14 @@ def conducted(schedule, host, seconds=20.0):
 
     async def run():
         await host.sleep(1.0)
-        conductor = FaultConductor(host.tracker, faults, lambda text: None, host.now, sleep)
-        task = asyncio.create_task(conductor.conduct(lambda: faults.began))
+        conductor = FaultScheduler(host.tracker, faults, lambda text: None, host.now, sleep)
+        task = asyncio.create_task(conductor.run_schedule(lambda: faults.began))
         host.due.append((faults.began + seconds, task.cancel))
         await asyncio.wait({task})
         assert task.cancelled() or task.result() is None
         await host.sleep(faults.began + seconds - host.clock)
         await conductor.finish(completed=True)
-        while host.tracker.unsettled():
+        while host.tracker.faults_in_progress():
             await host.sleep(0.1)
 
     asyncio.run(run())
@@ -82,10 +84,10 @@ def test_a_schedule_that_asks_for_the_loss_of_the_quorum_gets_it():
 
 def test_only_the_schedules_own_faults_are_undone_at_the_end():
     host = SimulatedHost()
-    host.due.append((1001.5, lambda: host.tracker.cause(FaultKind.SLOW, C, "you")))
+    host.due.append((1001.5, lambda: host.tracker.inject(FaultKind.SLOW, C, "you")))
     finding, records = conducted("kill node:1 @1s", host, 5.0)
     assert timeline(records) == [(0.5, "slow", C), (1.0, "kill", A), (5.0, "restart", A)]
-    assert (finding.summary, finding.reason) == (f"{C} is still slowed", None)
+    assert (finding.summary, finding.exit_reason) == (f"{C} is still slowed", None)
 
 
 def test_an_impossible_step_is_inconclusive_and_the_others_still_happen():
@@ -163,7 +165,7 @@ def test_an_early_return_is_reported_and_the_node_is_not_started_twice():
 
 
 def test_a_node_that_nothing_can_restart_is_named():
-    finding, _ = conducted("kill node:2 @1s", SimulatedHost(means=FaultMeans(signals=True)), 3.0)
+    finding, _ = conducted("kill node:2 @1s", SimulatedHost(means=FaultInjectionMethods(signals=True)), 3.0)
     assert (finding.exit_code, finding.brief) == (0, "node left down")
     assert finding.summary.startswith(f"{B} is left down (start it yourself")
 
@@ -195,7 +197,7 @@ def test_a_node_that_crashes_after_its_recovery_fails_the_run():
     host = commanded()
     host.due.append((1010.0, lambda: host.apply(FaultKind.KILL, B)))
     finding, _ = conducted("kill node:2 @1s for 1s", host)
-    assert finding.reason.code == 4
+    assert finding.exit_reason.code == 4
     assert "is down again (to restart it" in finding.summary
 
 
@@ -204,7 +206,7 @@ def test_another_node_that_crashes_is_not_blamed_on_the_fault():
     faults = RunFaults(host.tracker.injector)
     host.due.append((1010.0, lambda: host.apply(FaultKind.KILL, C)))
     finding, _ = conducted("kill node:2 @1s for 1s", host)
-    assert (finding.status, faults.other_nodes_down()) == (FindingStatus.PASSED, [C])
+    assert (finding.status, faults.unexplained_down_nodes()) == (FindingStatus.PASSED, [C])
 
 
 def test_an_outage_that_was_not_asked_for_is_cut_short_and_halts_the_schedule():
