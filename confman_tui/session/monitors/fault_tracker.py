@@ -63,7 +63,7 @@ class FaultTracker:
         self._on_fault_requested(request)
         return request
 
-    def revive(self, *, by: str) -> None:
+    def undo_all(self, *, by: str) -> None:
         """Undo all faults that can be undone. Raises FaultRefusedError if there is none, or if an undo fails."""
         done, failed = self.injector.undo_all(by)
         for request in done:
