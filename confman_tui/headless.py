@@ -25,7 +25,6 @@ from confman_tui.results.files.series_files import series_document
 from confman_tui.results.files.summary import json_document
 from confman_tui.results.printed_summary import CommandOutput, drill_summary, runs_summary
 from confman_tui.session.cluster_access.connection import MakeDemo
-from confman_tui.session.cluster_access.leftovers import nothing_to_remove_text, tiers_in_use_lines
 from confman_tui.session.event_text import EventLine, Topic, log_line_of
 from confman_tui.session.events import (
     DrillEnded,
@@ -55,6 +54,7 @@ from confman_tui.session.watch.watch_lines import json_lines_of as watch_lines_o
 from confman_tui.session.watch.watch_lines import summary_json_line
 from confman_tui.session.watch.watching import WatchSession, session_for
 from confman_tui.settings import Settings
+from confman_tui.workloads.data.removal import nothing_to_remove_text, tiers_in_use_lines
 
 PLAIN_PROGRESS_INTERVAL_S = 5.0
 """Seconds between two lines about the same activity when stderr is no terminal."""
@@ -137,7 +137,8 @@ class Printer:
                 self._current_scenario = None
         line = self._log_line_for(event)
         if line is not None:
-            before = f"{line.level}: " if _is_problem(event, line) else TOPIC_PREFIXES[line.topic]
+            is_problem = isinstance(event, NoticeGiven) or line.topic is Topic.PROBLEMS
+            before = f"{line.level}: " if is_problem else TOPIC_PREFIXES[line.topic]
             self.print_line(before + line.text)
 
     def _log_line_for(self, event: Event) -> EventLine | None:
@@ -187,18 +188,11 @@ class Printer:
             self.print_line(f"{label}: {share:.0%}, {suffix}")
 
 
-def _is_problem(event: Event, line: EventLine) -> bool:
-    return isinstance(event, NoticeGiven) or line.topic is Topic.PROBLEMS
-
-
 @contextmanager
-def _handling_signals(session: Session, printer: Printer) -> Iterator[asyncio.Event]:
-    """Stop gracefully on the first signal and exit at once on the second. Yields an event set by the first."""
-    loop = asyncio.get_running_loop()
-    interrupted = asyncio.Event()
+def _handling_signals(session: Session, printer: Printer) -> Iterator[None]:
+    """Stop gracefully on the first signal and exit at once on the second."""
 
     def stop(name: str) -> None:
-        interrupted.set()
         session.interrupt()
         printer.print_line(f"{name}: stopping, saving and cleaning up (repeat to quit immediately)")
 
@@ -210,12 +204,12 @@ def _handling_signals(session: Session, printer: Printer) -> Iterator[asyncio.Ev
         session.abandon()
         os._exit(errors.EXIT_INTERRUPTED)
 
-    with signals.handle_exit_signals(lambda name: loop.call_soon_threadsafe(stop, name), leave):
-        yield interrupted
+    with signals.handle_exit_signals(event_loop.threadsafe(stop), leave):
+        yield
 
 
-SessionTask = Callable[[Session, asyncio.Event], Awaitable[None]]
-"""An async function that runs a command on a session; its `asyncio.Event` is set by an exit signal."""
+SessionTask = Callable[[Session], Awaitable[None]]
+"""An async function that runs a command on a session. An exit signal sets `Session.user_quit`."""
 
 
 def _run(settings: Settings, make_demo: MakeDemo, task: SessionTask, printer: Printer | None = None) -> int:
@@ -226,20 +220,20 @@ async def _run_in_session(settings: Settings, make_demo: MakeDemo, task: Session
     session = session_for(settings, printer, make_demo)
     reasons = session.exit_reasons
     began = session.clock()
-    with _handling_signals(session, printer) as interrupted:
+    with _handling_signals(session, printer):
         try:
-            await task(session, interrupted)
+            await task(session)
         except StoppedError:
             pass
         except errors.ConfmanTuiError as error:
-            if not interrupted.is_set():
+            if not session.user_quit.is_set():
                 printer.print_line(f"confman-tui: {error}")
                 reasons.add(error.exit_code, str(error), printed=True)
         finally:
             await session.close()
             printer.end_progress_bar()
             _write_reports(settings, began, session.exit_reasons, printer)
-        if interrupted.is_set():
+        if session.user_quit.is_set():
             reasons.add(errors.EXIT_INTERRUPTED, "interrupted", printed=True)
         printer.print_exit_reasons(reasons)
     return reasons.exit_code
@@ -263,7 +257,7 @@ def _run_measurement(
     settings: Settings, make_demo: MakeDemo, measure: Callable[[Session], Awaitable[object]], printer: Printer | None
 ) -> int:
     output = printer or Printer(sys.stderr)
-    return _run(settings, make_demo, lambda session, _: _measure_and_print(session, settings, measure, output), output)
+    return _run(settings, make_demo, lambda session: _measure_and_print(session, settings, measure, output), output)
 
 
 async def _measure_and_print(
@@ -314,7 +308,7 @@ def run_capacity(settings: Settings, make_demo: MakeDemo, printer: Printer | Non
 def run_drill(settings: Settings, make_demo: MakeDemo, printer: Printer | None = None) -> int:
     output = printer or Printer(sys.stderr)
 
-    async def work(session: Session, interrupted: asyncio.Event) -> None:
+    async def work(session: Session) -> None:
         await session.open()
         await run_session_drill(session)
         await session.check_late_writes()
@@ -358,10 +352,12 @@ def run_watch(settings: Settings, make_demo: MakeDemo) -> int:
     """Monitor the cluster until ``--for`` elapses, a signal arrives or stdout is closed. Return the exit code."""
     lines = JsonLinesPrinter() if settings.json else None
 
-    async def work(session: Session, interrupted: asyncio.Event) -> None:
+    async def work(session: Session) -> None:
         assert isinstance(session, WatchSession)
         await session.open()
-        ends = [asyncio.create_task(one.wait()) for one in (interrupted, *([lines.output_closed] if lines else []))]
+        ends = [
+            asyncio.create_task(one.wait()) for one in (session.user_quit, *([lines.output_closed] if lines else []))
+        ]
         await asyncio.wait(ends, timeout=settings.watch_s, return_when=asyncio.FIRST_COMPLETED)
         for end in ends:
             end.cancel()
@@ -384,13 +380,13 @@ class WarningsOnlyPrinter(Printer):
 def run_status(settings: Settings, make_demo: MakeDemo, printer: Printer | None = None) -> int:
     output = printer or WarningsOnlyPrinter(sys.stderr)
     show = partial(output.print_result, as_json=settings.json)
-    return _run(settings, make_demo, lambda session, _: print_status(session, show), output)
+    return _run(settings, make_demo, lambda session: print_status(session, show), output)
 
 
 def run_clean(settings: Settings, make_demo: MakeDemo) -> int:
     """List this program's namespaces on the cluster and, with ``--yes``, remove them."""
 
-    async def work(session: Session, interrupted: asyncio.Event) -> None:
+    async def work(session: Session) -> None:
         cluster = await session.connect()
         survey = await unless_stopped(cluster.dataset.find_benchmark_data(), session.stop_requested)
         namespaces = survey.unclaimed_namespaces
@@ -404,7 +400,7 @@ def run_clean(settings: Settings, make_demo: MakeDemo) -> int:
             write_result(f"{len(namespaces)} namespaces would be removed; --yes removes them")
             return
         await changes.remove_leftovers(session)
-        if not interrupted.is_set():
+        if not session.user_quit.is_set():
             write_result(f"{len(namespaces)} namespaces {await cluster.dataset.removal_text(namespaces)}")
 
     return _run(settings, make_demo, work)

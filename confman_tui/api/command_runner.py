@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import io
 import os
-from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any, cast
+
+from msgspec import structs
 
 from confman_tui import cli, headless
 from confman_tui.api.pipe_messages import CONNECT, CommandReply, CommandRequest, FlagValues
@@ -68,12 +69,12 @@ class CommandRunner:
         self._defaults = flags
         settings = self._resolve_settings(STATUS, {}, request.environment)
         if request.command == CONNECT:
-            return _with_nodes(self._execute(settings), nodes_of(settings))
+            return structs.replace(self._execute(settings), nodes=list(nodes_of(settings)))
         self._demo = cli.make_demo(settings)
         self._demo.start()
         if not self._demo.wait_ready(_DEMO_READY_TIMEOUT_S):
             raise errors.ClusterError(f"the demo cluster has no leader after {_DEMO_READY_TIMEOUT_S:g} s")
-        return _with_nodes(CommandReply(), self._demo.urls)
+        return CommandReply(nodes=list(self._demo.urls))
 
     def _resolve_settings(self, command: str, flags: FlagValues, environment: dict[str, str]) -> Settings:
         inherited = {
@@ -100,11 +101,6 @@ class CommandRunner:
 def _defines_cluster(flag: str) -> bool:
     name = _SETTING_BY_FLAG[flag].name if flag in _SETTING_BY_FLAG else ""
     return name in _CLUSTER_SELECTION_FLAGS or name.startswith(("demo-", "system", "etcd"))
-
-
-def _with_nodes(reply: CommandReply, nodes: Sequence[str]) -> CommandReply:
-    reply.nodes = list(nodes)
-    return reply
 
 
 def _parse(command: str, flags: FlagValues, variables: dict[str, str]) -> Flags:

@@ -8,6 +8,9 @@ from enum import StrEnum
 from confman_tui.cluster.fault_command import FaultCommand as FaultCommand
 from confman_tui.settings.fault_kinds import FaultKind as FaultKind
 
+BY_USER = "you"
+"""The value of `Fault.by` (who caused the fault) for faults injected with a key press."""
+
 
 @dataclass(frozen=True, slots=True)
 class Fault:
@@ -17,7 +20,7 @@ class Fault:
     node: str
     at: float
     """When the fault was injected. In a `FaultCaused` event, it is when the fault's effect was seen."""
-    by: str = "you"
+    by: str = BY_USER
     """Who requested the fault: ``you`` (the TUI's user), ``drill``, ``schedule`` (``--faults``) or ``exit``."""
     amount: float | None = None
     """Seconds that messages are late (`FaultKind.SLOW`), or the share of them that is lost (`FaultKind.LOSE`)."""

@@ -1,9 +1,14 @@
-"""Cleans the environment of variables meant for other programs, and of Windows line endings."""
+"""Cleans the environment of credentials, of variables meant for other programs, and of Windows line endings."""
 
 import os
 
-from confman_tui.core.secret_variables import SECRET_VARIABLES
-
+SECRET_VARIABLES = (
+    *("CONFMAN_BENCH_API_KEY", "CONFMAN_BENCH_PASSWORD", "CONFMAN_BENCH_WORKER_TOKEN", "BENCH_API_KEY"),
+    *("ETCDCTL_PASSWORD", "ETCDCTL_USER", "ETCDCTL_AUTH_JWT_TOKEN", "CONSUL_HTTP_TOKEN", "CONSUL_HTTP_AUTH"),
+    "VAULT_TOKEN",
+)
+"""The variables that hold credentials; no child process gets them. ``ETCDCTL_USER`` and ``CONSUL_HTTP_AUTH`` are
+included because their value may be ``name:password``."""
 FOREIGN_PREFIXES = (
     *("LOCUST_", "GEVENT_", "PROMETHEUS_MULTIPROC_DIR", "WEB_CONCURRENCY", "SSLKEYLOGFILE"),
     *("TEXTUAL_PRESS", "TEXTUAL_SCREENSHOT", "TEXTUAL_DRIVER", "TEXTUAL_THEME", "TEXTUAL_SHOW_RETURN"),

@@ -1,4 +1,4 @@
-"""Runs asyncio on uvloop where available, and runs blocking calls in threads that can be abandoned."""
+"""Runs asyncio on uvloop where available, and connects an event loop with other threads."""
 
 from __future__ import annotations
 
@@ -7,7 +7,8 @@ import contextlib
 import os
 import threading
 from collections.abc import Callable, Coroutine
-from typing import Any, TypeVar
+from concurrent.futures import Future
+from typing import Any, TypeVar, TypeVarTuple
 
 _new_loop: Callable[[], asyncio.AbstractEventLoop] = asyncio.new_event_loop
 with contextlib.suppress(ImportError):  # not every system has a build of it
@@ -22,6 +23,7 @@ except OSError:
     vars(os)["process_cpu_count"] = os.cpu_count
 
 _Result = TypeVar("_Result")
+_Arguments = TypeVarTuple("_Arguments")
 
 
 def run(main: Coroutine[Any, Any, _Result]) -> _Result:
@@ -32,25 +34,32 @@ def run(main: Coroutine[Any, Any, _Result]) -> _Result:
 
 async def in_daemon_thread(work: Callable[[], _Result]) -> _Result:
     """Run a call that may hang (a DNS lookup) like `asyncio.to_thread`, but never wait for it after a cancellation."""
-    loop = asyncio.get_running_loop()
-    ended: asyncio.Future[_Result] = loop.create_future()
-
-    def keep(result: _Result | None, error: BaseException | None) -> None:
-        if ended.done():
-            return  # cancelled
-        if error is not None:
-            ended.set_exception(error)
-        else:
-            ended.set_result(result)  # type: ignore[arg-type]
+    ended: Future[_Result] = Future()
+    ended.set_running_or_notify_cancel()
 
     def do() -> None:
-        result, error = None, None
         try:
-            result = work()
-        except BaseException as caught:
-            error = caught
-        with contextlib.suppress(RuntimeError):  # the loop has ended in the meantime
-            loop.call_soon_threadsafe(keep, result, error)
+            ended.set_result(work())
+        except BaseException as error:
+            ended.set_exception(error)
 
     threading.Thread(target=do, name="may-hang", daemon=True).start()
-    return await ended
+    return await asyncio.wrap_future(ended)
+
+
+def threadsafe(callback: Callable[[*_Arguments], object]) -> Callable[[*_Arguments], None]:
+    """Return a function with which any thread can schedule ``callback`` on the loop that is running now. Calls are
+    dropped once the loop is closed, as it is when the user quits at once."""
+    loop = asyncio.get_running_loop()
+
+    def schedule(*arguments: *_Arguments) -> None:
+        with contextlib.suppress(RuntimeError):
+            loop.call_soon_threadsafe(callback, *arguments)
+
+    return schedule
+
+
+async def sleep_or_until_set(seconds: float, event: asyncio.Event) -> None:
+    with contextlib.suppress(TimeoutError):
+        async with asyncio.timeout(seconds):
+            await event.wait()

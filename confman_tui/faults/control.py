@@ -7,8 +7,6 @@ from typing import NamedTuple, Protocol
 
 from confman_tui.cluster.fault_command import FaultCommand
 
-LINK_FAULTS_DEMO_ONLY = "isolating nodes and impairing their links is possible on the demo cluster only (--demo)"
-
 
 class FaultRefusedError(Exception):
     """A fault that is impossible or not allowed. The text is one clear sentence for the user."""
@@ -56,20 +54,6 @@ class NodeControl(Protocol):
 
     def prepare(self, node: str) -> None:
         """Optionally do slow work, such as a process lookup, a second or two before a fault. Never raises."""
-
-
-class RefusesLinkFaults:
-    """A `NodeControl` mixin that refuses all faults on Raft links."""
-
-    def isolate(self, node: str) -> FaultCommand | None:
-        raise FaultRefusedError(LINK_FAULTS_DEMO_ONLY)
-
-    mute = deafen = heal = isolate
-
-    def slow(self, node: str, amount: float) -> FaultCommand | None:
-        raise FaultRefusedError(LINK_FAULTS_DEMO_ONLY)
-
-    lose = slow
 
 
 class EndedNode(NamedTuple):

@@ -18,7 +18,7 @@ from confman_tui.clients.addresses import host_of, port_of
 from confman_tui.clients.http_failures import printable_line
 from confman_tui.cluster.elections import FaultCommand
 from confman_tui.core.clock import Clock, now
-from confman_tui.faults.control import FaultRefusedError, RefusesLinkFaults
+from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.guard import Guard, Task, Undo, UndoFailed
 from confman_tui.faults.local_process import Listener, accepts_connections, find_listener, redact_secrets
 from confman_tui.faults.shutdown import track_shutdown
@@ -30,6 +30,7 @@ from confman_tui.settings.fault_injection import (
 )
 from confman_tui.settings.fault_kinds import ENDS_PROCESS, FaultKind
 
+LINK_FAULTS_DEMO_ONLY = "isolating nodes and impairing their links is possible on the demo cluster only (--demo)"
 LOOKUP_VALID_S = 3.0
 """How long the result of a process lookup stays valid."""
 _GUARD_TIMEOUT_S = 10.0
@@ -44,7 +45,7 @@ _FAULT_ENDED_BY = {
 """The fault that each kind of command ends. A partition counts as an isolation, since healing ends both."""
 
 
-class ExternalNodes(RefusesLinkFaults):
+class ExternalNodes:
     """Injects faults on nodes that this program did not start. Pauses and isolations are undone by `close`, at exit, or
     by a separate guard process if this program is killed. Once `describe` has shown a process to the user, only that
     process is signalled, and never another one that took over its pid."""
@@ -160,6 +161,11 @@ class ExternalNodes(RefusesLinkFaults):
     def partition(self, node: str, peer: str) -> FaultCommand:
         self._peers[node] = peer
         return self._run(FaultKind.PARTITION, node)
+
+    def mute(self, node: str, amount: float = 0.0) -> FaultCommand:
+        raise FaultRefusedError(LINK_FAULTS_DEMO_ONLY)
+
+    deafen = slow = lose = mute
 
     def heal(self, node: str) -> FaultCommand:
         return self._run(FaultKind.HEAL, node)

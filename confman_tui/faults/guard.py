@@ -6,7 +6,6 @@ from __future__ import annotations
 import os
 import shlex
 import threading
-from collections.abc import Iterator
 from concurrent.futures import Future
 from contextlib import suppress
 
@@ -15,7 +14,7 @@ import msgspec
 from confman_tui.core.child_process.inside import STDERR
 from confman_tui.core.child_process.pipes import receive_all
 from confman_tui.core.child_process.start import ChildProcess, start
-from confman_tui.core.secret_variables import SECRET_VARIABLES
+from confman_tui.core.environment import SECRET_VARIABLES
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.local_process import redact_secrets
 from confman_tui.settings.fault_kinds import FaultKind
@@ -79,11 +78,6 @@ class UndoFailed(msgspec.Struct, frozen=True, tag=True):
         return f"{self.task.node} may still be {state}: the command that ends that {self.problem}{way}"
 
 
-def _environment_as_latin1() -> Iterator[tuple[str, str]]:
-    for key, text in os.environb.items():
-        yield key.decode("latin-1"), text.decode("latin-1")
-
-
 class Guard:
     """Starts the guard process on demand and sends it tasks. Thread-safe."""
 
@@ -112,9 +106,8 @@ class Guard:
             terminal = os.dup(STDERR)
             try:
                 self._process = process = start(GUARD_MODULE, str(terminal), own_session=True, inherit=(terminal,))
-                process.send(
-                    Begin({key: text for key, text in _environment_as_latin1() if key not in SECRET_VARIABLES})
-                )
+                variables = {key.decode("latin-1"): text.decode("latin-1") for key, text in os.environb.items()}
+                process.send(Begin({key: text for key, text in variables.items() if key not in SECRET_VARIABLES}))
             except OSError as error:
                 raise FaultRefusedError(f"nothing was done: the guard can't be started ({error.strerror})") from error
             finally:

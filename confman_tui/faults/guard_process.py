@@ -80,16 +80,13 @@ class GuardProcess:
         if task.log_path:
             # later tasks don't wait for a command that goes on with the node that it has started
             threading.Thread(
-                target=lambda: self._report_done(task, self._run(task.argv, task.log_path)), daemon=True
+                target=lambda: self._report(Done(task.number, self._run(task.argv, task.log_path))), daemon=True
             ).start()
             return
         problem = self._run(task.argv) if task.argv else ""
         if not problem and task.ends_fault is not None:
             node.lasting_faults.pop(task.ends_fault, None)
-        self._report_done(task, problem)
-
-    def _report_done(self, task: Task, error_text: str) -> None:
-        self._report(Done(task.number, error_text))
+        self._report(Done(task.number, problem))
 
     def _run(self, argv: Sequence[str], log_path: str = "") -> str:
         """Run a command in its own process session, and return an error text; empty on success."""

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from threading import RLock
 
 from confman_tui.clients.node_names import short_names
-from confman_tui.cluster.elections import Fault, FaultCommand, FaultKind
+from confman_tui.cluster.elections import BY_USER, Fault, FaultCommand, FaultKind
 from confman_tui.core.clock import Clock, now
 from confman_tui.faults.control import FaultRefusedError, NodeControl
 from confman_tui.faults.fault_log import FaultLog
@@ -157,7 +157,7 @@ class FaultInjector:
         self,
         kind: FaultKind,
         node: str,
-        by: str = "you",
+        by: str = BY_USER,
         amount: float | None = None,
         *,
         keep_quorum: bool = True,
@@ -186,7 +186,7 @@ class FaultInjector:
             with self._lock, suppress(FaultRefusedError):  # the guard tries again at the end
                 cycle.undo = self._apply(UNDONE_BY[cycle.fault.kind], cycle.node, cycle.fault.by, None)
 
-    def undo_all(self, by: str = "you") -> tuple[tuple[Fault, ...], tuple[str, ...]]:
+    def undo_all(self, by: str = BY_USER) -> tuple[tuple[Fault, ...], tuple[str, ...]]:
         """Undo all faults and restart nodes that exited by themselves; return (undos requested, error messages)."""
         done: list[Fault] = []
         failed: list[str] = []
@@ -201,14 +201,12 @@ class FaultInjector:
                 failed.append(str(error))
         return tuple(done), tuple(failed)
 
-    def resume_all(self, by: str = "exit") -> tuple[Fault, ...]:
+    def resume_all(self) -> None:
         """Resume every node that this injector paused, when the program exits. Other faults stay."""
-        done = []
         for fault in self.active_faults():
             if fault.kind is FaultKind.PAUSE:
                 with suppress(FaultRefusedError):  # its process is gone, so nothing is paused any more
-                    done.append(self.inject(FaultKind.RESUME, fault.node, by))
-        return tuple(done)
+                    self.inject(FaultKind.RESUME, fault.node, "exit")
 
     def recovery_advice(self, cycle: FaultCycle) -> str:
         """Return advice on how to bring back a node that this fault left down; empty on the demo cluster."""

@@ -142,7 +142,7 @@ class FaultCycle:
         return self.open and self.ended_at is not None and not (self.overdue_reason or self.recovery_blocked)
 
     def undo_requested(self, undo: Fault, problem: str = "") -> Iterator[FaultTransition]:
-        """Record an attempt to undo the fault. ``no_effect_reason`` is the error text if the attempt failed at once."""
+        """Record an attempt to undo the fault. ``problem`` is the error text if the attempt failed at once."""
         if self.effect_pending and (command := self.fault.command) is not None:
             if command.problem or self._unaffected or command.returned is None:
                 yield self._mark_no_effect()

@@ -48,7 +48,3 @@ class NodeRecovery:
     def total_s(self) -> float | None:
         """Seconds until the last step: `caught_up_s`, or `follows_s` if nothing was read."""
         return self.follows_s if self.caught_up_s is None else self.caught_up_s
-
-    @property
-    def had_impact(self) -> bool:
-        return bool(self.dip_s or self.writes_failed or self.election_s is not None)

@@ -5,15 +5,16 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
+from math import sqrt
 
 from confman_tui.cluster.caught_up import why_behind
+from confman_tui.cluster.downtime.ack_history import BINS_PER_SECOND, AckHistory
 from confman_tui.cluster.downtime.gaps import LATE_REPORT_WAIT_S, WriteStream
 from confman_tui.cluster.election_analysis.attribution import POLL_TOLERANCE_S
 from confman_tui.cluster.elections import Election, Fault
-from confman_tui.cluster.recovery import BASELINE_S, measuring_span_s, rate_before
+from confman_tui.cluster.recovery import BASELINE_S, RECOVERED_SHARE, measuring_span_s, rate_before
 from confman_tui.cluster.states import ClusterView, Poll, PollKind
 from confman_tui.faults.node_recovery import NodeRecovery
-from confman_tui.faults.throughput_dip import Dip, dip_between
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.settings.fault_kinds import ALL_FAULTS
@@ -28,6 +29,8 @@ DIP_LIMIT_S = 30.0
 """The longest dip that is measured; after that, the lower rate counts as normal."""
 DIP_GRACE_S = 0.5
 """A throughput dip counts as over only once it has been absent for this long."""
+MIN_STANDARD_DEVIATIONS = 3.0
+"""A shortfall of writes below this many standard deviations of a Poisson process is ignored as chance."""
 _MAX_WRITES_PER_KEY = 64
 
 
@@ -232,3 +235,52 @@ class RecoveryTimer:
             timing.attribute_until, election.origin + (election.first_write_s or 0.0) + ATTRIBUTION_WINDOW_S
         )
         return now - LATE_REPORT_WAIT_S < timing.attribute_until
+
+
+@dataclass(frozen=True, slots=True)
+class Dip:
+    start: float
+    end: float
+    share: float
+    """The write rate during the dip, as a fraction of the baseline rate."""
+    missed: float
+    """How many fewer writes were acknowledged during the dip than at the baseline rate."""
+
+
+def dip_between(history: AckHistory, since: float, until: float, rate: float, before_s: float) -> Dip | None:
+    """Return the dip between two times, if any; all acknowledgements before ``until`` must be known. ``rate`` is the
+    baseline: the writes per second during the ``before_s`` seconds that precede ``since``.
+
+    There is a dip if a one-second window (longer at low rates) has under 90 % of the acknowledged writes that the
+    baseline rate predicts, and fewer than every baseline window. The dip is the period with the largest total shortfall
+    against that 90 % (Kadane's maximum subarray), so a pause of 300 ms is a dip of 300 ms, not of whole seconds."""
+    width = round(measuring_span_s(rate) * BINS_PER_SECOND)
+    counts = [count for _, count in history.counts_per_bin(since, until)]
+    earlier = [count for _, count in history.counts_per_bin(since - before_s, since)]
+    expected = RECOVERED_SHARE * rate * width / BINS_PER_SECOND
+    weakest = min([expected, *_sliding_sums(earlier, width)])
+    if min(_sliding_sums(counts, width), default=weakest) >= weakest:
+        return None
+    first, last = _largest_shortfall(counts, RECOVERED_SHARE * rate / BINS_PER_SECOND)
+    seconds = (last - first) / BINS_PER_SECOND
+    count = sum(counts[first:last])
+    if rate * seconds - count < MIN_STANDARD_DEVIATIONS * sqrt(rate * seconds):
+        return None
+    start = max(since, int(since * BINS_PER_SECOND + first) / BINS_PER_SECOND)
+    return Dip(start, start + seconds, count / (rate * seconds), rate * seconds - count)
+
+
+def _sliding_sums(counts: list[int], width: int) -> list[int]:
+    return [sum(counts[at : at + width]) for at in range(len(counts) - width + 1)]
+
+
+def _largest_shortfall(counts: list[int], expected: float) -> tuple[int, int]:
+    """Return the (start, end) indexes of the slice of ``counts`` that falls furthest below ``expected`` per item."""
+    best, found, missing, first = 0.0, (0, 1), 0.0, 0
+    for at, count in enumerate(counts):
+        if missing <= 0:
+            missing, first = 0.0, at
+        missing += expected - count
+        if missing > best:
+            best, found = missing, (first, at + 1)
+    return found

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from math import inf
 
-from confman_tui.cluster.elections import Election
+from confman_tui.cluster.elections import BY_USER, Election
 from confman_tui.core.errors import EXIT_UNAVAILABLE
 from confman_tui.faults.lifecycle import FaultCycle
 from confman_tui.history.finding import Finding, FindingStatus
@@ -57,7 +57,9 @@ def faults_finding(
     for cycle in left:
         if not failed_to_recover(cycle):
             # Whoever pressed the key knows that the node is down.
-            brief = "" if cycle.fault.by == "you" else "node left down" if cycle.needs_undo else "recovery not observed"
+            brief = (
+                "" if cycle.fault.by == BY_USER else "node left down" if cycle.needs_undo else "recovery not observed"
+            )
             problems.append((FindingStatus.WARNING, brief, left_down_text(cycle, remedy)))
     status, brief, _ = next(
         (one for one in problems if one[1]), problems[0] if problems else (FindingStatus.PASSED, "", "")

@@ -66,6 +66,8 @@ class PhaseChanged:
     at: float
     detail: str = ""
     """One plain-text sentence: the reason for the phase, or what the session is waiting for."""
+    nodes: tuple[str, ...] = ()
+    """The endpoints that `Phase.FINDING` connects to; empty in other phases."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -16,6 +16,7 @@ from confman_tui.clients.leader_requests import StoppedError
 from confman_tui.clients.stopping import unless_stopped
 from confman_tui.core.clock import Clock, now
 from confman_tui.core.errors import EXIT_DATA_LEFT_BEHIND, ClusterError
+from confman_tui.core.event_loop import threadsafe
 from confman_tui.load.engine import Engine
 from confman_tui.load.workers.plan import WorkerError
 from confman_tui.results.files.output_folder import check_writable
@@ -28,8 +29,7 @@ from confman_tui.session.cluster_access.identify import find_cluster
 from confman_tui.session.cluster_access.one_cluster import refuse_inconsistent_members
 from confman_tui.session.events import Event, Level, NoticeGiven, Phase, PhaseChanged, ProgressMade, Sink
 from confman_tui.session.exit_reasons import ExitReasons
-from confman_tui.session.saving.amending import add_late_phantoms
-from confman_tui.session.saving.late_writes import LateWriteCheck
+from confman_tui.session.saving.late_writes import LateWriteCheck, add_late_phantoms
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.saving.run_saver import RunSaver
 from confman_tui.session.shutdown_deadline import ShutdownDeadline
@@ -92,7 +92,6 @@ class Session:
         """How many bytes the user has agreed to seed into each node."""
         self._make_demo = make_demo
         self._worker_wait = WorkerWaiter(self.engine, self.emit, clock)
-        self._loop: asyncio.AbstractEventLoop | None = None
         self._closed = False
         self._hashes_compared_on: ClusterConnection | None = None
         self._shutdown_deadline = ShutdownDeadline(clock)
@@ -256,12 +255,12 @@ class Session:
                 raise
             elsewhere = found.access == CONFMANS_ACCESS and port_of(found.nodes[0]) != CONFMAN.facts.ports[0]
             if settings.demo_ports is None and elsewhere:
-                ports = ", ".join(node.rpartition(":")[2] for node in found.nodes)
+                ports = ", ".join(str(port_of(node)) for node in found.nodes)
                 self.notice(f"the usual ports are taken, so the demo cluster listens on {ports}")
         else:
             found = await unless_stopped(find_cluster(settings), self.stop_requested, 0.0)
         self._start_engine()
-        self.report_phase(Phase.FINDING, ", ".join(found.nodes))
+        self.emit(PhaseChanged(Phase.FINDING, self.clock(), ", ".join(found.nodes), found.nodes))
         cluster = self.connection = ClusterConnection(
             settings, found, processes, self.engine, self.emit, self.stop_requested, self.clock, self.exiting
         )
@@ -275,7 +274,7 @@ class Session:
             # Nodes that were down during system detection may have come up as another system.
             if not found.assumed or (await find_cluster(settings)).assumed:
                 raise
-            return await self.connect()
+            return await self._connect(demo=False)
         if not self.interactive and settings.command not in MONITORING_COMMANDS:
             await self.require_consistent_members()
         return cluster
@@ -296,16 +295,8 @@ class Session:
         self._hashes_compared_on = cluster
 
     def _start_engine(self) -> None:
-        self._loop = asyncio.get_running_loop()
-        self.engine.on_trouble = self._on_worker_warning
+        self.engine.on_trouble = threadsafe(lambda message: self.notice(message, Level.WARNING))
         self.engine.start()
-
-    def _on_worker_warning(self, message: str) -> None:
-        # On the engine's thread. The loop may be gone if the user left at once.
-        loop = self._loop
-        if loop is not None:
-            with contextlib.suppress(RuntimeError):
-                loop.call_soon_threadsafe(self.notice, message, Level.WARNING)
 
     async def wait_for_workers(self) -> None:
         """Wait for the workers, or until a stop. Raises WorkerError if one can't be started or too few join."""
@@ -340,6 +331,11 @@ class Session:
         """Seed the data if it is missing. Run all safety checks first: this is the first write to a user's cluster."""
         if not self.cluster.dataset.seeded and not self.interrupted:
             await self.seed()
+
+    async def reset_to_seeded(self) -> None:
+        """Remove what runs have written since seeding."""
+        self.report_phase(Phase.CLEANING, "back to the seeded state")
+        await self.cluster.dataset.reset()
 
     # -- the end
 

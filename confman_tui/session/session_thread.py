@@ -7,10 +7,11 @@ import asyncio
 import contextlib
 import threading
 from collections.abc import Callable, Coroutine, Sequence
+from dataclasses import replace
 from functools import partial
 from typing import Any, TypeVarTuple
 
-from confman_tui.cluster.elections import FaultKind
+from confman_tui.cluster.elections import BY_USER, FaultKind
 from confman_tui.core import event_loop
 from confman_tui.core.clock import now
 from confman_tui.faults.confirmation import preview_drill
@@ -21,7 +22,7 @@ from confman_tui.session.cluster_access.data_hashes import compare_and_publish_r
 from confman_tui.session.events import Phase, PhaseChanged, Sink
 from confman_tui.session.exit_reasons import ExitReasons
 from confman_tui.session.running import changes
-from confman_tui.session.running.activities import BY_USER, Activity, ActivityRunner
+from confman_tui.session.running.activities import Activity, ActivityRunner
 from confman_tui.session.running.capacity_search import run_capacity_search
 from confman_tui.session.running.drill import run_drill
 from confman_tui.session.running.series import run_sweep
@@ -89,8 +90,7 @@ class SessionThread:
         self._loop = asyncio.get_running_loop()
         self._quit_event_on_loop = asyncio.Event()
         session = self._session = session_for(self._settings, self._sink, self._make_demo, interactive=True)
-        activities = self._activities = ActivityRunner(session, session.emit_without_exit_code)
-        activities.begin(_FIND_CLUSTER_ACTIVITY)
+        activities = self._activities = ActivityRunner(session, session.emit_without_exit_code, _FIND_CLUSTER_ACTIVITY)
         ready_for_commands.set()
         if self._quit_requested.is_set():
             self._quit_event_on_loop.set()
@@ -115,9 +115,9 @@ class SessionThread:
         """Schedule ``command``, a method of `ActivityRunner`, on the session's loop; do nothing if that is not
         running."""
         loop, activities = self._loop, self._activities
-        if loop is None or activities is None or loop.is_closed():
+        if loop is None or activities is None:
             return
-        with contextlib.suppress(RuntimeError):  # the loop closed in between
+        with contextlib.suppress(RuntimeError):  # the loop is closed
             loop.call_soon_threadsafe(command, activities, *arguments)
 
     # -- commands: one activity at a time
@@ -127,16 +127,15 @@ class SessionThread:
 
     def drill(self, kind: str, rounds: int) -> None:
         def work(session: Session) -> Coroutine[Any, Any, object]:
-            changes.set_drill_options(session, kind, rounds)
+            session.settings = replace(session.settings, fault=str(kind), rounds=rounds)
             return run_drill(session)
 
         self._post(ActivityRunner.begin, Activity("the drill", work))
 
     def sweep(self, sizes: tuple[int, ...]) -> None:
-        """Measure reads and writes at each of these key counts."""
 
         def work(session: Session) -> Coroutine[Any, Any, object]:
-            changes.set_sweep_sizes(session, sizes)
+            session.settings = replace(session.settings, entries=sizes)
             return run_sweep(session)
 
         self._post(ActivityRunner.begin, Activity("the sweep", work))
@@ -154,9 +153,7 @@ class SessionThread:
 
     def choose_tier(self, tier: str) -> None:
         name = f"changing to tier {tier}"
-        self._post(
-            ActivityRunner.begin, Activity(name, lambda session: changes.choose_tier(session, tier), prepares_data=True)
-        )
+        self._post(ActivityRunner.begin, Activity(name, partial(changes.choose_tier, tier=tier), prepares_data=True))
 
     def confirm_seeding(self, volume: SeedVolume) -> None:
         self._post(ActivityRunner.confirm_seeding, volume)
@@ -169,7 +166,6 @@ class SessionThread:
         self._post(ActivityRunner.begin, comparison)
 
     def retry(self) -> None:
-        """Try again to connect to the cluster."""
         self._post(ActivityRunner.begin, _FIND_CLUSTER_ACTIVITY)
 
     def start_demo(self) -> None:
@@ -180,13 +176,14 @@ class SessionThread:
 
     # -- commands: beside an activity
 
+    def _run_short_command(self, command: Callable[[Session], object]) -> None:
+        self._post(ActivityRunner.run_short_command, command)
+
     def override(
         self, users: int | None, duration_s: float | None, payload_bytes: int | None = None, rate: float | None = None
     ) -> None:
-        """Override these settings for the next runs."""
-        self._post(
-            ActivityRunner.run_short_command,
-            lambda session: changes.override_run_settings(session, users, duration_s, payload_bytes, rate),
+        self._run_short_command(
+            lambda session: changes.override_run_settings(session, users, duration_s, payload_bytes, rate)
         )
 
     def vary(
@@ -197,19 +194,15 @@ class SessionThread:
         repeat: int,
         rate_steps: tuple[int, ...] = (),
     ) -> None:
-        """Set the user counts, payload sizes and rates of a series (empty: not varied), its warm-up and its repeats."""
-        self._post(
-            ActivityRunner.run_short_command,
-            lambda session: changes.set_series_options(
-                session, user_steps, payload_steps, warmup_s, repeat, rate_steps
-            ),
+        self._run_short_command(
+            lambda session: changes.set_series_options(session, user_steps, payload_steps, warmup_s, repeat, rate_steps)
         )
 
     def set_routing(self, routing: str | None, keepalive_s: float) -> None:
-        self._post(ActivityRunner.run_short_command, lambda session: changes.set_routing(session, routing, keepalive_s))
+        self._run_short_command(lambda session: changes.set_routing(session, routing, keepalive_s))
 
     def change_rate(self, factor: float) -> None:
-        self._post(ActivityRunner.run_short_command, lambda session: changes.change_rate(session, factor))
+        self._run_short_command(lambda session: changes.change_rate(session, factor))
 
     def cause_fault(self, kind: FaultKind, node: str, peer: str = "") -> None:
         # Another node may have failed while the confirmation was open.
@@ -217,11 +210,7 @@ class SessionThread:
         self._post(ActivityRunner.cause_fault, kind, node, not warned, peer)
 
     def revive(self) -> None:
-        """Undo all faults, and restart demo nodes that exited."""
-        self._post(
-            ActivityRunner.run_short_command,
-            lambda session: session.cluster.incidents.fault_tracker.undo_all(by=BY_USER),
-        )
+        self._run_short_command(lambda session: session.cluster.incidents.fault_tracker.undo_all(by=BY_USER))
 
     # -- commands: on the caller's thread
 

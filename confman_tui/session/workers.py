@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
+from functools import partial
 from typing import Any
 
 from confman_tui.clients.addresses import is_loopback
 from confman_tui.core.clock import Clock
+from confman_tui.core.event_loop import threadsafe
 from confman_tui.load.engine import Engine
 from confman_tui.load.workers.plan import WaitProgress, WorkerPlan
 from confman_tui.session.events import Level, NoticeGiven, Phase, PhaseChanged, ProgressMade, Sink
@@ -62,14 +63,8 @@ class WorkerWaiter:
         """Wait for all workers. Raises WorkerError if one can't start, too few join, or ``stop`` is set."""
         if not plan.size:
             return
-        loop = asyncio.get_running_loop()
         self._reported_at = None
-
-        def on_wait(progress: WaitProgress) -> None:
-            # on the engine's thread; the loop may be gone if the user left at once
-            with contextlib.suppress(RuntimeError):
-                loop.call_soon_threadsafe(self._report_progress, progress, plan)
-
+        on_wait = threadsafe(partial(self._report_progress, plan=plan))
         waited_for: asyncio.Future[Any] = asyncio.wrap_future(self._engine.wait_for_workers(plan, on_wait=on_wait))
         stopped: asyncio.Future[Any] = asyncio.create_task(stop.wait(), name="stop of the wait for workers")
         try:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import logging
 import secrets
 from collections.abc import Awaitable, Callable, Sequence
@@ -12,6 +11,7 @@ from typing import Protocol
 from confman_tui.clients.errors import WriteAttempt
 from confman_tui.cluster.polling_mode import PROBE_TIMEOUT_S
 from confman_tui.core.clock import Clock, now
+from confman_tui.core.event_loop import sleep_or_until_set
 from confman_tui.history.operation import Kind, Operation, OperationSink
 from confman_tui.history.write_outcome import WriteOutcome, value_digest
 from confman_tui.settings.tiers import PROBE_NAMESPACE
@@ -83,7 +83,8 @@ class WriteProbe:
         self._max_in_flight = max_in_flight
         self._clock = clock
         self._run_id = run_id if run_id is not None else secrets.token_hex(3)
-        self._sent = 0
+        self.sent = 0
+        """The number of probe writes started so far."""
         self._in_flight: dict[asyncio.Task[None], str] = {}
         self._hanging_gap_s = hanging_gap_s
         self._last_write_by_node: dict[str, tuple[asyncio.Task[None], float]] = {}
@@ -95,26 +96,8 @@ class WriteProbe:
     def in_flight(self) -> int:
         return len(self._in_flight)
 
-    @property
-    def key_prefix(self) -> str:
-        return key_prefix(self._run_id)
-
-    @property
-    def idle_key(self) -> str:
-        return idle_key(self._run_id)
-
-    @property
-    def sent(self) -> int:
-        """The number of probe writes started so far."""
-        return self._sent
-
-    @property
-    def probe_s(self) -> float:
-        """The idle time in seconds after which the probe sends a write; 0 if the probe is off."""
-        return self._probe_s
-
     def set_interval(self, probe_s: float) -> None:
-        """Set `probe_s`, the idle time in seconds after which the probe sends a write; 0 turns the probe off."""
+        """Set the idle time in seconds after which the probe sends a write; 0 turns the probe off."""
         if probe_s != self._probe_s:
             self._probe_s = probe_s
             self._interval_changed.set()
@@ -149,9 +132,7 @@ class WriteProbe:
             last = self._last_started()
             due = max(at if last is None else last + probe_s, skipped_at + probe_s)
             if at < due:
-                with contextlib.suppress(TimeoutError):
-                    async with asyncio.timeout(min(due - at, probe_s)):
-                        await self._interval_changed.wait()
+                await sleep_or_until_set(min(due - at, probe_s), self._interval_changed)
                 continue
             hanging = {
                 node
@@ -174,8 +155,8 @@ class WriteProbe:
     def _send(self, node: str, at: float) -> None:
         # Counted here, because the loop would otherwise be due again before the task's first step.
         self._operation_sink.started(at)
-        task = asyncio.get_running_loop().create_task(self._attempt(node, self._sent, at))
-        self._sent += 1
+        task = asyncio.get_running_loop().create_task(self._attempt(node, self.sent, at))
+        self.sent += 1
         self._in_flight[task] = node
         self._last_write_by_node[node] = task, at
         task.add_done_callback(self._on_task_done)
@@ -196,7 +177,7 @@ class WriteProbe:
         # Decided when the write is sent: one in flight when a run begins must not be recorded there, because its key is
         # overwritten after the run and it would seem lost.
         recording = self.recording
-        key = f"{self.key_prefix}{(1 + number) % (1 << 24):06x}" if recording else self.idle_key
+        key = f"{key_prefix(self._run_id)}{(1 + number) % (1 << 24):06x}" if recording else idle_key(self._run_id)
         value = f"probe {self._run_id} {number}"
         outcome = WriteOutcome.UNKNOWN
         try:

@@ -187,7 +187,8 @@ def test_resume_all_resumes_and_does_nothing_else():
     injector, control = demo()
     injector.inject(KILL, A)
     injector.inject(PAUSE, B, keep_quorum=False)
-    [fault] = injector.resume_all()
+    injector.resume_all()
+    [fault] = injector.log.requests[2:]
     assert (fault.kind, fault.node, fault.by) == (RESUME, B, "exit")
     assert control.did[-1] == ("resume", B)
     assert A in control.dead

@@ -85,13 +85,7 @@ def test_each_step_is_the_moment_at_which_it_was_shown():
     story.run(AT + 0.15 + ATTRIBUTION_WINDOW_S + 0.5)
     costs = story.returned[1]
     assert len(story.returned) == 2
-    assert (costs.over, costs.had_impact, costs.dip_s, costs.writes_failed, costs.election_s) == (
-        True,
-        False,
-        0.0,
-        0,
-        None,
-    )
+    assert (costs.over, costs.dip_s, costs.writes_failed, costs.election_s) == (True, 0.0, 0, None)
 
 
 def test_a_poll_sent_before_the_end_of_the_fault_only_shows_that_the_node_answers():

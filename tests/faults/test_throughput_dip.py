@@ -6,7 +6,7 @@ import pytest
 
 from confman_tui.cluster.downtime.ack_history import AckHistory
 from confman_tui.cluster.recovery import rate_before
-from confman_tui.faults.throughput_dip import dip_between
+from confman_tui.faults.recovery_timer import dip_between
 
 pytestmark = pytest.mark.heavy
 

@@ -9,7 +9,7 @@ from contextlib import suppress
 import psutil
 import pytest
 
-from confman_tui.core.secret_variables import SECRET_VARIABLES
+from confman_tui.core.environment import SECRET_VARIABLES
 from confman_tui.demo.processes.supervisor import DemoCluster
 from confman_tui.settings.options import SETTINGS
 from tests.support.program import HEADLESS_DEMO, StartedProgram, environment, run

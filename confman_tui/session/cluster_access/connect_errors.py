@@ -34,7 +34,7 @@ def environment_hint(settings: Settings) -> Iterator[None]:
     try:
         yield
     except ClusterError as error:
-        if (hint := ignored_variables_hint(settings)) and "--from-env" not in str(error):
+        if hint := ignored_variables_hint(settings):
             error.args = (f"{error}{hint}",)
         raise
 

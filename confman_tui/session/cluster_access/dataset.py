@@ -17,7 +17,7 @@ from confman_tui.clients.stopping import unless_stopped
 from confman_tui.core import paths
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import EXIT_SAVE_FAILED, ClusterError, UsageError
-from confman_tui.results.files.output_folder import ResultsError, os_error_text
+from confman_tui.results.files.output_folder import os_error_text
 from confman_tui.session.events import LeftoversFound, Level, NoticeGiven, Phase, ProgressMade, Sink
 from confman_tui.session.monitors.cluster_monitor import Monitor
 from confman_tui.settings import Settings
@@ -35,7 +35,6 @@ from confman_tui.settings.workload import OperationKind, Workload
 from confman_tui.workloads.data import key_registry, removal, seeding
 from confman_tui.workloads.data.lease import RELEASE_TIMEOUT_AFTER_STOP_S, TierLease
 from confman_tui.workloads.data.removal import DataInventory
-from confman_tui.workloads.data.removal_check import removal_text
 from confman_tui.workloads.data.space import QuotaSpace
 from confman_tui.workloads.data.value_limit import check_value_size
 from confman_tui.workloads.keyspace import KeySpace
@@ -116,6 +115,9 @@ class Dataset:
     def namespaces(self) -> tuple[str, ...]:
         return namespaces_of(self.tier)
 
+    def _notice(self, text: str, level: Level = Level.INFO) -> None:
+        self._emit(NoticeGiven(level, text, self._clock()))
+
     def _leader(self) -> str | None:
         return self._monitor.view.write_endpoint
 
@@ -129,7 +131,7 @@ class Dataset:
         found = await QuotaSpace.query(self._client, self._monitor.view.responding)
         if found.quota_assumed and not self._last_known_quota.quota_assumed:
             outcome = "it is not checked" if found.free_bytes is None else "etcd's default of 2 GB is assumed"
-            self._emit(NoticeGiven(Level.WARNING, f"the nodes don't tell their quota: {outcome}", self._clock()))
+            self._notice(f"the nodes don't tell their quota: {outcome}", Level.WARNING)
         elif not found.quota_assumed and self._client.system.metrics.space is not None:
             self._warn_of_unknown_quota(found)
         if found == QuotaSpace():
@@ -145,7 +147,7 @@ class Dataset:
         if unread and unread != self._members_with_unknown_quota:
             text = f"the quota is not checked on {', '.join(unread)}: a smaller one there can stop all writes"
             hint = "; add every member to --nodes, or use --discover" * bool(self._monitor.view.membership.unlisted)
-            self._emit(NoticeGiven(Level.WARNING, text + hint, self._clock()))
+            self._notice(text + hint, Level.WARNING)
         self._members_with_unknown_quota = unread
 
     @property
@@ -200,14 +202,12 @@ class Dataset:
         """Report, once before seeding, the keys of other programs and the data left by earlier runs."""
         mine = self._lease.namespace if self._lease is not None else ""
         if not (facts := self._client.system.facts).lists_keys:
-            text = f"{facts.title} can't list keys: leftovers and benchmarks on other machines are not checked"
-            self._emit(NoticeGiven(Level.INFO, text, self._clock()))
+            self._notice(f"{facts.title} can't list keys: leftovers and benchmarks on other machines are not checked")
             return
         seen = await self.find_benchmark_data(claimed_elsewhere=False)
         if seen.other_data_text:
             prefix = f"bench-{self.tier.name}-…"
-            text = f"the cluster holds {seen.other_data_text} of others; the benchmark writes under {prefix}"
-            self._emit(NoticeGiven(Level.INFO, text, self._clock()))
+            self._notice(f"the cluster holds {seen.other_data_text} of others; the benchmark writes under {prefix}")
         self._leftover_namespaces = tuple(
             name for name in seen.unclaimed_namespaces if name != mine and name not in SHARED_NAMESPACES
         )
@@ -219,57 +219,37 @@ class Dataset:
         if self.settings.command != CLEAN:
             # The dashboard may have been open for hours: this or another program may use some of them by now.
             announced = set(self._leftover_namespaces) - {self._lease.namespace if self._lease is not None else ""}
-            self._leftover_namespaces = tuple(
-                sorted(
-                    announced.intersection(
-                        (await self.find_benchmark_data(claimed_elsewhere=False)).unclaimed_namespaces
-                    )
-                )
-            )
+            unclaimed = (await self.find_benchmark_data(claimed_elsewhere=False)).unclaimed_namespaces
+            self._leftover_namespaces = tuple(sorted(announced.intersection(unclaimed)))
         own = set(self.namespaces) if self.seeded else set()
         removed = tuple(name for name in self._leftover_namespaces if name not in own)
-        await removal.remove_namespaces(
-            self._client, self._leader, removed, ProgressReporter(Phase.CLEANING, self._emit), self._stop
-        )
+        await self._remove_namespaces(removed, self._stop)
         if self._stop.is_set():
-            text = "stopped: data of earlier runs is still there"
-            self._emit(NoticeGiven(Level.WARNING, text, self._clock()))
+            self._notice("stopped: data of earlier runs is still there", Level.WARNING)
             return
         in_use = len(self._leftover_namespaces) - len(removed)
         self._leftover_namespaces = ()
         self._emit(LeftoversFound(()))
-        self._emit(
-            NoticeGiven(
-                Level.INFO,
-                f"{len(removed)} namespaces of earlier runs {await self.removal_text(removed)}"
-                + (f"; {in_use} are in use by this run and go at its end" if in_use else ""),
-                self._clock(),
-            )
-        )
+        text = f"{len(removed)} namespaces of earlier runs {await self.removal_text(removed)}"
+        self._notice(text + (f"; {in_use} are in use by this run and go at its end" if in_use else ""))
 
     async def removal_text(self, namespaces: Sequence[str]) -> str:
         """Return a phrase that says from which members these namespaces have been removed. Namespaces shared with other
         benchmarks are ignored, because those may still write there."""
-        return await removal_text(self._client, self._monitor.view, set(namespaces) - set(SHARED_NAMESPACES))
+        return await removal.removal_text(self._client, self._monitor.view, set(namespaces) - set(SHARED_NAMESPACES))
 
     async def seed(self, payload_bytes: int | None = None) -> None:
         """Write the tier's keys and the file that lists them. After a stop the tier counts as unseeded. Raises
         UsageError if the keys would exceed the storage quota."""
-        (await self.fetch_free_quota()).check("seeding", self.tier.keys, payload_bytes or self.default_value_bytes)
-        await check_value_size(self._client, self._leader(), payload_bytes or self.default_value_bytes)
+        size = payload_bytes or self.default_value_bytes
+        (await self.fetch_free_quota()).check("seeding", self.tier.keys, size)
+        await check_value_size(self._client, self._leader(), size)
         self.dirty = True
         self._keys_before_fill = ()
-        self.seeded_value_bytes = payload_bytes or self.default_value_bytes
-        keys = await seeding.seed(
-            self._client,
-            self._leader,
-            self.tier,
-            self.seeded_value_bytes,
-            ProgressReporter(Phase.SEEDING, self._emit),
-            self._stop,
-        )
+        self.seeded_value_bytes = size
+        progress = ProgressReporter(Phase.SEEDING, self._emit)
+        self.keys = await seeding.seed(self._client, self._leader, self.tier, size, progress, self._stop)
         self.seeded = not self._stop.is_set()
-        self.keys = tuple(keys)
         if self.seeded:
             self._write_seeded_key_list()
 
@@ -278,8 +258,8 @@ class Dataset:
         try:
             key_registry.write_registry(path, self.keys)
             self.registry_files = (str(path),)
-        except (OSError, ResultsError) as error:
-            text = str(error) if isinstance(error, ResultsError) else f"{path} can't be written: {os_error_text(error)}"
+        except OSError as error:
+            text = f"{path} can't be written: {os_error_text(error)}"
             self._emit(NoticeGiven(Level.ERROR, text, self._clock(), EXIT_SAVE_FAILED))
 
     async def reset(self) -> None:
@@ -291,14 +271,9 @@ class Dataset:
         await self._call_before_removing_hook()
         try:
             await self.remove_workload_keys(stop)
+            progress = ProgressReporter(Phase.CLEANING, self._emit)
             await seeding.reset_to_seeded(
-                self._client,
-                self._leader,
-                self.namespaces,
-                self.keys,
-                self.seeded_value_bytes,
-                ProgressReporter(Phase.CLEANING, self._emit),
-                stop,
+                self._client, self._leader, self.namespaces, self.keys, self.seeded_value_bytes, progress, stop
             )
             await self.remove_spent_probe_keys()
         except ClusterError:
@@ -317,14 +292,9 @@ class Dataset:
         """Write ``count`` additional keys, which are then read like the seeded ones; fewer after a stop."""
         (await self.fetch_free_quota()).check("seeding", count, self.seeded_value_bytes)
         self._keys_before_fill = self._keys_before_fill or self.keys
+        progress = ProgressReporter(Phase.SEEDING, self._emit)
         more = await seeding.seed_more_keys(
-            self._client,
-            self._leader,
-            self.namespaces,
-            count,
-            self.seeded_value_bytes,
-            ProgressReporter(Phase.SEEDING, self._emit),
-            self._stop,
+            self._client, self._leader, self.namespaces, count, self.seeded_value_bytes, progress, self._stop
         )
         self.keys = (*self.keys, *more)
 
@@ -356,9 +326,7 @@ class Dataset:
         if keys is None:
             return
         await self._call_before_removing_hook()
-        await removal.remove_namespaces(
-            self._client, self._leader, keys.namespaces, ProgressReporter(Phase.CLEANING, self._emit), stop
-        )
+        await self._remove_namespaces(keys.namespaces, stop)
         canary = key_prefix(keys.token)
         await removal.remove_keys(self._client, self._leader, PROBE_NAMESPACE, lambda key: key.startswith(canary), stop)
         if not stop.is_set():
@@ -400,10 +368,12 @@ class Dataset:
     async def _remove(self, namespaces: tuple[str, ...], stop: asyncio.Event) -> None:
         await self._call_before_removing_hook()
         self.seeded = self.maybe_overwritten = False
-        await removal.remove_namespaces(
-            self._client, self._leader, namespaces, ProgressReporter(Phase.CLEANING, self._emit), stop
-        )
+        await self._remove_namespaces(namespaces, stop)
         await self.remove_workload_keys(stop)
+
+    async def _remove_namespaces(self, namespaces: Sequence[str], stop: asyncio.Event) -> None:
+        progress = ProgressReporter(Phase.CLEANING, self._emit)
+        await removal.remove_namespaces(self._client, self._leader, namespaces, progress, stop)
 
     async def _call_before_removing_hook(self) -> None:
         if self.before_removing is not None:
@@ -416,7 +386,7 @@ class Dataset:
         self.dirty = False
         if note := self._client.system.facts.after_cleaning:
             removed = await self.removal_text((*self.namespaces, *workload_namespaces(self.tier.name)))
-            self._emit(NoticeGiven(Level.INFO, f"the benchmark's keys are {removed}; {note}", self._clock()))
+            self._notice(f"the benchmark's keys are {removed}; {note}")
 
     async def release_tier(self) -> None:
         lease, self._lease = self._lease, None
@@ -426,6 +396,5 @@ class Dataset:
     def close(self) -> None:
         """Release only the tier's lock on this machine, without a request to the cluster."""
         lease, self._lease = self._lease, None
-        with contextlib.suppress(ClusterError):
-            if lease is not None:
-                lease.release_local_lock()
+        if lease is not None:
+            lease.release_local_lock()

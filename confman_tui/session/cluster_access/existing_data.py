@@ -10,7 +10,7 @@ from confman_tui.clients.leader_requests import StoppedError
 from confman_tui.clients.stopping import unless_stopped
 from confman_tui.core.errors import ClusterError, UsageError
 from confman_tui.session.cluster_access.dataset import Dataset, ProgressReporter
-from confman_tui.session.events import Level, NoticeGiven, Phase
+from confman_tui.session.events import Phase
 from confman_tui.settings.scenarios import CATALOGUE
 from confman_tui.systems import ETCD
 from confman_tui.workloads.data.removal import DataInventory
@@ -64,8 +64,7 @@ class ExistingData(Dataset):
         async with contextlib.aclosing(self._client.each_entry(node, namespace, values=False)) as entries:
             async for entry in entries:
                 if len(found) >= max_keys:
-                    text = f"--namespace {namespace}: only its first {max_keys:,} keys are read"
-                    self._emit(NoticeGiven(Level.INFO, text, self._clock()))
+                    self._notice(f"--namespace {namespace}: only its first {max_keys:,} keys are read")
                     break
                 found.append((namespace, entry.key))
         return found
@@ -81,9 +80,6 @@ class ExistingData(Dataset):
 
     async def seed_extra_keys(self, count: int) -> None:
         raise UsageError("--read-only: no keys are added")
-
-    async def remove_extra_keys(self) -> None:
-        """Do nothing: no keys were added."""
 
     async def change_tier(self, name: str) -> None:
         raise UsageError("--read-only: no tier is seeded; the keys of --namespace are read")

@@ -91,26 +91,18 @@ class ReplayClock:
         self.start, self.end = start, end
         self._real_clock = real_clock
         self._real_and_replay_time_at_seek = (real_clock(), start)
-        self._speed = 1.0
-        self._paused = False
+        self.speed = 1.0
+        self.paused = False
 
     def __call__(self) -> float:
         since, position = self._real_and_replay_time_at_seek
-        if self._paused:
+        if self.paused:
             return position
-        return min(self.end, position + (self._real_clock() - since) * self._speed)
+        return min(self.end, position + (self._real_clock() - since) * self.speed)
 
     @property
     def elapsed_s(self) -> float:
         return self() - self.start
-
-    @property
-    def speed(self) -> float:
-        return self._speed
-
-    @property
-    def paused(self) -> bool:
-        return self._paused
 
     @property
     def ended(self) -> bool:
@@ -121,15 +113,15 @@ class ReplayClock:
 
     def pause(self, paused: bool = True) -> None:
         self.seek(self())
-        self._paused = paused
+        self.paused = paused
 
     def change_speed(self, step: int) -> bool:
         """Switch to the next faster (``step`` 1) or slower (-1) of `SPEEDS`; return False if there is none."""
-        place = SPEEDS.index(self._speed) + step
+        place = SPEEDS.index(self.speed) + step
         if not 0 <= place < len(SPEEDS):
             return False
         self.seek(self())
-        self._speed = SPEEDS[place]
+        self.speed = SPEEDS[place]
         return True
 
 
@@ -144,10 +136,8 @@ class ReplaySession:
 
     def pop_due_events(self) -> Iterator[tuple[float, Event]]:
         """Yield (time, event) for the events that the clock has reached since the last call."""
-        first, self._next_index = (
-            self._next_index,
-            max(self._next_index, self.recording.event_count_until(self.clock())),
-        )
+        first = self._next_index
+        self._next_index = max(first, self.recording.event_count_until(self.clock()))
         return self.recording.events(first, self._next_index)
 
     def seek(self, at: float) -> int:

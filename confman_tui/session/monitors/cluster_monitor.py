@@ -23,6 +23,7 @@ from confman_tui.cluster.states import STATE_TEXT, ClusterView, Fact, NodeState,
 from confman_tui.cluster.view import ViewMachine
 from confman_tui.core.clock import Clock, now
 from confman_tui.core.errors import ClusterError
+from confman_tui.core.event_loop import threadsafe
 from confman_tui.core.shared_times import SharedWriteTimes
 from confman_tui.history.log import OperationLog
 from confman_tui.history.operation import Operation
@@ -81,24 +82,21 @@ class Monitor:
     loop_lag_s = 0.0
     ended_downtimes: list[WriteWindow]
     """Periods of write downtime that ended since the last run began."""
-    metrics: MetricsHistory
     register_listeners: list[Callable[[Operation], None]]
     """Called with each finished read or write of a register (a key that tests for stale reads); must not block."""
     _max_loop_lag_s = 0.0
     _last_freeze = (0.0, 0.0)
     """Start and end of the last noticeable freeze of this process."""
     _view_emitted_at = 0.0
-    _loop: asyncio.AbstractEventLoop | None = None
-    _certificate_errors_by_node: dict[str, str]
     _why_polls_not_sent = ""
-    _fast_polling_began: asyncio.Event
 
     def __init__(
         self, options: ObserverOptions, emit: Sink, on_view: Callable[[ClusterView], None], clock: Clock = now
     ) -> None:
         """Prepare to poll. ``on_view`` gets the view after each poll, before any other listener."""
         self.short_node_names = short_names(options.nodes)
-        self.facts = SYSTEMS[options.access.system].facts
+        system = SYSTEMS[options.access.system]
+        self.facts = system.facts
         """The fixed properties of the system under test, such as its title and election timeout."""
         self.ended_downtimes = []
         self._emit, self._on_view = emit, on_view
@@ -106,11 +104,10 @@ class Monitor:
         self.view_machine = ViewMachine(options.membership or options.nodes)
         """The state machine that derives the view of the cluster from the polls."""
         write_times = SharedWriteTimes()
-        self.recorder = HistoryRecorder(write_times, self._poll_faster_threadsafe)
+        self.recorder = HistoryRecorder(write_times, threadsafe(self._poll_faster))
         self.pace = options.pace
         """The configured intervals of polls and probe writes."""
         self.metrics = MetricsHistory()
-        system = SYSTEMS[options.access.system]
         links = options.metrics and bool(system.metrics.health.peers)
         self.health = HealthMonitor(self.facts.limits, emit, checks=signs_of(system) is not None, links=links)
         self.observer = Observer(
@@ -126,7 +123,7 @@ class Monitor:
             on_members=self._on_membership_read,
         )
         self.register_listeners = []
-        self._certificate_errors_by_node = {}
+        self._certificate_errors_by_node: dict[str, str] = {}
         self._tasks: list[asyncio.Task[None]] = []
         self._poll_processed = asyncio.Event()
         self._fast_polling_began = asyncio.Event()
@@ -135,7 +132,6 @@ class Monitor:
 
     async def start(self) -> None:
         """Start polling, but not the write probe. Raises ClusterError if the polling process can't be started."""
-        self._loop = asyncio.get_running_loop()
         await self.observer.start()
         self._tasks = [
             asyncio.create_task(self._drain_forever(), name="drain"),
@@ -155,18 +151,12 @@ class Monitor:
         """Start fast polling before a fault; returns once each node was polled again, or after 0.3 s."""
         before = self.observer.polls
         self.observer.poll_faster(reason)
-        with contextlib.suppress(TimeoutError):
-            async with asyncio.timeout(FAST_POLLING_WAIT_S):
-                while not (self.observer.polling_fast and self.observer.polls >= before + len(self.nodes)):
-                    self._poll_processed.clear()
-                    await self._poll_processed.wait()
+        await self.wait_for(
+            lambda view: self.fast_polling and self.observer.polls >= before + len(self.nodes), FAST_POLLING_WAIT_S
+        )
 
-    def _poll_faster_threadsafe(self, reason: str) -> None:
-        # On the load's thread. The loop may be gone if the user left at once.
-        loop = self._loop
-        if loop is not None:
-            with contextlib.suppress(RuntimeError):
-                loop.call_soon_threadsafe(self.observer.poll_faster, reason)
+    def _poll_faster(self, reason: str) -> None:
+        self.observer.poll_faster(reason)
 
     def _emit_warning(self, text: str) -> None:
         self._emit(NoticeGiven(Level.WARNING, text, self._clock()))
@@ -297,12 +287,10 @@ class Monitor:
             self.listener.on_fact(fact)
 
     def _on_poll(self, poll: Poll) -> None:
-        local_limit, self._why_polls_not_sent = (
-            self._why_polls_not_sent,
-            poll.detail if poll.kind is PollKind.NOT_SENT else "",
-        )
+        before = self._why_polls_not_sent
+        self._why_polls_not_sent = poll.detail if poll.kind is PollKind.NOT_SENT else ""
         if self._why_polls_not_sent:
-            if self._why_polls_not_sent != local_limit:
+            if self._why_polls_not_sent != before:
                 self._emit_warning(f"the nodes can't be polled; {self._why_polls_not_sent}")
             return
         if poll.kind is PollKind.UNTRUSTED:

@@ -15,6 +15,7 @@ from typing import TypeVar
 import psutil
 
 from confman_tui.core.clock import Clock, now
+from confman_tui.core.event_loop import sleep_or_until_set
 from confman_tui.faults.local_nodes import local_nodes, processes_of
 from confman_tui.load.metrics.cpu_wait import run_queue_wait_s
 from confman_tui.load.metrics.saturation import GeneratorSample
@@ -114,10 +115,7 @@ class CpuMeter:
     def _read_run_queue_share(self, seconds: float) -> float | None:
         thread = self._load_thread()
         before, self._last_wait = self._last_wait, None
-        if thread is None:
-            return None
-        wait = run_queue_wait_s(thread)
-        if wait is None:
+        if thread is None or (wait := run_queue_wait_s(thread)) is None:
             return None
         self._last_wait = (thread, wait)
         if before is None or before[0] != thread or seconds <= 0:
@@ -231,9 +229,7 @@ class GeneratorMonitor:
         self._meter.rescan_children()
         self._has_read.clear()
         self._wake.set()
-        with suppress(TimeoutError):
-            async with asyncio.timeout(SEARCH_TIMEOUT_S):
-                await self._has_read.wait()
+        await sleep_or_until_set(SEARCH_TIMEOUT_S, self._has_read)
 
     def begin_run(self) -> None:
         """Take a reading now, so that the run's first second does not include earlier CPU use."""
@@ -249,9 +245,7 @@ class GeneratorMonitor:
         while True:
             wait = PERIOD_S - (self._clock() - self._reading_schedule_start) % PERIOD_S
             # a timer may fire slightly early, and shares of such a short time would be meaningless
-            with suppress(TimeoutError):
-                async with asyncio.timeout(wait if wait >= MIN_READING_INTERVAL_S else wait + PERIOD_S):
-                    await self._wake.wait()
+            await sleep_or_until_set(wait if wait >= MIN_READING_INTERVAL_S else wait + PERIOD_S, self._wake)
             self._wake.clear()
             reading = await asyncio.to_thread(self._meter.read)
             if not self._wake.is_set():

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from contextlib import suppress
 
-from confman_tui.cluster.elections import Fault, FaultKind
+from confman_tui.cluster.elections import BY_USER, Fault, FaultKind
 from confman_tui.cluster.states import ClusterView
 from confman_tui.core.errors import EXIT_OK, EXIT_UNAVAILABLE, ExitReason
 from confman_tui.faults import report
@@ -96,7 +96,7 @@ class FaultTracker:
             if cycle.leaderless_s is None:
                 cycle.leaderless_s = leaderless_s
                 # A drill or a schedule fails through its verdict, but a key may be pressed outside any run.
-                code = EXIT_UNAVAILABLE if cycle.fault.by == "you" else EXIT_OK
+                code = EXIT_UNAVAILABLE if cycle.fault.by == BY_USER else EXIT_OK
                 self._emit(NoticeGiven(Level.ERROR, report.leaderless_text(cycle), view.at, code))
             if cycle.ended_at is None:
                 with suppress(FaultRefusedError):  # its command is still running, or there is no way to undo it
@@ -105,10 +105,6 @@ class FaultTracker:
     def faults_in_progress(self) -> list[FaultCycle]:
         """Return the faults whose effect or recovery is still expected."""
         return [cycle for cycle in self.log.unrecovered() if cycle.effect_pending or cycle.recovering]
-
-    async def wait_for_faults_in_progress(self, stopped: Callable[[], bool], limit_s: float) -> None:
-        """Wait up to ``limit_s`` or until ``stopped()`` for each fault's effect and recovery to be seen or overdue."""
-        await self._monitor.wait_for(lambda view: stopped() or not self.faults_in_progress(), limit_s)
 
     def exit_reasons_for_down_nodes(self) -> list[ExitReason]:
         """Return an exit reason for each node whose process this program ended and that is not running again."""

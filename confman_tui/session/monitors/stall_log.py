@@ -59,11 +59,9 @@ class StallLog:
             if second.start >= end and settled:
                 break
             if second.end > start:
-                longest_s, user_mask, settled = (
-                    max(longest_s or 0.0, second.longest_s),
-                    user_mask | second.user_mask,
-                    second.settled,
-                )
+                longest_s = max(longest_s or 0.0, second.longest_s)
+                user_mask |= second.user_mask
+                settled = second.settled
         return None if longest_s is None else ClientStall(round(longest_s, 6), user_mask.bit_count())
 
     def with_client_stall(self, election: Election, *, final: bool = False) -> Election:

@@ -44,9 +44,10 @@ class ThresholdMonitor:
             return
         if self._warmup_ended_at is None:
             self._warmup_ended_at = sample.start
-        broken = live.add_sample(
-            sample, self._write_downtimes_s(self._warmup_ended_at, sample.end, sample.end), elections
+        downtimes_s = downtime_durations(
+            self._monitor.ended_downtimes, self._monitor.open_downtime, self._warmup_ended_at, sample.end, sample.end
         )
+        broken = live.add_sample(sample, downtimes_s, elections)
         if broken or live.current_results != self._last_reported_results:
             self._emit_state(live, broken)
         if running and (ends := live.take_aborting_result()) is not None:
@@ -56,9 +57,6 @@ class ThresholdMonitor:
 
     def final_results(self, result: ScenarioResult) -> tuple[ThresholdResult, ...]:
         return self._live_thresholds.final_results(result) if self._live_thresholds is not None else ()
-
-    def _write_downtimes_s(self, began: float, ended: float, now: float) -> list[float]:
-        return downtime_durations(self._monitor.ended_downtimes, self._monitor.open_downtime, began, ended, now)
 
     def _emit_state(self, thresholds: LiveThresholds, newly_failed: tuple[ThresholdResult, ...]) -> None:
         self._last_reported_results = thresholds.current_results

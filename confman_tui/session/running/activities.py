@@ -9,7 +9,7 @@ from functools import partial
 from typing import Any
 
 from confman_tui.clients.leader_requests import StoppedError
-from confman_tui.cluster.elections import FaultKind
+from confman_tui.cluster.elections import BY_USER, FaultKind
 from confman_tui.core.clock import now
 from confman_tui.core.errors import EXIT_USAGE, ClusterError, ConfmanTuiError
 from confman_tui.core.local_limits import exit_reason_of
@@ -27,9 +27,6 @@ from confman_tui.session.events import (
 from confman_tui.session.running.series import run_scenarios_in_turn
 from confman_tui.session.session import Session
 from confman_tui.settings.volume import SeedVolume, UnconfirmedVolumeError
-
-BY_USER = "you"
-"""The value of `Fault.by` (who caused the fault) for faults injected with a key press."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -49,16 +46,18 @@ class ActivityRunner:
     """Runs one activity at a time, and short commands concurrently. Expected errors are shown as notices; the first
     unexpected exception is stored in `crash`."""
 
-    def __init__(self, session: Session, sink: Sink) -> None:
+    def __init__(self, session: Session, sink: Sink, first: Activity) -> None:
+        """Begin with the activity ``first``."""
         self.crash: BaseException | None = None
         self._session = session
         self._sink = sink
-        self._latest_activity: Activity | None = None
         self._task: asyncio.Task[object] | None = None
         self._queued_scenarios: tuple[str, ...] = ()
         self._replacement: Activity | None = None
         """The activity that begins once the present one, which was stopped for it, has ended."""
         self._fault_tasks: set[asyncio.Task[None]] = set()
+        self._latest_activity = first
+        self.begin(first)
 
     @property
     def busy(self) -> bool:
@@ -66,7 +65,6 @@ class ActivityRunner:
 
     def begin(self, activity: Activity) -> None:
         if self.busy:
-            assert self._latest_activity is not None
             self._emit_notice(f"{self._latest_activity.name} is still in progress: stop it first", Level.WARNING)
             return
         self._latest_activity = activity
@@ -78,13 +76,9 @@ class ActivityRunner:
         if not self.busy:
             self.begin(_scenarios_activity(names))
             return
-        assert self._latest_activity is not None
         self._queued_scenarios += tuple(name for name in names if name not in self._queued_scenarios)
-        self._sink(
-            RunDeferred(
-                self._queued_scenarios, now(), "" if self._latest_activity.prepares_data else self._latest_activity.name
-            )
-        )
+        after = "" if self._latest_activity.prepares_data else self._latest_activity.name
+        self._sink(RunDeferred(self._queued_scenarios, now(), after))
 
     def begin_cancelling_connect(self, activity: Activity) -> None:
         """Start an activity, first stopping the search for a cluster if one is in progress."""
@@ -105,12 +99,8 @@ class ActivityRunner:
         if not self._queued_scenarios:
             return
         if task.cancelled() or error is not None:
-            assert self._latest_activity is not None
-            self._drop_queued_scenarios(
-                "the data is not seeded"
-                if self._latest_activity.prepares_data
-                else f"{self._latest_activity.name} failed"
-            )
+            failed = self._latest_activity
+            self._drop_queued_scenarios("the data is not seeded" if failed.prepares_data else f"{failed.name} failed")
         else:
             waiting, self._queued_scenarios = self._queued_scenarios, ()
             self.begin(_scenarios_activity(waiting))
@@ -120,7 +110,6 @@ class ActivityRunner:
         if not self.busy:
             self._emit_notice("there is nothing to stop")
             return
-        assert self._latest_activity is not None
         if not (self._queued_scenarios and self._latest_activity.prepares_data):
             self._session.stop()
         if self._queued_scenarios:
@@ -133,8 +122,7 @@ class ActivityRunner:
     def confirm_seeding(self, volume: SeedVolume) -> None:
         """Accept this amount of data to seed, and restart the activity that needed the confirmation."""
         self._session.confirmed_bytes = volume.total_bytes
-        if self._latest_activity is not None:
-            self.begin(self._latest_activity)
+        self.begin(self._latest_activity)
 
     async def shut_down(self, within_s: float) -> None:
         """Interrupt the session, and wait up to ``within_s`` seconds for the current activity before cancelling it."""
@@ -181,11 +169,7 @@ class ActivityRunner:
                 self._sink(PhaseChanged(Phase.OFFLINE, now(), str(error)))
                 return
             # A failed preparation can be requested again, and wrong usage was reported: neither affects the exit code.
-            missed = (
-                self._latest_activity is not None
-                and not self._latest_activity.prepares_data
-                and error.exit_code != EXIT_USAGE
-            )
+            missed = not self._latest_activity.prepares_data and error.exit_code != EXIT_USAGE
             self._emit_notice(str(error), Level.ERROR, error.exit_code if missed else 0)
         else:
             self._report_crash(error)

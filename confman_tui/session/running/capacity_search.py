@@ -7,7 +7,7 @@ import asyncio
 import contextlib
 from collections.abc import Sequence
 from dataclasses import replace
-from math import ceil, inf
+from math import ceil, inf, sqrt
 from statistics import median
 
 from confman_tui.clients.errors import RETRYABLE
@@ -22,18 +22,20 @@ from confman_tui.results.thresholds.selection import configured_thresholds
 from confman_tui.results.thresholds.text import threshold_failure_text
 from confman_tui.results.verdict import verdict_of
 from confman_tui.session.cluster_access.existing_data import refuse_writes
-from confman_tui.session.events import Phase, SeriesStepEnded
+from confman_tui.session.events import SeriesStepEnded
 from confman_tui.session.running.preflight import preflight
-from confman_tui.session.running.rate_search import RESOLUTION, START_RATE, next_rate
 from confman_tui.session.running.runs import SeriesStep, plan_for, planned_writes, run_scenario
 from confman_tui.session.running.series import SeriesSaver
-from confman_tui.session.saving.run_manifest import manifest_fields_of_plan
+from confman_tui.session.saving.run_saver import manifest_fields_of_plan
 from confman_tui.session.session import Session
 from confman_tui.settings.scenarios import Scenario
 from confman_tui.settings.values import MAX_RATE
 from confman_tui.workloads.data.seeded_values import seeded_value
 from confman_tui.workloads.data.space import stored_bytes
 
+START_RATE = 100
+RESOLUTION = 1.05
+"""The search ends when the lowest failing rate is at most this many times the highest passing rate."""
 MAX_TRIALS, MAX_TRIALS_WITH_ELECTION = 40, 3
 MAX_FREE_QUOTA_SHARE = 0.5
 """The max share of the storage quota free at the start that the search may use."""
@@ -60,7 +62,7 @@ async def run_capacity_search(
         if session.stopping() or not await search.run(number):
             break
     if session.interactive and scenario.write_share > 0 and not session.stopping():
-        await search.reset_data()
+        await session.reset_to_seeded()
     session.report_idle()
 
 
@@ -189,16 +191,12 @@ class _CapacitySearch:
         )
         return replace(step, users=settings.users or min(needed, plan_for(self._session, scenario, step).users))
 
-    async def reset_data(self) -> None:
-        self._session.report_phase(Phase.CLEANING, "back to the seeded state")
-        await self._session.cluster.dataset.reset()
-
     async def _wait_until_drained(self) -> bool:
         """Wait until single requests are fast again; False if they are not within ``--wait``. Raises StoppedError."""
         session = self._session
         await session.cluster.wait_for_leader()
         if self._scenario.write_share > 0:
-            await self.reset_data()
+            await session.reset_to_seeded()
         deadline = session.clock() + session.settings.wait_s
         while (
             max(await self._measure_single_latencies()) > 3 * self._idle_latency_s + self._objective.latency_limit_s / 2
@@ -229,6 +227,44 @@ class _CapacitySearch:
                 await unless_stopped(request, session.stop_requested)
                 latencies[-1] = session.clock() - began
         return latencies
+
+
+def next_rate(results_so_far: Capacity, start_rate: int, max_new_rate: int) -> int | None:
+    """Return the next rate to try in requests/s, or None when the search is complete. The rate is doubled until a trial
+    fails, then bisected; then the highest passing and the lowest failing rate are repeated to confirm them. If two
+    trials at one rate disagree, a third decides, so that one outlier does not change the result."""
+    low, failing = results_so_far.rps, results_so_far.lowest_failed_trial
+    if (
+        results_so_far.trials
+        and results_so_far.pass_margin(last := results_so_far.trials[-1].rate) == 0
+        and last <= results_so_far.max_allowed_rate
+    ):
+        return last
+    max_new_rate = int(min(max_new_rate, results_so_far.max_allowed_rate))
+    if low is None:
+        if failing is None:
+            return max(1, min(start_rate, max_new_rate))
+        return max(1, failing.rate // 4) if failing.rate > 1 else None
+    if failing is None:
+        if max_new_rate > low:
+            return min(2 * low, max_new_rate)
+    elif min(failing.rate, max_new_rate) > low * RESOLUTION:
+        middle = min(_round_to_3_digits(sqrt(low * failing.rate)), max_new_rate)
+        if low < middle < failing.rate:
+            return middle
+    if not results_so_far.confirmed:
+        return low
+    if (
+        failing is not None
+        and failing.rate <= max_new_rate
+        and results_so_far.pass_and_fail_counts(failing.rate)[1] < 2
+    ):
+        return failing.rate
+    return None
+
+
+def _round_to_3_digits(rate: float) -> int:
+    return round(float(f"{rate:.3g}"))
 
 
 def _reason_to_end_search(result: ScenarioResult, capacity: Capacity) -> str:

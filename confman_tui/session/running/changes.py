@@ -42,10 +42,8 @@ def set_series_options(
 
 def set_routing(session: Session, routing: str | None, keepalive_s: float) -> None:
     """Set how the next runs spread requests over the nodes, unless that conflicts with ``--reads`` or ``--writes``."""
-    if routing not in (None, Routing.HEALTHY) and {session.settings.reads, session.settings.writes} - {
-        ReadRouting.ALL,
-        None,
-    }:
+    directed = {session.settings.reads, session.settings.writes} - {ReadRouting.ALL, None}
+    if directed and routing not in (None, Routing.HEALTHY):
         session.notice(f"routing {routing} uses all nodes: start without --reads and --writes", Level.WARNING)
     else:
         _change_settings(session, routing=routing, keepalive_s=keepalive_s)
@@ -56,14 +54,6 @@ def _change_settings(session: Session, **changes: Any) -> None:
     if session.connection is not None:
         session.connection.dataset.settings = session.settings
         session.announce_configuration()
-
-
-def set_drill_options(session: Session, fault_kind: str, rounds: int) -> None:
-    session.settings = replace(session.settings, fault=str(fault_kind), rounds=rounds)
-
-
-def set_sweep_sizes(session: Session, key_counts: tuple[int, ...]) -> None:
-    session.settings = replace(session.settings, entries=key_counts)
 
 
 def change_rate(session: Session, factor: float) -> None:
@@ -99,8 +89,7 @@ async def reset_data(session: Session) -> None:
         return
     if dataset.seeded:
         await session.require_consistent_members()
-        session.report_phase(Phase.CLEANING, "back to the seeded state")
-        await dataset.reset()
+        await session.reset_to_seeded()
     else:
         await session.seed()
     if not session.stopping():

@@ -14,6 +14,7 @@ from confman_tui.cluster.downtime.gaps import WriteStream
 from confman_tui.cluster.elections import Election, Fault
 from confman_tui.cluster.states import STATE_TEXT
 from confman_tui.core.errors import EXIT_WORKER_FAILED, ClusterError, UsageError
+from confman_tui.core.event_loop import sleep_or_until_set
 from confman_tui.faults.confirmation import confirmation_required_error, preview_drill, restart_order
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.node_recovery import NodeRecovery
@@ -209,8 +210,7 @@ async def _drill_under_load(cluster: SessionDrillHost, plan: DrillPlan, stop: as
     cluster.start_load()
     try:
         # Only a state under load can be steady; the probe's regular writes before that must not count.
-        with contextlib.suppress(TimeoutError):
-            await asyncio.wait_for(stop.wait(), plan.steady_s + LOAD_STARTUP_S)
+        await sleep_or_until_set(plan.steady_s + LOAD_STARTUP_S, stop)
         return await run_rounds(cluster, plan)
     finally:
         with contextlib.suppress(ClusterError):

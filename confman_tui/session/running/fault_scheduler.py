@@ -296,10 +296,10 @@ async def running_fault_schedule(session: Session, run: ScenarioRun) -> AsyncIte
 
 
 async def wait_for_recovery(session: Session) -> None:
-    tracker = session.cluster.incidents.fault_tracker
-    if (unsettled := tracker.faults_in_progress()) and not session.stop_verifying.is_set():
+    """Wait until each fault's effect and recovery is seen or overdue, or the user stops the verification."""
+    tracker, stop = session.cluster.incidents.fault_tracker, session.stop_verifying
+    if (unsettled := tracker.faults_in_progress()) and not stop.is_set():
         names = " and ".join(dict.fromkeys(tracker.injector.short_name(cycle.node) for cycle in unsettled))
         session.report_phase(Phase.VERIFYING, f"waiting for {names} to recover")
-        await tracker.wait_for_faults_in_progress(
-            session.stop_verifying.is_set, COMMAND_LIMIT_S + 2 * session.settings.wait_s
-        )
+        limit_s = COMMAND_LIMIT_S + 2 * session.settings.wait_s
+        await session.cluster.monitor.wait_for(lambda view: stop.is_set() or not tracker.faults_in_progress(), limit_s)

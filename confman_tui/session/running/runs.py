@@ -176,8 +176,7 @@ async def _prepare_run(
             await step.prepare()
     elif settings.fresh or (settings.repeat > 1 and scenario.write_share > 0):
         # otherwise each writing run would find more entries than the one before
-        session.report_phase(Phase.CLEANING, "back to the seeded state")
-        await cluster.dataset.reset()
+        await session.reset_to_seeded()
     if leader is None or session.stopping():
         return None
     if cluster.monitor.fast_polling:

@@ -144,6 +144,7 @@ def _steps_by_value(session: Session, scenario: Scenario) -> dict[int, SeriesSte
     settings = session.settings
     kind, wanted = _series_kind_and_values(settings)
     of_payloads = kind is SeriesKind.PAYLOAD
+    reset = session.reset_to_seeded if scenario.write_share > 0 or settings.fresh else None
     return {
         value: SeriesStep(
             label=_step_label(number, len(wanted), step_value_text(kind, value) if of_payloads else ""),
@@ -152,18 +153,10 @@ def _steps_by_value(session: Session, scenario: Scenario) -> dict[int, SeriesSte
             users=value if kind is SeriesKind.USERS else settings.users,
             rate=value if kind is SeriesKind.RATE else None,
             payload_bytes=value if of_payloads else None,
-            prepare=_make_reseed(session, scenario, value) if of_payloads else _make_data_reset(session, scenario),
+            prepare=_make_reseed(session, scenario, value) if of_payloads else reset,
         )
         for number, value in enumerate(wanted, start=1)
     }
-
-
-def _make_data_reset(session: Session, scenario: Scenario) -> Callable[[], Awaitable[None]] | None:
-    async def prepare() -> None:
-        session.report_phase(Phase.CLEANING, "back to the seeded state")
-        await session.cluster.dataset.reset()
-
-    return prepare if scenario.write_share > 0 or session.settings.fresh else None
 
 
 def _make_reseed(session: Session, scenario: Scenario, payload_bytes: int) -> Callable[[], Awaitable[None]]:
@@ -235,7 +228,7 @@ async def _run_sweep_steps(session: Session) -> None:
                     too_many = f"keys are skipped: the cluster holds {held:,} already"
                     continue
                 if left_out:
-                    which = " and ".join(", ".join(left_out).rsplit(", ", 1))
+                    which = " and ".join(filter(None, (", ".join(left_out[:-1]), left_out[-1])))
                     session.notice(f"{which} {too_many}", Level.WARNING)
                     left_out.clear()
                 results = await _measure_sweep_step(session, _step_label(number, len(sizes)), size, length)

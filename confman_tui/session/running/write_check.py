@@ -56,14 +56,14 @@ async def verify_run(session: Session, run: ScenarioRun, history: RunHistory) ->
     )
     read = cluster.monitor.view.readable
     skipped = [member.name for member in cluster.monitor.membership.members if member.endpoint not in read]
-    if verification.checked and skipped:
-        note = f"not read from {', '.join(skipped)} (no endpoint, or a learner)"
-        verification = replace(verification, note="; ".join(filter(None, (verification.note, note))))
-    if run.plan.workload.locustfile and verification.checked:
-        verification = replace(verification, note="; ".join(filter(None, (verification.note, UNVERIFIED_WRITES_NOTE))))
-    if verification.checked and cluster.system.facts.is_plugin:
-        note = "followers may have served the leader's copy"
-        verification = replace(verification, note="; ".join(filter(None, (verification.note, note))))
+    if verification.checked:
+        notes = (
+            verification.note,
+            f"not read from {', '.join(skipped)} (no endpoint, or a learner)" if skipped else "",
+            UNVERIFIED_WRITES_NOTE if run.plan.workload.locustfile else "",
+            "followers may have served the leader's copy" if cluster.system.facts.is_plugin else "",
+        )
+        verification = replace(verification, note="; ".join(filter(None, notes)))
     if verification.asked and session.late_check is not None:
         await session.late_check.add_run(run, log, phantoms)
     run.findings.append(replace(durability_finding(verification), evidence=violations.evidence(history)))

@@ -1,19 +1,24 @@
 """Finds late phantoms: writes that the cluster rejected but applied after their run was verified. Re-reads the rejected
-writes before the runs' data is removed, and at shutdown."""
+writes before the runs' data is removed and at shutdown, and corrects the saved results."""
 
 from __future__ import annotations
 
 import asyncio
-import contextlib
 from collections.abc import Callable, Sequence
+from typing import Protocol
 
 from confman_tui.checks.durability.late_phantoms import LatePhantomResult, RefusedWrites
 from confman_tui.core.clock import Clock
+from confman_tui.core.event_loop import sleep_or_until_set
 from confman_tui.history.log import OperationLog
 from confman_tui.history.write_verdict import BrokenKey
+from confman_tui.results.late_phantoms import drill_with_phantoms, result_with_phantoms, series_with_phantoms
+from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.events import LateWritesFound, Level, NoticeGiven, Phase, PhaseChanged, Sink
 from confman_tui.session.saving.run_recorder import ScenarioRun
+from confman_tui.session.saving.run_saver import RunSaver
+from confman_tui.settings.scenarios import DRILL_NAME
 
 READ_TIMEOUT_ON_QUIT_S = 1.0
 
@@ -54,8 +59,7 @@ class LateWriteCheck:
             return
         if (wait_s := self._rejected_writes.last_ended + late_s - self._clock()) > 0 and not self._user_quit.is_set():
             self._report_phase(f"waiting {wait_s:.0f} s for late effects of rejected writes")
-            with contextlib.suppress(TimeoutError):
-                await asyncio.wait_for(self._user_quit.wait(), wait_s)
+            await sleep_or_until_set(wait_s, self._user_quit)
         count = len(self._rejected_writes)
         self._report_phase(f"{count:,} rejected write{'s' * (count != 1)} again, for late effects")
         await self._reread_rejected_writes()
@@ -94,3 +98,34 @@ class LateWriteCheck:
 
     def _report_phase(self, detail: str) -> None:
         self._emit(PhaseChanged(Phase.VERIFYING, self._clock(), detail))
+
+
+class SessionResults(Protocol):
+    """What `add_late_phantoms` needs from `confman_tui.session.session.Session`."""
+
+    results: tuple[ScenarioResult, ...]
+    series: tuple[RunSeries, ...]
+    drill: DrillEnded | None
+    drill_load: ScenarioResult | None
+    """The result of the load that ran during the drill."""
+    saver: RunSaver
+
+    def store_result(self, result: ScenarioResult) -> None: ...
+
+
+def add_late_phantoms(session: SessionResults, run: ScenarioRun, keys: Sequence[BrokenKey]) -> None:
+    """Add the late phantoms ``keys`` to the results and files of the run and of its series or drill. With ``--repeat``,
+    ``run`` is the last repeat, and the phantoms of all repeats are saved in its folder."""
+    own = result_with_phantoms(run.own_result, keys) if run.own_result is not None else None
+    for result in session.results:
+        if result.name == run.stem:
+            session.store_result(run.save(result_with_phantoms(result, keys), own, already_saved=True))
+    if session.drill_load is not None and run.stem == DRILL_NAME:
+        session.drill_load = run.save(result_with_phantoms(session.drill_load, keys), own, already_saved=True)
+    if session.drill is not None and run.stem == DRILL_NAME:
+        session.drill = drill_with_phantoms(session.drill, keys)
+        run.writer.write_drill(session.drill)
+    if run.is_step and own is not None:
+        run.save_own_result(own)
+    amended = ((series, series_with_phantoms(series, run.stem, keys)) for series in session.series)
+    session.series = tuple(old if new == old else session.saver.save_series(new, run.settings) for old, new in amended)

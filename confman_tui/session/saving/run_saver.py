@@ -5,16 +5,19 @@ series has a folder too, the ``parent`` in its steps' manifests. A drill and its
 from __future__ import annotations
 
 import asyncio
-import contextlib
 from collections.abc import Mapping
 from typing import Any, Protocol
+
+import msgspec
 
 from confman_tui.cluster.watch_summary import WatchSummary
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import EXIT_SAVE_FAILED
+from confman_tui.core.event_loop import threadsafe
+from confman_tui.load.run_model import RunPlan
 from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.model import DrillEnded, RunSeries, SeriesKind
-from confman_tui.results.store.manifest import ManifestMetrics, RunKind
+from confman_tui.results.store.manifest import ClusterInfo, Manifest, ManifestMetrics, MonitoringInfo, RunKind
 from confman_tui.results.store.manifest_fields import verdict_fields
 from confman_tui.results.store.process_info import RunEnvironment, collect_environment
 from confman_tui.results.store.run_folder import RunFolder, id_for
@@ -23,11 +26,10 @@ from confman_tui.results.verdict import Verdict
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.event_log.recording import Recording, StateEvents
 from confman_tui.session.events import Event, Level, Phase, PhaseChanged, ScenarioEnded
-from confman_tui.session.saving.run_manifest import manifest_fields_of_plan, manifest_for
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.settings import Settings
 from confman_tui.settings.fault_schedule import format_schedule
-from confman_tui.settings.scenarios import DRILL_NAME, name_with_users
+from confman_tui.settings.scenarios import DRILL_NAME, Routing, Target, name_with_users
 from confman_tui.settings.setting import WATCH
 
 
@@ -185,14 +187,8 @@ class RunSaver:
         """Start recording events in the folder. With ``sparse``, unchanged periodic readings are mostly left out."""
         if folder is None:
             return None
-        loop = asyncio.get_running_loop()
-
-        def complain(sentence: str) -> None:
-            # on the writing thread; the loop may be gone if the user left at once
-            with contextlib.suppress(RuntimeError):
-                loop.call_soon_threadsafe(self._report_error, sentence)
-
-        return Recording(folder, self._session.clock(), self._latest_state_events, complain, sparse=sparse)
+        on_error = threadsafe(self._report_error)
+        return Recording(folder, self._session.clock(), self._latest_state_events, on_error, sparse=sparse)
 
     def _update_manifest(self, folder: RunFolder, **changes: Any) -> None:
         try:
@@ -206,3 +202,71 @@ class RunSaver:
     def close(self) -> None:
         self._end_run()
         self.close_series_recording()
+
+
+def manifest_for(
+    kind: RunKind,
+    name: str,
+    started: float,
+    settings: Settings,
+    cluster: ClusterConnection,
+    environment: RunEnvironment,
+    **overrides: Any,
+) -> Manifest:
+    """Return the manifest of a run that begins at ``started`` (epoch seconds). ``overrides`` replace its fields."""
+    common = Manifest(
+        id=id_for(started, name, settings.tier),
+        kind=kind,
+        started=started,
+        scenario=name,
+        tier=settings.tier,
+        label=settings.redact(settings.label or ""),
+        payload_bytes=settings.payload_bytes,
+        workers=settings.workers + settings.expect_workers,
+        request_timeout_s=settings.request_timeout_s,
+        poll_timeout_s=settings.poll_timeout_s,
+        watch=MonitoringInfo(poll_s=settings.poll_s, alert_s=settings.poll_alert_s, probe_s=settings.probe_s),
+        protocol=cluster.found.access.protocol,
+        versions=environment.versions,
+        machine=environment.machine,
+        cluster=ClusterInfo(
+            nodes=cluster.nodes,
+            entry=cluster.first_endpoint,
+            context=(settings.context or "") if cluster.demo is None else "",
+            demo=cluster.demo is not None,
+            fsync=cluster.fsync,
+            heartbeat_ms=settings.demo_heartbeat_ms if cluster.demo is not None else None,
+            rtt_ms=settings.demo_rtt_ms if cluster.demo is not None else 0,
+            relay=cluster.demo is not None and settings.demo_relay,
+            election_timeout_ms=settings.demo_election_timeout_ms if cluster.demo is not None else None,
+            system=cluster.system.facts.title,
+            server_version=cluster.found.version,
+            consistency=settings.consistency or next(iter(cluster.system.facts.consistencies), ""),
+        ),
+        git_commit=environment.git_commit,
+        git_branch=environment.git_branch,
+        writer_pid=environment.pid,
+        writer_started=environment.started,
+    )
+    return msgspec.structs.replace(common, **overrides)
+
+
+def manifest_fields_of_plan(plan: RunPlan, keys_before_run: int) -> dict[str, Any]:
+    return {
+        "of_scenario": plan.scenario,
+        "workload": plan.workload.description,
+        "protocol": plan.access.protocol,
+        "users": plan.users,
+        "rate": plan.rate,
+        "duration_s": plan.duration_s,
+        "payload_bytes": plan.value_bytes or None,
+        "payload_kind": str(plan.payload_kind) if plan.write_share > 0 else None,
+        "reads": str(plan.reads) if plan.target is Target.ANY else None,
+        "writes": str(plan.writes_to) if plan.write_share > 0 else None,
+        "routing": str(plan.routing),
+        "keepalive_s": None if plan.routing is Routing.HEALTHY else plan.keepalive_s,
+        "warmup_s": plan.warmup_s,
+        "workers": plan.workers,
+        "entries_before": keys_before_run,
+        "request_timeout_s": plan.request_timeout_s,
+    }

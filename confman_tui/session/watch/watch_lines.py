@@ -9,7 +9,6 @@ from collections.abc import Iterator
 from typing import Any
 
 from confman_tui.cluster.health.model import Problem
-from confman_tui.cluster.states import Fact
 from confman_tui.results.files.election_files import election_document
 from confman_tui.results.files.health_json import health_document, health_finding_document
 from confman_tui.results.formatting import iso, rounded
@@ -28,10 +27,11 @@ from confman_tui.session.watch.watching import WatchSession
 def json_lines_of(event: Event, now: float) -> Iterator[dict[str, Any]]:
     """Yield the JSON objects for an event; none if it reports no change."""
     match event:
-        case PhaseChanged(Phase.FINDING, at, nodes):
-            yield _json_line(at, "watching", nodes=nodes.split(", "))
+        case PhaseChanged(Phase.FINDING, at, nodes=nodes):
+            yield _json_line(at, "watching", nodes=list(nodes))
         case FactObserved(fact):
-            yield _json_line(fact.at, str(fact.kind), **_cluster_change_fields(fact))
+            change = {"node": fact.node, "term": fact.term, "detail": fact.detail}
+            yield _json_line(fact.at, str(fact.kind), **change, uncertainty_s=rounded(fact.uncertainty_s, 3))
         case ElectionMeasured(election):
             yield _json_line(now, "election", **election_document(election))
         case NoticeGiven(level, text, at):
@@ -62,12 +62,3 @@ def summary_json_line(session: WatchSession) -> dict[str, Any]:
 
 def _json_line(at: float, event: str, **fields: Any) -> dict[str, Any]:
     return {"at": iso(at), "event": event, **fields}
-
-
-def _cluster_change_fields(fact: Fact) -> dict[str, Any]:
-    return {
-        "node": fact.node,
-        "term": fact.term,
-        "detail": fact.detail,
-        "uncertainty_s": rounded(fact.uncertainty_s, 3),
-    }

@@ -1,16 +1,17 @@
-"""Finds and removes the benchmark's data on a cluster. Only our own namespaces (`is_benchmark_namespace`) are ever
-deleted."""
+"""Finds and removes the benchmark's data on a cluster, and checks on each member that it is gone. Only our own
+namespaces (`is_benchmark_namespace`) are ever deleted."""
 
 from __future__ import annotations
 
 import asyncio
 import contextlib
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass
 
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.errors import Entry, KeyReadOnlyError
 from confman_tui.clients.leader_requests import LeaderGetter, LeaderRequests, Progress, StoppedError
+from confman_tui.cluster.states import ClusterView
 from confman_tui.core.errors import ClusterError
 from confman_tui.settings.tiers import (
     NAMESPACE_PREFIX,
@@ -21,6 +22,7 @@ from confman_tui.settings.tiers import (
     owner_namespace,
     workload_namespaces,
 )
+from confman_tui.systems.replicas import ForwardsReads
 from confman_tui.workloads.data.lease import TierOwner, tier_owners
 from confman_tui.workloads.streams.lease_registry import revoke_registered
 
@@ -31,6 +33,9 @@ _MAX_KEYS_PER_DELETE_BATCH = 100_000
 _MAX_DELETE_BATCHES = 100
 _RECHECK_DELAY_S = 0.2
 """After this delay an emptied namespace is checked once more, for writes that were still in flight."""
+CHECK_WITHIN_S = 2.0
+"""How long a member may take to apply a removal to its own copy of the data."""
+_RETRY_S = 0.1
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,13 +59,6 @@ class DataInventory:
     """Tiers that other programs have claimed. If claimed from another machine, they may also count as unclaimed."""
     other_keys: int | None = None
     """The number of other programs' keys; None if they were not counted."""
-
-
-async def leftover_namespaces(
-    client: ClusterClient, node: str, *, ignore_remote_claims: bool = True
-) -> tuple[str, ...]:
-    """Return the benchmark's namespaces that no other program uses; see `take_inventory`."""
-    return (await take_inventory(client, node, ignore_remote_claims=ignore_remote_claims)).unclaimed_namespaces
 
 
 async def take_inventory(
@@ -103,6 +101,32 @@ async def count_other_keys(client: ClusterClient, node: str) -> int:
         return 0
 
 
+def tiers_in_use_lines(survey: DataInventory) -> list[str]:
+    lines = []
+    for used in survey.used_tiers:
+        count = len(used.namespaces)
+        some = "1 namespace" if count == 1 else f"{count} namespaces"
+        names = f" ({', '.join(used.namespaces)})" if used.namespaces else ""
+        word = "in use" if used.owner.on_this_machine else "claimed from another machine, in use or not"
+        lines.append(f"tier {used.tier}: {some} {word}, by {used.owner}{names}")
+    return lines
+
+
+def nothing_to_remove_text(survey: DataInventory, tier: str | None) -> str:
+    """Explain why there is nothing to remove. ``tier`` is the requested data set size; None means all tiers."""
+    of = f" of tier {tier}" if tier is not None else ""
+    if any(used.namespaces for used in survey.used_tiers):
+        return f"nothing to remove: all that the cluster holds of confman-tui{of} is in use"
+    others = f", only {survey.other_data_text} of others" if survey.other_data_text else ""
+    return f"nothing to remove: the cluster holds nothing of confman-tui's{of}{others}"
+
+
+def require_own_namespaces(*namespaces: str) -> None:
+    """Raise ValueError unless all of these namespaces are the benchmark's."""
+    if others := [name for name in namespaces if not is_benchmark_namespace(name)]:
+        raise ValueError(f"not this program's namespaces: {', '.join(others)}")
+
+
 async def remove_namespaces(
     client: ClusterClient,
     leader_of: LeaderGetter,
@@ -115,9 +139,7 @@ async def remove_namespaces(
     The shared ``bench-probe`` and ``bench-registers`` stay while another program uses another tier. Raises ValueError
     for a namespace that is not ours, and ClusterError if the cluster accepts no writes or other writes keep coming.
     """
-    others = [name for name in namespaces if not is_benchmark_namespace(name)]
-    if others:
-        raise ValueError(f"not this program's namespaces: {', '.join(others)}")
+    require_own_namespaces(*namespaces)
     requests = LeaderRequests(leader_of, stop)
     if not set(SHARED_NAMESPACES).isdisjoint(namespaces):
         with contextlib.suppress(StoppedError):
@@ -128,14 +150,11 @@ async def remove_namespaces(
     total, done = 2 * len(namespaces), 0
 
     async def delete(name: str) -> None:
-        nonlocal done
         await revoke_registered(client, requests, name)
         await requests.run_on_leader(lambda leader: client.delete_namespace(leader, name))
-        await _empty_namespace(client, requests, name, lambda: progress(done, total))
-        done += 1
-        progress(done, total)
+        await empty(name)
 
-    async def look_again(name: str) -> None:
+    async def empty(name: str) -> None:
         nonlocal done
         await _empty_namespace(client, requests, name, lambda: progress(done, total))
         done += 1
@@ -146,7 +165,7 @@ async def remove_namespaces(
     with contextlib.suppress(StoppedError):
         await requests.for_each(namespaces, delete, at_once)
         await asyncio.sleep(_RECHECK_DELAY_S)
-        await requests.for_each(namespaces, look_again, at_once)
+        await requests.for_each(namespaces, empty, at_once)
 
 
 async def _other_tiers_in_use(client: ClusterClient, node: str, to_delete: Sequence[str]) -> bool:
@@ -187,8 +206,7 @@ async def remove_keys(
     stop: asyncio.Event,
 ) -> None:
     """Run `delete_keys` until ``stop`` is set. Raises ClusterError, or ValueError if the namespace is not ours."""
-    if not is_benchmark_namespace(namespace):
-        raise ValueError(f"not this program's namespace: {namespace}")
+    require_own_namespaces(namespace)
     with contextlib.suppress(StoppedError):
         await delete_keys(client, LeaderRequests(leader_of, stop), namespace, to_delete)
 
@@ -231,3 +249,44 @@ async def _keys_to_delete(
                 if len(keys) == _MAX_KEYS_PER_DELETE_BATCH:
                     break
     return keys
+
+
+async def removal_text(client: ClusterClient, view: ClusterView, namespaces: Collection[str]) -> str:
+    """Return ``removed`` if all members confirm the removal; else list them as removed, present or unchecked."""
+    membership = view.membership
+    members = [(member.name, member.endpoint) for member in membership.members]
+    # In a split brain, an endpoint of the other half is in no member list.
+    members += [(url, url) for url in view.responding if not (membership.member(url) or url in membership.proxies)]
+    gone = await asyncio.gather(
+        *(_namespaces_removed_on(client, view, endpoint, namespaces) for _, endpoint in members)
+    )
+    if all(gone):
+        return "removed"
+    states = {True: "removed on", False: "still present on", None: "not checked on"}
+    names = {state: [name for (name, _), seen in zip(members, gone, strict=True) if seen is state] for state in states}
+    parts = [f"{states[state]} {', '.join(names[state])}" for state in states if names[state]]
+    return "; ".join(parts if names[True] else ["deleted through the leader", *parts])
+
+
+async def _namespaces_removed_on(
+    client: ClusterClient, view: ClusterView, node: str | None, namespaces: Collection[str]
+) -> bool | None:
+    """Return whether a node has applied the deletion within `CHECK_WITHIN_S`; None if its data can't be read."""
+    gone = None
+    has_own_copy = node == view.leader or not client.system.facts.is_plugin  # a plug-in's followers may forward reads
+    if node is not None and node in view.responding and has_own_copy:
+        with contextlib.suppress(ClusterError, TimeoutError):
+            async with asyncio.timeout(CHECK_WITHIN_S):
+                while not (gone := not await _has_any_namespace(client, node, namespaces)):  # noqa: ASYNC110 (it polls a server)
+                    await asyncio.sleep(_RETRY_S)
+    return gone
+
+
+async def _has_any_namespace(client: ClusterClient, node: str, namespaces: Collection[str]) -> bool:
+    if not isinstance(client.system, ForwardsReads):
+        return any(found.path in namespaces for found in await client.list_namespaces(node))
+    for name in namespaces:
+        async with contextlib.aclosing(client.each_entry(node, name, values=False, local=True)) as entries:
+            if await anext(entries, None) is not None:
+                return True
+    return False

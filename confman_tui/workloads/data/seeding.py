@@ -7,16 +7,15 @@ import asyncio
 import contextlib
 import random
 import secrets
-from collections.abc import Callable, Iterable, Mapping, Sequence
-from dataclasses import dataclass
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.errors import Entry
 from confman_tui.clients.leader_requests import LeaderGetter, LeaderRequests, Progress, StoppedError
 from confman_tui.core.errors import ClusterError
-from confman_tui.settings.tiers import Tier, is_benchmark_namespace, namespaces_of
+from confman_tui.settings.tiers import Tier, namespaces_of
 from confman_tui.workloads.data.key_registry import Key
-from confman_tui.workloads.data.removal import MAX_PASSES, delete_keys
+from confman_tui.workloads.data.removal import MAX_PASSES, delete_keys, require_own_namespaces
 from confman_tui.workloads.data.seeded_values import seeded_value
 from confman_tui.workloads.keyspace import KeySpace
 
@@ -44,13 +43,8 @@ async def seed(
     names = namespaces_of(tier)
     keys = [(name, key) for name in names for key in _random_keys(tier.keys_per_namespace)]
 
-    async def make(name: str) -> None:
-        await requests.run_on_leader(
-            lambda leader: client.put_namespace(leader, name, f"confman-tui, tier {tier.name}")
-        )
-
     with contextlib.suppress(StoppedError):
-        await requests.for_each(names, make, client.concurrency)
+        await _create_namespaces(client, requests, names, f"confman-tui, tier {tier.name}")
     return await _write_until_stopped(client, requests, keys, payload_bytes, progress)
 
 
@@ -64,8 +58,7 @@ async def seed_more_keys(
     stop: asyncio.Event,
 ) -> tuple[Key, ...]:
     """Seed ``count`` more keys evenly over our namespaces (else ValueError), and return the keys written."""
-    if not all(is_benchmark_namespace(name) for name in namespaces):
-        raise ValueError("not this program's namespaces")
+    require_own_namespaces(*namespaces)
     requests = LeaderRequests(leader_of, stop)
     keys = [(namespaces[number % len(namespaces)], key) for number, key in enumerate(_random_keys(count))]
     return await _write_until_stopped(client, requests, keys, payload_bytes, progress)
@@ -86,20 +79,25 @@ async def seed_key_space(
     for number, size in enumerate(random.Random(0).choices(list(sizes), list(sizes.values()), k=keys.count)):
         by_size[size].append(keys.key(number))
 
-    async def create(name: str) -> None:
-        await requests.run_on_leader(
-            lambda leader: client.put_namespace(leader, name, "confman-tui, keys of a workload")
-        )
-
     def note(written: Sequence[Key]) -> None:
         nonlocal done
         done += len(written)
         progress(done, keys.count)
 
     with contextlib.suppress(StoppedError):
-        await requests.for_each({keys.key(0)[0], keys.key(keys.count - 1)[0]}, create, client.concurrency)
+        names = {keys.key(0)[0], keys.key(keys.count - 1)[0]}
+        await _create_namespaces(client, requests, names, "confman-tui, keys of a workload")
         for size, of_size in by_size.items():
             await _write(client, requests, of_size, size, note)
+
+
+async def _create_namespaces(
+    client: ClusterClient, requests: LeaderRequests, names: Collection[str], description: str
+) -> None:
+    async def create(name: str) -> None:
+        await requests.run_on_leader(lambda leader: client.put_namespace(leader, name, description))
+
+    await requests.for_each(names, create, client.concurrency)
 
 
 async def _write_until_stopped(
@@ -160,9 +158,7 @@ async def reset_to_seeded(
     because Confman's lists omit large ones. After ``stop`` is set, the current namespace gets a short time to finish,
     so that it does not lack keys. Raises ValueError for a namespace that is not ours, and ClusterError if writes fail,
     other writes keep coming, or a stop interrupted a namespace."""
-    others = [name for name in namespaces if not is_benchmark_namespace(name)]
-    if others:
-        raise ValueError(f"not this program's namespaces: {', '.join(others)}")
+    require_own_namespaces(*namespaces)
     seeded: dict[str, set[str]] = {name: set() for name in namespaces}
     for name, key in keys:
         if name in seeded:
@@ -186,35 +182,32 @@ async def _reset_namespace(
         await requests.run_on_leader(lambda leader: client.delete_entry(leader, namespace, key))
 
     for _ in range(MAX_PASSES):
-        found = await requests.run_on_leader(lambda leader: _scan_namespace(client, leader, namespace, seeded_keys))
-        missing = seeded_keys - found.seeded_keys_found
-        if not found.extra and not missing:
+        missing, extra = await requests.run_on_leader(
+            lambda leader: _missing_and_extra_keys(client, leader, namespace, seeded_keys)
+        )
+        if not extra and not missing:
             return
         if client.key_by_key:
             await delete_keys(client, requests, namespace, lambda key: key not in seeded_keys)
-        elif len(found.extra) > len(seeded_keys) + _RESEED_MARGIN_KEYS:
+        elif len(extra) > len(seeded_keys) + _RESEED_MARGIN_KEYS:
             await requests.run_on_leader(lambda leader: client.delete_namespace(leader, namespace))
             await requests.run_on_leader(lambda leader: client.put_namespace(leader, namespace))
             missing = seeded_keys
         else:
-            await requests.for_each(found.extra, delete, client.concurrency)
+            await requests.for_each(extra, delete, client.concurrency)
         await _write(client, requests, [(namespace, key) for key in sorted(missing)], value_bytes)
     raise ClusterError(f"the namespace {namespace} does not stay as it was seeded: something still writes to it")
 
 
-@dataclass(frozen=True, slots=True)
-class _NamespaceContent:
-    seeded_keys_found: set[str]
-    extra: list[str]
-    """Keys that were not seeded; only as many as are needed to choose how to reset the namespace."""
-
-
-async def _scan_namespace(client: ClusterClient, node: str, namespace: str, seeded_keys: set[str]) -> _NamespaceContent:
-    found = _NamespaceContent(set(), [])
+async def _missing_and_extra_keys(
+    client: ClusterClient, node: str, namespace: str, seeded_keys: set[str]
+) -> tuple[set[str], list[str]]:
+    """Return the missing seeded keys, and only as many other keys as are needed to choose how to reset them."""
+    missing, extra = set(seeded_keys), list[str]()
     async with contextlib.aclosing(client.each_entry(node, namespace, values=False)) as entries:
         async for entry in entries:
             if entry.key in seeded_keys:
-                found.seeded_keys_found.add(entry.key)
-            elif len(found.extra) <= len(seeded_keys) + _RESEED_MARGIN_KEYS:
-                found.extra.append(entry.key)
-    return found
+                missing.discard(entry.key)
+            elif len(extra) <= len(seeded_keys) + _RESEED_MARGIN_KEYS:
+                extra.append(entry.key)
+    return missing, extra

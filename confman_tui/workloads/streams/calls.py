@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Sequence
-from contextlib import suppress
 from dataclasses import dataclass
 from typing import Generic, TypeVar
 
@@ -29,12 +28,6 @@ RETRY_S = 0.1
 def stream_connections(watchers: int, leases: int) -> int:
     """Return how many connections to one node watchers and leases may use, including timed-out requests."""
     return watchers + 2 * MAX_REQUESTS_IN_FLIGHT if watchers or leases else 0
-
-
-async def sleep_or_until_set(seconds: float, event: asyncio.Event) -> None:
-    with suppress(TimeoutError):
-        async with asyncio.timeout(seconds):
-            await event.wait()
 
 
 async def send_call(client: ClusterClient, node: str, call: Call[_T], limit: int = bounds.MB) -> _T:

@@ -14,7 +14,7 @@ from confman_tui.results.thresholds.evaluation import check_against_result
 from confman_tui.results.thresholds.grammar import parse
 from confman_tui.results.thresholds.objective import Objective
 from confman_tui.results.verdict import verdict_of
-from confman_tui.session.running.rate_search import next_rate
+from confman_tui.session.running.capacity_search import next_rate
 from confman_tui.settings.scenarios import by_name
 from tests.support import result_samples
 

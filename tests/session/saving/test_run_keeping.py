@@ -19,7 +19,7 @@ from confman_tui.session.event_log.recording import EVENT_LOG_NAME
 from confman_tui.session.events import NoticeGiven, SampleRecorded, ScenarioEnded, ScenarioStarted
 from confman_tui.session.running import changes
 from confman_tui.session.running.series import run_scenarios_in_turn, run_sweep
-from confman_tui.session.saving.run_manifest import manifest_fields_of_plan
+from confman_tui.session.saving.run_saver import manifest_fields_of_plan
 from confman_tui.session.session import Session
 from tests.support.kept_files import contents
 from tests.support.keys import ADMIN
@@ -135,7 +135,7 @@ async def test_series_sweeps_and_their_steps_are_saved(tmp_path):
         await run_scenarios_in_turn(session, ["write-1u"])
         (series,) = session.series
         changes.override_run_settings(session, None, 0.3, None)
-        changes.set_sweep_sizes(session, (110,))
+        session.settings = replace(session.settings, entries=(110,))
         await run_sweep(session)
     store = store_in(tmp_path)
     (sweep,) = [one for one in store.runs() if one.kind == "sweep"]

@@ -204,7 +204,7 @@ def _watch() -> Samples:
         watched=watched, clock=lambda: START, requests_sent=int, verdict=verdict_from_reasons([full(ExitReason)])
     )
     news = (
-        events.PhaseChanged(events.Phase.FINDING, START, NODES[0]),
+        events.PhaseChanged(events.Phase.FINDING, START, NODES[0], (NODES[0],)),
         events.FactObserved(full(Fact)),
         full(events.ElectionMeasured),
         full(events.NoticeGiven),

@@ -82,7 +82,7 @@ async def test_the_second_program_refuses_and_names_the_first(demo, tmp_path, sa
         assert leader is not None
         await client.put_namespace(leader, "bench-small-000")
         await client.put_entry(leader, PROBE_NAMESPACE, "p", "x")
-        assert await removal.leftover_namespaces(client, leader) == (owner_namespace("large"),)
+        assert (await removal.take_inventory(client, leader)).unclaimed_namespaces == (owner_namespace("large"),)
         assert set(await tier_owners(client, leader, ("small", "large", "xlarge"))) == {"small", "large"}
         # The probe's namespace is everybody's: it stays while the other program writes there.
         go_on = asyncio.Event()
@@ -98,10 +98,10 @@ async def test_the_second_program_refuses_and_names_the_first(demo, tmp_path, sa
         mine = await TierLease.acquire(client, watch.leader, demo.urls, "small", tmp_path)
         assert await mine.release(client, watch.leader)
         assert not await present(client, watch, "small")
-        found = await removal.leftover_namespaces(client, leader)
+        found = (await removal.take_inventory(client, leader)).unclaimed_namespaces
         assert found == (PROBE_NAMESPACE, "bench-small-000")
         await removal.remove_namespaces(client, watch.leader, found, lambda *_: None, go_on)
-        assert await removal.leftover_namespaces(client, leader) == ()
+        assert (await removal.take_inventory(client, leader)).unclaimed_namespaces == ()
         assert locks(tmp_path) == []
 
 
@@ -113,10 +113,10 @@ async def test_a_killed_programs_lease_is_a_leftover(demo, tmp_path):
             await other.wait()
         leader = watch.leader()
         assert leader is not None
-        assert await removal.leftover_namespaces(client, leader) == (owner_namespace("small"),)
+        assert (await removal.take_inventory(client, leader)).unclaimed_namespaces == (owner_namespace("small"),)
         mine = await TierLease.acquire(client, watch.leader, demo.urls, "small", tmp_path)
         assert await mine.release(client, watch.leader)
-        assert await removal.leftover_namespaces(client, leader) == ()
+        assert (await removal.take_inventory(client, leader)).unclaimed_namespaces == ()
 
 
 async def test_a_program_of_another_machine_is_refused_with_a_way_out(demo, tmp_path):
@@ -129,8 +129,8 @@ async def test_a_program_of_another_machine_is_refused_with_a_way_out(demo, tmp_
         await client.put_entry(leader, space, "owner-1", json.dumps(asdict(far)))
         with pytest.raises(LeaseHeldError, match=r"ann@far-away, pid 17, .*`confman-tui clean`"):
             await TierLease.acquire(client, watch.leader, demo.urls, "small", tmp_path)
-        assert await removal.leftover_namespaces(client, leader, ignore_remote_claims=False) == ()
-        assert await removal.leftover_namespaces(client, leader) == (space,)
+        assert (await removal.take_inventory(client, leader, ignore_remote_claims=False)).unclaimed_namespaces == ()
+        assert (await removal.take_inventory(client, leader)).unclaimed_namespaces == (space,)
         await removal.remove_namespaces(client, watch.leader, (space,), lambda *_: None, asyncio.Event())
         await (await TierLease.acquire(client, watch.leader, demo.urls, "small", tmp_path)).release(
             client, watch.leader

@@ -78,11 +78,11 @@ async def test_seeding_cleaning_and_everything_between(demo, go_on):
         assert after == seeded
 
         await client.put_entry(leader, PROBE_NAMESPACE, "p", "x")
-        found = await removal.leftover_namespaces(client, leader)
+        found = (await removal.take_inventory(client, leader)).unclaimed_namespaces
         assert found == (PROBE_NAMESPACE, *names)
         await removal.remove_namespaces(client, watch.leader, found, ignore, go_on)
         assert await contents(client, leader, found) == {}
-        assert await removal.leftover_namespaces(client, leader) == ()
+        assert (await removal.take_inventory(client, leader)).unclaimed_namespaces == ()
         assert (await client.get_entry(leader, "bench-mine", "k")) is not None
         await client.delete_namespace(leader, "bench-mine")
         assert await client.count_entries(leader) == before
