@@ -162,11 +162,15 @@ def _run_reasons(result: ScenarioResult) -> Iterator[ExitReason]:
         if threshold.failed and not (unmeasured and threshold.state is ThresholdState.UNKNOWN):
             word = "threshold unknown" if threshold.state is ThresholdState.UNKNOWN else THRESHOLD_FAILED
             yield ExitReason(EXIT_THRESHOLD, threshold_failure_text(threshold), word)
+    yield from generator_bound_reasons(result)
+    if outcome.stopped_early and not result.aborted and not result.troubles and unmeasured < len(runs):
+        yield ExitReason(EXIT_OK, f"stopped early, after {result.duration_s:.1f} s", STOPPED_EARLY)
+
+
+def generator_bound_reasons(result: ScenarioResult) -> Iterator[ExitReason]:
     if (bound := result.generator_bound) is not None:
         code = EXIT_GENERATOR_BOUND if result.strict else EXIT_OK
         yield ExitReason(code, f"the generator was the limit: {bound.reason}", GENERATOR_BOUND)
-    if outcome.stopped_early and not result.aborted and not result.troubles and unmeasured < len(runs):
-        yield ExitReason(EXIT_OK, f"stopped early, after {result.duration_s:.1f} s", STOPPED_EARLY)
 
 
 def durability_reasons(verification: Verification) -> Iterator[ExitReason]:

@@ -35,8 +35,7 @@ from confman_tui.settings.workload import OperationKind, Workload
 from confman_tui.workloads.data import key_registry, removal, seeding
 from confman_tui.workloads.data.lease import RELEASE_TIMEOUT_AFTER_STOP_S, TierLease
 from confman_tui.workloads.data.removal import DataInventory
-from confman_tui.workloads.data.space import QuotaSpace
-from confman_tui.workloads.data.value_limit import check_value_size
+from confman_tui.workloads.data.space import QuotaSpace, check_value_size
 from confman_tui.workloads.keyspace import KeySpace
 from confman_tui.workloads.probe import key_prefix
 

@@ -25,7 +25,7 @@ from confman_tui.history.write_verdict import Verification
 from confman_tui.load.run_model import RunOutcome
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.thresholds.text import pass_fail_count_text
-from confman_tui.results.verdict import GENERATOR_BOUND, drill_load_reasons, verdict_from_reasons, verdict_of
+from confman_tui.results.verdict import drill_load_reasons, generator_bound_reasons, verdict_from_reasons, verdict_of
 from confman_tui.session.cluster_access.existing_data import refuse_writes
 from confman_tui.session.events import DrillEnded, DrillRound, DrillRoundEnded, Level, Phase, ScenarioEnded
 from confman_tui.session.running.conclusion import verify_and_build_result
@@ -224,9 +224,8 @@ def with_load_verdict(drill_result: DrillEnded, load: ScenarioResult | None) -> 
     found = drill_load_reasons(load)
     parts = [drill_result.verdict]
     parts += [f"{one.check}: {one.summary}" for one in load.findings if one.check == READS]
-    parts += [
-        one.text for one in verdict_of(load).reasons if one.code == EXIT_WORKER_FAILED or one.word == GENERATOR_BOUND
-    ]
+    parts += [one.text for one in verdict_of(load).reasons if one.code == EXIT_WORKER_FAILED]
+    parts += [one.text for one in generator_bound_reasons(load)]
     parts += [counts] if (counts := pass_fail_count_text(load.thresholds)) else []
     return replace(
         drill_result,

@@ -22,8 +22,7 @@ from confman_tui.settings.fault_kinds import LINK_FAULTS, REMOVES_NODE, FaultKin
 from confman_tui.settings.fault_schedule import MAJORITY, FaultStep, Schedule
 from confman_tui.settings.scenarios import DRILL_NAME
 from confman_tui.settings.workload import OperationKind
-from confman_tui.workloads.data.space import stored_bytes
-from confman_tui.workloads.data.value_limit import check_value_size
+from confman_tui.workloads.data.space import check_value_size, stored_bytes
 from confman_tui.workloads.streams.calls import stream_connections
 from confman_tui.workloads.support import check_workload
 

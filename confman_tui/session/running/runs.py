@@ -7,8 +7,10 @@ from collections.abc import Awaitable, Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
 
+from confman_tui.checks.recorder import HistoryRecorder
 from confman_tui.clients.bounds import transfer_time_s
 from confman_tui.clients.tls import TlsOptions
+from confman_tui.history.operation import Operation
 from confman_tui.load.run_model import RunPlan
 from confman_tui.load.schedule import default_open_loop_users
 from confman_tui.results.model import ScenarioResult
@@ -16,8 +18,8 @@ from confman_tui.results.previous_run import PreviousRun
 from confman_tui.results.statistics.repeats import merge_repeats
 from confman_tui.results.thresholds.grammar import Threshold
 from confman_tui.results.thresholds.selection import configured_thresholds, thresholds_for_run
+from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.events import Phase, ScenarioEnded, ScenarioStarted
-from confman_tui.session.running.canary import write_canaries
 from confman_tui.session.running.conclusion import verify_and_build_result
 from confman_tui.session.running.fault_plan import faults_of_run, schedule_text
 from confman_tui.session.running.fault_scheduler import running_fault_schedule
@@ -32,7 +34,9 @@ from confman_tui.settings import Settings
 from confman_tui.settings.fault_schedule import Schedule
 from confman_tui.settings.payload_kinds import PayloadKind
 from confman_tui.settings.scenarios import ReadRouting, Routing, Scenario, Target, name_with_users
+from confman_tui.settings.workload import WRITE_KINDS, OperationKind
 from confman_tui.workloads.data.space import QuotaSpace
+from confman_tui.workloads.probe import WriteProbe
 from confman_tui.workloads.streams.calls import stream_connections
 
 NORMAL_POLLING_TIMEOUT_S = 5.0
@@ -42,6 +46,9 @@ _MAX_WRITES_PER_USER_PER_S, _MAX_BYTES_PER_S = 200, 100 * 1024**2
 """Throughput that hardly any cluster exceeds, used to estimate how much a run will write."""
 WRITE_STREAM_WAIT_S = 0.3
 """Writes are reported with a short delay; without this wait after a run, an election near its end would be missed."""
+CANARY_INTERVAL_S = 0.2
+_MAX_CANARIES_IN_FLIGHT = 4
+"""Limited because canaries share the session's client, whose other requests must not wait for them."""
 
 
 @dataclass(frozen=True)
@@ -308,6 +315,50 @@ def as_current_run(session: Session, run: ScenarioRun) -> Iterator[None]:
         cluster.read_check.abort()
         if cluster.monitor.recording_writes:
             cluster.monitor.stop_recording()
+
+
+class _LogOnlyRecorder:
+    """Logs canary writes without using them to measure write downtime, where a pause of the session's event loop would
+    look like an outage."""
+
+    def __init__(self, recorder: HistoryRecorder) -> None:
+        self._recorder = recorder
+
+    def started(self, at: float) -> None:
+        """Ignore the start of a canary write, so that it doesn't change the timing of the monitor's probe writes."""
+
+    def ended(self, operation: Operation, /) -> None:
+        self._recorder.log_only(operation)
+
+
+async def write_canaries(cluster: ClusterConnection, run: ScenarioRun) -> None:
+    """Write canaries (unique keys that are never overwritten) until the load of a verified run has ended, if its
+    workload overwrites or deletes keys. Reading an overwritten key back shows only its last write, which can hide lost
+    Raft log entries; a lost canary is always noticed by the durability check."""
+    keys, monitor = run.plan.key_space, cluster.monitor
+    masks_losses = run.plan.workload.request_share(*WRITE_KINDS - {OperationKind.PUT})
+    # a locustfile's writes are not recorded, so without the probe there would be nothing to read back
+    unprobed = run.plan.workload.locustfile and run.settings.probe_s == 0
+    if not ((keys is not None and masks_losses) or unprobed) or run.settings.verify.mode == "off":
+        return
+    # Without nodes of its own to try, the probe writes only when it is nudged.
+    probe = WriteProbe(
+        cluster.client,
+        _LogOnlyRecorder(monitor.recorder),
+        lambda: None,
+        tuple,
+        probe_s=CANARY_INTERVAL_S,
+        max_in_flight=_MAX_CANARIES_IN_FLIGHT,
+        run_id=keys.token if keys is not None else None,
+    )
+    probe.start()
+    try:
+        while run.outcome is None:
+            if (endpoint := monitor.view.write_endpoint) is not None:
+                probe.write_now(endpoint)
+            await asyncio.sleep(CANARY_INTERVAL_S)
+    finally:
+        await probe.stop()
 
 
 async def _finish_run(session: Session, run: ScenarioRun) -> ScenarioResult:

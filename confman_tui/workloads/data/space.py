@@ -1,4 +1,4 @@
-"""Tracks the free space in a cluster's storage quota.
+"""Tracks the free space in a cluster's storage quota, and checks the server's limit on the size of a value.
 
 A full cluster refuses everybody's writes until an operator frees space. So nothing is started that would not fit, and a
 run is stopped before the quota is reached.
@@ -12,8 +12,13 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field, replace
 
 from confman_tui.clients.client import ClusterClient
-from confman_tui.core.errors import UsageError
+from confman_tui.clients.errors import UnreachableError
+from confman_tui.clients.poll_kind import PollKind
+from confman_tui.core.errors import ClusterError, UsageError
+from confman_tui.settings.tiers import PROBE_NAMESPACE
 from confman_tui.settings.values import format_size
+from confman_tui.systems.cas import LimitsValues
+from confman_tui.systems.interface import Meaning, Outcome
 from confman_tui.systems.vitals import Vitals
 
 USABLE_SHARE = 0.95
@@ -23,6 +28,9 @@ DEFAULT_QUOTA_BYTES = 2 * 1024**3
 QUERY_TIMEOUT_S = 5.0
 _KEY_OVERHEAD_BYTES, _MAX_PAGE_SLACK_BYTES = 200, 4096
 """Each write also stores its key and revisions, and may leave up to one database page unused."""
+_ALWAYS_FITS_BYTES = 2048
+_TRIAL_KEY = "size-trial".ljust(40, "-")
+"""The key in the request that tests a value's size. It is padded to be at least as long as any key of a run."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -94,3 +102,26 @@ class QuotaSpace:
 def stored_bytes(writes: float, value_bytes: int) -> int:
     """Return an upper estimate of what this many writes add to a node's database."""
     return round(writes * (value_bytes + _KEY_OVERHEAD_BYTES + min(value_bytes, _MAX_PAGE_SLACK_BYTES)))
+
+
+async def check_value_size(client: ClusterClient, node: str | None, size: int, *, cas: bool = False) -> None:
+    """Raise UsageError if the node rejects values of this size, in a put or a compare-and-swap. The server decides,
+    because its operator can change the limit. No key is written."""
+    system = client.system
+    if node is None or size <= _ALWAYS_FITS_BYTES or not isinstance(system, LimitsValues):
+        return
+    try:
+        outcome = (
+            await client.invoke(node, system.size_trial(PROBE_NAMESPACE, _TRIAL_KEY, "x" * size, cas=cas))
+        ).outcome
+    except ClusterError as error:
+        default = system.facts.largest_value
+        if size <= default or not (isinstance(error, UnreachableError) and error.kind is PollKind.RESET):
+            return  # the run will show that failure
+        # Consul does not read a body that is far too large.
+        outcome = Outcome(
+            Meaning.REJECTED, True, f"connection reset; by default, over {format_size(default)} is too large"
+        )
+    if outcome.meaning is Meaning.REJECTED:
+        what = f"a {'compare-and-swap' if cas else 'value'} of {format_size(size)}"
+        raise UsageError(f"{node} refuses {what}: {system.facts.explain(outcome) or outcome.text}")
