@@ -5,25 +5,24 @@ from __future__ import annotations
 import os
 import tempfile
 import weakref
+from dataclasses import dataclass
 from threading import Lock
 
 
+@dataclass(frozen=True, slots=True)
 class Spilled:
     """A reference to a block in a `SpillFile`."""
 
-    __slots__ = ("_file", "_length", "_offset")
-
-    def __init__(self, file: SpillFile, offset: int, length: int) -> None:
-        self._file = file
-        self._offset = offset
-        self._length = length
+    file: SpillFile
+    offset: int
+    length: int
 
     def __len__(self) -> int:
-        return self._length
+        return self.length
 
     def __bytes__(self) -> bytes:
         """Read the block from disk. Raises OSError."""
-        return self._file.read(self._offset, self._length)
+        return self.file.read(self.offset, self.length)
 
 
 class SpillFile:
@@ -34,7 +33,7 @@ class SpillFile:
         self._end = 0
         self._lock = Lock()
 
-    def put(self, block: bytes | bytearray) -> Spilled:
+    def put(self, block: bytes) -> Spilled:
         """Append a block. Raises OSError if the block can't be written completely."""
         with self._lock:
             if self._descriptor is None:
@@ -42,12 +41,8 @@ class SpillFile:
                     self._descriptor = os.dup(file.fileno())
                 weakref.finalize(self, os.close, self._descriptor)
             offset, written = self._end, 0
-            view = memoryview(block)
-            try:
-                while written < len(block):
-                    written += os.pwrite(self._descriptor, view[written:], offset + written)
-            finally:
-                view.release()
+            while written < len(block):
+                written += os.pwrite(self._descriptor, block[written:], offset + written)
             self._end = offset + written
         return Spilled(self, offset, written)
 

@@ -13,9 +13,3 @@ def cause_counts(elections: Iterable[Election]) -> Mapping[ElectionCause, int] |
     if None in causes:
         return None
     return {cause: causes.count(cause) for cause in ElectionCause}
-
-
-def cause_counts_text(elections: Iterable[Election]) -> str:
-    """Return a text such as ``1 injected, 2 spurious``; empty without elections or known causes."""
-    counts = cause_counts(elections) or {}
-    return ", ".join(f"{count} {cause.text}" for cause, count in counts.items() if count)

@@ -37,7 +37,7 @@ def first_non_linearizable_reads(*results: AnyResult) -> ReadsVerdict | None:
 
 
 def _flatten_runs(result: AnyResult) -> Sequence[ScenarioResult | DrillEnded]:
-    return [run for point in result.points for run in point.results] if isinstance(result, RunSeries) else [result]
+    return result.results if isinstance(result, RunSeries) else [result]
 
 
 def _derive_findings(runs: Sequence[ScenarioResult | DrillEnded]) -> Iterator[Finding]:

@@ -44,7 +44,7 @@ _FAULT_SOURCE_TEXTS = {"you": "by you", "drill": "by the drill", "schedule": "as
 
 def headline(result: AnyResult, name: str = "") -> str:
     """Return a line such as ``passed: 116.6 req/s, p99 3.4 ms, …``, prefixed with ``name`` if given."""
-    parts = ", ".join(headline_texts(result))
+    parts = ", ".join(metric.text for metric in headline_metrics(result))
     return f"{f'{name} ' if name else ''}{verdict_prefix(verdict_of(result))}{': ' if parts else ''}{parts}"
 
 
@@ -84,10 +84,6 @@ def verdict_prefix(verdict: Verdict, scenarios: str = "") -> str:
     )
 
 
-def headline_texts(result: AnyResult) -> Iterator[str]:
-    return (metric.text for metric in headline_metrics(result))
-
-
 def headline_metrics(result: AnyResult) -> Iterator[HeadlineMetric]:
     match result:
         case ScenarioResult():
@@ -114,7 +110,7 @@ def headline_metrics(result: AnyResult) -> Iterator[HeadlineMetric]:
         case RunSeries():
             yield from series_headline_metrics(result)
             if result.capacity is None:
-                yield from _combined_metrics([run for point in result.points for run in point.results])
+                yield from _combined_metrics(result.results)
     yield from _failed_check_metrics(verdict_of(result), result)
 
 

@@ -431,6 +431,10 @@ class RunSeries:
     capacity: Capacity | None = None
 
     @property
+    def results(self) -> list[ScenarioResult]:
+        return [result for point in self.points for result in point.results]
+
+    @property
     def title(self) -> str:
         names = ", ".join(self.scenarios)
         varied = "key count" if self.kind is SeriesKind.ENTRIES else self.kind

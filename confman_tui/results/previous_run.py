@@ -9,8 +9,8 @@ import msgspec
 from confman_tui.results.comparison.comparability import same_settings
 from confman_tui.results.files.output_folder import ResultsError, path_of
 from confman_tui.results.files.summary import read_summary
-from confman_tui.results.model import Change, Comparison, Measure, ScenarioResult
-from confman_tui.results.statistics.noise import difference, spread
+from confman_tui.results.model import Comparison, Measure, ScenarioResult
+from confman_tui.results.statistics.noise import difference
 from confman_tui.results.statistics.repeats import repetitions_of, values_of
 from confman_tui.results.store.manifest import Manifest, read_manifest
 from confman_tui.results.store.run_folder import RUNS_FOLDER
@@ -49,13 +49,8 @@ class PreviousRun:
         old, new = self._completed_manifest(saved), self._completed_manifest(result)
         if old is None or new is None or not same_settings(old, new):
             return result
-        changes = []
-        for measure in _COMPARED_METRICS:
-            before, after = values_of(saved, measure), values_of(result, measure)
-            apart = difference(before, after)
-            if apart is not None:
-                change = Change(measure, spread(before).mean, spread(after).mean, apart.change, apart.noise)
-                changes.append(change)
+        found = (difference(values_of(saved, name), values_of(result, name), name) for name in _COMPARED_METRICS)
+        changes = tuple(filter(None, found))
         if not changes:
             return result
         comparison = Comparison(
@@ -63,6 +58,6 @@ class PreviousRun:
             runs_before=len(repetitions_of(saved)),
             runs_after=len(repetitions_of(result)),
             entries_before=saved.entries_before,
-            changes=tuple(changes),
+            changes=changes,
         )
         return replace(result, comparison=comparison)

@@ -37,7 +37,7 @@ def runs_summary(
         verdicts += [headline(one, one.name) for one in results]
     tables = [results_table(results, verbose=verbose)] if results else []
     tables += [series_table(one, verbose=verbose) for one in series]
-    runs = [*results, *(run for one in series for point in one.points for run in point.results)]
+    runs = [*results, *(run for one in series for run in one.results)]
     blocks = ["\n".join(map(wrap_for_terminal, verdicts)), *tables]
     # a capacity search ends with its result
     blocks[0 if series and series[-1].capacity else -1] += _footer(runs, verbose=verbose)

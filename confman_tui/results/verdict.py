@@ -20,7 +20,6 @@ from confman_tui.core.errors import (
     ExitReason,
     exit_code_of,
 )
-from confman_tui.faults.report import NOT_RECOVERED
 from confman_tui.history.write_verdict import Verification
 from confman_tui.results.capacity import Capacity
 from confman_tui.results.findings import findings_of
@@ -53,14 +52,6 @@ STOPPED_IN_WARMUP = "stopped in warm-up"
 OVERLOAD_CODES = (EXIT_THRESHOLD, EXIT_NO_SUCCESS, EXIT_GENERATOR_BOUND)
 """The exit codes of a run whose request rate was too high."""
 NO_ROUND_CHECKED = "no round checked"
-_LEGACY_SHORT_REASONS = {
-    "no round could be judged": NO_ROUND_CHECKED,
-    " did not come back: ": NOT_RECOVERED,
-    " holds could not be shown": "downtime limit not checked",
-    " s was broken in ": "unavailable too long",
-    "the program was ended while it ran": "interrupted",
-}
-"""Maps a fragment of a reason's full text to its short form, which releases up to 0.2.0 omitted or saved wrongly."""
 _DISPLAY_LABELS = {
     "marked": "passed with warnings",
     "not judged": "inconclusive",
@@ -114,13 +105,9 @@ ABORTED = Verdict((ExitReason(EXIT_INTERRUPTED, "the program was killed while it
 
 
 def short_reason(reason: ExitReason) -> str:
-    """Return the few words that name the reason in tables and headlines, such as ``stopped early``."""
-    saved = next((word for part, word in _LEGACY_SHORT_REASONS.items() if part in reason.text), "")
-    if saved and reason.word in ("", NO_SUCCESS, "unavailable too long"):
-        return saved
-    return reason.word or one_line(
-        text_without_drill_prefix(reason).partition(": ")[0], 40
-    )  # only old saved runs have no word
+    """Return the few words that name the reason in tables and headlines, such as ``stopped early``. A reason
+    without them, such as a command's error, is named by the start of its text."""
+    return reason.word or one_line(text_without_drill_prefix(reason).partition(": ")[0], 40)
 
 
 def text_without_drill_prefix(reason: ExitReason) -> str:

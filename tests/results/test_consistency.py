@@ -15,6 +15,7 @@ from confman_tui.cluster.elections import ElectionCause, FaultKind
 from confman_tui.core.errors import EXIT_CODES, ExitReason
 from confman_tui.history.write_verdict import Verification
 from confman_tui.results.files.drill_files import drill_document, read_drill, save_drill
+from confman_tui.results.files.formats import from_json, to_json
 from confman_tui.results.files.scenario_json import result_from, scenario_document
 from confman_tui.results.headline import headline
 from confman_tui.results.model import DrillEnded, DrillRound
@@ -123,9 +124,10 @@ def test_a_reason_does_not_depend_on_its_exit_code():
 
 
 def test_the_reasons_that_0_2_0_derived_from_exit_codes_are_corrected():
-    assert short_reason(ExitReason(1, "drill: no round could be judged", "no request succeeded")) == "no round checked"
+    unchecked = ExitReason(1, "drill: no round could be judged", "no request succeeded")
     gone = ExitReason(4, "drill: http://a:1 did not come back: refused for 30 s", "unavailable too long")
-    assert short_reason(gone) == "node did not come back"
+    drill = from_json(to_json(DrillEnded((), None, "", (unchecked, gone))), DrillEnded)
+    assert list(map(short_reason, drill.reasons)) == ["no round checked", "node did not come back"]
     figures = {"verdict": "no request succeeded", "reasons": ["no request succeeded", "generator-bound"]}
     manifest = manifest_from({"id": "a", "kind": "drill", "started": 0.0, "figures": figures})
     assert manifest.figures.reasons == ("no round checked", "generator-bound")

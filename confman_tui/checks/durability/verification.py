@@ -98,7 +98,7 @@ async def verify(
     run.counts.violations = violations or Violations()
     chosen = sample_writes(log, sample) if mode == "sample" else None
     run.total_writes = sum(len(some) for some in chosen.values()) if chosen is not None else log.count()
-    await run.check_all(log, chosen, entries_before // max(1, len(log.namespaces)))
+    await run.check_all(chosen, entries_before // max(1, len(log.namespaces)))
     await run.recheck_mismatches()
     if phantoms is not None:
         phantoms |= run.counts.phantoms
@@ -143,14 +143,12 @@ class _ReadBack:
     def _keys_read(self) -> int:
         return self.counts.checked + len(self._first_wrong_nodes)
 
-    async def check_all(
-        self, log: OperationLog, sampled_positions: Mapping[str, Collection[int]] | None, unlogged_keys: int
-    ) -> None:
-        for namespace in log.namespaces:
+    async def check_all(self, sampled_positions: Mapping[str, Collection[int]] | None, unlogged_keys: int) -> None:
+        for namespace in self._log.namespaces:
             if self._reader.aborted:
                 return
             positions = None if sampled_positions is None else sampled_positions.get(namespace, ())
-            async with aclosing(slices_of(log, namespace, positions, unlogged_keys)) as slices:
+            async with aclosing(slices_of(self._log, namespace, positions, unlogged_keys)) as slices:
                 async for key_slice in slices:
                     await self.check(key_slice)
                     del key_slice  # or two slices would be in memory while the next one is built

@@ -15,7 +15,7 @@ read before (monotonic reads).
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, field, replace
 from enum import StrEnum
@@ -154,9 +154,6 @@ def _build_verdict(
     """Build the result. ``verdicts``: whether each register is linearizable. ``few``: registers with too few reads."""
     stale = [one for one in violations if ReadGuarantee.FRESH in one.broke]
     oldest = max(stale, key=lambda one: one.age_s or 0.0, default=None)
-    by_node: dict[str, int] = defaultdict(int)
-    for one in stale:
-        by_node[one.node] += 1
     refused = sum(not read.ok for read in reads)
     notes = []
     if not verdicts:
@@ -172,7 +169,7 @@ def _build_verdict(
         registers=len(verdicts),
         linearizable=False if False in verdicts else None if None in verdicts or not verdicts else True,
         stale=len(stale),
-        stale_by_node=dict(by_node),
+        stale_by_node=dict(Counter(one.node for one in stale)),
         stale_unready=sum(not one.ready for one in stale),
         oldest_s=oldest.age_s if oldest is not None else None,
         oldest_uncertainty_s=oldest.uncertainty_s if oldest is not None else 0.0,
@@ -234,11 +231,8 @@ class Register:
         if not self._is_settled(value):
             return None
         place = bisect_right(self._acknowledged, value, key=lambda write: write.value)
-        return (
-            self._acknowledged[place]
-            if place < len(self._acknowledged) and self._acknowledged[place].end < before
-            else None
-        )
+        later = self._acknowledged[place] if place < len(self._acknowledged) else None
+        return later if later is not None and later.end < before else None
 
     def _is_settled(self, value: int) -> bool:
         """Return whether the value can't reappear after later values: it was acknowledged, or never written."""

@@ -16,7 +16,7 @@ from confman_tui.results.comparison.table import comparison_markdown, comparison
 from confman_tui.results.comparison.text import worse_metrics_text
 from confman_tui.results.formatting import one_line
 from confman_tui.results.store.manifest import Manifest
-from confman_tui.results.store.related_runs import RelatedRuns
+from confman_tui.results.store.related_runs import SERIES_KINDS, RelatedRuns
 from confman_tui.results.store.run_store import RunStore, StoredRun, related_runs_in
 from confman_tui.settings import Settings
 from confman_tui.settings.setting import COMPARE, PROGRAM
@@ -118,7 +118,7 @@ def _group_by_key(
 
 
 def _repeats_and_steps(families: RelatedRuns, run: Manifest) -> Iterator[Manifest]:
-    if run.kind not in ("series", "sweep") or run.objective:
+    if run.kind not in SERIES_KINDS or run.objective:
         yield from families.repeats(run)
         return
     steps = families.steps(run)

@@ -35,16 +35,8 @@ class DifferenceKind(Enum):
     """The difference may affect the results a little, so the comparison gets a note."""
 
 
-def _bytes_text(count: int | None) -> str | None:
-    return None if count is None else f"{count:,} bytes"
-
-
 def _on_off_text(value: bool | None) -> str | None:
     return None if value is None else "on" if value else "off"
-
-
-def _rate_text(run: Manifest) -> str:
-    return "none" if run.rate is None else f"{run.rate:g} requests/s"
 
 
 def _version_getter(package: str) -> _PropertyGetter:
@@ -57,9 +49,9 @@ _PROPERTIES: dict[DifferenceKind, dict[str, _PropertyGetter]] = {
         "workload": lambda run: run.workload or "built-in",
         "tier": lambda run: run.tier or None,
         "users": lambda run: None if run.users is None else f"{run.users:,}",
-        "rate": _rate_text,
+        "rate": lambda run: "none" if run.rate is None else f"{run.rate:g} requests/s",
         "objective": lambda run: run.objective or "none",
-        "payload": lambda run: _bytes_text(run.payload_bytes),
+        "payload": lambda run: None if run.payload_bytes is None else f"{run.payload_bytes:,} bytes",
         "kind of payload": lambda run: run.payload_kind,
         "--protocol": lambda run: run.protocol,
         "--reads": lambda run: run.reads,

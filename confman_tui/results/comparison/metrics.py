@@ -8,9 +8,9 @@ from statistics import median
 
 from confman_tui.cluster.elections import Election
 from confman_tui.core.percentiles import histogram_percentiles, percentile_is_max
-from confman_tui.load.metrics.histogram import decode_buckets
 from confman_tui.load.run_model import RunOutcome
 from confman_tui.results.comparison.model import ComparedMetric, ComparisonUnit, SignificanceTest
+from confman_tui.results.latencies import Latencies
 from confman_tui.results.model import DrillRound, Repetition, ScenarioResult
 from confman_tui.results.statistics.drill_rounds import round_metrics
 from confman_tui.results.tables.election_text import PHASE_NAMES
@@ -120,8 +120,6 @@ def run_sample(result: ScenarioResult) -> Sample:
 
 def repetition_samples(result: ScenarioResult) -> tuple[Sample, ...]:
     """Return a sample per repeat. Earlier repeats have fewer percentiles than the last, because fewer are saved."""
-    if not result.repeats:
-        return (run_sample(result),)
     return (*(_repetition_sample(result, run) for run in result.repeats[:-1]), run_sample(result))
 
 
@@ -156,17 +154,12 @@ def _overall_latencies(outcome: RunOutcome) -> dict[str, float | None]:
 
 
 def _read_write_latencies(outcome: RunOutcome) -> dict[str, float | None]:
-    if not (outcome.reads_ok and outcome.writes_ok and outcome.read_histogram and outcome.write_histogram):
+    if not (outcome.reads_ok and outcome.writes_ok):
         return {}
     values: dict[str, float | None] = {}
     for kind, text in (("reads", outcome.read_histogram), ("writes", outcome.write_histogram)):
-        try:
-            slots = decode_buckets(text)
-        except Exception:
-            # The library may raise anything for a damaged text. The overall latencies can still be compared.
-            return {}
-        if not slots:
-            return {}
+        if not (slots := Latencies.read(text).buckets):
+            return {}  # the overall latencies can still be compared
         found = histogram_percentiles(slots, _PERCENTILES.values())
         for (name, percent), value in zip(_PERCENTILES.items(), found, strict=True):
             values[f"{kind}_{name}_us"] = None if percentile_is_max(percent, sum(slots.values())) else value

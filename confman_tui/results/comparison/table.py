@@ -57,10 +57,6 @@ def comparison_table(comparison: RunComparison) -> Table:
     return Table(comparison.name, _HEADING[:columns], rows, comparison.notes, 1, tones, ("95 % interval", "old", "new"))
 
 
-def comparison_tables(comparisons: Sequence[RunComparison], problems: Sequence[str] = ()) -> list[Table]:
-    tables = [replace(comparison_table(one), notes=(*intro_lines(one), *one.notes, *LEGEND)) for one in comparisons]
-    return [table for table in (*tables, Table("Not compared", (), (), problems)) if table]
-
-
 def comparison_markdown(comparisons: Sequence[RunComparison], problems: Sequence[str] = ()) -> str:
-    return "\n\n".join(map(as_markdown, comparison_tables(comparisons, problems)))
+    tables = [replace(comparison_table(one), notes=(*intro_lines(one), *one.notes, *LEGEND)) for one in comparisons]
+    return "\n\n".join(as_markdown(table) for table in (*tables, Table("Not compared", (), (), problems)) if table)

@@ -36,9 +36,7 @@ def metric_with_unit(compared: MetricComparison) -> str:
 
 def format_value(value: float | None, unit: ComparisonUnit) -> str:
     """Format a value in its display unit, without naming the unit; ``-`` for None."""
-    if value is None:
-        return "-"
-    if unit is ComparisonUnit.MICROSECONDS:
+    if value is None or unit is ComparisonUnit.MICROSECONDS:
         return milliseconds(value)
     return three_digits(value * 100 if unit is ComparisonUnit.SHARE else value)
 
@@ -85,15 +83,9 @@ def summary(comparison: RunComparison) -> str:
 def _only_tail_latency_changed_note(comparison: RunComparison) -> str:
     found = []
     for prefix, median in (("", "the median"), ("reads_", "reads median"), ("writes_", "writes median")):
-        middle = next((one for one in comparison.metrics if one.metric.name == f"{prefix}p50_us"), None)
-        tail = [
-            one
-            for one in (
-                *comparison.metrics_with_verdict(ComparisonVerdict.WORSE),
-                *comparison.metrics_with_verdict(ComparisonVerdict.BETTER),
-            )
-            if one.metric.name in (f"{prefix}p95_us", f"{prefix}p99_us", f"{prefix}p999_us")
-        ]
+        middle = comparison.metric(f"{prefix}p50_us")
+        tails = filter(None, (comparison.metric(f"{prefix}{name}_us") for name in ("p95", "p99", "p999")))
+        tail = any(one.verdict in (ComparisonVerdict.WORSE, ComparisonVerdict.BETTER) for one in tails)
         if middle is not None and middle.verdict is ComparisonVerdict.NO_DIFFERENCE and tail:
             found.append(f"{median} shows no difference, the tail does")
     return "".join(f"; {text}" for text in found)

@@ -22,7 +22,7 @@ from confman_tui.results.files.formats import (
     write_json,
     write_rows,
 )
-from confman_tui.results.files.output_folder import LeftOutError, ResultsError
+from confman_tui.results.files.output_folder import LeftOutError
 from confman_tui.results.files.reads_files import reads_document
 from confman_tui.results.files.recovery_files import recovery_document, recovery_fields
 from confman_tui.results.files.scenario_json import verdict_document
@@ -131,27 +131,13 @@ def read_drill(path: Path) -> DrillEnded:
         document = read_json(path, "drill")
         verdict = document["verification"]
         fields = {
+            **document,
             "rounds": [_round_fields(row, bool(document.get("rolling_restart"))) for row in document["rounds"]],
-            "requests": document.get("requests", 0),
-            "failures": document.get("failures", 0),
             "verification": verification_fields(verdict) if verdict is not None else None,
-            "verdict": document["verdict"],
-            "client_stall_s": document.get("client_stall_s"),
-            "stalled_users": document.get("stalled_users", 0),
-            "protocol": document.get("protocol", "http"),
-            "reasons": [
-                {"code": one["exit_code"], "text": one["text"], "word": one.get("word", "")}
-                for one in document["reasons"]
-            ],
-            "reads_verdict": document.get("reads_verdict"),
-            "findings": document.get("findings", ()),
-            "thresholds": document.get("thresholds", ()),
-            "availability": document.get("availability", ()),
+            "reasons": [{**one, "code": one["exit_code"]} for one in document["reasons"]],
         }
         return from_json(fields, DrillEnded)
     except INVALID_DOCUMENT_ERRORS as error:
-        if isinstance(error, ResultsError):
-            raise
         raise LeftOutError(f"{path} is not a drill of confman-tui") from error
 
 

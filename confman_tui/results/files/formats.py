@@ -4,16 +4,21 @@ from __future__ import annotations
 
 import csv
 import json
-import stat
+import os
 from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import replace
 from pathlib import Path
 from typing import Any, TypeVar
 
 import msgspec
 
+from confman_tui.core.errors import ExitReason
 from confman_tui.core.text_encoding import decode_text
+from confman_tui.faults.report import NOT_RECOVERED
 from confman_tui.results.files.output_folder import ResultsError, os_error_text, replacing
 from confman_tui.results.formatting import rounded
+from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, SeriesPoint
+from confman_tui.results.verdict import NO_ROUND_CHECKED, NO_SUCCESS
 
 INVALID_DOCUMENT_ERRORS = (
     msgspec.ValidationError,
@@ -26,6 +31,13 @@ INVALID_DOCUMENT_ERRORS = (
 )
 _MAX_FILE_BYTES = 32 * 1024 * 1024
 _MAX_PLAUSIBLE_NUMBER = 1e15
+_SHORT_REASONS_BY_OLD_TEXT = {
+    "no round could be judged": NO_ROUND_CHECKED,
+    " did not come back: ": NOT_RECOVERED,
+    " holds could not be shown": "downtime limit not checked",
+    " s was broken in ": "unavailable too long",
+    "the program was ended while it ran": "interrupted",
+}
 _T = TypeVar("_T")
 
 
@@ -58,18 +70,21 @@ def write_rows(path: Path, columns: Sequence[str], rows: Iterable[Mapping[str, A
     return path
 
 
-def read_json(path: Path, file_kind: str) -> Any:
-    """Parse a JSON file; ``file_kind`` describes it in error messages. Raises ResultsError if it is unreadable or too
-    large, and ValueError or RecursionError if it is not JSON."""
+def read_file(path: Path, file_kind: str, max_bytes: int) -> bytes:
+    """Read a file, which errors call ``file_kind``. Raises ResultsError if it is unreadable or too large."""
     try:
-        found = path.stat()
-        if not stat.S_ISREG(found.st_mode):  # reading a pipe would block
-            raise ResultsError(f"{path} is not a regular file")
-        if found.st_size > _MAX_FILE_BYTES:
-            raise ResultsError(f"{path} is larger than any {file_kind} of confman-tui")
-        data = path.read_bytes()
+        if path.stat().st_size > max_bytes:
+            raise ResultsError(f"{path} is larger than any {file_kind}")
+        return path.read_bytes()
     except OSError as error:
         raise ResultsError(f"{path} can't be read: {os_error_text(error)}") from error
+
+
+def read_json(path: Path, file_kind: str) -> Any:
+    """Parse a JSON file. Raises as `read_file` does, and ValueError or RecursionError if it is not JSON."""
+    if os.path.exists(path) and not os.path.isfile(path):  # noqa: PTH110, PTH113 (those of Path may raise)
+        raise ResultsError(f"{path} is not a regular file")  # reading a pipe would block
+    data = read_file(path, f"{file_kind} of confman-tui", _MAX_FILE_BYTES)
     try:
         return msgspec.json.decode(data)
     except ValueError:
@@ -79,9 +94,26 @@ def read_json(path: Path, file_kind: str) -> Any:
 
 def from_json(fields: object, model_class: type[_T]) -> _T:
     """Build a model value from its fields. Raises ValueError for a wrong type or an implausible number."""
-    value = msgspec.convert(fields, model_class)
+    value: _T = with_corrected_reasons(msgspec.convert(fields, model_class))
     _check_numbers(msgspec.to_builtins(value))
     return value
+
+
+def with_corrected_reasons(loaded: Any) -> Any:
+    """Return a loaded result with the short reasons that releases up to 0.2.0 omitted or saved wrongly."""
+    match loaded:
+        case ExitReason(text=text, word=saved) if saved in ("", NO_SUCCESS, "unavailable too long"):
+            word = next((word for part, word in _SHORT_REASONS_BY_OLD_TEXT.items() if part in text), saved)
+            return replace(loaded, word=word)
+        case DrillEnded():
+            return replace(loaded, reasons=tuple(map(with_corrected_reasons, loaded.reasons)))
+        case ScenarioResult():
+            return replace(loaded, troubles=tuple(map(with_corrected_reasons, loaded.troubles)))
+        case SeriesPoint():
+            return replace(loaded, results=tuple(map(with_corrected_reasons, loaded.results)))
+        case RunSeries():
+            return replace(loaded, points=tuple(map(with_corrected_reasons, loaded.points)))
+    return loaded
 
 
 def _check_numbers(value: Any) -> None:

@@ -7,6 +7,7 @@ from pathlib import Path
 
 from confman_tui.load.run_model import Cause, RunOutcome
 from confman_tui.results.files.csv_tables import Row, read_table
+from confman_tui.results.files.formats import read_file
 from confman_tui.results.files.output_folder import ResultsError, os_error_text
 from confman_tui.results.formatting import one_line
 from confman_tui.results.model import ScenarioResult
@@ -27,9 +28,7 @@ def read_stats(path: Path, tier: str, scenario: str) -> ScenarioResult:
     """Build a result from Locust's CSV. Its percentiles are rounded and include failed requests, and failure causes and
     the key count are unknown. Raises ResultsError if the file is unreadable or not Locust's."""
     try:
-        if path.stat().st_size > _MAX_FILE_BYTES:
-            raise ResultsError(f"{path} is larger than any statistics of Locust")
-        rows = list(read_table(path.read_bytes(), _REQUIRED_COLUMNS))
+        rows = list(read_table(read_file(path, "statistics of Locust", _MAX_FILE_BYTES), _REQUIRED_COLUMNS))
         total = next((row for row in rows if (row["Name"] or "").casefold() == _TOTAL_ROW_NAME), None)
         if total is None:
             raise ValueError("has no row Aggregated, so it is not complete")

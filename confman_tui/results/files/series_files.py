@@ -129,7 +129,7 @@ def read_series(path: Path) -> RunSeries:
 def _csv_rows(series: RunSeries) -> list[dict[str, Any]]:
     """Return one row per scenario and step. Over repeats, rates and latencies are medians, and counts are sums."""
     knee = knee_of(series)
-    first = next((repetitions_of(result)[0].started for point in series.points for result in point.results), None)
+    first = next((repetitions_of(result)[0].started for result in series.results), None)
     rows = []
     for point in series.points:
         for result in point.results:

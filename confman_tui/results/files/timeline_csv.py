@@ -130,19 +130,17 @@ class TimelineWriter:
     def _write(self, row: Sequence[object]) -> None:
         if self._stream is None:
             return
-        line = io.StringIO()
-        csv.writer(line).writerow(row)
         try:
-            self._stream.write(line.getvalue())
+            csv.writer(self._stream).writerow(row)
             self._stream.flush()
         except OSError as error:
             self._abort_on_error(error)
 
     def _abort_on_error(self, error: OSError) -> None:
         self.write_error = f"{self.path} can't be written: {os_error_text(error)}"
-        self._close_and_delete()
+        self.discard()
 
-    def _close_and_delete(self) -> None:
+    def discard(self) -> None:
         stream, self._stream = self._stream, None
         with contextlib.suppress(OSError):
             if stream is not None:
@@ -164,9 +162,6 @@ class TimelineWriter:
             return None
         self._stream = None
         return self.path
-
-    def discard(self) -> None:
-        self._close_and_delete()
 
 
 def _node_cells(activity: NodeActivity) -> dict[str, object]:

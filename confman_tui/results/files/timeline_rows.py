@@ -11,8 +11,8 @@ from pathlib import Path
 from confman_tui.cluster.states import NodeState
 from confman_tui.load.run_model import Cause
 from confman_tui.results.files.csv_tables import Row, read_table
-from confman_tui.results.files.formats import INVALID_DOCUMENT_ERRORS
-from confman_tui.results.files.output_folder import ResultsError, os_error_text
+from confman_tui.results.files.formats import INVALID_DOCUMENT_ERRORS, read_file
+from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.formatting import from_iso, one_line
 from confman_tui.results.seconds_bucket import STALLED_SAMPLE_S, SecondsBucket
 
@@ -85,12 +85,9 @@ class Timeline:
 
 def read_timeline(path: Path, end: float | None = None) -> Timeline:
     """Read a timeline, whose last row ends at ``end`` (epoch seconds) or lasts 1 s. Raises ResultsError."""
+    data = read_file(path, "timeline of confman-tui", _MAX_FILE_BYTES)
     try:
-        if path.stat().st_size > _MAX_FILE_BYTES:
-            raise ResultsError(f"{path} is larger than any timeline of confman-tui")
-        return _parse_timeline(read_table(path.read_bytes(), _REQUIRED_COLUMNS, _OPTIONAL_COLUMNS), end)
-    except OSError as error:
-        raise ResultsError(f"{path} can't be read: {os_error_text(error)}") from error
+        return _parse_timeline(read_table(data, _REQUIRED_COLUMNS, _OPTIONAL_COLUMNS), end)
     except ValueError as error:
         raise ResultsError(f"{path} is not a confman-tui timeline: it {error}") from error
 
@@ -117,8 +114,7 @@ def _with_durations(rows: list[TimelineRow], end: float | None) -> tuple[Timelin
     if not rows:
         return ()
     last = rows[-1]
-    known = end is not None and 0 < end - last.at < 2.0
-    length = end - last.at if known and end is not None else 1.0
+    length = end - last.at if end is not None and 0 < end - last.at < 2.0 else 1.0
     return (*(row.with_duration(after.at - row.at) for row, after in pairwise(rows)), last.with_duration(length))
 
 

@@ -62,7 +62,7 @@ class Axis:
             return list(self.fixed_ticks)
         label = milliseconds_label if self.unit is AxisUnit.MILLISECONDS else rate_label
         if horizontal and self.unit is AxisUnit.MILLISECONDS:
-            return [(value, text if text.endswith("s") else f"{text}ms") for value, text in self.ticks(max_ticks)]
+            return [(value, text if value >= 1000 else f"{text}ms") for value, text in self.ticks(max_ticks)]
         if self.log:
             return [(value, label(value)) for value in log_ticks(self.low, self.high, max_ticks)]
         step = nice_step(self.high - self.low, max_ticks)

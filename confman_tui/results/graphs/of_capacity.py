@@ -4,11 +4,14 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Callable
+from contextlib import suppress
 from statistics import median
 
 from confman_tui.results.capacity import Capacity, TrialOutcome
 from confman_tui.results.graphs.model import Axis, AxisUnit, Graph, Line, Mark
 from confman_tui.results.model import RunSeries, ScenarioResult
+from confman_tui.results.thresholds.grammar import ThresholdError, parse_saved
+from confman_tui.results.thresholds.objective import requirement_name
 
 
 def capacity_graphs(series: RunSeries, capacity: Capacity) -> list[Graph]:
@@ -29,11 +32,14 @@ def capacity_graphs(series: RunSeries, capacity: Capacity) -> list[Graph]:
         )
 
     x = Axis.up_to(max(by_rate), unit=AxisUnit.PER_SECOND)
-    limit_ms = next(filter(None, by_rate.values()))[0].thresholds[0].limit / 1000
+    trials = [result for results in by_rate.values() for result in results]
+    limit_ms, limited = trials[0].thresholds[0].limit / 1000, trials[0].thresholds[0].expression
+    with suppress(ThresholdError):  # from a file of another version
+        limited = requirement_name(parse_saved(limited), {kind for one in trials for kind in one.outcome.operations})
     latencies = (
         Line("asked", "threshold", [(0.0, limit_ms), (x.high, limit_ms)]),
         line("p50", "p50", lambda result: result.outcome.p50_us, AxisUnit.MILLISECONDS),
-        line("p99", capacity.objective.partition(" <")[0], lambda run: run.thresholds[0].value, AxisUnit.MILLISECONDS),
+        line("p99", limited, lambda run: run.thresholds[0].value, AxisUnit.MILLISECONDS),
     )
     rates = (
         Line("asked", "offered", [(0.0, 0.0), (x.high, x.high)]),

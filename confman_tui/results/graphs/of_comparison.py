@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 
-from confman_tui.results.comparison.metrics import CLIENT_STALL
+from confman_tui.results.comparison.metrics import CLIENT_STALL, OVERALL_LATENCIES
 from confman_tui.results.comparison.model import ComparisonUnit, MetricComparison, RunComparison, Side, SignificanceTest
 from confman_tui.results.comparison.text import DISPLAY_UNITS, format_value
 from confman_tui.results.formatting import one_line
@@ -51,7 +51,7 @@ def _bar_graph(comparison: MetricComparison, sides: list[tuple[str, str, Side]])
         ticks.append((left + len(values) / 2, f"{average} {format_value(middle, metric.unit)} {unit}"))
         left += len(values) + 1
     y = Axis.up_to(max(*comparison.old_values, *comparison.new_values, 0.0) / scale, 3)
-    title = f"{metric.label if metric.label.startswith('p') else metric.label.capitalize()} by {counted} ({unit})"
+    title = f"{metric.label if metric in OVERALL_LATENCIES else metric.label.capitalize()} by {counted} ({unit})"
     about = f"{'Higher' if metric.more_is_better else 'Lower'} is better."
     return Graph(title, about, Axis(0.0, left - 0.5, fixed_ticks=tuple(ticks)), y, tuple(lines))
 

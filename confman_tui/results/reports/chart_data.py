@@ -111,7 +111,8 @@ def _leader_term_and_node_lanes(roles: Roles, origin: float, end: float, name_of
 
     def leads(node: str | None) -> tuple[str, str, str]:
         name = name_of(node)
-        return (node_css_class(name, names), name, f"{name} leads") if node else ("no-leader", "", "no leader known")
+        kind = f"node-{names.index(name)}" if name in names else "node-other"
+        return (kind, name, f"{name} leads") if node else ("no-leader", "", "no leader known")
 
     def was(name: str, value: tuple[NodeState, int | None]) -> tuple[str, str, str]:
         return f"state-{value[0]}", STATE_TEXT[value[0]], f"{name}: {STATE_TEXT[value[0]]}"
@@ -125,7 +126,3 @@ def _leader_term_and_node_lanes(roles: Roles, origin: float, end: float, name_of
 def _downtime_span(outage: Outage, origin: float, end: float, name: NodeNamer) -> Span:
     start_s, end_s = max(outage.start - origin, 0.0), min(outage.end, end) - origin
     return Span(start_s, end_s, "no-writes", f"{outage.seconds:.2f} s", one_line(outage_text(outage, name), 200))
-
-
-def node_css_class(name: str, all_names: Sequence[str]) -> str:
-    return f"node-{all_names.index(name)}" if name in all_names else "node-other"

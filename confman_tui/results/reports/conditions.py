@@ -145,7 +145,7 @@ def caveats_of(data: RunData) -> list[str]:
     found: list[str] = []
     nodes = node_urls(data)
     is_demo = section_of(data.environment, "settings").get("demo") is True
-    if is_demo and _system_name_and_version(data).startswith(_CONFMAN) and (result is None or result.fsync is not None):
+    if is_demo and data.system == _CONFMAN and (result is None or result.fsync is not None):
         found.append("The demo cluster shows how elections behave, not how fast Confman is.")
     if nodes and not data.monitoring_headline and all(_hostname(node) in _LOOPBACK for node in nodes):
         found.append("Nodes and load shared one machine: they competed for CPU.")
@@ -161,17 +161,12 @@ def caveats_of(data: RunData) -> list[str]:
         )
     if len(result.repeats) < 2 and data.series is None:
         found.append("A single run does not show run-to-run variance: use --repeat 5.")
-    texts = (
-        timeout_note(result),
-        unfollowed_redirects_note(result),
-        *read_distribution_notes(result),
-        target_rate_note(result),
-        unsent_requests_note(result),
-    )
-    texts = (*texts, *redirect_notes(result), first_seconds_line(result), monitoring_load_line(result))
-    found += [text for text in texts if text]
-    named = (result.name, result.catalogue_name)
-    return [one_line(text if text.startswith(named) else text[:1].upper() + text[1:], 400) for text in found]
+    found += [timeout_note(result), unfollowed_redirects_note(result), *read_distribution_notes(result)]
+    found += [target_rate_note(result), unsent_requests_note(result), *redirect_notes(result)]
+    sentences = [text[:1].upper() + text[1:] for text in found]
+    # these start with the scenario's name, which keeps its spelling
+    sentences += [first_seconds_line(result), monitoring_load_line(result)]
+    return [one_line(text, 400) for text in sentences if text]
 
 
 def _hostname(node: str) -> str:

@@ -6,8 +6,8 @@ from collections.abc import Sequence
 
 from junitparser import Error, Failure, JUnitXml, Skipped, TestCase, TestSuite
 
+from confman_tui.checks.alarms import blocking_alarms
 from confman_tui.checks.durability.finding import CHECK as DURABILITY
-from confman_tui.cluster.health.model import Problem, Severity
 from confman_tui.core.errors import (
     EXIT_INCONCLUSIVE,
     EXIT_INTERRUPTED,
@@ -80,8 +80,7 @@ def _suite(run: RunData) -> TestSuite:
 def _cases_by_scenario(run: RunData) -> list[tuple[str, list[TestCase]]]:
     if run.monitoring_headline:
         case = TestCase("elections within their thresholds")
-        seen = [one.finding for one in run.run_timeline.watched.health.seen]
-        alarms = [one.text for one in seen if one.kind is Problem.ALARM and one.severity is Severity.CRITICAL]
+        alarms = [one.text for one in blocking_alarms(run.run_timeline.watched.health)]
         reasons = {short_reason(reason) for reason in run.verdict.reasons}
         only_alarms = alarms and run.verdict.exit_code == EXIT_UNHEALTHY and THRESHOLD_FAILED not in reasons
         if run.verdict.exit_code != EXIT_OK and not only_alarms:

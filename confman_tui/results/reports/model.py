@@ -43,6 +43,8 @@ class RunData:
     """The summary line of a ``confman-tui watch`` run; empty for other runs."""
     saved_verdict: Verdict = ABORTED
     """The verdict to show if the run has no result."""
+    system: str = "Confman"
+    """The name of the system under test, without its version."""
 
     @property
     def final_result(self) -> ScenarioResult | DrillEnded | RunSeries | None:
@@ -52,8 +54,7 @@ class RunData:
     @property
     def results(self) -> list[ScenarioResult]:
         """The run's own scenario result or, for a series, the results of all steps."""
-        steps = [result for point in self.series.points for result in point.results] if self.series else []
-        return [self.result] if self.result is not None else steps
+        return [self.result] if self.result is not None else self.series.results if self.series else []
 
     @property
     def verdict(self) -> Verdict:

@@ -47,6 +47,7 @@ def load_run_data(run: StoredRun, earlier: Sequence[StoredRun] = ()) -> RunData:
         id=run.id,
         kind=manifest.kind,
         label=manifest.label,
+        system=manifest.cluster.system,
         complete=manifest.complete or is_in_progress(manifest),
         result=result,
         drill=drill,

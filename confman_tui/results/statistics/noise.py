@@ -5,10 +5,9 @@ from __future__ import annotations
 
 import math
 from collections.abc import Sequence
-from dataclasses import dataclass
 from statistics import fmean, median, stdev
 
-from confman_tui.results.model import Spread
+from confman_tui.results.model import Change, Measure, Spread
 from confman_tui.results.statistics.two_samples import error_of_means, t_quantile
 
 
@@ -35,28 +34,11 @@ def spread(values: Sequence[float]) -> Spread:
     )
 
 
-@dataclass(frozen=True, slots=True)
-class Difference:
-    """The difference between the mean of new runs and the mean of earlier runs."""
-
-    change: float
-    """As a share of the earlier mean: 0.03 is 3 % more."""
-    noise: float | None
-    """The largest ``change`` that run-to-run variation explains; None with one run on each side."""
-
-    @property
-    def within_noise(self) -> bool:
-        """Whether the change is within the noise; False if the noise is not known."""
-        return self.noise is not None and abs(self.change) <= self.noise
-
-
-def difference(before: Sequence[float], after: Sequence[float]) -> Difference | None:
+def difference(before: Sequence[float], after: Sequence[float], measure: Measure = "rps") -> Change | None:
     """Compare means by Welch's t-test at 95 %; None if a side is empty or the earlier mean is not positive."""
     if not before or not after or fmean(before) <= 0:
         return None
     old, new = fmean(before), fmean(after)
-    change = (new - old) / old
     known = error_of_means(before, after)
-    if known is None:
-        return Difference(change, None)
-    return Difference(change, t_quantile(int(known.degrees_of_freedom + 1e-9)) * known.error / old)
+    noise = None if known is None else t_quantile(int(known.degrees_of_freedom + 1e-9)) * known.error / old
+    return Change(measure, old, new, (new - old) / old, noise)

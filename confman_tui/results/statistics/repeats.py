@@ -6,6 +6,7 @@ from collections import Counter
 from collections.abc import Iterable
 from dataclasses import replace
 from itertools import chain
+from statistics import median
 from typing import get_args
 
 from confman_tui.checks.reads.analysis import ReadsVerdict
@@ -130,4 +131,4 @@ def spread_by_metric(result: ScenarioResult) -> dict[str, Spread]:
 
 def median_of(result: ScenarioResult, metric: str) -> float | None:
     values = values_of(result, metric)
-    return spread(values).median if values else None
+    return median(values) if values else None

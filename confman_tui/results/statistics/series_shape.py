@@ -44,4 +44,4 @@ def slope_of(series: RunSeries, scenario: str, metric: str = "p50_us") -> Linear
         for result in point.results
         if result.name == scenario and (value := median_of(result, metric)) is not None
     ]
-    return fit_line([x for x, _ in pairs], [y for _, y in pairs]) if len(pairs) > 1 else None
+    return fit_line([x for x, _ in pairs], [y for _, y in pairs])

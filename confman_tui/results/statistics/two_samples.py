@@ -40,7 +40,7 @@ class Shift:
 
 @dataclass(frozen=True, slots=True)
 class MeanError:
-    """The standard ``error`` of a difference of two means, and its degrees of ``degrees_of_freedom``."""
+    """The standard ``error`` of a difference of two means, and its degrees of freedom."""
 
     error: float
     degrees_of_freedom: float
@@ -189,8 +189,7 @@ def rank_sum_p(old: Sequence[float], new: Sequence[float]) -> float:
     ranks = _double_ranks([*old, *new])
     found = sum(ranks[:count])
     if count + other <= _MAX_EXACT_VALUES:
-        not_above = _rank_sums(tuple(sorted(ranks)), count)
-        sums, totals = not_above
+        sums, totals = _rank_sums(tuple(sorted(ranks)), count)
         at = bisect_right(sums, found)
         below = totals[at - 1] if at else 0
         # those below the sum that was found, without those equal to it
@@ -206,11 +205,7 @@ def rank_sum_p(old: Sequence[float], new: Sequence[float]) -> float:
 def _double_ranks(values: Sequence[float]) -> list[int]:
     """Return twice each value's 1-based rank, so that the mean ranks of ties are integers."""
     ordered = sorted(values)
-    below: dict[float, int] = {}
-    for place, value in enumerate(ordered):
-        below.setdefault(value, place)
-    many = Counter(ordered)
-    return [2 * below[value] + many[value] + 1 for value in values]
+    return [bisect_left(ordered, value) + bisect_right(ordered, value) + 1 for value in values]
 
 
 @lru_cache(maxsize=512)

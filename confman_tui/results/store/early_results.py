@@ -20,7 +20,7 @@ from confman_tui.results.formatting import iso
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, SeriesKind
 from confman_tui.results.statistics.repeats import repetitions_of
 from confman_tui.results.store.manifest import ClusterInfo, Manifest, MonitoringInfo, write_manifest
-from confman_tui.results.store.manifest_fields import manifest_fields_of, series_run_metrics, verdict_fields_of_result
+from confman_tui.results.store.manifest_fields import manifest_fields_of, series_run_metrics, with_verdict_of
 from confman_tui.results.store.process_info import machine_of, package_versions
 from confman_tui.results.store.run_folder import RUNS_FOLDER, id_for
 from confman_tui.settings.scenarios import DRILL_NAME
@@ -66,8 +66,7 @@ def _migrate_file(path: Path) -> None:
                 shutil.copy2(file, partial)
             if result is not None and manifest.kind == "drill":
                 ended = _migrate_drill(partial / f"{stem}.json", result)
-                metrics = msgspec.structs.replace(manifest.figures, **verdict_fields_of_result(ended))
-                manifest = msgspec.structs.replace(manifest, figures=metrics)
+                manifest = msgspec.structs.replace(manifest, figures=with_verdict_of(manifest.figures, ended))
             write_manifest(partial, manifest)
             partial.rename(folder)
         finally:
@@ -97,7 +96,7 @@ def _run_manifest(result: ScenarioResult) -> Manifest:
 
 
 def _series_manifest(series: RunSeries) -> Manifest:
-    runs = [run for point in series.points for result in point.results for run in repetitions_of(result)]
+    runs = [run for result in series.results for run in repetitions_of(result)]
     started, ended = min(run.started for run in runs), max(run.started + run.duration_s for run in runs)
     sweep = series.kind is SeriesKind.ENTRIES
     name = "sweep" if sweep else f"{series.scenarios[0]}-{series.kind}"

@@ -3,7 +3,6 @@
 
 from __future__ import annotations
 
-import contextlib
 from collections.abc import Mapping
 from datetime import datetime
 from pathlib import Path
@@ -66,7 +65,4 @@ class LatencyLog:
 
     def _abort_on_error(self, error: OSError) -> None:
         self.write_error = self.write_error or f"{self.path} can't be written: {os_error_text(error)}"
-        stream, self._stream = self._stream, None
-        with contextlib.suppress(OSError):
-            if stream is not None:
-                stream.close()
+        self.close()

@@ -187,8 +187,6 @@ def read_manifest(folder: Path) -> Manifest:
             raise TypeError("no object")
         return manifest_from({**document, "id": folder.name})
     except INVALID_DOCUMENT_ERRORS as error:
-        if isinstance(error, ResultsError):
-            raise
         why = "is broken" if isinstance(error, json.JSONDecodeError) else "is not the file of a saved run"
         raise ResultsError(f"{path} {why}, so the run is left out") from error
 

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
+import msgspec
+
 from confman_tui.cluster.polling_mode import WatchUse
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.store.manifest import ManifestMetrics, MonitoringInfo
@@ -12,6 +14,10 @@ from confman_tui.results.verdict import Verdict, short_reason, verdict_of
 
 def verdict_fields_of_result(result: ScenarioResult | DrillEnded | RunSeries) -> dict[str, Any]:
     return verdict_fields(verdict_of(result))
+
+
+def with_verdict_of(metrics: ManifestMetrics, result: ScenarioResult | DrillEnded | RunSeries) -> ManifestMetrics:
+    return msgspec.structs.replace(metrics, **verdict_fields_of_result(result))
 
 
 def verdict_fields(verdict: Verdict) -> dict[str, Any]:
@@ -65,7 +71,7 @@ def scenario_run_metrics(result: ScenarioResult) -> ManifestMetrics:
 
 def series_run_metrics(series: RunSeries) -> ManifestMetrics:
     """Return totals over the steps; throughput and p99 are set only for a capacity search, from its best trial."""
-    results = [result for point in series.points for result in point.results]
+    results = series.results
     verified = [one.verification for one in results if one.verification is not None and one.verification.conclusive]
     found = series.capacity
     best = results[found.best_trial_index] if found is not None and found.best_trial_index is not None else None

@@ -24,7 +24,7 @@ from confman_tui.results.formatting import one_line
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.store.early_results import migrate_early_results
 from confman_tui.results.store.manifest import FILE_NAME, Manifest, read_manifest, write_manifest
-from confman_tui.results.store.manifest_fields import verdict_fields_of_result
+from confman_tui.results.store.manifest_fields import with_verdict_of
 from confman_tui.results.store.related_runs import SERIES_KINDS, RelatedRuns, without_copies
 from confman_tui.results.store.run_folder import RUNS_FOLDER
 from confman_tui.results.verdict import OVERLOAD_CODES, State
@@ -85,7 +85,7 @@ class StoredRun:
         try:
             return read_json(path, suffix)
         except INVALID_DOCUMENT_ERRORS as error:
-            raise error if isinstance(error, ResultsError) else ResultsError(f"{path} is broken") from error
+            raise ResultsError(f"{path} is broken") from error
 
     def path_or_none(self, suffix: str) -> Path | None:
         try:
@@ -113,9 +113,7 @@ def read_manifest_with_verdict(folder: Path) -> Manifest:
         return manifest
     if ended is None:
         return manifest
-    return msgspec.structs.replace(
-        manifest, figures=msgspec.structs.replace(manifest.figures, **verdict_fields_of_result(ended))
-    )
+    return msgspec.structs.replace(manifest, figures=with_verdict_of(metrics, ended))
 
 
 def _is_capacity_trial(step: Manifest, folder: Path) -> bool:

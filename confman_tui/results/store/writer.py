@@ -7,15 +7,13 @@ from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from typing import Any
 
-import msgspec
-
 from confman_tui.results.files.drill_files import save_drill
 from confman_tui.results.files.election_files import write_lost
 from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.files.series_files import save_series
 from confman_tui.results.files.summary import save_result
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
-from confman_tui.results.store.manifest_fields import manifest_fields_of, series_run_metrics, verdict_fields_of_result
+from confman_tui.results.store.manifest_fields import manifest_fields_of, series_run_metrics, with_verdict_of
 from confman_tui.results.store.run_folder import RunFolder
 from confman_tui.settings import Settings
 
@@ -57,10 +55,7 @@ class ResultWriter:
         if folder := self._folder_unless_removed():
             with self._reporting_errors():
                 save_drill(result, folder.path, self.settings.tier, self.cluster())
-                folder.update(
-                    complete=True,
-                    figures=msgspec.structs.replace(folder.manifest.figures, **verdict_fields_of_result(result)),
-                )
+                folder.update(complete=True, figures=with_verdict_of(folder.manifest.figures, result))
         with self._reporting_errors():
             save_drill(result, self.settings.output_dir, self.settings.tier, self.cluster())
 

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from math import inf
 
 from confman_tui.cluster.elections import Election, ElectionCause
-from confman_tui.results.election_causes import cause_counts_text
+from confman_tui.results.election_causes import cause_counts
 from confman_tui.results.formatting import UNKNOWN_TEXT, clock_time, hundredths, node_display_name
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.tables.model import NO_TABLE, Table
@@ -61,7 +61,8 @@ def election_lines(results: Sequence[ScenarioResult], *, show_empty: bool = True
     real = [one for result in results for one in result.elections if not one.stalled]
     # Results of stock Locust (recognized by their unknown key count) have no elections.
     watched = any(result.entries_before >= 0 for result in results)
-    lines = [f"elections: {cause_counts_text(real) or len(real) or 'none'}"] * watched
+    causes = ", ".join(f"{count} {cause.text}" for cause, count in (cause_counts(real) or {}).items() if count)
+    lines = [f"elections: {causes or len(real) or 'none'}"] * watched
     for result in results:
         began = result.repeats[0].started if result.repeats else result.outcome.started
         lines += [f"  {result.name}, {one.at - began:.2f} s: {one.text}" for one in incidents_of(result)]

@@ -136,7 +136,7 @@ def _rate_and_latency_text(rps: float, p50_us: int | None, p99_us: int | None) -
 
 def change_text(change: Change) -> str:
     """Describe a metric's change since the previous run, and whether the change exceeds run-to-run noise."""
-    name = METRIC_LABELS[change.measure].removesuffix(" ms")
+    name = "req/s" if change.measure == "rps" else change.measure.removesuffix("_us")
     more, less = ("more", "less") if change.measure == "rps" else ("longer", "shorter")
     size = f"{abs(change.change) * 100:.1f} % {more if change.change >= 0 else less}"
     if change.noise is None:

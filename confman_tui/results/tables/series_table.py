@@ -7,7 +7,7 @@ from itertools import pairwise
 
 from confman_tui.results.formatting import milliseconds, rate, wrap_for_terminal
 from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
-from confman_tui.results.model import RunSeries, SeriesKind
+from confman_tui.results.model import Measure, RunSeries, SeriesKind
 from confman_tui.results.statistics.curve import MIN_KNEE_POINTS, LinearFit
 from confman_tui.results.statistics.noise import difference
 from confman_tui.results.statistics.repeats import median_of, repetitions_of, values_of
@@ -107,10 +107,11 @@ def slope_text(fit: LinearFit) -> str:
 def insignificant_change_lines(series: RunSeries) -> list[str]:
     """Name consecutive steps whose throughput (in a key-count sweep, median latency) differs only by noise."""
     lines = []
+    measure: Measure
     measure, name = ("p50_us", "p50") if series.kind is SeriesKind.ENTRIES else ("rps", "req/s")
     for before, after in pairwise(usable_points(series)):
         for one, other in zip(before.results, after.results, strict=True):
-            apart = difference(values_of(one, measure), values_of(other, measure))
+            apart = difference(values_of(one, measure), values_of(other, measure), measure)
             if apart is not None and apart.within_noise and apart.noise is not None:
                 lines.append(
                     f"{one.name}, {step_value_text(series.kind, before.value)} to "
@@ -132,11 +133,10 @@ def series_table(series: RunSeries, *, verbose: bool = True) -> str:
         if len(series.scenarios) > 1:
             blocks.append(name)
         blocks.append(steps_table(series, name).text() or "nothing was measured")
-    results = [result for point in series.points for result in point.results]
     if series.capacity is not None:
-        last = (*finding_lines(results), *series.capacity.unmet, *series_headline_texts(series))
+        last = (*finding_lines(series.results), *series.capacity.unmet, *series_headline_texts(series))
         return "\n".join([*blocks, *map(wrap_for_terminal, last)])
-    lines = [*series_headline_texts(series), *insignificant_change_lines(series), *finding_lines(results)]
+    lines = [*series_headline_texts(series), *insignificant_change_lines(series), *finding_lines(series.results)]
     for point in series.points:
         for result in point.results:
             # "stopped early" is shown in the row and below
@@ -145,7 +145,7 @@ def series_table(series: RunSeries, *, verbose: bool = True) -> str:
     lines += _threshold_lines(series)
     if series.kind is SeriesKind.ENTRIES and verbose:
         lines.append("slopes: least squares over the sizes, ± their 95 % confidence; writers have think time")
-    lines += system_caveat_lines(results, verbose=verbose)
+    lines += system_caveat_lines(series.results, verbose=verbose)
     if series.stopped_early:
         lines.append(stopped_early_text(series))
     return "\n".join([*blocks, *(wrap_for_terminal(line) for line in lines)])

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from functools import lru_cache
 from operator import mul
 from typing import Protocol
@@ -253,14 +254,9 @@ def recheck_verification(before: Sequence[ThresholdResult], verification: Verifi
     """Recheck the thresholds on verified writes against a later verification, keeping each one's worse result."""
     thresholds = []
     for known in before:
-        try:
+        with suppress(ThresholdError):  # from a file of another version
             demanded = parse_saved(known.expression)
-        except ThresholdError:  # from a file of another version
-            thresholds.append(known)
-            continue
-        if demanded.definition.family is Family.WRITE_VERIFICATION:
-            known = merge_worst_results([known], [check_value(demanded, *_verification_value(demanded, verification))])[
-                0
-            ]
+            if demanded.definition.family is Family.WRITE_VERIFICATION:
+                known = _worse_result(known, check_value(demanded, *_verification_value(demanded, verification)))
         thresholds.append(known)
     return tuple(thresholds)

@@ -48,7 +48,6 @@ _WORD_RE = re.compile(r"[A-Za-z_][A-Za-z0-9_]*")
 _SCENARIO_RE = re.compile(r"([^:<>=!\[\]()%{]*):")
 _NAME_RE = re.compile(r"\{ *name *:(.+)\}", re.IGNORECASE)
 _METRICS_WITH_NAMES = ("requests", "failures")
-_SPACES_RE = re.compile(r"[ \t]*")
 _UNIT_RE = re.compile(r"%|[^\W\d_]+")
 
 
@@ -101,11 +100,8 @@ class Threshold:
 
     @property
     def definition(self) -> Metric:
-        return (
-            replace(METRICS_BY_NAME[self.metric], selection=NamedRequests(self.request))
-            if self.request
-            else METRICS_BY_NAME[self.metric]
-        )
+        metric = METRICS_BY_NAME[self.metric]
+        return replace(metric, selection=NamedRequests(self.request)) if self.request else metric
 
     @property
     def as_percentile(self) -> float | None:
@@ -171,10 +167,11 @@ class _Parser:
     def _error(self, why: str, at: int | None = None) -> ThresholdError:
         return ThresholdError(self._text, self._position if at is None else at, why)
 
-    def _skip_spaces(self) -> None:
-        spaces = _SPACES_RE.match(self._text, self._position)
-        assert spaces is not None
-        self._position = spaces.end()
+    def _skip_spaces(self) -> int:
+        """Skip spaces and tabs, and return the new position."""
+        while self._text.startswith((" ", "\t"), self._position):
+            self._position += 1
+        return self._position
 
     def _take(self, token: str | re.Pattern[str]) -> str:
         """Skip spaces, then consume and return the token; empty if it does not match."""
@@ -188,8 +185,7 @@ class _Parser:
         return found
 
     def _parse_scenario(self) -> str | None:
-        self._skip_spaces()
-        at = self._position
+        at = self._skip_spaces()
         match = _SCENARIO_RE.match(self._text, at)
         if match is None:
             return None
@@ -206,12 +202,10 @@ class _Parser:
 
     def _parse_metric_and_aggregation(self) -> tuple[Metric, str, float | None]:
         """Return (metric, aggregation name, the N of ``p(N)`` or None)."""
-        self._skip_spaces()
-        start = self._position
+        start = self._skip_spaces()
         words: list[tuple[str, int]] = []
         while True:
-            self._skip_spaces()
-            at, word = self._position, self._take(_WORD_RE)
+            at, word = self._skip_spaces(), self._take(_WORD_RE)
             if not word:
                 raise self._error("a metric is expected, such as write.p(99)")
             words.append((word, at))
@@ -246,8 +240,7 @@ class _Parser:
     def _parse_percentile(self) -> float:
         if not self._take("("):
             raise self._error("a percentile is written p(99)")
-        self._skip_spaces()
-        at, number = self._position, self._take(_PERCENTILE_RE).replace(",", ".")
+        at, number = self._skip_spaces(), self._take(_PERCENTILE_RE).replace(",", ".")
         too_fine = len(number.partition(".")[2]) > _MAX_PERCENT_DECIMALS
         if not number or too_fine or float(number) > 100:
             raise self._error("a percentile is a number from 0 to 100 with at most 4 decimals, such as p(99.9)", at)
@@ -259,8 +252,7 @@ class _Parser:
         return float(number)
 
     def _parse_window_seconds(self, metric: Metric) -> int | None:
-        self._skip_spaces()
-        at = self._position
+        at = self._skip_spaces()
         if not self._take("["):
             return None
         if not metric.supports_windows:
@@ -281,8 +273,7 @@ class _Parser:
         return sign
 
     def _parse_amount_and_unit(self, measured_in: Unit) -> tuple[Decimal, str]:
-        self._skip_spaces()
-        start, number = self._position, self._take(_NUMBER_RE)
+        start, number = self._skip_spaces(), self._take(_NUMBER_RE)
         try:
             amount = numbers.number(number, whole=measured_in is Unit.COUNT)
         except ValueError as error:
@@ -310,8 +301,7 @@ class _Parser:
 
     def _parse_abort_flag(self) -> bool:
         abort = bool(self._take("abort"))
-        self._skip_spaces()
-        if self._position < len(self._text):
+        if self._skip_spaces() < len(self._text):
             raise self._error("only abort is allowed here")
         return abort
 

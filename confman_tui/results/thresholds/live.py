@@ -65,8 +65,8 @@ class _ThresholdTracker:
     threshold: Threshold
     requests: RequestWindow | None
     """The statistics of the selected requests; None if the threshold is not about requests."""
+    latest_result: ThresholdResult
     windows: _WindowTally = field(default_factory=_WindowTally)
-    latest_result: ThresholdResult | None = None
     aborted: ThresholdResult | None = None
     """The result at the moment when the threshold aborted the run."""
     has_failed: bool = False
@@ -84,16 +84,14 @@ class LiveThresholds:
             if one.definition.supports_windows:
                 wanted.setdefault((one.definition.selection, one.window_s), []).append(one)
         self._request_windows = {key: RequestWindow(*key, those) for key, those in wanted.items()}
-        self._trackers = [
-            _ThresholdTracker(one, self._request_windows.get((one.definition.selection, one.window_s)))
-            for one in thresholds
-        ]
+        self._trackers: list[_ThresholdTracker] = []
+        for one in thresholds:
+            requests = self._request_windows.get((one.definition.selection, one.window_s))
+            self._trackers.append(_ThresholdTracker(one, requests, threshold_result(one, ThresholdState.PENDING)))
 
     @property
     def current_results(self) -> tuple[ThresholdResult, ...]:
-        return tuple(
-            one.latest_result or threshold_result(one.threshold, ThresholdState.PENDING) for one in self._trackers
-        )
+        return tuple(one.latest_result for one in self._trackers)
 
     def add_sample(
         self, sample: SecondSample, outages: Sequence[float], elections: Sequence[Election]
@@ -114,11 +112,7 @@ class LiveThresholds:
                     one.latest_result = self._check_window(one)
             else:
                 one.latest_result = self._check_whole_run(one, sample, outages, elections)
-            if (
-                one.latest_result is not None
-                and one.latest_result.state is ThresholdState.FAILED
-                and not one.has_failed
-            ):
+            if one.latest_result.state is ThresholdState.FAILED and not one.has_failed:
                 one.has_failed = True
                 news.append(one.latest_result)
         return tuple(news)
@@ -128,11 +122,7 @@ class LiveThresholds:
         if any(one.aborted for one in self._trackers):
             return None
         for one in self._trackers:
-            if (
-                one.threshold.abort
-                and one.latest_result is not None
-                and one.latest_result.state is ThresholdState.FAILED
-            ):
+            if one.threshold.abort and one.latest_result.state is ThresholdState.FAILED:
                 one.aborted = replace(one.latest_result, aborted=True)
                 return one.aborted
         return None

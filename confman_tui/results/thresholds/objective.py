@@ -48,7 +48,8 @@ class Objective:
         if not any(map(_is_latency, each)):
             each.insert(0, parse(DEFAULT_LATENCY_THRESHOLD))
         text = " and ".join(_requirement_text(one, scenario) for one in each)
-        if not any(one.definition.family is Family.FAILURES and _covers_all_operations(one, scenario) for one in each):
+        failures = (one for one in each if one.definition.family is Family.FAILURES)
+        if not any(_covers_all_operations(one, scenario.workload.mix) for one in failures):
             each.append(parse(DEFAULT_FAILURE_THRESHOLD))
         return cls((*each, parse(_NO_ELECTION_THRESHOLD)), tuple(filter(_is_throughput, given)), text)
 
@@ -141,14 +142,19 @@ def _is_throughput(threshold: Threshold) -> bool:
     return threshold.definition.family is Family.LATENCY and not _is_latency(threshold)
 
 
-def _covers_all_operations(threshold: Threshold, scenario: Scenario) -> bool:
-    return operation_kinds_of(threshold.definition.selection).issuperset(scenario.workload.mix)
+def _covers_all_operations(threshold: Threshold, operations: Iterable[str]) -> bool:
+    return operation_kinds_of(threshold.definition.selection).issuperset(operations)
+
+
+def requirement_name(threshold: Threshold, operations: Iterable[str]) -> str:
+    """Return what a threshold limits, such as ``p99``, or ``write p99`` if it covers only some of the operations."""
+    if not _is_latency(threshold):
+        return threshold.aggregate_name
+    name = threshold.aggregation if threshold.percent is None else f"p{threshold.percent:g}"
+    return name if _covers_all_operations(threshold, operations) else f"{threshold.metric} {name}"
 
 
 def _requirement_text(threshold: Threshold, scenario: Scenario) -> str:
-    name = threshold.aggregate_name
-    if _is_latency(threshold):
-        name = threshold.aggregation if threshold.percent is None else f"p{threshold.percent:g}"
-        name = name if _covers_all_operations(threshold, scenario) else f"{threshold.metric} {name}"
+    name = requirement_name(threshold, scenario.workload.mix)
     window = f" in every {threshold.window_s} s" if threshold.window_s else ""
     return f"{name} {threshold.operator} {format_threshold_value(threshold.limit, threshold.measured_in)}{window}"

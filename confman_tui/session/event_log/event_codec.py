@@ -15,7 +15,8 @@ from confman_tui.load.run_model import SecondSample
 from confman_tui.results.files.event_lines import EventLineError as EventLineError
 from confman_tui.results.files.event_lines import LineDecoder
 from confman_tui.results.files.event_lines import UnknownEventError as UnknownEventError
-from confman_tui.session.events import Event, SampleRecorded
+from confman_tui.results.files.formats import with_corrected_reasons
+from confman_tui.session.events import Event, SampleRecorded, ScenarioEnded, SeriesEnded
 
 EVENT_TYPES: Mapping[str, type[Event]] = {kind.__name__: kind for kind in get_args(Event)}
 
@@ -39,6 +40,14 @@ class EventCodec(LineDecoder):
         except UnicodeEncodeError:
             # a node's text may contain lone surrogates (\ud800), which UTF-8 can't encode
             return self._encode(_replace_lone_surrogates(msgspec.to_builtins(line, enc_hook=_to_json_type)))
+
+    def decode(self, name: str, fields: msgspec.Raw | bytes) -> Any:
+        match event := super().decode(name, fields):
+            case ScenarioEnded(result):
+                return replace(event, result=with_corrected_reasons(result))
+            case SeriesEnded(series):
+                return replace(event, series=with_corrected_reasons(series))
+        return with_corrected_reasons(event)
 
 
 def _with_bucketed_latencies(sample: SecondSample) -> SecondSample:
