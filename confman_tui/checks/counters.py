@@ -14,8 +14,7 @@ from contextlib import aclosing, suppress
 from heapq import nsmallest
 from itertools import count
 
-from confman_tui.checks.fault_context import after_fault_text, fault_bars, without_scheme
-from confman_tui.checks.run_history import RunHistory
+from confman_tui.checks.run_history import RunHistory, after_fault_text, fault_bars, without_scheme
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.leader_requests import LeaderRequests, StoppedError
 from confman_tui.core.clock import now

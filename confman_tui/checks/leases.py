@@ -10,8 +10,7 @@ from collections import Counter
 from dataclasses import dataclass
 from enum import StrEnum
 
-from confman_tui.checks.fault_context import after_fault_text, fault_bars, without_scheme
-from confman_tui.checks.run_history import RunHistory
+from confman_tui.checks.run_history import RunHistory, after_fault_text, fault_bars, without_scheme
 from confman_tui.core.percentiles import histogram_percentiles
 from confman_tui.history.finding import Bar, Evidence, Finding, FindingStatus
 from confman_tui.history.operation import Kind, Operation

@@ -1,4 +1,5 @@
-"""`RunHistory`: everything that a check may look at, the same after a run and when it is checked again offline."""
+"""`RunHistory`: everything that a check may look at, the same after a run and when it is checked again offline. Also
+describes its faults near a point in time, for a check's evidence."""
 
 from __future__ import annotations
 
@@ -6,6 +7,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from confman_tui.cluster.elections import Fault
+from confman_tui.history.finding import Bar
 from confman_tui.history.log import OperationLog
 
 
@@ -21,3 +23,18 @@ class RunHistory:
     """The system under test (``confman``, ``etcd`` or ``consul``), which decides what guarantees are checked."""
     leaders_lost: Sequence[tuple[float, str]] = ()
     """When each election began, and the old leader."""
+
+
+def without_scheme(node: str) -> str:
+    return node.rpartition("://")[2]
+
+
+def fault_bars(faults: Sequence[Fault], start: float, end: float) -> list[Bar]:
+    """Return timeline bars for the last four faults and recoveries between ``start`` and ``end``."""
+    return [Bar(fault.node, fault.at, fault.at, str(fault.kind)) for fault in faults if start <= fault.at <= end][-4:]
+
+
+def after_fault_text(faults: Sequence[Fault], at: float) -> str:
+    """Return a clause on how long after the latest fault or recovery ``at`` is; empty if there was none."""
+    latest = next((fault for fault in reversed(faults) if fault.at <= at), None)
+    return f", {at - latest.at:.2f} s after {latest.kind} {without_scheme(latest.node)}" if latest else ""

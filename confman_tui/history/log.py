@@ -1,14 +1,18 @@
-"""The packed log of a run's operations: 47 bytes each, of which only the latest stay in memory."""
+"""The packed log of a run's operations: 47 bytes each. All but the latest move to a temporary file."""
 
 from __future__ import annotations
 
+import os
+import tempfile
+import weakref
 from collections import Counter
 from collections.abc import Iterable, Iterator
 from contextlib import suppress
+from dataclasses import dataclass
 from struct import Struct
+from threading import Lock
 
 from confman_tui.history.operation import READ_BACK, Kind, Operation
-from confman_tui.history.spill import Spilled, SpillFile
 from confman_tui.history.write_outcome import WriteOutcome
 
 RECORD = Struct("<BBB6sHQddIq")
@@ -22,6 +26,52 @@ _LITERAL_KEY_PREFIX = 255
 the key's number in `OperationLog.keys`."""
 _KINDS = {kind.value: kind for kind in Kind}
 _OUTCOMES = tuple(WriteOutcome)
+
+
+@dataclass(frozen=True, slots=True)
+class Spilled:
+    """A reference to a block in a `SpillFile`."""
+
+    file: SpillFile
+    offset: int
+    length: int
+
+    def __len__(self) -> int:
+        return self.length
+
+    def __bytes__(self) -> bytes:
+        """Read the block from disk. Raises OSError."""
+        return self.file.read(self.offset, self.length)
+
+
+class SpillFile:
+    """An unnamed temporary file of blocks. It disappears with its last user or with the process. Thread-safe."""
+
+    def __init__(self) -> None:
+        self._descriptor: int | None = None
+        self._end = 0
+        self._lock = Lock()
+
+    def put(self, block: bytes) -> Spilled:
+        """Append a block. Raises OSError if the block can't be written completely."""
+        with self._lock:
+            if self._descriptor is None:
+                with tempfile.TemporaryFile() as file:
+                    self._descriptor = os.dup(file.fileno())
+                weakref.finalize(self, os.close, self._descriptor)
+            offset, written = self._end, 0
+            while written < len(block):
+                written += os.pwrite(self._descriptor, block[written:], offset + written)
+            self._end = offset + written
+        return Spilled(self, offset, written)
+
+    def read(self, offset: int, length: int) -> bytes:
+        assert self._descriptor is not None
+        data = os.pread(self._descriptor, length, offset)
+        if len(data) != length:
+            raise OSError(f"{len(data)} of {length} bytes are left of a temporary file")
+        return data
+
 
 Chunks = list[bytes | bytearray | Spilled]
 

@@ -1,6 +1,6 @@
 """Collects the findings (the outcome of each check) of a scenario, drill or series. Durability, read and downtime
 findings are computed from the saved counts, so that old runs have them too and repeats add up. Only their evidence is
-taken from the saved findings."""
+taken from the saved findings. Also builds the finding on a locustfile's exceptions."""
 
 from __future__ import annotations
 
@@ -13,13 +13,16 @@ from confman_tui.checks.downtime import downtime_finding
 from confman_tui.checks.durability.finding import durability_finding
 from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.checks.reads.finding import reads_finding
-from confman_tui.core.errors import EXIT_NOT_LINEARIZABLE
-from confman_tui.history.finding import Finding, worst_of_each
+from confman_tui.core.errors import EXIT_NO_SUCCESS, EXIT_NOT_LINEARIZABLE
+from confman_tui.history.finding import Evidence, Finding, FindingStatus, worst_of_each
+from confman_tui.load.run_model import RunOutcome
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.statistics.drill_rounds import downtimes
 from confman_tui.results.statistics.repeats import merge_reads_verdicts, merge_verifications
 
 AnyResult = ScenarioResult | DrillEnded | RunSeries
+LOCUSTFILE_CHECK = "locustfile"
+UNVERIFIED_WRITES_NOTE = "only probe and canary writes: the locustfile's own writes are not verified"
 
 
 def findings_of(*results: AnyResult) -> tuple[Finding, ...]:
@@ -65,3 +68,35 @@ def _has_strict_reads(run: ScenarioResult | DrillEnded) -> bool:
     if isinstance(run, DrillEnded):
         return any(reason.code == EXIT_NOT_LINEARIZABLE for reason in run.reasons)
     return run.strict_reads
+
+
+def locustfile_finding(outcome: RunOutcome) -> Finding:
+    """Return the finding on the locustfile: failed if it raised an exception or set an exit code, as in Locust."""
+    count = sum(error.count for error in outcome.task_errors)
+    metrics: dict[str, int | float | str | None] = {"exceptions": count}
+    notes = [
+        line
+        for error in outcome.task_errors
+        for line in (f"{error.count:,} × {error.message}", *(f"at {frame}" for frame in error.frames))
+    ]
+    if count:
+        brief = f"{count:,} exception{'s' * (count != 1)} in the locustfile"
+        summary = f"{brief}: {outcome.task_errors[0].message}"
+    elif outcome.locustfile_exit_code:
+        brief = summary = f"the locustfile set exit code {outcome.locustfile_exit_code}"
+    elif outcome.invalid:
+        return Finding(
+            LOCUSTFILE_CHECK,
+            FindingStatus.WARNING,
+            "a worker did not report to the end; the file's writes are not verified",
+        )
+    else:
+        return Finding(
+            LOCUSTFILE_CHECK,
+            FindingStatus.PASSED,
+            "no exceptions; the file's own writes are not verified",
+            metrics=metrics,
+        )
+    return Finding(
+        LOCUSTFILE_CHECK, FindingStatus.FAILED, summary, EXIT_NO_SUCCESS, brief, metrics, Evidence(tuple(notes))
+    )

@@ -22,11 +22,11 @@ from confman_tui.core.errors import (
 )
 from confman_tui.history.write_verdict import Verification
 from confman_tui.results.capacity import Capacity
+from confman_tui.results.findings import LOCUSTFILE_CHECK as LOCUSTFILE
 from confman_tui.results.findings import findings_of
 from confman_tui.results.formatting import one_line
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, ThresholdState
 from confman_tui.results.statistics.repeats import repetitions_of
-from confman_tui.results.task_errors import LOCUSTFILE_CHECK as LOCUSTFILE
 from confman_tui.results.thresholds.text import threshold_failure_text
 from confman_tui.settings.scenarios import DRILL_NAME
 

@@ -10,9 +10,8 @@ from hypothesis import strategies as st
 
 from confman_tui.checks.recorder import HistoryRecorder
 from confman_tui.history import log as log_module
-from confman_tui.history.log import OperationLog
+from confman_tui.history.log import OperationLog, Spilled, SpillFile
 from confman_tui.history.operation import READ_BACK, Kind, Operation, OperationSink
-from confman_tui.history.spill import Spilled, SpillFile
 from confman_tui.history.write_outcome import WriteOutcome, value_digest
 from tests.support.operations import log_of, put
 

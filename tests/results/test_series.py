@@ -14,7 +14,7 @@ from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.results.files.series_files import save_series, series_document
 from confman_tui.results.model import RunSeries, SeriesKind, SeriesPoint
 from confman_tui.results.results_only import results_only
-from confman_tui.results.statistics.series_shape import knee_of, slope_of
+from confman_tui.results.statistics.curve import knee_of, slope_of
 from confman_tui.results.tables.series_table import (
     insignificant_change_lines,
     series_headline_texts,

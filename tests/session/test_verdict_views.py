@@ -13,7 +13,7 @@ from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.results.files.drill_files import save_drill
 from confman_tui.results.headline import headline
 from confman_tui.results.model import DrillEnded, ScenarioResult, ThresholdResult, ThresholdState, Unit
-from confman_tui.results.store.manifest_fields import manifest_fields_of, verdict_fields_of_result
+from confman_tui.results.store.manifest import manifest_fields_of, verdict_fields_of_result
 from confman_tui.session.events import ScenarioEnded
 from confman_tui.session.exit_reasons import ExitReasons
 from confman_tui.session.saving.run_recorder import INTERRUPTED_EXIT_REASON

@@ -10,8 +10,14 @@ import msgspec
 
 from confman_tui.results.files.summary import save_result
 from confman_tui.results.model import ScenarioResult
-from confman_tui.results.store.manifest import ClusterInfo, Machine, Manifest, ManifestMetrics, MonitoringInfo
-from confman_tui.results.store.manifest_fields import scenario_run_metrics
+from confman_tui.results.store.manifest import (
+    ClusterInfo,
+    Machine,
+    Manifest,
+    ManifestMetrics,
+    MonitoringInfo,
+    scenario_run_metrics,
+)
 from confman_tui.results.store.run_folder import RunFolder, id_for
 from confman_tui.results.thresholds.evaluation import check_value
 from confman_tui.results.thresholds.grammar import parse

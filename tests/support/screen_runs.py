@@ -21,9 +21,9 @@ from confman_tui.results.store.manifest import (
     Manifest,
     ManifestMetrics,
     MonitoringInfo,
+    scenario_run_metrics,
     write_manifest,
 )
-from confman_tui.results.store.manifest_fields import scenario_run_metrics
 from confman_tui.results.store.run_folder import RunFolder, id_for
 from confman_tui.results.timeline.run_timeline import outages_by_elections
 from confman_tui.session.event_log.event_file import EventsWriter

@@ -4,8 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from confman_tui.checks.fault_context import without_scheme
-from confman_tui.checks.run_history import RunHistory
+from confman_tui.checks.run_history import RunHistory, without_scheme
 from confman_tui.history.finding import Bar, Evidence
 from confman_tui.history.operation import Operation
 from confman_tui.history.write_verdict import Breach

@@ -21,8 +21,8 @@ from confman_tui.results.files.output_folder import LeftOutError
 from confman_tui.results.files.scenario_json import result_fields, scenario_document, verdict_document
 from confman_tui.results.formatting import iso, rounded
 from confman_tui.results.model import RunSeries, ScenarioResult, SeriesKind
+from confman_tui.results.statistics.curve import knee_of, slope_of
 from confman_tui.results.statistics.repeats import median_of, repetitions_of, spread_by_metric
-from confman_tui.results.statistics.series_shape import knee_of, slope_of
 from confman_tui.results.tables.series_table import series_headline_texts
 from confman_tui.settings import Settings
 

@@ -27,8 +27,7 @@ from confman_tui.results.formatting import one_line, wrap_for_terminal
 from confman_tui.results.offline.saved_run import check_saved
 from confman_tui.results.store.related_runs import SERIES_KINDS
 from confman_tui.results.store.run_store import RunStore
-from confman_tui.results.tables.evidence import evidence_chart_lines
-from confman_tui.results.tables.findings import STATUS_GLYPHS, finding_line
+from confman_tui.results.tables.findings import STATUS_GLYPHS, evidence_chart_lines, finding_line
 from confman_tui.results.verdict import verdict_from_reasons
 from confman_tui.settings import Settings
 

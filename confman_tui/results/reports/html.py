@@ -25,9 +25,8 @@ from confman_tui.results.latencies import Latencies
 from confman_tui.results.reports.chart_data import TimeChartData
 from confman_tui.results.reports.comparison import ComparisonReport
 from confman_tui.results.reports.drawing import LEFT, WIDTH, SvgChart, draw_graph
-from confman_tui.results.reports.evidence_chart import evidence_chart
 from confman_tui.results.reports.model import RunReport
-from confman_tui.results.reports.time_charts import election_waterfall, time_charts
+from confman_tui.results.reports.time_charts import election_waterfall, evidence_chart, time_charts
 from confman_tui.results.tables.findings import findings_table
 
 _ASSET_FOLDER = "page"

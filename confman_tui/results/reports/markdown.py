@@ -7,8 +7,7 @@ from collections.abc import Sequence
 from confman_tui import __version__
 from confman_tui.results.reports.comparison import ComparisonReport
 from confman_tui.results.reports.model import RunReport
-from confman_tui.results.tables.evidence import evidence_table
-from confman_tui.results.tables.findings import findings_table
+from confman_tui.results.tables.findings import evidence_table, findings_table
 from confman_tui.results.tables.markdown import as_markdown, escaped
 from confman_tui.results.tables.model import Tone
 

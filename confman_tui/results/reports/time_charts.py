@@ -1,12 +1,17 @@
-"""Draws a run's time charts (throughput, latency, failures, cluster lanes) and its election waterfall."""
+"""Draws a run's time charts (throughput, latency, failures, cluster lanes), election waterfall and check evidence."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from dataclasses import replace
 from itertools import accumulate
+from math import floor, log10
+
+from markupsafe import Markup
 
 from confman_tui.cluster.elections import Election
 from confman_tui.cluster.states import STATE_TEXT
+from confman_tui.history.finding import Finding
 from confman_tui.load.run_model import Cause
 from confman_tui.results.files.timeline_rows import TimelineRow
 from confman_tui.results.formatting import node_display_name, one_line
@@ -17,6 +22,7 @@ from confman_tui.results.reports.chart_data import Lane, Span, TimeChartData
 from confman_tui.results.reports.drawing import SvgChart, draw_graph, draw_lanes
 from confman_tui.results.reports.svg import format_elapsed
 from confman_tui.results.tables.election_text import CHARTED_PHASES, phase_end_times, short_cause, term_text
+from confman_tui.results.tables.findings import lane_name
 from confman_tui.results.timeline.run_timeline import IncidentKind, NodeNamer
 
 _TICK_INTERVALS_S = (
@@ -25,6 +31,8 @@ _TICK_INTERVALS_S = (
 )
 MAX_ELECTIONS_DRAWN = 40
 _DOWNTIME_LEGEND = {"no-writes": "write downtime"}
+_MAX_AXIS_TICKS = 5
+_MIN_BAR_WIDTH_FRACTION = 0.004
 
 
 def time_charts(data: TimeChartData) -> list[SvgChart]:
@@ -156,3 +164,23 @@ def _phase_and_downtime_lanes(election: Election, name: NodeNamer) -> tuple[Lane
     term = "" if election.term_after is None else f", term {term_text(election)}"
     names = (one_line(short_cause(election, name), 34), one_line(f"→ {leader}{term}", 34))
     return Lane(names[0], tuple(_election_phase_spans(election))), Lane(names[1], tuple(spans))
+
+
+def evidence_chart(finding: Finding) -> SvgChart | None:
+    evidence, title = finding.evidence, f"Evidence: {one_line(finding.check)}"
+    about = " ".join(one_line(note, 600) for note in evidence.notes)
+    if not evidence.bars:
+        return SvgChart(title, about, (), Markup()) if about else None
+    (first, last), zero = evidence.time_range, evidence.axis_origin
+    length = max(last - first, 0.001)
+    rows = []
+    for bar in evidence.bars:
+        label, end = one_line(bar.label, 28), max(bar.end, bar.start + length * _MIN_BAR_WIDTH_FRACTION)
+        span = Span(bar.start - zero, end - zero, "fault" if bar.violation else "ok", "", label)
+        rows.append(Lane(f"{lane_name(bar)}: {label}", (span,)))
+    axis = Axis(first - zero, first - zero + length * 1.02)
+    digits = max(0, -floor(log10(length / _MAX_AXIS_TICKS)))
+    ticks = [at for at, _ in axis.ticks(_MAX_AXIS_TICKS)]
+    named = [(at, f"{at:.{digits}f} s" if evidence.unit == "s" else evidence.time_text(at + zero)) for at in ticks]
+    axis = replace(axis, fixed_ticks=tuple(named))
+    return draw_lanes(title, about, rows, axis, {"fault": "violation", "ok": "context"}, left=300)

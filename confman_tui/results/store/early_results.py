@@ -19,8 +19,15 @@ from confman_tui.results.files.summary import read_summary
 from confman_tui.results.formatting import iso
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, SeriesKind
 from confman_tui.results.statistics.repeats import repetitions_of
-from confman_tui.results.store.manifest import ClusterInfo, Manifest, MonitoringInfo, write_manifest
-from confman_tui.results.store.manifest_fields import manifest_fields_of, series_run_metrics, with_verdict_of
+from confman_tui.results.store.manifest import (
+    ClusterInfo,
+    Manifest,
+    MonitoringInfo,
+    manifest_fields_of,
+    series_run_metrics,
+    with_verdict_of,
+    write_manifest,
+)
 from confman_tui.results.store.process_info import machine_of, package_versions
 from confman_tui.results.store.run_folder import RUNS_FOLDER, id_for
 from confman_tui.settings.scenarios import DRILL_NAME

@@ -23,8 +23,7 @@ from confman_tui.results.files.summary import read_summary
 from confman_tui.results.formatting import one_line
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.store.early_results import migrate_early_results
-from confman_tui.results.store.manifest import FILE_NAME, Manifest, read_manifest, write_manifest
-from confman_tui.results.store.manifest_fields import with_verdict_of
+from confman_tui.results.store.manifest import FILE_NAME, Manifest, read_manifest, with_verdict_of, write_manifest
 from confman_tui.results.store.related_runs import SERIES_KINDS, RelatedRuns, without_copies
 from confman_tui.results.store.run_folder import RUNS_FOLDER
 from confman_tui.results.verdict import OVERLOAD_CODES, State

@@ -13,7 +13,7 @@ from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.files.series_files import save_series
 from confman_tui.results.files.summary import save_result
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
-from confman_tui.results.store.manifest_fields import manifest_fields_of, series_run_metrics, with_verdict_of
+from confman_tui.results.store.manifest import manifest_fields_of, series_run_metrics, with_verdict_of
 from confman_tui.results.store.run_folder import RunFolder
 from confman_tui.settings import Settings
 

@@ -4,9 +4,8 @@ from __future__ import annotations
 
 import asyncio
 
-from confman_tui.checks.alarms import alarms_finding
 from confman_tui.checks.counters import read_counters
-from confman_tui.checks.end_state import end_state_finding, gray_failures, member_problems
+from confman_tui.checks.end_state import alarms_finding, end_state_finding, gray_failures, member_problems
 from confman_tui.checks.reads.finding import check_reads, read_promise
 from confman_tui.checks.registry import run_checks
 from confman_tui.checks.run_history import RunHistory
@@ -14,8 +13,8 @@ from confman_tui.clients.leader_requests import LeaderRequests
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.results.files.history_file import save_history, truncation_finding
 from confman_tui.results.files.output_folder import ResultsError
+from confman_tui.results.findings import locustfile_finding
 from confman_tui.results.model import ScenarioResult
-from confman_tui.results.task_errors import locustfile_finding
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.events import CheckEnded, Phase
 from confman_tui.session.running.fault_scheduler import wait_for_recovery

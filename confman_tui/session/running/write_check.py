@@ -15,7 +15,7 @@ from confman_tui.clients.stopping import unless_stopped
 from confman_tui.cluster.caught_up import CatchUpTracker, LaggingNode, nodes_to_wait_for
 from confman_tui.cluster.states import ClusterView
 from confman_tui.history.write_verdict import UnreadNode, Verification
-from confman_tui.results.task_errors import UNVERIFIED_WRITES_NOTE
+from confman_tui.results.findings import UNVERIFIED_WRITES_NOTE
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.cluster_access.dataset import ProgressReporter
 from confman_tui.session.events import Phase, VerificationEnded

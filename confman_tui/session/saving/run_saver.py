@@ -17,8 +17,14 @@ from confman_tui.core.event_loop import threadsafe
 from confman_tui.load.run_model import RunPlan
 from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.model import DrillEnded, RunSeries, SeriesKind
-from confman_tui.results.store.manifest import ClusterInfo, Manifest, ManifestMetrics, MonitoringInfo, RunKind
-from confman_tui.results.store.manifest_fields import verdict_fields
+from confman_tui.results.store.manifest import (
+    ClusterInfo,
+    Manifest,
+    ManifestMetrics,
+    MonitoringInfo,
+    RunKind,
+    verdict_fields,
+)
 from confman_tui.results.store.process_info import RunEnvironment, collect_environment
 from confman_tui.results.store.run_folder import RunFolder, id_for
 from confman_tui.results.store.writer import ResultWriter

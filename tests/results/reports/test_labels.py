@@ -13,11 +13,11 @@ from confman_tui.history.log import OperationLog
 from confman_tui.results.model import RunFault
 from confman_tui.results.reports.building import build_report
 from confman_tui.results.reports.conditions import cluster_text
-from confman_tui.results.reports.evidence_chart import evidence_chart
 from confman_tui.results.reports.html import render_html
 from confman_tui.results.reports.model import RunData
 from confman_tui.results.reports.sources import load_run_data
 from confman_tui.results.reports.svg import colour
+from confman_tui.results.reports.time_charts import evidence_chart
 from tests.support.report_runs import keep
 from tests.support.result_samples import NODES
 

@@ -13,8 +13,7 @@ from confman_tui.results.offline.commands import export_history, run_check
 from confman_tui.results.reports.commands import run_report
 from confman_tui.results.statistics.repeats import merge_repeats
 from confman_tui.results.store.commands import run_runs
-from confman_tui.results.store.manifest import ManifestMetrics
-from confman_tui.results.store.manifest_fields import scenario_run_metrics
+from confman_tui.results.store.manifest import ManifestMetrics, scenario_run_metrics
 from confman_tui.results.store.run_store import RunStore
 from confman_tui.results.thresholds.evaluation import check_value
 from confman_tui.results.thresholds.grammar import parse as threshold

@@ -32,7 +32,7 @@ from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load.metrics.generator_use import GAUGES, GeneratorUse, MeanAndMax
 from confman_tui.load.run_model import RunOutcome
 from confman_tui.results.capacity import Capacity, Trial, TrialOutcome
-from confman_tui.results.comparison.document import comparisons_document
+from confman_tui.results.comparison.commands import comparisons_document
 from confman_tui.results.comparison.model import ComparisonVerdict, MetricComparison, RunComparison
 from confman_tui.results.files.drill_files import save_drill
 from confman_tui.results.files.formats import to_json
@@ -40,12 +40,12 @@ from confman_tui.results.files.health_json import health_document
 from confman_tui.results.files.history_file import truncation_finding
 from confman_tui.results.files.series_files import save_series, series_document
 from confman_tui.results.files.summary import json_document, save_result
+from confman_tui.results.findings import locustfile_finding
 from confman_tui.results.model import DrillEnded, ScenarioResult, SeriesKind
 from confman_tui.results.offline.commands import run_check
 from confman_tui.results.store.listing import list_runs, run_details_json
 from confman_tui.results.store.manifest import Manifest
 from confman_tui.results.store.run_store import RunStore, StoredRun
-from confman_tui.results.task_errors import locustfile_finding
 from confman_tui.results.verdict import verdict_from_reasons
 from confman_tui.session import events
 from confman_tui.session.cluster_access.connection import ClusterConnection
