@@ -14,6 +14,7 @@ from confman_tui.results.comparison.metrics import (
     READ_LATENCIES,
     WRITE_LATENCIES,
     Sample,
+    compare_metrics,
     repetition_samples,
     round_sample,
     run_sample,
@@ -25,7 +26,6 @@ from confman_tui.results.comparison.model import (
     RunComparison,
     Side,
 )
-from confman_tui.results.comparison.significance import compare_metrics
 from confman_tui.results.files.output_folder import LeftOutError
 from confman_tui.results.formatting import one_line
 from confman_tui.results.model import DrillRound, ScenarioResult

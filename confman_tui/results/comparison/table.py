@@ -16,8 +16,7 @@ from confman_tui.results.comparison.text import (
     summary,
 )
 from confman_tui.results.formatting import wrap_for_terminal
-from confman_tui.results.tables.markdown import as_markdown
-from confman_tui.results.tables.model import Table, Tone
+from confman_tui.results.tables.model import Table, Tone, as_markdown
 
 _HEADING = ("metric", "old", "new", "change", "95 % interval", "verdict")
 _TONES: dict[ComparisonVerdict, Tone] = {ComparisonVerdict.BETTER: "good", ComparisonVerdict.WORSE: "bad"}

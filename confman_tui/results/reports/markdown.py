@@ -8,8 +8,7 @@ from confman_tui import __version__
 from confman_tui.results.reports.comparison import ComparisonReport
 from confman_tui.results.reports.model import RunReport
 from confman_tui.results.tables.findings import evidence_table, findings_table
-from confman_tui.results.tables.markdown import as_markdown, escaped
-from confman_tui.results.tables.model import Tone
+from confman_tui.results.tables.model import Tone, as_markdown, escaped
 
 MAX_BYTES = 64 * 1024 - 512
 _ROW_LIMITS = (60, 20, 8, 3)

@@ -16,9 +16,9 @@ from confman_tui.results.comparison.metrics import (
     READ_LATENCIES,
     THROUGHPUT,
     WRITE_LATENCIES,
+    compare_metrics,
 )
 from confman_tui.results.comparison.model import ComparisonVerdict
-from confman_tui.results.comparison.significance import compare_metrics
 
 PAIRS = 200
 RUNS = 5

@@ -2,9 +2,8 @@
 
 import pytest
 
-from confman_tui.results.comparison.metrics import CLIENT_STALL
+from confman_tui.results.comparison.metrics import CLIENT_STALL, compare_metrics
 from confman_tui.results.comparison.model import ComparisonVerdict
-from confman_tui.results.comparison.significance import compare_metrics
 
 
 @pytest.mark.parametrize(

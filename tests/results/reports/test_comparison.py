@@ -7,9 +7,8 @@ import pytest
 
 from confman_tui.core.errors import UsageError
 from confman_tui.results.comparison.compare import compare_runs
-from confman_tui.results.comparison.metrics import METRICS
+from confman_tui.results.comparison.metrics import METRICS, compare_metrics
 from confman_tui.results.comparison.model import ComparisonVerdict
-from confman_tui.results.comparison.significance import compare_metrics
 from confman_tui.results.graphs.of_comparison import comparison_graphs
 from confman_tui.results.reports.commands import run_report
 from confman_tui.results.reports.writing import STEP_SUMMARY_VARIABLE
