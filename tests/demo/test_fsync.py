@@ -161,7 +161,7 @@ async def test_a_follower_syncs_before_it_answers_and_before_it_votes(tmp_path, 
 async def test_a_node_that_could_not_take_the_leaders_snapshot_is_not_ready(tmp_path, monkeypatch, order):
     import httpx
 
-    from confman_tui.demo.server.api import application
+    from confman_tui.demo.server.api import Api
     from tests.support.demo_client import ADMIN
 
     async with raft_node(tmp_path, monkeypatch, fsync=False, peers=("node-2", "node-3")) as node:
@@ -169,7 +169,7 @@ async def test_a_node_that_could_not_take_the_leaders_snapshot_is_not_ready(tmp_
         leader = node._links.peers["node-2"]
         head = {"type": "append_entries", "term": 5, "commit_index": 1}
         names = {name: f"http://{name}" for name in ("node-1", "node-2", "node-3")}
-        transport = httpx.ASGITransport(application(node, node._store, names))
+        transport = httpx.ASGITransport(Api(node, node._store, names))
         path = "/api/v1/namespaces/n/config/k"
         async with httpx.AsyncClient(transport=transport, base_url="http://node-1", headers=ADMIN) as client:
             node._on_message(leader, head)

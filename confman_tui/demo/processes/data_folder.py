@@ -157,17 +157,7 @@ def _check_or_create_cluster_info(path: Path, nodes: Sequence[Path], system: str
 
 
 def _write_cluster_info(path: Path, content: _ClusterInfo, *, fsync: bool = False) -> None:
-    fresh = path.with_suffix(".new")
-    fd = disk.create(fresh)
-    try:
-        disk.write_all(fd, msgspec.json.encode(content))
-        if fsync:
-            disk.sync_file(fd)
-    finally:
-        os.close(fd)
-    fresh.replace(path)
-    if fsync:
-        disk.sync_folder(path.parent)
+    disk.write_atomically(path, msgspec.json.encode(content), fsync=fsync)
 
 
 def _upgrade_format(path: Path, nodes: Sequence[Path]) -> None:

@@ -153,8 +153,7 @@ class EtcdCluster(ProcessCluster):
     deafen = lose = mute
 
     def _links_for_fault(self, node: str) -> EtcdLinks:
-        if len(self._ports) == 1:
-            raise FaultRefusedError(f"{node} is the only node: there is nothing to isolate it from.")
+        self._require_peers(node)
         self._running_process(node)
         assert self._links is not None
         return self._links

@@ -1,11 +1,13 @@
-"""Runs a demo cluster's nodes as local processes, and injects faults into them with signals."""
+"""Runs a demo cluster's nodes as local processes, injects faults with signals, and explains a node's exit."""
 
 from __future__ import annotations
 
 import atexit
 import contextlib
 import http.client
+import json
 import os
+import re
 import signal
 import subprocess
 import threading
@@ -13,7 +15,6 @@ import time
 from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from types import TracebackType
 from typing import Literal, Self
 from urllib.parse import urlsplit
 
@@ -21,16 +22,21 @@ from confman_tui.clients.addresses import MAX_NODES
 from confman_tui.cluster.fault_command import FaultCommand
 from confman_tui.core.child_process.start import ChildProcess
 from confman_tui.core.errors import ClusterError, UsageError
-from confman_tui.demo.node_contract import EXIT_DAMAGED, EXIT_PORT_TAKEN
+from confman_tui.demo.node_contract import EXIT_DAMAGED, EXIT_DISK, EXIT_PORT_TAKEN
 from confman_tui.demo.processes import ports as ports_of
 from confman_tui.demo.processes.data_folder import DataFolder
-from confman_tui.demo.processes.exit_text import LOG_FILE, exit_reason, recovery_advice, short_exit_reason
 from confman_tui.demo.storage import disk
 from confman_tui.demo.storage.disk import DamagedError
 from confman_tui.faults.control import EndedNode, FaultRefusedError
 from confman_tui.faults.shutdown import track_shutdown
 from confman_tui.systems import CONFMAN
 from confman_tui.systems.interface import StatusError, System
+
+LOG_FILE = "node.log"
+_LOG_LINE_PREFIX = re.compile(r"^[\d-]+ [\d:,.]+ [A-Z]+ (\| )?[\w./]+: ")
+_TRACEBACK_PREFIXES = ("\t", "goroutine ", "go.", "github.com/", "created by ", "panic: ", "main.", "runtime.")
+"""Each non-empty line of the traceback after etcd's last message starts with one of these."""
+_LOG_TAIL_BYTES = 64 * 1024
 
 
 @dataclass
@@ -242,9 +248,7 @@ class ProcessCluster:
         self.start()
         return self
 
-    def __exit__(
-        self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
-    ) -> None:
+    def __exit__(self, *_: object) -> None:
         self.stop()
 
     # -- faults (NodeControl)
@@ -310,8 +314,52 @@ class ProcessCluster:
             raise FaultRefusedError(f"{node} is not a node of the demo cluster (its nodes: {known}).")
         return found
 
+    def _require_peers(self, node: str) -> None:
+        if len(self._ports) == 1:
+            raise FaultRefusedError(f"{node} is the only node: there is nothing to isolate it from.")
+
     def _running_process(self, node: str) -> ChildProcess:
         found = self._find(node)
         if found.process is None or found.pid is None:
             raise FaultRefusedError(f"{node} has no running process; restart it first.")
         return found.process
+
+
+def exit_reason(folder: Path, code: int) -> str:
+    """Describe a node's exit: the signal that killed it, or its last log line with its exit code."""
+    if code < 0:
+        return f"killed by {signal.Signals(-code).name}"
+    try:
+        with os.fdopen(disk.open_regular_file(folder / LOG_FILE, os.O_RDONLY), "rb") as file:
+            file.seek(max(0, os.fstat(file.fileno()).st_size - _LOG_TAIL_BYTES))
+            lines = file.read().decode(errors="replace").strip().splitlines()
+    except (OSError, DamagedError):
+        lines = []
+    while lines and (not lines[-1] or lines[-1].startswith(_TRACEBACK_PREFIXES)):
+        lines.pop()
+    return f"{_log_message(lines[-1]) if lines else 'it left no message'} (exit code {code})"
+
+
+def _log_message(line: str) -> str:
+    with contextlib.suppress(ValueError, KeyError, TypeError):
+        logged = json.loads(line)
+        return ": ".join(str(logged[name]) for name in ("msg", "error") if name in logged)
+    return _LOG_LINE_PREFIX.sub("", line)
+
+
+def short_exit_reason(code: int) -> str:
+    if code < 0:
+        return f"killed by {signal.Signals(-code).name}"
+    return {EXIT_DAMAGED: "data damaged", EXIT_DISK: "disk failed"}.get(code, f"ended, code {code}")
+
+
+def recovery_advice(folder: Path, code: int) -> str:
+    back = "(r in the TUI, or the next start)"
+    if code == EXIT_DAMAGED:
+        return (
+            f"to continue without what it stored, remove the folder {folder} while the other nodes run, and bring the "
+            f"node back {back}: it catches up from them"
+        )
+    if code == EXIT_DISK:
+        return f"check the disk, then bring the node back {back}"
+    return f"bring it back {back}; its log is {folder / LOG_FILE}"

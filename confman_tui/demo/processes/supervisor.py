@@ -82,8 +82,8 @@ class DemoCluster(ProcessCluster):
         self._send_command(node, Heal())
 
     def _send_command(self, node: str, command: NodeCommand) -> None:
-        if len(self._ports) == 1 and not isinstance(command, Heal):
-            raise FaultRefusedError(f"{node} is the only node: there is nothing to isolate it from.")
+        if not isinstance(command, Heal):
+            self._require_peers(node)
         with self._lock:
             process, found = self._running_process(node), self._find(node)
             if found.paused:

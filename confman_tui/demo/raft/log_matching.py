@@ -1,4 +1,4 @@
-"""Raft's log matching rules, applied to messages before PySyncObj gets them.
+"""Raft's rules on log matching and terms, applied to messages before PySyncObj gets them.
 
 PySyncObj 0.3.17 always truncates its log after `prevLogIdx`, even if it already has the same entries. Its leader
 resends entries whenever a response arrives while more are in transit, so under load entries often come twice. A
@@ -83,3 +83,18 @@ def _with_entries_after(
 def next_index_response(index: int) -> Message:
     """Return a follower's response that its log matches before ``index``, which is the next entry it needs."""
     return {"type": "next_node_idx", "next_node_idx": index, "reset": False, "success": True}
+
+
+def newer_term_response(term: int) -> Message:
+    """Return the response that makes a leader of an older term step down (Raft, section 5.1).
+
+    PySyncObj 0.3.17 ignores such a leader's messages without responding. A node whose term rose alone, because its
+    request for votes was lost, would then never follow again: it ignores the leader, and the others, who hear that
+    leader, refuse its pre-votes.
+    """
+    return {"type": "newer_term", "term": term}
+
+
+def step_down_message(term: int) -> Message:
+    """Return a vote request with an empty log, which makes PySyncObj adopt ``term`` and step down, but not vote."""
+    return {"type": "request_vote", "term": term, "last_log_term": -1, "last_log_index": 0}

@@ -20,7 +20,7 @@ from pysyncobj import SyncObj, SyncObjConf
 from pysyncobj.node import Node
 
 from confman_tui.demo.node_contract import EXIT_DISK, Impair
-from confman_tui.demo.raft import log_matching, pysyncobj_hacks, terms
+from confman_tui.demo.raft import log_matching, pysyncobj_hacks
 from confman_tui.demo.raft.heap_trimmer import HeapTrimmer
 from confman_tui.demo.raft.heartbeats import ROUND_FIELD, HeartbeatRounds
 from confman_tui.demo.raft.links import Links
@@ -229,9 +229,9 @@ class RaftNode:
             self._pre_vote.on_leader_message(clock())
         match message["type"]:
             case "append_entries" if not current:
-                self._links.send(node, terms.newer_term_response(self._core.raftCurrentTerm))
+                self._links.send(node, log_matching.newer_term_response(self._core.raftCurrentTerm))
             case "newer_term" if message["term"] > self._core.raftCurrentTerm:
-                self._links.deliver(node, terms.step_down_message(message["term"]))
+                self._links.deliver(node, log_matching.step_down_message(message["term"]))
             case "read_index":
                 self._reads.on_read_index_request(node, message)
             case "read_index_answer":

@@ -7,7 +7,7 @@ from typing import Any
 from urllib.parse import parse_qs
 
 from starlette.routing import Route, Router
-from starlette.types import ASGIApp, Message, Receive, Scope, Send
+from starlette.types import Message, Receive, Scope, Send
 
 from confman_tui.demo.raft.node import RaftNode
 from confman_tui.demo.raft.values import WriteResult
@@ -243,7 +243,3 @@ def _namespace_not_found(path: str) -> AsgiResponse:
 def _entry_not_found(ns: str, key: str) -> AsgiResponse:
     detail = f"No configuration entry found with key '{key}' in namespace '{ns}'"
     return responses.problem_details(404, "Configuration not found", detail)
-
-
-def application(raft: RaftNode, store: Store, addresses: Mapping[str, str]) -> ASGIApp:
-    return Api(raft, store, addresses)

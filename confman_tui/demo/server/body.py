@@ -40,17 +40,15 @@ class InvalidBodyError(Exception):
 
 def read(body: bytes, schema: BodySchema) -> dict[str, str | None]:
     """Return the body's fields by name, with None for an absent field. Raises InvalidBodyError."""
-    if not body.strip():
-        raise InvalidBodyError({"": ["A non-empty request body is required."], **_NO_REQUEST_ERROR})
     try:
-        data = json.loads(body)
+        data = json.loads(body) if body.strip() else None
     except (ValueError, RecursionError) as error:
         path, text = _syntax_error_path_and_text(body, error)
         raise InvalidBodyError({path: [text], **_NO_REQUEST_ERROR}) from None
     if data is None:
         raise InvalidBodyError({"": ["A non-empty request body is required."], **_NO_REQUEST_ERROR})
     if not isinstance(data, dict):
-        raise InvalidBodyError({"$": [_conversion_error_text(body, schema.type_name, "$", data)], **_NO_REQUEST_ERROR})
+        raise InvalidBodyError({"$": [_conversion_error_text(body, schema.type_name, "$")], **_NO_REQUEST_ERROR})
     return _validated_fields(body, {str(name).lower(): value for name, value in data.items()}, schema)
 
 
@@ -59,9 +57,7 @@ def _validated_fields(body: bytes, parsed_json: dict[str, Any], schema: BodySche
         value = parsed_json.get(field.name)
         if value is not None and not isinstance(value, str):
             path = f"$.{field.name}"
-            raise InvalidBodyError(
-                {path: [_conversion_error_text(body, "System.String", path, value)], **_NO_REQUEST_ERROR}
-            )
+            raise InvalidBodyError({path: [_conversion_error_text(body, "System.String", path)], **_NO_REQUEST_ERROR})
     for field in schema.fields:
         if field.required and field.name not in parsed_json:
             text = f"JSON deserialization for type '{schema.type_name}' was missing required properties including: "
@@ -79,7 +75,7 @@ def _position_text(body: bytes, offset: int) -> str:
     return f"LineNumber: {line} | BytePositionInLine: {offset - start}."
 
 
-def _conversion_error_text(body: bytes, type_name: str, path: str, value: Any) -> str:
+def _conversion_error_text(body: bytes, type_name: str, path: str) -> str:
     """Return ASP.NET's error for a value of the wrong type, positioned after a scalar or after an opening bracket."""
     offset = len(body) - len(body.lstrip())
     if path != "$":

@@ -26,18 +26,15 @@ _encode = json.JSONEncoder(ensure_ascii=False, separators=(",", ":")).encode
 class AsgiResponse:
     """A complete response, as an ASGI application. Without Content-Length the body is chunked, as by Confman."""
 
-    __slots__ = ("_body", "_headers", "status")
+    __slots__ = ("_body", "headers", "status")
 
     def __init__(self, status: int, headers: list[tuple[bytes, bytes]], body: bytes = b"") -> None:
         self.status = status
-        self._headers = headers
+        self.headers = headers
         self._body = body
 
-    def add_header(self, name: bytes, value: bytes) -> None:
-        self._headers.append((name, value))
-
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
-        await send({"type": "http.response.start", "status": self.status, "headers": self._headers})
+        await send({"type": "http.response.start", "status": self.status, "headers": self.headers})
         await send({"type": "http.response.body", "body": self._body})
 
 
@@ -134,7 +131,7 @@ def read_barrier_failed() -> AsgiResponse:
     response = problem_details(
         503, "Read barrier failed", "This node can't serve consistent reads now. Please try again later."
     )
-    response.add_header(b"retry-after", b"2")
+    response.headers.append((b"retry-after", b"2"))
     return response
 
 

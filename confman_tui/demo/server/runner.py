@@ -37,7 +37,7 @@ from confman_tui.demo.node_contract import (
 )
 from confman_tui.demo.raft.node import RaftNode
 from confman_tui.demo.raft.values import RaftSettings
-from confman_tui.demo.server.api import application
+from confman_tui.demo.server.api import Api
 from confman_tui.demo.storage.disk import DamagedError
 from confman_tui.demo.storage.store import Store
 
@@ -123,7 +123,7 @@ async def _serve(options: NodeOptions, listening_socket: socket.socket) -> int:
         return EXIT_DISK
     await raft.open()
     config = Config(
-        application(raft, store, options.nodes),
+        Api(raft, store, options.nodes),
         http="httptools",
         workers=1,  # otherwise a variable meant for other servers (WEB_CONCURRENCY) counts
         ws="none",

@@ -57,6 +57,30 @@ def write_all(fd: int, data: bytes | bytearray) -> None:
         view = view[os.write(fd, view) :]
 
 
+def write_file(path: Path, data: bytes, *, fsync: bool) -> None:
+    """Create a file with this content, like `create`. Raises OSError."""
+    fd = create(path)
+    try:
+        write_all(fd, data)
+        if fsync:
+            sync_file(fd)
+    finally:
+        os.close(fd)
+
+
+def rename(source: Path, target: Path, *, fsync: bool) -> None:
+    source.replace(target)
+    if fsync:
+        sync_folder(target.parent)
+
+
+def write_atomically(path: Path, data: bytes, *, fsync: bool) -> None:
+    """Create or replace a file so that a kill leaves either its old or its new content. Raises OSError."""
+    fresh = path.with_suffix(".new")
+    write_file(fresh, data, fsync=fsync)
+    rename(fresh, path, fsync=fsync)
+
+
 def sync_file(fd: int) -> None:
     """Flush the file's data to disk (fdatasync). Raises OSError."""
     getattr(os, "fdatasync", os.fsync)(fd)

@@ -7,7 +7,7 @@ import os
 import pickle
 import struct
 import zlib
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
@@ -47,17 +47,9 @@ def rewrite(node_folder: Path, new_path: Callable[[Path], Path]) -> None:
     term = max([old.term, *(entry[2] for entry in entries)])
     new = meta.Meta(term, old.vote if term == old.term else None, max(1, min(old.commit, last)))
     meta.save(new_path(node_folder / META_FILE), new, fsync=True)
-    _write_journal(new_path(node_folder / JOURNAL_FILE), entries)
-
-
-def _write_journal(path: Path, entries: Sequence[RaftEntry]) -> None:
     records = b"".join(map(journal_file.encode_record, entries))
-    fd = disk.create(path)
-    try:
-        disk.write_all(fd, journal_file.encode_file_header(len(records)) + records)
-        disk.sync_file(fd)
-    finally:
-        os.close(fd)
+    header = journal_file.encode_file_header(len(records))
+    disk.write_file(new_path(node_folder / JOURNAL_FILE), header + records, fsync=True)
 
 
 def _write_snapshot(old_path: Path, new_path: Path) -> None:

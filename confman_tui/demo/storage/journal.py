@@ -49,35 +49,19 @@ class NodeJournal(Journal):  # type: ignore[misc]  # the library has no types
         self._meta = meta.load(self._meta_path)
         self._meta_saved = True
         if not self._path.exists() and not self._path.is_symlink():
-            self._create_file()
+            disk.write_atomically(self._path, journal_file.encode_file_header(), fsync=fsync)
         self._fd = disk.open_regular_file(self._path, os.O_RDWR | os.O_APPEND)
         contents = journal_file.read(disk.read_regular_file(self._path), self._path)
         self._entries = contents.entries
         self._record_end_offsets = contents.end_offsets
-        self._largest_command_bytes = max((len(command) for command, _, _ in self._entries), default=0)
+        self.largest_command_bytes = max((len(command) for command, _, _ in self._entries), default=0)
         if contents.torn_tail:
             log.warning("%s: cut off %s", self._path.absolute(), contents.torn_tail)
             os.ftruncate(self._fd, self.file_size_bytes)
         self._end_mark = EndMark(self._path, self._fd)
-        self._unsynced = fsync
+        self.needs_fsync = fsync
         self.sync()
         self._end_mark.set(self.file_size_bytes)
-
-    def _create_file(self) -> None:
-        fresh = self._path.with_suffix(".new")
-        fd = disk.create(fresh)
-        try:
-            disk.write_all(fd, journal_file.encode_file_header())
-            if self._fsync:
-                disk.sync_file(fd)
-        finally:
-            os.close(fd)
-        self._replace_with(fresh)
-
-    def _replace_with(self, new_file: Path) -> None:
-        new_file.replace(self._path)
-        if self._fsync:
-            disk.sync_folder(self._path.parent)
 
     # -- entries
 
@@ -85,39 +69,31 @@ class NodeJournal(Journal):  # type: ignore[misc]  # the library has no types
         entry = (command, idx, term)
         data = encode_record(entry)
         disk.write_all(self._fd, data)
-        end = (self._record_end_offsets[-1] if self._record_end_offsets else HEAD_BYTES) + len(data)
+        end = self.file_size_bytes + len(data)
         self._record_end_offsets.append(end)
         if self._fsync:
-            self._unsynced = True
+            self.needs_fsync = True
         else:
             self._end_mark.set(end)
-        if len(command) > self._largest_command_bytes:
+        if len(command) > self.largest_command_bytes:
             self._set_largest_command_bytes(len(command))
         self._entries.append(entry)
 
     def sync(self) -> None:
         """Flush all entries to disk if ``fsync`` is on. Call this before sending a message about an entry."""
-        if self._unsynced:
+        if self.needs_fsync:
             began = perf_counter()
             disk.sync_file(self._fd)
             self.on_synced(perf_counter() - began)
-            self._unsynced = False
+            self.needs_fsync = False
             self._end_mark.set(self.file_size_bytes)
-
-    @property
-    def needs_fsync(self) -> bool:
-        return self._unsynced
 
     @property
     def file_size_bytes(self) -> int:
         return self._record_end_offsets[-1] if self._record_end_offsets else HEAD_BYTES
 
-    @property
-    def largest_command_bytes(self) -> int:
-        return self._largest_command_bytes
-
     def _set_largest_command_bytes(self, size: int) -> None:
-        self._largest_command_bytes = size
+        self.largest_command_bytes = size
         self.on_largest_command(size)
 
     def clear(self) -> None:
@@ -145,7 +121,7 @@ class NodeJournal(Journal):  # type: ignore[misc]  # the library has no types
         if self._fsync:
             disk.sync_file(self._fd)
         os.ftruncate(self._fd, end)
-        self._unsynced = self._fsync
+        self.needs_fsync = self._fsync
 
     def deleteEntriesTo(self, entryTo: int) -> None:
         """Drop the entries before this position: a snapshot contains their effects."""
@@ -167,10 +143,10 @@ class NodeJournal(Journal):  # type: ignore[misc]  # the library has no types
         if self._fsync:
             disk.sync_file(fd)
         mark.set(ends[-1] if ends else HEAD_BYTES)
-        self._replace_with(fresh)
+        disk.rename(fresh, self._path, fsync=self._fsync)
         self._close_file()
         before = self.file_size_bytes
-        self._fd, self._end_mark, self._unsynced = fd, mark, False
+        self._fd, self._end_mark, self.needs_fsync = fd, mark, False
         self._entries, self._record_end_offsets = remaining, ends
         self._set_largest_command_bytes(max((len(command) for command, _, _ in remaining), default=0))
         self.on_compacted(before - self.file_size_bytes)

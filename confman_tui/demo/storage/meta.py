@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 import zlib
 from pathlib import Path
 from typing import Annotated
@@ -52,15 +51,5 @@ def load(path: Path) -> Meta:
 
 def save(path: Path, meta: Meta, *, fsync: bool) -> None:
     """Replace the file atomically. Raises OSError."""
-    fresh = path.with_suffix(".new")
-    fd = disk.create(fresh)
-    try:
-        stored = _MetaWithChecksum(term=meta.term, vote=meta.vote, commit=meta.commit, check=_checksum(meta))
-        disk.write_all(fd, _encode(stored))
-        if fsync:
-            disk.sync_file(fd)
-    finally:
-        os.close(fd)
-    fresh.replace(path)
-    if fsync:
-        disk.sync_folder(path.parent)
+    stored = _MetaWithChecksum(term=meta.term, vote=meta.vote, commit=meta.commit, check=_checksum(meta))
+    disk.write_atomically(path, _encode(stored), fsync=fsync)

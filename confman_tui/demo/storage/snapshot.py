@@ -131,17 +131,12 @@ class Snapshots:
             if error is not None:
                 raise error
             writing.file.close()
-            self._replace_snapshot_file(self._new_file)
+            disk.rename(self._new_file, self._file, fsync=self._fsync)
         except OSError as failure:
             self._on_write_error(failure)
         else:
             self._writing = None
             self._state = SERIALIZER_STATE.SUCCESS
-
-    def _replace_snapshot_file(self, new_file: Path) -> None:
-        new_file.replace(self._file)
-        if self._fsync:
-            disk.sync_folder(self._file.parent)
 
     def _on_write_error(self, error: OSError) -> None:
         log.error("no snapshot could be written: %s", error)
@@ -229,7 +224,7 @@ class Snapshots:
         # A snapshot that is being written here is older, and must not replace this one.
         self._abort_writing()
         self._state = SERIALIZER_STATE.NOT_SERIALIZING
-        self._replace_snapshot_file(self._incoming_file)
+        disk.rename(self._incoming_file, self._file, fsync=self._fsync)
         self._loaded, self.rejection_reason = loaded, ""
         return True
 
