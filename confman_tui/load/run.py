@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from dataclasses import replace
 from math import inf
 from typing import Any
@@ -20,6 +20,7 @@ from confman_tui.load import context, users
 from confman_tui.load.gil_tuning import tuned_gil_and_gc
 from confman_tui.load.locust_support.locust_csv import CsvFiles
 from confman_tui.load.metrics.recorder import Recorder
+from confman_tui.load.metrics.second_counts import SecondCounts
 from confman_tui.load.metrics.totals import RunTotals
 from confman_tui.load.run_model import EngineHealth, RunOutcome, RunPlan, SecondSample
 from confman_tui.load.targets import TargetBoard
@@ -98,26 +99,16 @@ class Run:
     def execute(self) -> RunOutcome:
         """Run to the end. Re-raises an error from a greenlet of the run, from ``on_sample`` or from the observer."""
         plan = self._plan
-        environment: Any = Environment(
-            user_classes=[user_class(plan.write_share)],
-            host="http://confman.invalid",
-            events=Events(),  # type: ignore[no-untyped-call]
-            stop_timeout=longest_request_s(plan) + STOP_GRACE_S,
-        )
+        environment = new_environment([user_class(plan.write_share)], longest_request_s(plan))
         context.attach_context(environment, self._context)
         environment.events.user_error.add_listener(self._on_user_error)
         runner = self._runner = environment.create_local_runner()
-        files = (
-            CsvFiles(environment, plan.csv_prefix, full_history=plan.full_history)
-            if plan.csv_prefix is not None
-            else None
-        )
+        files = CsvFiles(environment, plan.csv_prefix, full_history=plan.full_history)
         helpers: list[gevent.Greenlet] = []
         with tuned_gil_and_gc():
             try:
-                if files is not None:
-                    helpers.append(self._spawn(files.write_each_second))
-                    gevent.sleep(0)
+                helpers.append(self._spawn(files.write_each_second))
+                gevent.sleep(0)
                 started = now()
                 recorder = self._recorder = Recorder(started)
                 self._totals = RunTotals(started, plan.warmup_s)
@@ -132,8 +123,6 @@ class Run:
                 runner.spawning_greenlet.link_exception(self._on_greenlet_error)
                 self._stop_requested.wait(None if seconds is None else started + seconds - now())
                 outcome = self._finish(environment, sampling)
-                if files is None:
-                    return outcome
                 gevent.killall(helpers)
                 return replace(outcome, files=files.finish(), file_error=files.error)
             finally:
@@ -141,24 +130,15 @@ class Run:
                 runner.quit()
                 if self._context.schedule is not None:
                     self._context.schedule.close()
-                if files is not None:
-                    files.discard()
+                files.discard()
                 self._runner = None
 
     def _finish(self, environment: Any, sampling_greenlets: list[Any]) -> RunOutcome:
         """Wait for the requests in flight, stop the users, take the last sample, and return the totals."""
-        runner, recorder, totals = self._runner, self._recorder, self._totals
+        recorder, totals = self._recorder, self._totals
         assert recorder is not None
         assert totals is not None
-        self._context.stopping = True
-        drained = self._wait_for_requests()
-        gevent.killall(sampling_greenlets)
-        cpu, ended = time.thread_time(), now()
-        # only sleeping users and requests over their limit are left: cut them off
-        environment.stop_timeout = 0.0
-        runner.quit()
-        if not drained:
-            cpu, ended = time.thread_time(), now()
+        cpu, ended = self._drain_and_stop(environment, sampling_greenlets, self._runner.quit)
         if self._fatal_error is not None:
             raise self._fatal_error
         if recorder.pending_requests or ended - recorder.second_start >= SHORTEST_SAMPLE_S:
@@ -170,6 +150,19 @@ class Run:
         if counted != expected:
             raise EngineDefect(f"Locust counted {counted} requests and the recorder {expected}.")
         return outcome
+
+    def _drain_and_stop(
+        self, environment: Any, sampling_greenlets: list[Any], stop_users: Callable[[], None]
+    ) -> tuple[float, float]:
+        """Wait for the requests in flight and stop the users. Return the thread's CPU time and the time at the end."""
+        self._context.stopping = True
+        drained = self._wait_for_requests()
+        gevent.killall(sampling_greenlets)
+        at_drain = time.thread_time(), now()
+        # only sleeping users and requests over their limit are left: cut them off
+        environment.stop_timeout = 0.0
+        stop_users()
+        return at_drain if drained else (time.thread_time(), now())
 
     def _wait_for_requests(self) -> bool:
         """Wait for the requests in flight; return False on a timeout. This precedes Locust's ``stop``, which inspects
@@ -193,17 +186,19 @@ class Run:
                 gevent.sleep(_LAST_SECOND_EXTENSION_S)
             self._take_sample(now(), time.thread_time())
 
-    def _take_sample(self, at: float, thread_cpu_s: float) -> None:
-        recorder, totals = self._recorder, self._totals
-        assert recorder is not None
-        assert totals is not None
-        seconds = at - recorder.second_start
+    def _close_second(self, at: float, thread_cpu_s: float) -> SecondCounts:
+        assert self._recorder is not None
+        seconds = at - self._recorder.second_start
         share = (thread_cpu_s - self._last_thread_cpu_s) / seconds if seconds > 0 else 0.0
         self._last_thread_cpu_s = thread_cpu_s
         lag, self._lag_s = self._lag_s, 0.0
+        return self._recorder.close_second(at, self._context, users=self._user_count, engine_cpu=share, hub_lag_s=lag)
+
+    def _take_sample(self, at: float, thread_cpu_s: float) -> None:
+        totals = self._totals
+        assert totals is not None
         was_warm = totals.warmup_over
-        second = recorder.close_second(at, self._context, users=self._user_count, engine_cpu=share, hub_lag_s=lag)
-        sample = totals.add(second)
+        sample = totals.add(self._close_second(at, thread_cpu_s))
         self._stall_threshold_s = totals.stall_threshold_s
         if totals.warmup_over and not was_warm:
             # no request can end between the cut and this line: neither yields to the hub
@@ -245,6 +240,16 @@ class Run:
             self._fatal_error = error
         self._context.stopping = True
         self._stop_requested.set()
+
+
+def new_environment(user_classes: Iterable[type[users.ConfmanUser]], request_limit_s: float = LONGEST_REQUEST_S) -> Any:
+    """Return a Locust environment with events of its own, whose runner waits for requests in flight when it stops."""
+    return Environment(
+        user_classes=list(user_classes),
+        host="http://confman.invalid",
+        events=Events(),  # type: ignore[no-untyped-call]
+        stop_timeout=request_limit_s + STOP_GRACE_S,
+    )
 
 
 def spawn_rate(user_count: int) -> int:

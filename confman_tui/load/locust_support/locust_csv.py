@@ -21,18 +21,20 @@ SUFFIXES = ("_stats.csv", "_stats_history.csv", "_failures.csv", "_exceptions.cs
 class CsvFiles:
     """The CSV files of one run. None of its methods raises `OSError`; `error` says what went wrong."""
 
-    def __init__(self, environment: Any, prefix: Path, *, full_history: bool = False) -> None:
-        """With ``full_history``, ``_stats_history.csv`` has recent percentiles per request kind, not run totals."""
-        self._prefix = prefix
-        self._temporary_prefix = prefix.parent / f".{prefix.name}.{os.getpid()}.part"
+    def __init__(self, environment: Any, prefix: Path | None, *, full_history: bool = False) -> None:
+        """Without a ``prefix``, nothing is written. With ``full_history``, ``_stats_history.csv`` has recent
+        percentiles per request kind, not run totals."""
+        self._final_by_temporary: dict[Path, Path] = {}
         self._writer: Any = None
         self.error = ""
         """Why the files could not be written; empty without an error."""
+        if prefix is None:
+            return
+        self._name, temporary = prefix.name, f"{prefix.parent}/.{prefix.name}.{os.getpid()}.part"
+        self._final_by_temporary = {Path(temporary + suffix): Path(f"{prefix}{suffix}") for suffix in SUFFIXES}
         _remove_stale_temporary_files(prefix)
         try:
-            self._writer = StatsCSVFileWriter(
-                environment, PERCENTILES_TO_REPORT, str(self._temporary_prefix), full_history=full_history
-            )
+            self._writer = StatsCSVFileWriter(environment, PERCENTILES_TO_REPORT, temporary, full_history=full_history)
         except OSError as error:
             self._record_error(error)
 
@@ -64,15 +66,14 @@ class CsvFiles:
                 writer.stats_history_csv_writer.writerow(writer.stats_history_csv_columns)
             locust_hacks.write_history_rows(writer, time.time())
             writer.close_files()
-            final = tuple(self._prefix.parent / (self._prefix.name + suffix) for suffix in SUFFIXES)
-            for suffix, path in zip(SUFFIXES, final, strict=True):
-                os.replace(f"{self._temporary_prefix}{suffix}", path)  # noqa: PTH105 (the temporary name is a prefix)
+            for temporary, final in self._final_by_temporary.items():
+                temporary.replace(final)
         except OSError as error:
             self._record_error(error)
             self.discard()
             return ()
         self._writer = None
-        return final
+        return tuple(self._final_by_temporary.values())
 
     def discard(self) -> None:
         writer, self._writer = self._writer, None
@@ -85,14 +86,14 @@ class CsvFiles:
             ):
                 with contextlib.suppress(OSError):
                     handle.close()
-        for suffix in SUFFIXES:
+        for temporary in self._final_by_temporary:
             with contextlib.suppress(OSError):
-                Path(f"{self._temporary_prefix}{suffix}").unlink()
+                temporary.unlink()
 
     def _record_error(self, error: OSError) -> None:
         if not self.error:
             reason = error.strerror or type(error).__name__
-            self.error = f"Locust's CSV files {self._prefix.name}_*.csv were not written: {reason}."
+            self.error = f"Locust's CSV files {self._name}_*.csv were not written: {reason}."
 
 
 def _remove_stale_temporary_files(prefix: Path) -> None:

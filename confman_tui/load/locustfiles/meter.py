@@ -13,9 +13,9 @@ from gevent import getcurrent
 from locust.exception import CatchResponseError, StopTest, StopUser
 from locust.stats import RequestStats
 
-from confman_tui.clients.node_names import short_names
 from confman_tui.core.clock import now
 from confman_tui.load.locustfiles.loader import is_library_file
+from confman_tui.load.locustfiles.protocol import hide_api_key
 from confman_tui.load.metrics.recorder import Recorder
 from confman_tui.load.metrics.second_counts import MAX_TEXT_LENGTH, OperationCounts, SecondCounts
 from confman_tui.load.metrics.stalls import StallMeter
@@ -63,12 +63,9 @@ class Meter:
         self._counts_by_label: dict[str, OperationCounts] = {}
         self._last_error: BaseException | None = None
 
-    def set_nodes(self, nodes: tuple[str, ...]) -> None:
-        self.nodes = dict(short_names(nodes))
-
     def sanitize(self, text: object, max_length: int = 200) -> str:
         """Return text from the locustfile as one printable line of limited length, with the API key hidden."""
-        return sanitize_text(str(text).replace(self._api_key, "(hidden)") if self._api_key else str(text), max_length)
+        return sanitize_text(hide_api_key(str(text), self._api_key), max_length)
 
     def track_in_flight(self, request: Callable[..., Any], user_number: int) -> Callable[..., Any]:
         """Wrap an HTTP client's ``request`` to notice hanging requests: Locust has no event for a request's start."""

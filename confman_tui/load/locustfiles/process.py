@@ -71,7 +71,7 @@ class WorkerProcess:
         if loaded is None:
             raise UsageError(f"{path} ended its worker while loading: {self.describe_exit()}")
         if loaded.error:
-            raise UsageError(sanitize_text(self._redact_api_key(loaded.error), 600))
+            raise UsageError(sanitize_text(protocol.hide_api_key(loaded.error, self._plan.api_key), 600))
         return loaded.digest
 
     def describe_exit(self) -> str:
@@ -82,10 +82,7 @@ class WorkerProcess:
     @property
     def output(self) -> str:
         """What the locustfile printed and logged, with the API key hidden."""
-        return self._redact_api_key(self._output.decode(errors="replace"))
-
-    def _redact_api_key(self, text: str) -> str:
-        return text.replace(self._plan.api_key, "(hidden)") if self._plan.api_key else text
+        return protocol.hide_api_key(self._output.decode(errors="replace"), self._plan.api_key)
 
     def _read_output(self) -> None:
         gevent.os.make_nonblocking(self._pipe)

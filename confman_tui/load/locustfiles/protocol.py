@@ -43,7 +43,8 @@ class SecondReport(Struct, tag=True):
 class TaskErrorsReport(Struct, tag=True):
     """All exceptions that the locustfile's code has raised in one worker."""
 
-    errors: list[TaskError]
+    errors: list[tuple[str, TaskError]]
+    """Each error with the name of its exception type."""
 
 
 class LocustfileFinished(Struct, tag=True):
@@ -79,3 +80,7 @@ def incoming(connection: Any) -> Generator[Any, None, None]:
                 yield _decode(data)
     except OSError:
         return
+
+
+def hide_api_key(text: str, api_key: str) -> str:
+    return text.replace(api_key, "(hidden)") if api_key else text

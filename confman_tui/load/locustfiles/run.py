@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 from collections.abc import Callable
 from dataclasses import replace
+from itertools import chain
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
@@ -44,7 +45,7 @@ class LocustfileRun:
         self._on_notice = on_notice
         self._workers: list[WorkerProcess] = []
         self._latest_reports: dict[str, SecondReport] = {}
-        self._errors: dict[str, list[TaskError]] = {}
+        self._errors: dict[str, list[tuple[str, TaskError]]] = {}
         self._exit_codes: dict[str, int] = {}
         self._problems: list[str] = []
         self._fatal_error: BaseException | None = None
@@ -113,13 +114,13 @@ class LocustfileRun:
     def execute(self) -> RunOutcome:
         """Run the users to the end. Re-raises an error from a greenlet of the run, or from ``on_sample``."""
         plan, workers, prefix = self._plan, self._workers, self._plan.csv_prefix
-        files = CsvFiles(self._environment, prefix, full_history=plan.full_history) if prefix is not None else None
-        greenlets = [gevent.spawn(files.write_each_second)] if files is not None else []
+        files = CsvFiles(self._environment, prefix, full_history=plan.full_history)
+        greenlets = [gevent.spawn(files.write_each_second)]
         try:
             outcome = self._run_to_end(greenlets)
             gevent.killall(greenlets)
             self.close()
-            if files is None:
+            if prefix is None:
                 return outcome
             self._environment.runner.exceptions = {
                 place: {"count": one.count, "msg": one.message, "traceback": "\n".join(one.frames), "nodes": ["local"]}
@@ -133,8 +134,7 @@ class LocustfileRun:
         finally:
             gevent.killall(greenlets)
             self.close()
-            if files is not None:
-                files.discard()
+            files.discard()
 
     def _run_to_end(self, greenlets: list[Any]) -> RunOutcome:
         plan = self._plan
@@ -204,15 +204,15 @@ class LocustfileRun:
             case TaskErrorsReport(errors):
                 known = {error.frames for error in self._merged_errors()}
                 self._errors[worker] = errors
-                for error in (error for error in errors if error.frames not in known):
+                for error in (error for _, error in errors if error.frames not in known):
                     self._on_notice(f"{self._plan.scenario} raised {' at '.join((error.message, *error.frames[:1]))}")
             case LocustfileFinished(code):
                 self._exit_codes[worker] = code
 
     def _merged_errors(self) -> tuple[TaskError, ...]:
         merged: dict[object, TaskError] = {}
-        for error in (error for errors in self._errors.values() for error in errors):
-            key = error.message.partition(":")[0], error.frames
+        for type_name, error in chain.from_iterable(self._errors.values()):
+            key = type_name, error.frames
             merged[key] = replace(error, count=error.count + (merged[key].count if key in merged else 0))
         return tuple(sorted(merged.values(), key=lambda error: -error.count))
 

@@ -20,6 +20,7 @@ import gevent
 from gevent.event import Event
 from locust.runners import STATE_SPAWNING, STATE_STOPPED, LocalRunner
 
+from confman_tui.clients.node_names import short_names
 from confman_tui.clients.tls import DEFAULT_TLS_OPTIONS, make_context
 from confman_tui.core.child_process.inside import EXIT_ORPHANED, end_with_program
 from confman_tui.core.clock import now
@@ -62,7 +63,7 @@ class LocustfileRunner(LocalRunner):
     def set_targets(self, targets: Targets) -> None:
         """Point each user at its current node, unless the locustfile has changed the address of the user's client."""
         self._targets = targets
-        self._meter.set_nodes(targets.nodes)
+        self._meter.nodes = short_names(targets.nodes)
         for number, user in self._meter.users.values():
             node, client = self._route(targets, number) or user.host, getattr(user, "client", None)
             if isinstance(client, locust.clients.HttpSession | locust.contrib.fasthttp.FastHttpSession):
@@ -194,8 +195,8 @@ class LocustfileWorker:
         send(self._connection, SecondReport(self._second_number, last, second, stats))
 
     def _send_errors(self) -> None:
-        errors = list(self._meter.errors.values())
-        if (count := sum(error.count for error in errors)) > self._errors_sent:
+        errors = [(key[0], error) for key, error in self._meter.errors.items()]
+        if (count := sum(error.count for _, error in errors)) > self._errors_sent:
             self._errors_sent = count
             send(self._connection, TaskErrorsReport(errors))
 

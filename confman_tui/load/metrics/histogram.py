@@ -27,18 +27,18 @@ class LatencyCounts:
     hold up the users for tens of milliseconds at each second's end. The histogram is built on demand.
     """
 
-    __slots__ = ("_counts", "_max_us", "_total")
+    __slots__ = ("_counts", "_max_us", "total")
 
     def __init__(self) -> None:
         self._counts: Counter[int] = Counter()
         """Counts by the lowest value of each bucket."""
-        self._total = 0
+        self.total = 0
         self._max_us = 0
 
     def add(self, more: Mapping[int, int]) -> None:
         if not more:
             return
-        self._total += sum(more.values())
+        self.total += sum(more.values())
         self._max_us = max(self._max_us, max(more))
         # _bucket_width_log2, inlined: this loop holds up the users at each second's end
         counts, bits = self._counts, _EXACT_BELOW_US.bit_length() - 1
@@ -52,19 +52,15 @@ class LatencyCounts:
                 counts[bucket] = count_of(bucket, 0) + count
 
     @property
-    def total(self) -> int:
-        return self._total
-
-    @property
     def greatest(self) -> int | None:
         """The exact maximum latency in µs; None if nothing was counted."""
-        return self._max_us if self._total else None
+        return self._max_us if self.total else None
 
     @classmethod
     def merged(cls, *parts: LatencyCounts) -> LatencyCounts:
         whole = cls()
         for part in parts:
-            whole._total += part._total
+            whole.total += part.total
             whole._max_us = max(whole._max_us, part._max_us)
             whole._counts.update(part._counts)
         return whole

@@ -4,22 +4,26 @@ from __future__ import annotations
 
 import contextlib
 import logging
-from collections.abc import Callable
+import ssl
+from collections.abc import Callable, Iterable
 from dataclasses import replace
 from typing import Any
+from urllib.parse import urlsplit
 
 import gevent
+from gevent import socket
 from gevent.event import Event
+from gevent.ssl import SSLContext
 from locust import __version__ as _locust_version
 from locust.exception import RPCError
 from locust.runners import WorkerRunner
 
+from confman_tui.clients.tls import TlsOptions, make_context, needs_tls, tls_failure
 from confman_tui.core.clock import now
 from confman_tui.core.errors import ClusterError, ConfmanTuiError, UsageError
 from confman_tui.load.locust_support import locust_hacks
 from confman_tui.load.open_files import raise_open_file_limit
 from confman_tui.load.targets import Targets
-from confman_tui.load.workers.certificate_check import first_certificate_error
 from confman_tui.load.workers.clock_offset import ClockOffset
 from confman_tui.load.workers.plan import NoMasterError, WorkerConfig
 from confman_tui.load.workers.protocol import messages
@@ -51,6 +55,9 @@ _INITIAL_CLOCK_SYNC_EVERY_S = 0.05
 _INITIAL_CLOCK_SYNCS = 8
 
 log = logging.getLogger(__name__)
+
+_HANDSHAKE_TIMEOUT_S = 2.0
+"""A node that takes longer to show its certificate is not checked."""
 
 
 class LocustWorker(WorkerRunner):
@@ -254,3 +261,31 @@ class LocustWorker(WorkerRunner):
         """Make the worker's main loop exit for this reason."""
         self.exit_reason = self.exit_reason or reason
         self.exit_requested.set()
+
+
+def first_certificate_error(nodes: Iterable[str], options: TlsOptions) -> str:
+    """Return the first node with an untrusted certificate and the reason, or an empty string. Skips unreachable and
+    plain-HTTP nodes. Call it in a greenlet. Raises UsageError for an unusable CA file."""
+    nodes = [node for node in nodes if needs_tls((node,))]
+    if not nodes or options.insecure:
+        return ""
+    context = make_context(options, SSLContext)
+    checks = [gevent.spawn(_certificate_error, node, context) for node in nodes]
+    gevent.joinall(checks)
+    return next(
+        (f"no connection to {node}: {each.value}" for node, each in zip(nodes, checks, strict=True) if each.value), ""
+    )
+
+
+def _certificate_error(node: str, context: Any) -> str:
+    at = urlsplit(node)
+    try:
+        with (
+            socket.create_connection((at.hostname, at.port or 443), timeout=_HANDSHAKE_TIMEOUT_S) as plain,
+            context.wrap_socket(plain, server_hostname=at.hostname),
+        ):
+            return ""
+    except ssl.SSLCertVerificationError as error:
+        return tls_failure(error)
+    except OSError:
+        return ""

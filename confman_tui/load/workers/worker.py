@@ -12,14 +12,12 @@ from typing import Any
 import gevent
 from gevent.event import Event
 from locust import runners
-from locust.env import Environment
-from locust.event import Events
 from locust.exception import RPCError
 from locust.stats import RequestStats
 
 from confman_tui.core.clock import now
 from confman_tui.core.signals import schedule_forced_exit, unignored_exit_signals
-from confman_tui.load.run import LONGEST_REQUEST_S, STOP_GRACE_S, USER_CLASSES
+from confman_tui.load.run import LONGEST_REQUEST_S, STOP_GRACE_S, USER_CLASSES, new_environment
 from confman_tui.load.workers.locust_worker import LocustWorker
 from confman_tui.load.workers.plan import NoMasterError, WorkerConfig, WorkerInterruptedError
 from confman_tui.settings.values import format_host_port
@@ -32,12 +30,7 @@ _EXIT_TIMEOUT_S = LONGEST_REQUEST_S + STOP_GRACE_S + 1.0
 def _make_locust_environment() -> Any:
     runners.WORKER_REPORT_INTERVAL = STATS_REPORT_EVERY_S
     runners.WORKER_LOG_REPORT_INTERVAL = -1
-    environment: Any = Environment(
-        user_classes=list(USER_CLASSES),
-        host="http://confman.invalid",
-        events=Events(),  # type: ignore[no-untyped-call]
-        stop_timeout=LONGEST_REQUEST_S + STOP_GRACE_S,
-    )
+    environment = new_environment(USER_CLASSES)
     environment.stats = RequestStats(use_response_times_cache=False)
     # otherwise Locust would read them from its own settings files
     environment.parsed_options = argparse.Namespace(web_base_path="")

@@ -84,8 +84,7 @@ class WorkerRun(Run):
         self.requests_in_locust_stats = 0
         """The number of requests in the Locust statistics sent to the master, without the warm-up."""
         environment: Any = worker.environment
-        chosen = user_class(plan.write_share)
-        environment.user_classes = [chosen]
+        environment.user_classes = [user_class(plan.write_share)]
         environment.events.user_error.add_listener(self._on_user_error)
         context.attach_context(environment, self._context)
         self.in_progress = False
@@ -116,9 +115,6 @@ class WorkerRun(Run):
         """Begin the run at ``started_at``, a time on the master's clock."""
         self._offset_s = self._worker.offset.seconds
         self._greenlets.append(gevent.spawn(self._run_and_clean_up, started_at - self._offset_s))
-
-    def set_rate(self, rate: float) -> None:
-        self._context.set_rate(rate)
 
     def abort(self) -> None:
         self._context.stopping = True
@@ -167,14 +163,7 @@ class WorkerRun(Run):
         self._greenlets += sampling + reporting
         left = None if plan.duration_s is None else started + plan.warmup_s + plan.duration_s - now()
         self._stop_requested.wait(left)
-        self._context.stopping = True
-        drained = self._wait_for_requests()
-        gevent.killall(sampling)
-        cpu, ended = time.thread_time(), now()
-        self._worker.environment.stop_timeout = 0.0
-        self._worker.stop()
-        if not drained:
-            cpu, ended = time.thread_time(), now()
+        cpu, ended = self._drain_and_stop(environment, sampling, self._worker.stop)
         gevent.killall(reporting)
         if self._fatal_error is not None:
             error = self._fatal_error
@@ -192,12 +181,10 @@ class WorkerRun(Run):
         recorder = self._recorder
         assert recorder is not None
         seconds = max(at - recorder.second_start, 1e-9)
-        share = (thread_cpu_s - self._last_thread_cpu_s) / seconds
         process_cpu = time.process_time()
         process_share = (process_cpu - self._last_process_cpu_s) / seconds
-        self._last_thread_cpu_s, self._last_process_cpu_s = thread_cpu_s, process_cpu
-        lag, self._lag_s = self._lag_s, 0.0
-        second = recorder.close_second(at, self._context, users=self._user_count, engine_cpu=share, hub_lag_s=lag)
+        self._last_process_cpu_s = process_cpu
+        second = self._close_second(at, thread_cpu_s)
         second.worker_cpu = {self._share.name: process_share}
         wait = run_queue_wait_s(threading.get_native_id())
         if wait is not None and self._last_cpu_wait_s is not None:

@@ -9,7 +9,7 @@ import pytest
 from confman_tui.clients.tls import TlsOptions
 from confman_tui.core.errors import EXIT_NO_CLUSTER, UsageError
 from confman_tui.load.engine import Engine
-from confman_tui.load.workers.certificate_check import first_certificate_error
+from confman_tui.load.workers.locust_worker import first_certificate_error
 from confman_tui.load.workers.plan import WorkerError, WorkerPlan
 from confman_tui.settings.worker_token import TOKEN_VARIABLE
 from tests.support.hubs import on_a_hub

@@ -24,7 +24,7 @@ _MAX_TRACEBACK_LENGTH = 10_000
 
 
 class Intake:
-    """The master's `MessageHandler`: admits workers, and filters their messages before Locust sees them."""
+    """Admits workers to the master, and filters their messages before Locust sees them."""
 
     def __init__(self, master: MasterInterface) -> None:
         self._master = master
@@ -36,6 +36,7 @@ class Intake:
     # -- refused connections and invalid messages
 
     def on_refused(self) -> None:
+        """Count a connection that was rejected, usually because it lacks the workers' token."""
         self.refused_connections += 1
         if self.refused_connections == 1:
             self._master.report_problem(
@@ -70,6 +71,7 @@ class Intake:
     # -- messages
 
     def on_message(self, client_id: str, msg: Any) -> bool:
+        """Handle a message; return False to leave it to Locust."""
         if msg.type == MessageKind.HELLO:
             self._on_hello(client_id, msg.data)
             return True

@@ -5,37 +5,23 @@ from __future__ import annotations
 import logging
 import socket
 from collections.abc import Callable, Iterable
-from typing import Any, Protocol
+from typing import Any
 
-from locust.exception import RPCError
 from locust.runners import MasterRunner
 
 from confman_tui.load.locust_support import locust_hacks
+from confman_tui.load.workers.master_side.intake import Intake
 from confman_tui.load.workers.plan import WorkerError
-from confman_tui.load.workers.protocol.sockets import MasterSocket
+from confman_tui.load.workers.protocol.sockets import ListenError, MasterSocket
 
 log = logging.getLogger(__name__)
 
 
-class MessageHandler(Protocol):
-    """Sees the master's incoming messages before Locust does."""
-
-    def on_message(self, client_id: str, msg: Any) -> bool:
-        """Handle a message; return False to leave it to Locust."""
-
-    def has_joined(self, client_id: str) -> bool: ...
-
-    def on_invalid(self, client_id: str | None, why: str) -> None: ...
-
-    def on_refused(self) -> None:
-        """Handle a connection that was rejected, usually because it lacks the workers' token."""
-
-
 class _MasterRunner(MasterRunner):
-    def __init__(self, environment: Any, host: str, port: int, token: str, handler: MessageHandler) -> None:
-        self._handler = handler
+    def __init__(self, environment: Any, host: str, port: int, token: str, intake: Intake) -> None:
+        self._intake = intake
         self._make_socket: Callable[[str, int], MasterSocket] = lambda at, port: MasterSocket(
-            at, port, token, handler.on_refused, handler.on_invalid, handler.has_joined
+            at, port, token, intake.on_refused, intake.on_invalid, intake.has_joined
         )
         with locust_hacks.replaced_sockets(server=self._make_socket):
             super().__init__(environment, host, port)
@@ -46,25 +32,23 @@ class _MasterRunner(MasterRunner):
 
     def handle_message(self, client_id: str, msg: Any) -> None:
         try:
-            if not self._handler.on_message(client_id, msg):
+            if not self._intake.on_message(client_id, msg):
                 super().handle_message(client_id, msg)
         except Exception as error:
             log.exception("a message of kind %r from %r was left out", msg.type, client_id)
-            self._handler.on_invalid(client_id, f"'{msg.type}' can't be taken: {type(error).__name__}")
+            self._intake.on_invalid(client_id, f"'{msg.type}' can't be taken: {type(error).__name__}")
 
 
-def start_master_runner(environment: Any, host: str, port: int, token: str, handler: MessageHandler) -> Any:
+def start_master_runner(environment: Any, host: str, port: int, token: str, intake: Intake) -> Any:
     """Return a `MasterRunner` that listens for workers with the token. Raises WorkerError if it can't listen."""
     try:
         if host != "*":
             socket.getaddrinfo(host, port, proto=socket.IPPROTO_TCP)
-        return _MasterRunner(environment, host, port, token, handler)
+        return _MasterRunner(environment, host, port, token, intake)
     except OSError as error:
         reason = error.strerror or str(error)
-    except (RPCError, SystemExit) as error:
-        # Locust ends the whole program when the port is taken, unless the error has a certain text
-        taken = isinstance(error, SystemExit) or "in use" in str(error)
-        reason = "the port is taken" if taken else str(error).removeprefix("Socket bind failure: ")
+    except ListenError as error:
+        reason = "the port is taken" if error.port_taken else str(error)
     raise WorkerError(f"can't listen for workers on {host}:{port}: {reason}")
 
 

@@ -11,15 +11,13 @@ from collections.abc import Callable
 from typing import Any
 
 import gevent
-from locust.env import Environment
-from locust.event import Events
 from locust.exception import RPCError
 from locust.rpc.protocol import Message
 from locust.runners import STATE_INIT, STATE_MISSING
 
 from confman_tui.core.clock import now
 from confman_tui.load.locust_support import locust_hacks
-from confman_tui.load.run import LONGEST_REQUEST_S, STOP_GRACE_S, USER_CLASSES
+from confman_tui.load.run import USER_CLASSES, new_environment
 from confman_tui.load.workers.master_side import locust_master
 from confman_tui.load.workers.master_side.intake import Intake
 from confman_tui.load.workers.master_side.launcher import Launcher, LocalWorker
@@ -53,12 +51,7 @@ class Master:
         self._closed = False
         self.run_number = 0
         """The number of the latest run; each message about a run carries it."""
-        self.environment: Any = Environment(
-            user_classes=list(USER_CLASSES),
-            host="http://confman.invalid",
-            events=Events(),  # type: ignore[no-untyped-call]
-            stop_timeout=LONGEST_REQUEST_S + STOP_GRACE_S,
-        )
+        self.environment = new_environment(USER_CLASSES)
         host, port = plan.bind
         token = plan.token or worker_token.generate_token()
         self.intake = Intake(self)
@@ -126,10 +119,13 @@ class Master:
     def reset_cancel(self) -> None:
         self._cancelled = False
 
-    def _kill_unjoined_workers(self, started: list[LocalWorker]) -> None:
+    def _unjoined_local_workers(self) -> list[LocalWorker]:
         joined = {worker.local.pid for worker in self.workers.values() if worker.local is not None}
-        for local in started:
-            if local.pid not in joined and local.pid in self._launcher.workers_by_pid:
+        return [local for local in self._launcher.workers_by_pid.values() if local.pid not in joined]
+
+    def _kill_unjoined_workers(self, started: list[LocalWorker]) -> None:
+        for local in self._unjoined_local_workers():
+            if local in started:
                 self._launcher.reap(local)
 
     def _raise_if_start_failed(self, started: list[LocalWorker]) -> None:
@@ -162,10 +158,8 @@ class Master:
         self.run = None
         for worker in self.workers.values():
             worker.in_run = False
-        joined = {worker.local.pid for worker in self.workers.values() if worker.local is not None}
-        for local in list(self._launcher.workers_by_pid.values()):
-            if local.pid not in joined:
-                self._launcher.reap(local)  # it was given up while its process still runs
+        for local in self._unjoined_local_workers():
+            self._launcher.reap(local)  # it was given up while its process still runs
 
     def send(self, worker: WorkerRecord, message: FromMaster) -> None:
         self.send_locust_message(worker.id, MessageKind.MESSAGE, messages.encode(message))
@@ -207,15 +201,8 @@ class Master:
 
     def local_worker_by_ticket(self, ticket: str) -> LocalWorker | None:
         """Return the local worker that was started with the secret ``ticket`` and has not joined yet, or None."""
-        joined = {worker.local.pid for worker in self.workers.values() if worker.local is not None}
-        return next(
-            (
-                local
-                for local in self._launcher.workers_by_pid.values()
-                if local.pid not in joined and hmac.compare_digest(local.ticket.encode(), ticket.encode())
-            ),
-            None,
-        )
+        unjoined = self._unjoined_local_workers()
+        return next((local for local in unjoined if hmac.compare_digest(local.ticket.encode(), ticket.encode())), None)
 
     @property
     def remote_worker_count(self) -> int:

@@ -164,26 +164,22 @@ class DistributedRun:
         """Run to the end. Raises WorkerError without workers; re-raises worker, greenlet and callback errors."""
         plan, master = self._plan, self._master
         environment, runner = master.environment, master.runner
-        chosen = user_class(plan.write_share)
-        environment.user_classes = [chosen]
+        environment.user_classes = [user_class(plan.write_share)]
         environment.stop_timeout = longest_request_s(plan) + STOP_GRACE_S
         if not master.has_all_workers:
             master.wait_for_workers(lambda waiting: None)
         self._workers = master.begin_run(self)
         runner.stats.clear_all()
         runner.exceptions = {}
-        files = (
-            CsvFiles(environment, plan.csv_prefix, full_history=plan.full_history)
-            if plan.csv_prefix is not None
-            else None
-        )
+        files = CsvFiles(environment, plan.csv_prefix, full_history=plan.full_history)
         greenlets: list[Any] = []
         with tuned_gil_and_gc():
             try:
-                if files is not None:
-                    greenlets.append(self._spawn(files.write_each_second))
-                    gevent.sleep(0)
-                return self._run_to_end(environment, runner, files, greenlets)
+                greenlets.append(self._spawn(files.write_each_second))
+                gevent.sleep(0)
+                outcome = self._run_to_end(environment, runner, greenlets)
+                gevent.killall(greenlets)
+                return replace(outcome, files=files.finish(), file_error=files.error)
             finally:
                 gevent.killall(greenlets)
                 for worker in self._workers:
@@ -191,8 +187,7 @@ class DistributedRun:
                         master.send(worker, self._end_message)
                 self._stop_users(runner)
                 master.end_run()
-                if files is not None:
-                    files.discard()
+                files.discard()
 
     def _stop_users(self, runner: Any) -> None:
         """Stop the users, and drop workers that take too long: Locust would wait a minute for them."""
@@ -243,7 +238,7 @@ class DistributedRun:
     def _rate_share(self, rate: float, users: int) -> float:
         return rate * users / max(self._plan.users, 1)
 
-    def _run_to_end(self, environment: Any, runner: Any, files: CsvFiles | None, greenlets: list[Any]) -> RunOutcome:
+    def _run_to_end(self, environment: Any, runner: Any, greenlets: list[Any]) -> RunOutcome:
         plan, master = self._plan, self._master
         self._prepare_workers()
         started = now()
@@ -261,9 +256,8 @@ class DistributedRun:
             self._stop_requested.wait(left)
         self._stopping = True
         # with a duration the workers end by themselves, all at the same moment
-        early = self._stop_requested.is_set()
-        for worker in self._workers:
-            if early:
+        if self._stop_requested.is_set():
+            for worker in self._workers:
                 master.send(worker, self._end_message)
         drain_s = longest_request_s(plan) + STOP_GRACE_S + FINAL_REPORT_TIMEOUT_S
         wait_until(
@@ -282,12 +276,7 @@ class DistributedRun:
         if not self._problems:
             self._check_totals(emitter.totals, environment)
         outcome = emitter.totals.outcome(ended, stopped_early=self._stopped_early)
-        outcome = replace(outcome, invalid=self._invalid_reason())
-        if files is None:
-            return outcome
-        gevent.killall(greenlets)
-        written = files.finish()
-        return replace(outcome, files=written, file_error=files.error)
+        return replace(outcome, invalid=self._invalid_reason())
 
     def _check_totals(self, totals: RunTotals, environment: Any) -> None:
         """Check that everything the workers sent has arrived. Raises EngineDefect if the totals miss something."""

@@ -21,6 +21,7 @@ encryption; one of 50 KB takes 55 µs more. A worker sends some sixty messages a
 from __future__ import annotations
 
 import contextlib
+import errno
 import hmac
 import socket
 import struct
@@ -65,6 +66,14 @@ def master_keys(token: str) -> tuple[bytes, bytes]:
     return zmq.curve_public(secret), secret
 
 
+class ListenError(RPCError):
+    """The master can't listen. Its text differs from Locust's for a taken port, on which Locust ends the program."""
+
+    def __init__(self, error: OSError) -> None:
+        super().__init__(error.strerror or str(error))
+        self.port_taken = error.errno == errno.EADDRINUSE
+
+
 class MasterSocket:
     """The master's encrypted socket, in place of ``locust.rpc.zmqrpc.Server``. Used on one hub's thread."""
 
@@ -77,9 +86,9 @@ class MasterSocket:
         on_invalid_message: Callable[[str | None, str], None],
         has_joined: Callable[[str], bool],
     ) -> None:
-        """Listen on ``host`` (``*``: all interfaces) and ``port`` (0: a free port). Raises RPCError. ``on_refused`` is
-        called when libzmq drops a connection, usually in the handshake. ``on_invalid_message`` gets a connection's ID
-        (None if invalid) and the reason why its message was dropped."""
+        """Listen on ``host`` (``*``: all interfaces) and ``port`` (0: a free port). Raises ListenError. ``on_refused``
+        is called when libzmq drops a connection, usually in the handshake. ``on_invalid_message`` gets a connection's
+        ID (None if invalid) and the reason why its message was dropped."""
         self.secret = master_keys(token)[1]
         self._on_refused = on_refused
         self._on_invalid = on_invalid_message
@@ -94,7 +103,7 @@ class MasterSocket:
                 each.close()  # fails early if there is no writable temporary folder
             listeners = listen(host, port)
         except OSError as error:
-            raise RPCError(f"Socket bind failure: {error.strerror or error}") from None
+            raise ListenError(error) from None
         self.port: int = listeners[0].getsockname()[1]
         self.context: Any = zmq.green.Context()
         self._listeners = [green.socket(fileno=each.detach()) for each in listeners]
