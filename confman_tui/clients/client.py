@@ -13,9 +13,7 @@ import httpx
 
 from confman_tui.clients import bounds
 from confman_tui.clients.errors import (
-    Entry,
     KeyReadOnlyError,
-    Namespace,
     NoLeaderError,
     OversizedError,
     RejectedError,
@@ -41,8 +39,10 @@ from confman_tui.systems.interface import (
     BATCH_ENTRIES,
     Access,
     Account,
+    Entry,
     Listing,
     Meaning,
+    Namespace,
     Request,
     Status,
     StatusError,
@@ -180,8 +180,7 @@ class ClusterClient:
             return response
         if response.outcome.meaning is Meaning.FORBIDDEN and self.system.facts.has_namespaces:
             raise KeyReadOnlyError(
-                f"{response.status} from {self._short_names.get(response.node, response.node)}: this key "
-                "may not create or delete "
+                f"{response.status} from {self._short_name(response.node)}: this key may not create or delete "
                 "namespaces, which requires an admin key"
             )
         raise self._error_of(response)
@@ -280,13 +279,13 @@ class ClusterClient:
                     return status
         except StatusError as error:
             if error.foreign and response.status in PROXY_ERROR_STATUSES:
-                raise UnreachableError(f"{self._short_names.get(node, node)} {error}", PollKind.RESET) from None
+                raise UnreachableError(f"{self._short_name(node)} {error}", PollKind.RESET) from None
             raise (UnknownSystemError if error.foreign else RejectedError)(str(error)) from None
         except (httpx.HTTPError, TimeoutError) as error:
             kind, detail = classify(error)
             if kind is PollKind.NOT_CONFMAN:
                 raise UnknownSystemError(detail) from None
-            raise UnreachableError(f"{self._short_names.get(node, node)} can't be reached: {detail}", kind) from None
+            raise UnreachableError(f"{self._short_name(node)} can't be reached: {detail}", kind) from None
 
     async def members(self, node: str) -> MemberList | None:
         """Return the cluster's members according to one node; None if the system does not list them."""
@@ -331,7 +330,7 @@ class ClusterClient:
         """Raise NoLeaderError unless the node leads and is ready: before that, its log may be partly applied."""
         status = await self.status(node)
         if not (status.leads and status.ready):
-            raise NoLeaderError(f"{self._short_names.get(node, node)} is not the leader")
+            raise NoLeaderError(f"{self._short_name(node)} is not the leader")
 
     # One write whose outcome is what matters
 
@@ -467,15 +466,18 @@ class ClusterClient:
                     break
         return made
 
+    def _short_name(self, node: str) -> str:
+        return self._short_names.get(node, node)
+
     def _error_of(self, response: NodeResponse) -> ClusterError:
-        return error_of(response, self._short_names.get(response.node, response.node), self.system)
+        return error_of(response, self._short_name(response.node), self.system)
 
     def _transport_error(self, node: str, error: httpx.HTTPError | TimeoutError) -> ClusterError:
         kind, detail = classify(error)
         if kind is PollKind.NOT_CONFMAN:
             title = self.system.facts.title
             return UnknownSystemError(f"{node} answers with something that is not {title}'s: {detail}")
-        return UnreachableError(f"{self._short_names.get(node, node)} can't be reached: {detail}", kind)
+        return UnreachableError(f"{self._short_name(node)} can't be reached: {detail}", kind)
 
 
 @contextmanager

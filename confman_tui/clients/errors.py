@@ -8,9 +8,6 @@ from typing import Final
 from confman_tui.clients.poll_kind import PollKind
 from confman_tui.core.errors import ClusterError
 from confman_tui.history.write_outcome import WriteOutcome
-from confman_tui.systems.interface import Entry, Namespace
-
-__all__ = ["Entry", "Namespace"]
 
 
 class KeyRefusedError(ClusterError):

@@ -16,6 +16,10 @@ PROXY_ERROR_STATUSES = (502, 503, 504)
 _MAX_TEXT = 120
 
 
+class ClosedEarlyError(httpx.RemoteProtocolError):
+    """The server closed the connection before its response was complete."""
+
+
 def printable_line(text: str, limit: int = _MAX_TEXT) -> str:
     """Shorten untrusted text to one line without control characters."""
     head = text[: 4 * limit]
@@ -47,7 +51,8 @@ def classify(error: BaseException) -> tuple[PollKind, str]:
         return PollKind.RESET, "connection reset"
     if isinstance(error, httpx.RemoteProtocolError):
         text = str(error)
-        if "disconnected" in text or "closed connection" in text:
+        # httpx's own transport tells this case from a malformed response only by its text
+        if isinstance(error, ClosedEarlyError) or "disconnected" in text or "closed connection" in text:
             return PollKind.RESET, "connection closed before the response was complete"
         return PollKind.NOT_CONFMAN, f"does not speak HTTP: {printable_line(text)}"
     if isinstance(error, httpx.DecodingError):

@@ -10,13 +10,13 @@ from typing import Any
 
 from confman_tui.clients import bounds
 from confman_tui.clients.client import BENCHMARK_NAMESPACES, OWNER_LOCK_NAMESPACES, ClusterClient
-from confman_tui.clients.errors import Entry, Namespace, UnknownSystemError, WriteAttempt
+from confman_tui.clients.errors import UnknownSystemError, WriteAttempt
 from confman_tui.clients.http_failures import printable_line
 from confman_tui.clients.light_transport import MAX_BODY_BYTES
 from confman_tui.clients.responses import NodeResponse
 from confman_tui.history.operation import Operation
 from confman_tui.settings.values import MAX_PAYLOAD
-from confman_tui.systems.interface import Request
+from confman_tui.systems.interface import Entry, Namespace, Request
 from confman_tui.systems.plugin_system import PluginSystem
 
 

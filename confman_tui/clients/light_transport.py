@@ -14,6 +14,7 @@ import httptools
 import httpx
 
 from confman_tui.clients.bounds import MAX_ERROR_BYTES, MB
+from confman_tui.clients.http_failures import ClosedEarlyError
 
 MAX_BODY_BYTES: Final = MB
 """A larger body is cut off just past this size, so that callers still see that it is too large."""
@@ -74,9 +75,9 @@ class _Connection(asyncio.Protocol):
             error: httpx.HTTPError = httpx.ReadError(str(exc))
             error.__cause__ = exc
         elif self._bytes_received:
-            error = httpx.RemoteProtocolError("the server closed connection before the response was complete")
+            error = ClosedEarlyError("the server closed connection before the response was complete")
         else:
-            error = httpx.RemoteProtocolError("the server disconnected without a response")
+            error = ClosedEarlyError("the server disconnected without a response")
         self._fail(error)
 
     # -- httptools' protocol

@@ -16,7 +16,7 @@ from confman_tui.clients.errors import (
     UnknownSystemError,
 )
 from confman_tui.clients.http_failures import PROXY_ERROR_STATUSES, printable_line
-from confman_tui.clients.redirects import FOLLOWED_STATUSES, NO_LOCATION_TEXT, format_location
+from confman_tui.clients.redirects import FOLLOWED_STATUSES, format_location
 from confman_tui.core.errors import ClusterError
 from confman_tui.systems.interface import Meaning, Outcome, System
 
@@ -75,7 +75,7 @@ def redirected_away_error(node: str, status: int, location: str) -> RedirectedAw
     shown = format_location(location)
     if status not in FOLLOWED_STATUSES:
         why = "only 307 and 308 are followed"
-    elif shown == NO_LOCATION_TEXT:
+    elif not location.strip():
         why = "it names no target"
     else:
         why = "that is not one of the given endpoints"

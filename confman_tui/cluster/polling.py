@@ -207,16 +207,13 @@ class Poller:
         Errors of ``on_poll`` go to the loop's exception handler. Without ``tls`` no certificate is accepted.
         ``identify`` logs in at nodes that require it.
         """
-        self._identify = identify
-        self._tls = tls
-        self._protocol = protocol
-        self._system = system
+        self._new_poller: Callable[[str], _NodePoller] = lambda node: _NodePoller(
+            node, clock, deadline_s, tls, system, identify, protocol
+        )
         self._nodes = tuple(nodes)
         self._on_poll = on_poll
-        self._poll_s = poll_s
-        self._deadline_s = deadline_s
+        self.poll_s = poll_s
         self._on_late = on_late
-        self._clock = clock
         self.together = False
         """Whether to poll all nodes at once. That disturbs the load less often, but makes each poll slower."""
         self._grid_start = 0.0
@@ -247,15 +244,11 @@ class Poller:
         """Skip this node's next scheduled poll."""
         self._skipped.add(node)
 
-    @property
-    def poll_s(self) -> float:
-        return self._poll_s
-
     def set_interval(self, poll_s: float) -> None:
         """Change the interval, and poll at once."""
-        if poll_s == self._poll_s:
+        if poll_s == self.poll_s:
             return
-        self._poll_s = poll_s
+        self.poll_s = poll_s
         if self._tasks:
             self._grid_start = asyncio.get_running_loop().time()
             for sleeper in self._wake_events.values():
@@ -283,17 +276,14 @@ class Poller:
 
     async def _poll_forever(self, node: str, node_index: int) -> None:
         loop = asyncio.get_running_loop()
-        poller = _NodePoller(
-            node, self._clock, self._deadline_s, self._tls, self._system, self._identify, self._protocol
-        )
-        self._pollers[node] = poller
+        poller = self._pollers[node] = self._new_poller(node)
         try:
             # The first polls don't wait for their place in the grid, so that the cluster's state is known at once.
             self._report(await self._poll_node(poller, node))
             grid, slot = self._grid_start, 0
             while True:
                 self._wake_events[node].clear()
-                present, poll_s = self._grid_start, self._poll_s
+                present, poll_s = self._grid_start, self.poll_s
                 stagger_s = 0.0 if self.together else min(STAGGER_S, poll_s / len(self._nodes))
                 first = present + node_index * stagger_s
                 # a new grid begins with a poll

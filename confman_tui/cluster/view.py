@@ -40,8 +40,9 @@ class ViewMachine:
         self._reported_unconfigured: str | None = None
         self._has_terms = False
         self._agreed = False
-        self._agreed_on: str | None = None
-        self._agreed_since: float | None = None
+        self.agreed_on: str | None = None
+        """The leader, serving or not, that all responding nodes name in the highest term; None while they differ."""
+        self.agreed_since: float | None = None
         self._facts: list[Fact] = []
         self.changed = False
         """Whether the last poll changed the leader, a term or a state; latencies don't count."""
@@ -66,15 +67,6 @@ class ViewMachine:
     def last_led_at(self) -> float | None:
         """When a poll last showed the current or last leader leading; None before the first leader."""
         return self._record.last_led_at
-
-    @property
-    def agreed_on(self) -> str | None:
-        """The leader, serving or not, that all responding nodes name in the highest term; None while they differ."""
-        return self._agreed_on
-
-    @property
-    def agreed_since(self) -> float | None:
-        return self._agreed_since
 
     @property
     def leader_term(self) -> int | None:
@@ -260,8 +252,8 @@ class ViewMachine:
         all_polled = all(node.poll is not None for node in known.nodes.values()) or self._agreed
         if term != known.term or not all_polled:
             on = None
-        if on != self._agreed_on:
-            self._agreed_on, self._agreed_since = on, None if on is None else poll.sent
+        if on != self.agreed_on:
+            self.agreed_on, self.agreed_since = on, None if on is None else poll.sent
         agreed = on is not None and on == known.leader and term == known.leader_term
         if agreed and not self._agreed:
             # An earlier poll can be the last to get a response, but nodes can't agree on a leader before it leads.

@@ -6,8 +6,8 @@ from typing import NamedTuple, Protocol, runtime_checkable
 
 from confman_tui.systems.interface import Request
 
-MALFORMED = (ValueError, KeyError, TypeError, IndexError, AttributeError, OverflowError, RecursionError)
-"""The exceptions that the parsers of `Swaps` may raise for a malformed response."""
+MALFORMED = (ValueError, LookupError, TypeError, AttributeError, OverflowError, RecursionError)
+"""The exceptions that the parsers of `Swaps` and `Streams` may raise for a malformed response."""
 
 
 class Versioned(NamedTuple):

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Callable, Iterator, Mapping, Sequence
-from typing import Any, Final, Generic, TypeVar
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Any, Final
 from urllib.parse import quote
 
 from confman_tui.systems import confman_metrics as names
@@ -28,10 +28,8 @@ from confman_tui.systems.interface import (
     described,
     line,
 )
-from confman_tui.systems.json_list import ListParser
+from confman_tui.systems.json_list import JsonListing
 from confman_tui.systems.vitals import HealthSeries
-
-_T = TypeVar("_T")
 
 _READ_HEADERS: Final = {"Accept": "application/json", "Accept-Encoding": "identity"}
 _WRITE_HEADERS: Final = {"Content-Type": "application/json"}
@@ -181,13 +179,13 @@ class Confman:
 
     def entries(self, namespace: str, *, values: bool = True) -> Listing[Entry]:
         """List a namespace's entries. Confman omits values of 64 KB and more."""
-        return _JsonListing(
+        return JsonListing(
             f"{namespace_path(namespace)}/config",
             lambda item: Entry(namespace, _string_field(item, "key"), _string_field(item, "value")),
         )
 
     def namespaces(self, among: Sequence[str]) -> Listing[Namespace]:
-        return _JsonListing(
+        return JsonListing(
             "/api/v1/namespaces",
             lambda item: Namespace(
                 _string_field(item, "path"),
@@ -267,21 +265,6 @@ class _Read:
         if entry is None:
             raise ValueError("another key, or none")
         return str(entry["value"])
-
-
-class _JsonListing(Generic[_T]):
-    def __init__(self, path: str, convert_item: Callable[[Any], _T]) -> None:
-        self.request: Request | None = Request("GET", path)
-        self._convert_item = convert_item
-        self._parser = ListParser()
-
-    def feed(self, data: bytes) -> Iterator[_T]:
-        return map(self._convert_item, self._parser.feed(data))
-
-    def end(self) -> Sequence[_T]:
-        self.request = None
-        self._parser.close()
-        return ()
 
 
 class _KeyCount:

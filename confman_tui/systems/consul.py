@@ -6,10 +6,10 @@ from __future__ import annotations
 import json
 import re
 from base64 import b64encode
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from os.path import commonprefix
-from typing import Any, Final, Generic, TypeVar
+from typing import Any, Final, TypeVar
 from urllib.parse import quote
 
 from confman_tui.systems import consul_health
@@ -34,7 +34,7 @@ from confman_tui.systems.interface import (
     described,
     line,
 )
-from confman_tui.systems.json_list import ListParser
+from confman_tui.systems.json_list import JsonListing
 from confman_tui.systems.members import Member, MemberList
 from confman_tui.systems.vitals import Vitals
 
@@ -288,7 +288,7 @@ class Consul:
                 raise ValueError("a key that was not asked for")
             return Entry(namespace, key[len(before) :], text_of(item["Value"] or "") if values else "")
 
-        return _PrefixListing(before, "recurse" if values else "keys", entry, consistency)
+        return _prefix_listing(before, "recurse" if values else "keys", entry, consistency)
 
     def local_entries(self, namespace: str) -> Listing[Entry]:
         return self.entries(namespace, consistency="stale")
@@ -303,12 +303,12 @@ class Consul:
     def namespaces(self, among: Sequence[str]) -> Listing[Namespace]:
         names = {f"{name}/": Namespace(name) for name in among}
         beginning = commonprefix(list(among))  # noqa: RUF071 (a key's beginning is no folder)
-        return _PrefixListing(beginning, "keys&separator=/", names.get)
+        return _prefix_listing(beginning, "keys&separator=/", names.get)
 
     def count(self, beginning: str, without: Sequence[str]) -> Listing[int]:
         """Count the keys in the namespaces that start with ``beginning``, except the namespaces in ``without``."""
         left_out = tuple(f"{name}/" for name in without)
-        return _PrefixListing(beginning, "keys", lambda key: int(not key.startswith(left_out)))
+        return _prefix_listing(beginning, "keys", lambda key: int(not key.startswith(left_out)))
 
 
 def _connection_limit(agent_self: Mapping[str, Any]) -> int | None:
@@ -435,20 +435,7 @@ class _Read:
             raise ValueError("no key") from error
 
 
-class _PrefixListing(Generic[_T]):
-    """Lists all keys with a prefix in one request, skipping the items for which ``convert_item`` returns None."""
-
-    def __init__(
-        self, key_prefix: str, query: str, convert_item: Callable[[Any], _T | None], consistency: str = _CONSISTENT
-    ) -> None:
-        self.request: Request | None = Request("GET", f"{_kv_path(key_prefix)}?{query}&{consistency}")
-        self._convert_item = convert_item
-        self._parser = ListParser()
-
-    def feed(self, data: bytes) -> Iterator[_T]:
-        return (made for item in self._parser.feed(data) if (made := self._convert_item(item)) is not None)
-
-    def end(self) -> Sequence[_T]:
-        self.request = None
-        self._parser.close()
-        return ()
+def _prefix_listing(
+    key_prefix: str, query: str, convert_item: Callable[[Any], _T | None], consistency: str = _CONSISTENT
+) -> Listing[_T]:
+    return JsonListing(f"{_kv_path(key_prefix)}?{query}&{consistency}", convert_item)

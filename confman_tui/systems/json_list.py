@@ -4,8 +4,12 @@ from __future__ import annotations
 
 import codecs
 import json
-from collections.abc import Iterator
-from typing import Any, Final
+from collections.abc import Callable, Iterator, Sequence
+from typing import Any, Final, Generic, TypeVar
+
+from confman_tui.systems.interface import Request
+
+_T = TypeVar("_T")
 
 ITEM_CHARACTERS: Final = 1024 * 1024
 """The max length of one item. Listed values are under 64 KB, and JSON escaping makes them at most 6 times longer."""
@@ -74,3 +78,20 @@ class ListParser:
         self._utf8_decoder.decode(b"", final=True)
         if not self._list_ended:
             raise ValueError("the list is cut short")
+
+
+class JsonListing(Generic[_T]):
+    """A `Listing` of one JSON list at ``path``. Skips the items for which ``convert_item`` returns None."""
+
+    def __init__(self, path: str, convert_item: Callable[[Any], _T | None]) -> None:
+        self.request: Request | None = Request("GET", path)
+        self._convert_item = convert_item
+        self._parser = ListParser()
+
+    def feed(self, data: bytes) -> Iterator[_T]:
+        return (made for item in self._parser.feed(data) if (made := self._convert_item(item)) is not None)
+
+    def end(self) -> Sequence[_T]:
+        self.request = None
+        self._parser.close()
+        return ()

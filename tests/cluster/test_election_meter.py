@@ -350,7 +350,7 @@ def test_an_election_without_an_end_is_given_as_far_as_it_is_known():
     replay.faults = [Fault(FaultKind.KILL, A, EPOCH + 5.0)]
     cluster(replay, [(0.0, led_by(A, 1)), (5.0, {A: "ConnectError"})], 13.0)
     assert replay.run() == []
-    assert replay.meter.election_in_progress
+    assert replay.meter.unfinished() is not None
     unfinished = replay.meter.unfinished()
     assert unfinished is not None
     assert unfinished.lost_s is not None

@@ -6,10 +6,10 @@ from confman_tui.checks.durability.evidence import Violations
 from confman_tui.checks.durability.finding import durability_finding
 from confman_tui.checks.durability.verification import verify
 from confman_tui.checks.run_history import RunHistory
-from confman_tui.clients.errors import Entry
 from confman_tui.cluster.elections import Fault, FaultKind
 from confman_tui.history.write_outcome import value_digest
 from confman_tui.results.files.history_file import save_history
+from confman_tui.systems.interface import Entry
 from tests.support.kept_runs import kept
 from tests.support.operations import log_of, put
 from tests.support.result_samples import NODES, START, result

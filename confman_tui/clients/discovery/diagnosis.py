@@ -14,6 +14,7 @@ from typing import NamedTuple
 
 from confman_tui.clients.addresses import host_of, port_of
 from confman_tui.clients.bounds import MAX_METRICS_BYTES
+from confman_tui.clients.discovery.protocols import PEER_PORT_REQUEST, UNSUPPORTED_ETCD_VERSION
 from confman_tui.clients.http_failures import printable_line
 from confman_tui.clients.tls import TlsOptions, make_context, requires_client_certificate
 from confman_tui.systems import ETCD, SYSTEMS
@@ -104,12 +105,11 @@ async def _diagnose_http(
     for system in SYSTEMS.values():
         response = responses[system] = await _send(node, context, system.status_request)
         if _is_status_response_of(system, response):
-            if expected in (None, system):
+            if expected is None or expected is system:
                 return None
-            assert expected is not None
             return Diagnosis(f"{node} is {system.facts.title}, not {expected.facts.title}: check --system and --nodes")
     if found := re.search(rb'"etcdserver":\s*"([\w.+-]{1,30})"', version_response.body):
-        return await _diagnose_etcd(node, context, f"etcd {found[1].decode()}", responses[ETCD])
+        return await _diagnose_etcd(node, context, found[1].decode(), responses[ETCD])
     if b"\netcd_server_has_leader " in (await _send(node, context, Request("GET", ETCD.metrics.path))).body:
         return Diagnosis(f"{node} is the metrics port of an etcd: use its client port (2379 by default)")
     leader = await _send(node, context, Request("GET", "/v1/status/leader"))
@@ -120,16 +120,15 @@ async def _diagnose_http(
     return None
 
 
-async def _diagnose_etcd(node: str, context: ssl.SSLContext | None, etcd_title: str, response: _Response) -> Diagnosis:
-    if (await _send(node, context, Request("GET", "/raft/probing"))).status == 200:
-        return Diagnosis(f"{node} is the peer port of {etcd_title}: use its client port (2379 by default)")
-    if re.match(r"etcd (2|3\.[0-3])\.", etcd_title):
-        return Diagnosis(f"{node} is {etcd_title}; the oldest supported version is 3.4")
+async def _diagnose_etcd(node: str, context: ssl.SSLContext | None, version: str, response: _Response) -> Diagnosis:
+    if (await _send(node, context, PEER_PORT_REQUEST)).status == 200:
+        return Diagnosis(f"{node} is the peer port of etcd {version}: use its client port (2379 by default)")
+    if UNSUPPORTED_ETCD_VERSION.match(version):
+        return Diagnosis(f"{node} is etcd {version}; the oldest supported version is 3.4")
     if response.status == 404:
-        return Diagnosis(
-            f"{node} is {etcd_title} with its JSON gateway turned off: use --protocol grpc, or set enable-grpc-gateway"
-        )
-    failing = f"{node} is {etcd_title}, but its JSON gateway returns {_format_response(response)}"
+        advice = "use --protocol grpc, or set enable-grpc-gateway"
+        return Diagnosis(f"{node} is etcd {version} with its JSON gateway turned off: {advice}")
+    failing = f"{node} is etcd {version}, but its JSON gateway returns {_format_response(response)}"
     if context is not None and b"connection error" in response.body:
         return Diagnosis(f"{failing}: use --protocol grpc, or allow client authentication in the server's certificate")
     return Diagnosis(failing, False)

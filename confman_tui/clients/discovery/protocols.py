@@ -18,7 +18,9 @@ from confman_tui.systems import ETCD
 from confman_tui.systems.interface import GRPC, HTTP, Access, Request, StatusError
 
 _WAIT_FOR_SLOW_ENDPOINTS_S = 0.3
-_UNSUPPORTED_ETCD_VERSION = re.compile(r"3\.[0-3]\.")
+UNSUPPORTED_ETCD_VERSION = re.compile(r"(2|3\.[0-3])\.")
+PEER_PORT_REQUEST = Request("GET", "/raft/probing")
+"""Succeeds only on etcd's port for Raft traffic."""
 
 
 @dataclass(slots=True)
@@ -59,7 +61,7 @@ async def _record_endpoint_protocols(node: str, tls: ssl.SSLContext | None, supp
             except UnreachableError:
                 break
         if version is not None and not (
-            HTTP in lacking and (_UNSUPPORTED_ETCD_VERSION.match(version) or await _is_peer_port(http, node))
+            HTTP in lacking and (UNSUPPORTED_ETCD_VERSION.match(version) or await _is_peer_port(http, node))
         ):
             support.version = support.version or version
             support.lacking |= lacking
@@ -88,5 +90,5 @@ async def _request_etcd_version(client: ClusterClient, node: str) -> str:
 async def _is_peer_port(client: ClusterClient, node: str) -> bool:
     """Return whether this is the port for Raft traffic, which serves gRPC too but must not get load."""
     with suppress(ClusterError):
-        return (await client.invoke(node, Request("GET", "/raft/probing"))).status == 200
+        return (await client.invoke(node, PEER_PORT_REQUEST)).status == 200
     return False

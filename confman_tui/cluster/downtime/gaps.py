@@ -84,7 +84,7 @@ class WriteStream:
         self._recent_starts: deque[float] = deque(maxlen=_MAX_RECENT_STARTS)
         self.history = AckHistory()
         self.usual_gap = UsualGap()
-        self._last_processed_ack: float | None = None
+        self.last_processed_ack: float | None = None
         self._gap_start: float | None = None
         self._first_attempt_in_gap: float | None = None
         self._first_attempt_since_ack: float | None = None
@@ -145,17 +145,13 @@ class WriteStream:
         """The last 256 periods of write downtime. A period has no end if attempts stopped before writes resumed."""
         return tuple(gap.window() for gap in self._windows)
 
-    @property
-    def last_processed_ack(self) -> float | None:
-        return self._last_processed_ack
-
     def last_ack_before(self, at: float) -> float | None:
         """Return the time (±20 ms) of the last acknowledgement up to the recent time ``at``, even if unprocessed."""
-        if self._last_processed_ack is not None and self._last_processed_ack > at:
+        if self.last_processed_ack is not None and self.last_processed_ack > at:
             gap = self.history.longest_gap(at, at)
             return at if gap is None else gap[0].start
         reported = (ack[0] for ack in (*self._pending_acks, *self._ack_queue.copy()))
-        return max((acked for acked in reported if acked <= at), default=self._last_processed_ack)
+        return max((acked for acked in reported if acked <= at), default=self.last_processed_ack)
 
     def _process_until(self, horizon: float) -> Iterator[Gap]:
         starts, acks = self._pending_starts, self._pending_acks
@@ -184,7 +180,7 @@ class WriteStream:
 
         Processing thousands a second one by one would take several per cent of the load's CPU time.
         """
-        before = self._last_processed_ack
+        before = self.last_processed_ack
         if before is None or len(acks) < _MIN_ACKS_PER_BATCH or not 0 < acks[0][0] - before < _MIN_GAP_S:
             return False
         times = [ack[0] for ack in acks]
@@ -195,7 +191,7 @@ class WriteStream:
 
     def _process_batch(self, acks: list[_Ack], starts: list[float]) -> None:
         """Process a batch, with the same result as `_on_start` and `_on_ack` for each event."""
-        before = self._last_processed_ack
+        before = self.last_processed_ack
         assert before is not None
         last = acks[-1][0]
         self.history.add([ack[0] for ack in acks])
@@ -205,7 +201,11 @@ class WriteStream:
         self._bounds.usual_latency.add([(ack[0], ack[0] - ack[1]) for ack in acks])
         times = sorted({ack[0] for ack in acks})
         self.usual_gap.add_between([before, *times])
-        self._last_processed_ack = self._gap_start = last
+        self.last_processed_ack = last
+        self._begin_gap(last)
+
+    def _begin_gap(self, acked_at: float) -> None:
+        self._gap_start = acked_at
         self._first_attempt_in_gap = self._first_attempt_since_ack = None
         self._attempt_spacing_s = 0.0
         self._starts_in_gap = 0
@@ -220,7 +220,7 @@ class WriteStream:
         if self._first_attempt_in_gap is None:
             self._first_attempt_in_gap = at
             self._attempt_spacing_s = at - before if before is not None else 0.0
-            if self._last_processed_ack is None or self.usual_gap.exceeds_threshold(at - self._last_processed_ack):
+            if self.last_processed_ack is None or self.usual_gap.exceeds_threshold(at - self.last_processed_ack):
                 self._gap_start = at
         elif before is not None and at - before > IDLE_S and self.usual_gap.exceeds_threshold(at - before):
             self._record_unfinished_window(before)
@@ -240,12 +240,12 @@ class WriteStream:
 
     def _on_ack(self, acked_at: float, sent_at: float, scheduled_at: float, node: str) -> Gap | None:
         self.history.add((acked_at,))
-        before = self._last_processed_ack
+        before = self.last_processed_ack
         if before is not None and acked_at <= before:
             self._bounds.usual_latency.add([(acked_at, acked_at - sent_at)])
             self._record_wait(acked_at, scheduled_at)
             return None
-        self._last_processed_ack = acked_at
+        self.last_processed_ack = acked_at
         worth = before is None or acked_at - before >= _MIN_GAP_S
         closed = self._close_gap(acked_at, sent_at, before, node) if worth else None
         if before is not None:
@@ -257,10 +257,7 @@ class WriteStream:
             self.usual_gap.add(acked_at, acked_at - tried)
         self._bounds.usual_latency.add([(acked_at, acked_at - sent_at)])
         self._record_wait(acked_at, scheduled_at)
-        self._gap_start = acked_at
-        self._first_attempt_in_gap = self._first_attempt_since_ack = None
-        self._attempt_spacing_s = 0.0
-        self._starts_in_gap = 0
+        self._begin_gap(acked_at)
         return closed
 
     def _close_gap(self, acked_at: float, sent_at: float, previous_ack: float | None, node: str) -> Gap | None:

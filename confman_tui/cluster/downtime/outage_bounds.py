@@ -13,10 +13,13 @@ is the most that another client would see if it writes every 10 ms.
 
 from __future__ import annotations
 
+from bisect import bisect_left
+from collections import deque
+from collections.abc import Sequence
 from dataclasses import dataclass
+from statistics import median
 
 from confman_tui.cluster.downtime.service_evidence import ServiceEvidence
-from confman_tui.cluster.downtime.usual_wait import UsualWait
 
 EDGE_MARGIN_S = 0.01
 """Added to the upper bound at each end of an outage: another client may see it begin earlier and end later."""
@@ -26,6 +29,12 @@ SLOW_WRITE_S = 0.1
 """A faster write never counts as delayed: even the first write to a new leader may take 50 ms."""
 SLOW_FIRST_WRITE_S = 1.0
 """Replaces `SLOW_WRITE_S` while the cluster's usual latency is not known yet."""
+
+_MAX_LATENCIES, _MAX_SAMPLES = 32, 15
+_SAMPLE_EVERY_S = 0.1
+_MIN_SAMPLES = 4
+_OUTLIER_S, _OUTLIER_MEDIAN_FACTOR = 0.5, 4.0
+"""A latency is ignored as an outlier if it exceeds both this many seconds and this multiple of the median."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -52,6 +61,35 @@ class GapStart:
     cold: bool = False
     """Whether the gap begins with the first attempt after an idle time, which may have had to connect first."""
     from_poll: bool = False
+
+
+class UsualWait:
+    """Estimates the cluster's normal write latency from the last acknowledged writes."""
+
+    def __init__(self) -> None:
+        self._waits: deque[float] = deque(maxlen=_MAX_LATENCIES)
+        self._samples: deque[float] = deque(maxlen=_MAX_SAMPLES)
+        """One latency per 100 ms, so that a burst of delayed writes counts only once."""
+        self._sampled_at = 0.0
+
+    def add(self, acks: Sequence[tuple[float, float]]) -> None:
+        """Add acknowledged writes as (time, latency), in order."""
+        self._waits.extend([wait for _, wait in acks[-_MAX_LATENCIES:]])
+        while (index := bisect_left(acks, (self._sampled_at + _SAMPLE_EVERY_S,))) < len(acks):
+            self._sampled_at, wait = acks[index]
+            self._samples.append(wait)
+
+    @property
+    def known(self) -> bool:
+        """Whether enough writes were seen to know the usual latency."""
+        return len(self._samples) >= _MIN_SAMPLES
+
+    @property
+    def longest_s(self) -> float:
+        """The longest recent latency, without outliers."""
+        typical = median(self._samples) if self._samples else 0.0
+        limit = max(_OUTLIER_S, _OUTLIER_MEDIAN_FACTOR * typical)
+        return max([typical, *(wait for wait in self._waits if wait <= limit)])
 
 
 class OutageBounds:

@@ -53,10 +53,6 @@ class ElectionMeter:
         self._load_since = float("-inf")
         self._undisturbed_since = float("-inf")
 
-    @property
-    def election_in_progress(self) -> bool:
-        return self._open_election is not None and self._open_election.ended is None
-
     def load_changed(self, at: float) -> None:
         """Record a change in the number of writers: throughput before and after can't be compared."""
         self._load_since = at

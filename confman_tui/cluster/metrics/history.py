@@ -75,13 +75,13 @@ class MetricsHistory:
     def _spans_ending_after(self, node: str, since: float) -> Iterable[NodeActivity]:
         return takewhile(lambda span: span.until > since, reversed(self._spans.get(node, ())))
 
-    def slowdown_causes(self, node: str, since: float, until: float, slow_ms: float = SLOW_MS) -> SlowdownCauses | None:
+    def slowdown_causes(self, node: str, since: float, until: float) -> SlowdownCauses | None:
         """Return what may have slowed the node in the spans that overlap the period; None if there are no spans."""
         found = self.activity(node, since, until)
         if found is None:
             return None
         return SlowdownCauses(
-            slow_heartbeats=found.heartbeats if found.heartbeats.slowest_over_ms >= slow_ms else None,
-            slow_flushes=found.flushes if found.flushes.slowest_over_ms >= slow_ms else None,
+            slow_heartbeats=found.heartbeats if found.heartbeats.slowest_over_ms >= SLOW_MS else None,
+            slow_flushes=found.flushes if found.flushes.slowest_over_ms >= SLOW_MS else None,
             snapshot_bytes=found.deleted_bytes,
         )

@@ -7,12 +7,10 @@ from collections.abc import Generator, Sequence
 from enum import IntEnum
 from typing import Any, NamedTuple, Protocol, TypeAlias, TypeVar
 
+from confman_tui.systems.cas import MALFORMED as MALFORMED
 from confman_tui.systems.interface import Request
 
 _T = TypeVar("_T")
-
-MALFORMED = (ValueError, LookupError, TypeError, AttributeError, OverflowError, RecursionError)
-"""The exceptions that parsing may raise for an unexpected response."""
 
 
 class Response(NamedTuple):

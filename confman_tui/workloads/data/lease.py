@@ -21,12 +21,12 @@ from pathlib import Path
 from typing import Final
 
 from confman_tui.clients.client import ClusterClient
-from confman_tui.clients.errors import Entry
 from confman_tui.clients.http_failures import printable_line
 from confman_tui.clients.leader_requests import LeaderGetter, LeaderRequests
 from confman_tui.core.errors import EXIT_USAGE, ClusterError
 from confman_tui.core.processes import started_at
 from confman_tui.settings.tiers import case_collisions, owner_namespace
+from confman_tui.systems.interface import Entry
 
 _START_TIME_TOLERANCE_S: Final = 2.0
 """Start times this close mean the same process: their resolution is 10 ms, and the wall clock may be adjusted."""

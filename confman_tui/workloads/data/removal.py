@@ -9,7 +9,7 @@ from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass
 
 from confman_tui.clients.client import ClusterClient
-from confman_tui.clients.errors import Entry, KeyReadOnlyError
+from confman_tui.clients.errors import KeyReadOnlyError
 from confman_tui.clients.leader_requests import LeaderGetter, LeaderRequests, Progress, StoppedError
 from confman_tui.cluster.states import ClusterView
 from confman_tui.core.errors import ClusterError
@@ -22,6 +22,7 @@ from confman_tui.settings.tiers import (
     owner_namespace,
     workload_namespaces,
 )
+from confman_tui.systems.interface import Entry
 from confman_tui.systems.replicas import ForwardsReads
 from confman_tui.workloads.data.lease import TierOwner, tier_owners
 from confman_tui.workloads.streams.lease_registry import revoke_registered

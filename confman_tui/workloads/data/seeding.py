@@ -10,10 +10,10 @@ import secrets
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 
 from confman_tui.clients.client import ClusterClient
-from confman_tui.clients.errors import Entry
 from confman_tui.clients.leader_requests import LeaderGetter, LeaderRequests, Progress, StoppedError
 from confman_tui.core.errors import ClusterError
 from confman_tui.settings.tiers import Tier, namespaces_of
+from confman_tui.systems.interface import Entry
 from confman_tui.workloads.data.key_registry import Key
 from confman_tui.workloads.data.removal import MAX_PASSES, delete_keys, require_own_namespaces
 from confman_tui.workloads.data.seeded_values import seeded_value
