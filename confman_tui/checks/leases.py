@@ -14,7 +14,7 @@ from confman_tui.checks.run_history import RunHistory, after_fault_text, fault_b
 from confman_tui.core.percentiles import histogram_percentiles
 from confman_tui.history.finding import Bar, Evidence, Finding, FindingStatus
 from confman_tui.history.operation import Kind, Operation
-from confman_tui.history.stream_records import FINAL, LEASE_KINDS, is_client_count_marker
+from confman_tui.history.stream_records import BUCKETS_PER_MS, FINAL, LEASE_KINDS, is_client_count_marker
 from confman_tui.systems.streams.interface import LeaseState
 
 _CLOCK_DRIFT = 0.01
@@ -95,7 +95,7 @@ class LeaseAudit:
         elif not renewal.revision:
             lease.denial = lease.denial or renewal
         else:
-            self.latencies[round((renewal.end - renewal.start) * 1e5)] += 1
+            self.latencies[round((renewal.end - renewal.start) * (1000 * BUCKETS_PER_MS))] += 1
             self.longest_gap_s = max(self.longest_gap_s, renewal.end - lease.last_acknowledged.end)
             self._active[renewal.key] = _Lease(renewal)
             if renewal.value == FINAL:
@@ -145,7 +145,9 @@ def check_leases(history: RunHistory) -> Finding | None:
             f"longest renewal gap {audit.longest_gap_s:.2f} s",
         ]
     ranks = (
-        [rank / 100 for rank in histogram_percentiles(audit.latencies, (50, 99))] if audit.latencies else (None, None)
+        [rank / BUCKETS_PER_MS for rank in histogram_percentiles(audit.latencies, (50, 99))]
+        if audit.latencies
+        else (None, None)
     )
     metrics = {
         "leases": audit.expected_holders,

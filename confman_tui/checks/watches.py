@@ -11,7 +11,7 @@ from confman_tui.checks.run_history import RunHistory, after_fault_text, fault_b
 from confman_tui.core.percentiles import histogram_percentiles
 from confman_tui.history.finding import Bar, Evidence, Finding, FindingStatus
 from confman_tui.history.operation import Kind, Operation
-from confman_tui.history.stream_records import FINAL, WATCH_KINDS, is_client_count_marker
+from confman_tui.history.stream_records import BUCKETS_PER_MS, FINAL, WATCH_KINDS, is_client_count_marker
 from confman_tui.history.write_outcome import WriteOutcome
 
 _MAX_EXAMPLES = 5
@@ -47,13 +47,14 @@ class WatchTimes:
         self._update_silence(self._last_event_by_watcher.get(operation.client, operation), operation.end)
         self._last_event_by_watcher[operation.client] = operation
         latency = operation.end - operation.start
-        self.latencies[""][round(latency * 1e5)] += 1
+        bucket = round(latency * (1000 * BUCKETS_PER_MS))
+        self.latencies[""][bucket] += 1
         if (
             operation.start < self._opened_at_by_watcher.get(operation.client, 0.0)
             or operation.value in self._failed_values
         ):
             return None  # the watcher is catching up, or the write was stalled: this member did not cause the delay
-        self.latencies[operation.node][round(latency * 1e5)] += 1
+        self.latencies[operation.node][bucket] += 1
         return latency
 
     def longest_silence_s(self, until: float) -> float:
@@ -182,7 +183,7 @@ def check_watches(history: RunHistory) -> Finding | None:
     status, brief, summary = _delivery_verdict(delivery)
     notes = []
     for node, latencies in sorted(times.latencies.items()):
-        p50, p99, worst = (rank / 100 for rank in histogram_percentiles(latencies, (50, 99, 100)))
+        p50, p99, worst = (rank / BUCKETS_PER_MS for rank in histogram_percentiles(latencies, (50, 99, 100)))
         suffix = f"@{without_scheme(node)}" if node else ""
         metrics |= {f"p50_ms{suffix}": p50, f"p99_ms{suffix}": p99, f"max_ms{suffix}": worst}
         if node:

@@ -36,10 +36,6 @@ class Kind(IntEnum):
     VERIFY = 32
     """The read-back of a written key after the run."""
 
-    @property
-    def label(self) -> str:
-        return self.name.lower()
-
 
 READ_BACK = frozenset((Kind.PUT, Kind.OVERWRITE, Kind.DELETE))
 """The kinds whose keys the durability check reads back after a run."""

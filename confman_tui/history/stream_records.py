@@ -24,6 +24,8 @@ from confman_tui.history.write_outcome import WriteOutcome
 FINAL = 1
 """Marks the last watch write, and the lease operations made after the run; see the table above."""
 MAX_SAMPLES = 1200
+BUCKETS_PER_MS = 100
+"""Histograms of watch and lease latencies count in units of 10 µs."""
 WATCH_KINDS = (Kind.WATCH_PUT, Kind.WATCH_OPEN, Kind.WATCH_EVENT)
 LEASE_KINDS = (Kind.LEASE_GRANT, Kind.LEASE_RENEW, Kind.LEASE_CHECK)
 

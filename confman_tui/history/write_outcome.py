@@ -5,9 +5,6 @@ from __future__ import annotations
 from enum import IntEnum
 from zlib import adler32, crc32
 
-NO_BYTES_DIGEST = 1 << 32
-"""The `bytes_digest` of empty data: CRC-32 begins with 0 and Adler-32 with 1."""
-
 
 class WriteOutcome(IntEnum):
     ACKNOWLEDGED = 0
@@ -26,10 +23,9 @@ def value_digest(value: str) -> int:
     return bytes_digest(value.encode())
 
 
-def bytes_digest(data: bytes, prefix_digest: int = NO_BYTES_DIGEST) -> int:
+def bytes_digest(data: bytes) -> int:
     """Return a 64-bit digest: CRC-32 (ISO 3309) in the low half, Adler-32 (RFC 1950) in the high half.
 
     A cluster may alter a value but does not forge checksums, and this takes a fifth of BLAKE2b's time.
-    ``prefix_digest`` is the digest of the preceding bytes, so that a common prefix is processed only once.
     """
-    return crc32(data, prefix_digest & 0xFFFFFFFF) | adler32(data, prefix_digest >> 32) << 32
+    return crc32(data) | adler32(data) << 32

@@ -77,11 +77,8 @@ def overall_verdict(
 def verdict_prefix(verdict: Verdict, scenarios: str = "") -> str:
     """Return the start of a headline, such as ``failed (threshold failed in write-10u)``."""
     state = label_of(verdict.state.value)
-    return (
-        f"{state} ({label_of(verdict.main_reason)}{f' in {scenarios}' if scenarios else ''})"
-        if verdict.main_reason
-        else state
-    )
+    where = f" in {scenarios}" if scenarios else ""
+    return f"{state} ({label_of(verdict.main_reason)}{where})" if verdict.main_reason else state
 
 
 def headline_metrics(result: AnyResult) -> Iterator[HeadlineMetric]:

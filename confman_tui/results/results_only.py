@@ -3,14 +3,12 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator
-from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
 from confman_tui.results.files.locust_stats import STATS_FILE_SUFFIX, read_stats
-from confman_tui.results.files.output_folder import ResultsError, os_error_text
+from confman_tui.results.files.output_folder import ResultsError, os_error_text, reporting_errors
 from confman_tui.results.files.series_files import SERIES_SUFFIXES, read_series, series_document
 from confman_tui.results.files.summary import json_document, read_summary
 from confman_tui.results.formatting import one_line
@@ -52,7 +50,7 @@ def load(directory: Path) -> FolderResults:
     newest, cluster = float("-inf"), {}
     for name in names:
         if name.endswith(_SUMMARY_SUFFIX):
-            with _collecting_errors(problems):
+            with reporting_errors(problems.append):
                 result, document = read_summary(directory / name)
                 results[result.tier, result.name] = result
                 if result.outcome.ended > newest and isinstance(document.get("cluster"), dict):
@@ -60,22 +58,14 @@ def load(directory: Path) -> FolderResults:
     for name in names:
         which = _tier_and_scenario(name)
         if which is not None and which not in results:
-            with _collecting_errors(problems):
+            with reporting_errors(problems.append):
                 results[which] = read_stats(directory / name, *which)
     for name in names:
         if name.endswith(SERIES_SUFFIXES):
-            with _collecting_errors(problems):
+            with reporting_errors(problems.append):
                 series.append(read_series(directory / name))
     ordered = sorted(results.values(), key=_sort_key)
     return FolderResults(tuple(ordered), cluster, tuple(problems), tuple(series))
-
-
-@contextmanager
-def _collecting_errors(problems: list[str]) -> Iterator[None]:
-    try:
-        yield
-    except ResultsError as error:
-        problems.append(str(error))
 
 
 def _tier_and_scenario(name: str) -> tuple[str, str] | None:

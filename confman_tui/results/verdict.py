@@ -7,7 +7,6 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 from enum import StrEnum
 
-from confman_tui.checks.durability.finding import durability_finding
 from confman_tui.core.errors import (
     EXIT_GENERATOR_BOUND,
     EXIT_INCONCLUSIVE,
@@ -20,7 +19,6 @@ from confman_tui.core.errors import (
     ExitReason,
     exit_code_of,
 )
-from confman_tui.history.write_verdict import Verification
 from confman_tui.results.capacity import Capacity
 from confman_tui.results.findings import LOCUSTFILE_CHECK as LOCUSTFILE
 from confman_tui.results.findings import findings_of
@@ -158,10 +156,6 @@ def generator_bound_reasons(result: ScenarioResult) -> Iterator[ExitReason]:
     if (bound := result.generator_bound) is not None:
         code = EXIT_GENERATOR_BOUND if result.strict else EXIT_OK
         yield ExitReason(code, f"the generator was the limit: {bound.reason}", GENERATOR_BOUND)
-
-
-def durability_reasons(verification: Verification) -> Iterator[ExitReason]:
-    return filter(None, [durability_finding(verification).exit_reason])
 
 
 def trial_reasons(result: ScenarioResult) -> list[ExitReason]:

@@ -103,7 +103,6 @@ class EventLines:
             raise ResultsError(f"{path} is not an event log, or its beginning is damaged") from None
         self.version = header.confman_tui_events
         self.started = header.started
-        self.program = header.program
         self.damaged = 0
 
     def _read_file(self) -> bytes:

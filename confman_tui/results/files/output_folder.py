@@ -9,7 +9,7 @@ import os
 import shutil
 import stat
 import tempfile
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from pathlib import Path
 from typing import TextIO
@@ -32,6 +32,15 @@ class LeftOutError(ResultsError):
     def __init__(self, problem: str) -> None:
         super().__init__(f"{problem}, so it is left out")
         self.problem = problem
+
+
+@contextmanager
+def reporting_errors(report: Callable[[str], None]) -> Iterator[None]:
+    """Pass the message of a ResultsError to ``report``, and continue after the block."""
+    try:
+        yield
+    except ResultsError as error:
+        report(str(error))
 
 
 def os_error_text(error: OSError) -> str:

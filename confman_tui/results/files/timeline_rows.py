@@ -78,10 +78,6 @@ class Timeline:
     skipped: int = 0
     """The number of rows that were invalid or out of order."""
 
-    @property
-    def nodes(self) -> tuple[str, ...]:
-        return tuple(dict.fromkeys(node for row in self.rows for node in row.states))
-
 
 def read_timeline(path: Path, end: float | None = None) -> Timeline:
     """Read a timeline, whose last row ends at ``end`` (epoch seconds) or lasts 1 s. Raises ResultsError."""

@@ -102,11 +102,9 @@ def _cases_by_scenario(run: RunData) -> list[tuple[str, list[TestCase]]]:
             for point in run.series.points
             for result in point.results
         ] or [(kind, [_incomplete_run_case()])]
-    return (
-        [(run.result.name, _scenario_cases(run.result))]
-        if run.result is not None
-        else [(run.kind, [_incomplete_run_case()])]
-    )
+    if run.result is None:
+        return [(run.kind, [_incomplete_run_case()])]
+    return [(run.result.name, _scenario_cases(run.result))]
 
 
 def _drill_limits_case(drill: DrillEnded) -> TestCase:
@@ -157,11 +155,8 @@ def _mark_failed(case: TestCase, reason: ExitReason, details: Sequence[str] = ()
 def _finding_case(finding: Finding) -> TestCase:
     case = TestCase(_xml_safe(finding.check))
     case.system_out = _xml_safe(f"{finding.status}: {finding.summary}")
-    return (
-        _mark_failed(case, finding.exit_reason, finding.evidence.notes)
-        if finding.exit_code and finding.exit_reason
-        else case
-    )
+    reason = finding.exit_reason
+    return _mark_failed(case, reason, finding.evidence.notes) if reason and reason.code else case
 
 
 def _threshold_case(threshold: ThresholdResult, duration_s: float) -> TestCase:

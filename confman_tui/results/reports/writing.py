@@ -73,9 +73,9 @@ def comparison_of(store: RunStore, runs: Sequence[StoredRun], *, anyway: bool = 
     return comparison_report(comparisons, problems) if others else None
 
 
-def write_report(store: RunStore, runs: Sequence[StoredRun], format: str, path: Path | None = None) -> Path:
-    """Write a report to ``path``, else to the only run's folder, else to the output folder. Raises ResultsError."""
-    return save_report_text(report_text(store, runs, format), store, runs, format, path)
+def write_report(store: RunStore, runs: Sequence[StoredRun], format: str) -> Path:
+    """Write a report to the only run's folder, else to the output folder. Raises ResultsError."""
+    return save_report_text(report_text(store, runs, format), store, runs, format, None)
 
 
 def save_report_text(text: str, store: RunStore, runs: Sequence[StoredRun], format: str, path: Path | None) -> Path:

@@ -55,10 +55,6 @@ def restart_progress(rounds: Sequence[DrillRound]) -> tuple[int, float]:
     return len(done), (done[-1].ended or 0.0) - (done[0].began or 0.0) if done else 0.0
 
 
-def drill_metric_texts(rounds: Sequence[DrillRound]) -> list[str]:
-    return [metric.text for metric in drill_metrics(rounds)]
-
-
 def drill_metrics(rounds: Sequence[DrillRound]) -> list[HeadlineMetric]:
     total, gaps = rounds[0].total if rounds else 0, downtimes(rounds)
     if any(round_.rolling for round_ in rounds):

@@ -22,7 +22,6 @@ from functools import lru_cache
 from itertools import combinations, islice
 from operator import itemgetter
 from random import Random
-from typing import Any
 
 ERROR_RATE = 0.05
 _MAX_EXHAUSTIVE_SPLITS = 6_500
@@ -126,8 +125,7 @@ def _selector(indexes: Sequence[int]) -> _SideSelector:
     if len(indexes) == 1:
         (only,) = indexes
         return lambda values: (values[only],)
-    taker: Any = itemgetter(*indexes)
-    return taker  # type: ignore[no-any-return]
+    return itemgetter(*indexes)
 
 
 def _centre_and_scale(metric: MetricSamples, groups: Sequence[tuple[int, ...]]) -> _CentredMetric:

@@ -121,7 +121,7 @@ def error_of_means(old: Sequence[float], new: Sequence[float]) -> MeanError | No
     return MeanError(math.sqrt(error), most if below == 0 else min(max(error * error / below, fewest), most))
 
 
-def welch(old: Sequence[float], new: Sequence[float], confidence: float = CONFIDENCE) -> Shift:
+def welch(old: Sequence[float], new: Sequence[float]) -> Shift:
     """Test the difference of the means by Welch's t-test. Raises ValueError if a side is empty."""
     if not old or not new:
         raise ValueError("at least one value on each side")
@@ -131,18 +131,18 @@ def welch(old: Sequence[float], new: Sequence[float], confidence: float = CONFID
         return Shift(size, None, None, None)
     if known.error == 0:
         return Shift(size, size, size, 1.0 if size == 0 else 0.0)
-    half = t_quantile(known.degrees_of_freedom, confidence) * known.error
+    half = t_quantile(known.degrees_of_freedom) * known.error
     return Shift(size, size - half, size + half, t_tails(size / known.error, known.degrees_of_freedom))
 
 
-def mann_whitney(old: Sequence[float], new: Sequence[float], confidence: float = CONFIDENCE) -> Shift:
-    """Return the Hodges-Lehmann shift with Mann-Whitney's two-sided p and an interval of at least ``confidence``
+def mann_whitney(old: Sequence[float], new: Sequence[float]) -> Shift:
+    """Return the Hodges-Lehmann shift with Mann-Whitney's two-sided p and an interval of at least `CONFIDENCE`
     (Hollander and Wolfe, "Nonparametric Statistical Methods", 4.3). Raises ValueError if a side is empty."""
     if not old or not new:
         raise ValueError("at least one value on each side")
     differences = _Differences(old, new)
     pairs = len(old) * len(new)
-    k = _interval_rank(len(old), len(new), confidence)
+    k = _interval_rank(len(old), len(new))
     low, high = (differences.at(k - 1), differences.at(pairs - k)) if k else (None, None)
     middle = fmean((differences.at((pairs - 1) // 2), differences.at(pairs // 2)))
     return Shift(middle, low, high, rank_sum_p(old, new))
@@ -226,9 +226,9 @@ def _rank_sums(ranks: tuple[int, ...], subset_size: int) -> tuple[list[int], lis
 
 
 @lru_cache(maxsize=512)
-def _interval_rank(old_count: int, new_count: int, confidence: float) -> int:
+def _interval_rank(old_count: int, new_count: int) -> int:
     """Return k such that the k-th smallest and largest differences bound the interval; 0 with too few values."""
-    tail = (1 - confidence) / 2
+    tail = (1 - CONFIDENCE) / 2
     if old_count + new_count > _MAX_EXACT_VALUES:
         spread = math.sqrt(old_count * new_count * (old_count + new_count + 1) / 12)
         return max(0, math.floor(old_count * new_count / 2 - NormalDist().inv_cdf(1 - tail) * spread))

@@ -40,12 +40,6 @@ def _check_flags(settings: Settings, action: str) -> None:
                 raise UsageError(f"{flag} can't be used with {PROGRAM} {RUNS} {action}; it belongs to {RUNS} {owner}")
 
 
-def _single_argument(args: Sequence[str], action: str, metavar: str = "ID") -> str:
-    if len(args) != 1:
-        raise UsageError(f"{PROGRAM} {RUNS} {action} takes {metavar}, and nothing else")
-    return args[0]
-
-
 def _list(store: RunStore, settings: Settings, args: Sequence[str]) -> tuple[str, int]:
     if args:
         raise UsageError(f"{PROGRAM} {RUNS} list takes no arguments; --scenario, --since and --label choose runs")
@@ -53,7 +47,9 @@ def _list(store: RunStore, settings: Settings, args: Sequence[str]) -> tuple[str
 
 
 def _show(store: RunStore, settings: Settings, args: Sequence[str]) -> tuple[str, int]:
-    run = store.find(_single_argument(args, "show"))
+    if len(args) != 1:
+        raise UsageError(f"{PROGRAM} {RUNS} show takes ID, and nothing else")
+    run = store.find(args[0])
     if settings.json:
         return run_details_json(run), EXIT_OK
     steps = [step.manifest for step in store.steps(run)]

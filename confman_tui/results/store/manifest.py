@@ -8,7 +8,6 @@ from typing import Any, Literal
 
 import msgspec
 
-from confman_tui.cluster.polling_mode import WatchUse
 from confman_tui.results.files.formats import INVALID_DOCUMENT_ERRORS, from_json, read_json, to_json, write_json
 from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
@@ -248,20 +247,15 @@ def manifest_fields_of(result: ScenarioResult) -> dict[str, Any]:
         "duration_s": result.duration_s,
         "figures": scenario_run_metrics(result),
     }
-    if result.watch is not None:
-        found["watch"] = _monitoring_info(result.watch)
+    if (usage := result.watch) is not None:
+        found["watch"] = MonitoringInfo(
+            poll_s=usage.pace.poll_s,
+            alert_s=usage.pace.poll_alert_s,
+            probe_s=usage.pace.probe_s,
+            polls=usage.polls,
+            probe_writes=usage.probe_writes,
+        )
     return found
-
-
-def _monitoring_info(usage: WatchUse) -> MonitoringInfo:
-    pace = usage.pace
-    return MonitoringInfo(
-        poll_s=pace.poll_s,
-        alert_s=pace.poll_alert_s,
-        probe_s=pace.probe_s,
-        polls=usage.polls,
-        probe_writes=usage.probe_writes,
-    )
 
 
 def scenario_run_metrics(result: ScenarioResult) -> ManifestMetrics:

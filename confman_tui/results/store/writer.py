@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping
-from contextlib import contextmanager
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
 from typing import Any
 
 from confman_tui.results.files.drill_files import save_drill
 from confman_tui.results.files.election_files import write_lost
-from confman_tui.results.files.output_folder import ResultsError
+from confman_tui.results.files.output_folder import reporting_errors
 from confman_tui.results.files.series_files import save_series
 from confman_tui.results.files.summary import save_result
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
@@ -33,7 +32,7 @@ class ResultWriter:
     def save_scenario(self, result: ScenarioResult) -> None:
         """Save one repeat's result in its folder and mark the run complete, except for a drill (see `write_drill`)."""
         if folder := self._folder_unless_removed():
-            with self._reporting_errors():
+            with reporting_errors(self.report_error):
                 files = tuple(map(str, sorted(folder.path.glob("[!.]*"))))
                 save_result(replace(result, files=files), self.settings, self.cluster(), folder.path)
                 folder.update(
@@ -43,7 +42,7 @@ class ResultWriter:
     def publish_scenario(self, result: ScenarioResult, step_stem: str = "") -> ScenarioResult:
         """Write the result to the output folder and return it with the file names. A series step (``step_stem`` is its
         files' base name) writes only its lost writes, so that an ordinary run's files are not replaced."""
-        with self._reporting_errors():
+        with reporting_errors(self.report_error):
             if not step_stem:
                 return save_result(result, self.settings, self.cluster())
             if lost := write_lost(self.settings.output_dir, result.tier, step_stem, result.verification):
@@ -53,30 +52,23 @@ class ResultWriter:
     def write_drill(self, result: DrillEnded) -> None:
         """Save a drill's result in the run's folder and in the output folder."""
         if folder := self._folder_unless_removed():
-            with self._reporting_errors():
+            with reporting_errors(self.report_error):
                 save_drill(result, folder.path, self.settings.tier, self.cluster())
                 folder.update(complete=True, figures=with_verdict_of(folder.manifest.figures, result))
-        with self._reporting_errors():
+        with reporting_errors(self.report_error):
             save_drill(result, self.settings.output_dir, self.settings.tier, self.cluster())
 
     def write_series(self, series: RunSeries, **manifest_changes: Any) -> RunSeries:
         """Save and publish a series, and return it with the file names."""
         if folder := self._folder_unless_removed():
-            with self._reporting_errors():
+            with reporting_errors(self.report_error):
                 save_series(replace(series, files=()), self.settings, self.cluster(), folder.path)
                 metrics = series_run_metrics(series)
                 folder.update(complete=True, stopped_early=series.stopped_early, figures=metrics, **manifest_changes)
-        with self._reporting_errors():
+        with reporting_errors(self.report_error):
             return save_series(series, self.settings, self.cluster())
         return series
 
     def _folder_unless_removed(self) -> RunFolder | None:
         folder = self.folder
         return None if folder is None or (folder.manifest.complete and folder.removed) else folder
-
-    @contextmanager
-    def _reporting_errors(self) -> Iterator[None]:
-        try:
-            yield
-        except ResultsError as error:
-            self.report_error(str(error))

@@ -10,7 +10,6 @@ from confman_tui.results.findings import AnyResult, findings_of
 from confman_tui.results.formatting import node_display_name, one_line
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.tables.model import Table, Tone
-from confman_tui.results.timeline.run_timeline import NodeNamer
 
 STATUS_GLYPHS = {
     FindingStatus.PASSED: "✓",
@@ -46,20 +45,18 @@ def findings_table(findings: Sequence[Finding]) -> Table:
     return Table("Checks", (), rows, texts=2, tones=[_TONES.get(one.status, "warn") for one in findings])
 
 
-def lane_name(bar: Bar, name: NodeNamer = node_display_name) -> str:
+def lane_name(bar: Bar) -> str:
     """Return the label of an event's row in the chart: the node or client that the event belongs to."""
-    return one_line(name(bar.lane) if bar.lane.startswith(("http://", "https://")) else bar.lane, 24)
+    return one_line(node_display_name(bar.lane) if bar.lane.startswith(("http://", "https://")) else bar.lane, 24)
 
 
-def evidence_chart_lines(evidence: Evidence, width: int, name: NodeNamer = node_display_name) -> list[tuple[str, bool]]:
+def evidence_chart_lines(evidence: Evidence, width: int) -> list[tuple[str, bool]]:
     """Return (text, is a violation) for each event's row of the chart, followed by the row of the time axis."""
     bars = evidence.bars
     if not bars:
         return []
-    lane = max(len(lane_name(bar, name)) for bar in bars)
-    heads = [
-        f"{'✗' if bar.violation else ' '} {lane_name(bar, name):<{lane}}  {one_line(bar.label, 40)}" for bar in bars
-    ]
+    lane = max(len(lane_name(bar)) for bar in bars)
+    heads = [f"{'✗' if bar.violation else ' '} {lane_name(bar):<{lane}}  {one_line(bar.label, 40)}" for bar in bars]
     left = min(max(map(len, heads)), width * 3 // 5)
     cells, (first, last) = max(_MIN_AXIS_WIDTH, width - left - 2), evidence.time_range
     lines = []

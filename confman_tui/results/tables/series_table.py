@@ -222,8 +222,6 @@ def highest_sustained_rate_summary(series: RunSeries) -> HeadlineMetric:
             clauses = [*kept_up, f"{offered:,}/s achieved {rate(median_of(result, 'rps'))} req/s{failed}"]
             return HeadlineMetric(HeadlineTopic.THROUGHPUT, "; ".join(clauses), clauses[0])
         kept_up = [f"keeps up with {offered:,} req/s at p99 {milliseconds(median_of(result, 'p99_us'))} ms"]
-    return (
-        HeadlineMetric(HeadlineTopic.THROUGHPUT, kept_up[0])
-        if kept_up
-        else HeadlineMetric(HeadlineTopic.OTHER, "no step was completed")
-    )
+    if not kept_up:
+        return HeadlineMetric(HeadlineTopic.OTHER, "no step was completed")
+    return HeadlineMetric(HeadlineTopic.THROUGHPUT, kept_up[0])

@@ -36,9 +36,9 @@ _REQUEST_NOUNS: dict[Selection, str] = {
 
 
 def threshold_result(
-    threshold: Threshold, state: ThresholdState, value: float | None = None, why: str = "", *, aborted: bool = False
+    threshold: Threshold, state: ThresholdState, value: float | None = None, why: str = ""
 ) -> ThresholdResult:
-    return ThresholdResult(str(threshold), state, threshold.measured_in, threshold.limit, value, why, aborted)
+    return ThresholdResult(str(threshold), state, threshold.measured_in, threshold.limit, value, why)
 
 
 def check_value(threshold: Threshold, value: float | None, why: str = "") -> ThresholdResult:
@@ -126,7 +126,7 @@ def check_against_result(threshold: Threshold, result: ScenarioResult) -> Thresh
     outages = [one.seconds for one in result.outages if one.start + one.seconds > outcome.started]
     requests = _FinishedRunStatistics(result, threshold.definition.selection)
     value = threshold_value(threshold, requests, outages, result.elections, outcome.not_started, outcome.schedule_lag_s)
-    return check_value(threshold, value, "" if value is not None else _why_unknown(threshold, requests))
+    return check_value(threshold, value, _why_unknown(threshold, requests))
 
 
 def _why_unknown(threshold: Threshold, requests: RequestStatistics) -> str:

@@ -75,13 +75,9 @@ def planned_scenarios(settings: Settings) -> tuple[str, ...]:
         return (DRILL_NAME,)
     if settings.command == SWEEP:
         return SWEEP_SCENARIOS
-    if settings.command == CAPACITY:
+    if settings.command == CAPACITY or (settings.command == BENCH and settings.headless):
         return settings.scenario_names
-    return (
-        settings.scenario_names
-        if settings.command == BENCH and settings.headless
-        else runnable_scenario_names(settings)
-    )
+    return runnable_scenario_names(settings)
 
 
 def thresholds_for_run(

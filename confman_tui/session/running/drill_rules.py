@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
 from confman_tui.checks.downtime import CHECK as DOWNTIME
-from confman_tui.checks.durability.finding import violations_text
+from confman_tui.checks.durability.finding import durability_finding, violations_text
 from confman_tui.clients.node_names import short_names
 from confman_tui.cluster.downtime.gaps import WriteStream
 from confman_tui.cluster.elections import Election, FaultKind
@@ -15,8 +15,8 @@ from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_NO_SUCCESS, EXIT_OK,
 from confman_tui.faults.report import NOT_RECOVERED
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.write_verdict import Verification
-from confman_tui.results.statistics.drill_rounds import downtimes, drill_metric_texts
-from confman_tui.results.verdict import NO_ROUND_CHECKED, durability_reasons
+from confman_tui.results.statistics.drill_rounds import downtimes, drill_metrics
+from confman_tui.results.verdict import NO_ROUND_CHECKED
 from confman_tui.session.events import DrillRound
 from confman_tui.settings.scenarios import DRILL_NAME
 
@@ -103,7 +103,7 @@ def drill_verdict(
 ) -> tuple[str, list[ExitReason]]:
     """Return (the verdict as one sentence, its exit reasons). ``lost_node_text`` describes a node that failed without
     an injected fault and stayed down; ``unrecovered_rounds`` counts the rounds in which writes did not resume."""
-    progress, *parts = drill_metric_texts(rounds)
+    progress, *parts = (metric.text for metric in drill_metrics(rounds))
     limit, unchecked = (
         downtime_limit_finding(rounds, plan, unrecovered_rounds),
         sum(not round_.judged for round_ in rounds),
@@ -127,8 +127,8 @@ def drill_verdict(
         reasons.append(ExitReason(EXIT_OK, text, "rounds not checked"))
     if len(rounds) < plan.rounds and not stopped and not any(reason.code for reason in reasons):
         reasons.append(ExitReason(EXIT_INCONCLUSIVE, f"halted after {len(rounds)} of {plan.rounds} rounds", "halted"))
-    if verification is not None:
-        reasons += durability_reasons(verification)
+    if verification is not None and (durability := durability_finding(verification).exit_reason):
+        reasons.append(durability)
     sentence = "; ".join([progress + " (stopped)" * stopped, *parts, _verification_text(verification)])
     return sentence, [replace(reason, text=f"{DRILL_NAME}: {reason.text}") for reason in reasons]
 
