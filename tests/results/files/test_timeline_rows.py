@@ -25,7 +25,7 @@ def test_written_data_is_read_back(tmp_path):
     )
     assert silent.states["127.0.0.1:6100"] is NodeState.REFUSED
     assert held.rows[20].marks == ("kill 127.0.0.1:6100 (drill)",)
-    assert held.nodes == ("127.0.0.1:6100", "127.0.0.1:6200", "127.0.0.1:6300")
+    assert tuple(held.rows[0].states) == ("127.0.0.1:6100", "127.0.0.1:6200", "127.0.0.1:6300")
 
 
 def test_damaged_and_unfinished_files_are_read_as_far_as_possible(tmp_path):

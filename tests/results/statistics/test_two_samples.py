@@ -145,5 +145,5 @@ def test_of_many_runs_the_shift_is_that_of_all_differences(figure):
     differences = sorted(new - old for old in before for new in after)
     found = mann_whitney(before, after)
     assert found.size == median(differences)
-    rank = _interval_rank(300, 401, 0.95)
+    rank = _interval_rank(300, 401)
     assert (found.low, found.high) == (differences[rank - 1], differences[-rank])

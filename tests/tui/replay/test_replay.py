@@ -236,7 +236,14 @@ def visible(picture):
             state.last_fault,
             state.results_by_name,
         ),
-        *(rows, list(state.log.lines), state.log.revision, state.event_count, state.exit_code, picture.window.fitted_run),
+        *(
+            rows,
+            list(state.log.lines),
+            state.log.revision,
+            state.event_count,
+            state.exit_code,
+            picture.window.fitted_run,
+        ),
         *(
             history.samples(START, end),
             history.acks_per_cell(START, 0.5, 200),
