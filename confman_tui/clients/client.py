@@ -40,6 +40,7 @@ from confman_tui.systems.interface import (
     Access,
     Account,
     Entry,
+    ForwardsReads,
     Listing,
     Meaning,
     Namespace,
@@ -50,7 +51,6 @@ from confman_tui.systems.interface import (
 )
 from confman_tui.systems.members import MAX_MEMBERS, ListsMembers, MemberList
 from confman_tui.systems.plugin_system import PluginSystem, failure_text, member_list, request_of
-from confman_tui.systems.replicas import ForwardsReads
 from confman_tui.systems.signs import signs_of
 from confman_tui.systems.vitals import Vitals
 

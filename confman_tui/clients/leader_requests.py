@@ -8,6 +8,7 @@ from typing import TypeVar
 
 from confman_tui.clients.errors import RETRYABLE, NoLeaderError
 from confman_tui.core.errors import ClusterError
+from confman_tui.core.event_loop import sleep_or_until_set
 
 T = TypeVar("T")
 
@@ -105,12 +106,8 @@ class LeaderRequests:
     async def _sleep_unless_stopped(self, seconds: float) -> None:
         if self._stop is None or self._stop.is_set():
             await asyncio.sleep(seconds)
-            return
-        try:
-            async with asyncio.timeout(seconds):
-                await self._stop.wait()
-        except TimeoutError:
-            pass
+        else:
+            await sleep_or_until_set(seconds, self._stop)
 
     async def for_each(self, items: Iterable[T], work: Callable[[T], Awaitable[None]], concurrency: int) -> None:
         """Do ``work`` for each item, up to ``concurrency`` at a time. The first error cancels all and is raised.

@@ -26,14 +26,20 @@ class NodeOptions:
     election_timeout_ms: tuple[int, int]
     """Min and max time without a message from a leader before the node starts an election."""
     compact_after: int
-    """The number of log entries after which the node writes a snapshot and compacts its log."""
+    """The number of log entries that triggers a snapshot; the store's key count is used instead if that is larger."""
     first_election: bool
-    """Whether the whole cluster is starting, so that the first election may come sooner."""
+    """Whether the whole cluster is starting: elect as soon as all nodes are connected, instead of after a timeout."""
     fsync: bool = False
+    """Whether journal, term, vote and snapshot are fsynced before they are relied on."""
     heartbeat_ms: int | None = None
     """The leader's heartbeat interval. None means 100 ms, or a fifth of the shortest election timeout if that is
     less."""
     rtt_ms: int = 0
+
+    @property
+    def election_timeout_s(self) -> tuple[float, float]:
+        low, high = self.election_timeout_ms
+        return low / 1000, high / 1000
 
 
 class Isolate(msgspec.Struct, frozen=True, tag=True):

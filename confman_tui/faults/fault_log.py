@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Iterator
 
-from confman_tui.cluster.election_analysis.attribution import POLL_TOLERANCE_S
+from confman_tui.cluster.election_analysis.meter import POLL_TOLERANCE_S
 from confman_tui.cluster.elections import Fault
 from confman_tui.cluster.health.tracker import HealthTracker
 from confman_tui.cluster.states import NO_RESPONSE_STATES, ClusterView, NodeState, Poll

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import secrets
 import time
 from collections.abc import Callable, Sequence
@@ -17,6 +16,7 @@ from confman_tui.core.child_process.pipes import MessagePipe
 from confman_tui.core.child_process.start import ChildProcess, start
 from confman_tui.core.clock import Clock, now
 from confman_tui.core.errors import ClusterError
+from confman_tui.core.event_loop import sleep_or_until_set
 from confman_tui.core.shared_times import SharedWriteTimes
 from confman_tui.history.operation import WRITES, Kind, Operation, OperationSink
 from confman_tui.observer.messages import (
@@ -188,9 +188,7 @@ class Observer:
         if process is not None and pipe is not None and ended is not None:
             pipe.stop_sending()
             process.close_input()
-            with contextlib.suppress(TimeoutError):
-                async with asyncio.timeout(EXIT_TIMEOUT_S):
-                    await ended.wait()
+            await sleep_or_until_set(EXIT_TIMEOUT_S, ended)
         self._release_process()
 
     def _release_process(self) -> None:
@@ -243,9 +241,7 @@ class Observer:
         self._probing = False
         self._probe_stopped.clear()
         self._send(StopProbe())
-        with contextlib.suppress(TimeoutError):
-            async with asyncio.timeout(PROBE_STOP_TIMEOUT_S if within_s is None else within_s):
-                await self._probe_stopped.wait()
+        await sleep_or_until_set(PROBE_STOP_TIMEOUT_S if within_s is None else within_s, self._probe_stopped)
 
     def is_retired_probe_key(self, key: str) -> bool:
         """Return whether the key is one of this session's probe keys, other than the key written between runs."""
@@ -270,9 +266,7 @@ class Observer:
             return
         self._registers_stopped.clear()
         self.stop_registers_nowait()
-        with contextlib.suppress(TimeoutError):
-            async with asyncio.timeout(REGISTERS_STOP_TIMEOUT_S):
-                await self._registers_stopped.wait()
+        await sleep_or_until_set(REGISTERS_STOP_TIMEOUT_S, self._registers_stopped)
 
     def track_recovery(self, node: str) -> None:
         self._send(TrackRecovery(node, secrets.token_hex(4)))

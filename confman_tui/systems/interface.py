@@ -6,7 +6,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import StrEnum
-from typing import NamedTuple, Protocol, TypeVar
+from typing import NamedTuple, Protocol, TypeVar, runtime_checkable
 
 from confman_tui.core.protocol_names import protocol_line
 from confman_tui.systems.vitals import HealthLimits, HealthSeries, Vitals
@@ -346,6 +346,21 @@ class System(Protocol):
 
     def count(self, beginning: str, without: Sequence[str]) -> Listing[int]:
         """List partial counts of the keys in namespaces that start with ``beginning`` and are not in ``without``."""
+
+
+@runtime_checkable
+class ForwardsReads(Protocol):
+    """A system whose followers forward ordinary reads to the leader, so reading their own data takes other requests."""
+
+    progress_request: Request
+
+    def progress(self, body: bytes) -> Vitals:
+        """Parse the commit and applied index from the response to `progress_request`. They are None on a node without a
+        Raft log. Raises ValueError, KeyError or TypeError."""
+
+    def local_read(self, namespace: str, key: str) -> Read: ...
+
+    def local_entries(self, namespace: str) -> Listing[Entry]: ...
 
 
 def described(code: int, body: bytes) -> str:

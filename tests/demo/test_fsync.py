@@ -5,8 +5,9 @@ from contextlib import asynccontextmanager
 import pytest
 from pysyncobj.node import Node
 
+from confman_tui.demo.node_contract import NodeOptions
 from confman_tui.demo.raft.node import RaftNode
-from confman_tui.demo.raft.values import RaftSettings, WriteResult
+from confman_tui.demo.raft.values import WriteResult
 from confman_tui.demo.storage import disk
 from confman_tui.demo.storage.journal import NodeJournal
 from confman_tui.demo.storage.snapshot import Snapshots
@@ -14,7 +15,7 @@ from confman_tui.demo.storage.store import Store
 from tests.support.demo_snapshots import command, written
 from tests.support.waiting import until
 
-TIMEOUTS_S = (0.05, 0.1)
+TIMEOUTS_MS = (50, 100)
 
 
 @pytest.fixture
@@ -96,7 +97,9 @@ async def test_a_snapshot_is_synced_before_it_takes_the_old_ones_place(tmp_path,
 async def raft_node(folder, monkeypatch, *, fsync, peers=()):
     """A real node in this process; its peers are not there."""
     monkeypatch.chdir(folder)
-    node = RaftNode(RaftSettings("node-1", peers, TIMEOUTS_S, 1000, True, fsync), Store())
+    node = RaftNode(
+        NodeOptions("node-1", dict.fromkeys(("node-1", *peers), ""), TIMEOUTS_MS, 1000, True, fsync), Store()
+    )
     await node.open()
     try:
         yield node

@@ -5,10 +5,10 @@ from typing import Any
 
 import pytest
 
+from confman_tui.demo.node_contract import NodeOptions
 from confman_tui.demo.raft.links import Links
 from confman_tui.demo.raft.node import RaftNode
 from confman_tui.demo.raft.pysyncobj_hacks import clock
-from confman_tui.demo.raft.values import RaftSettings
 from confman_tui.demo.storage.store import Store
 from tests.support.waiting import until
 
@@ -36,7 +36,9 @@ class Peers:
 @pytest.fixture
 async def node(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    node = RaftNode(RaftSettings("node-1", ("node-2", "node-3"), (0.05, 0.1), 1000, False), Store())
+    node = RaftNode(
+        NodeOptions("node-1", dict.fromkeys(("node-1", "node-2", "node-3"), ""), (50, 100), 1000, False), Store()
+    )
     yield node
     node.close()
 

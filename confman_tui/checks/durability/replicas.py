@@ -12,8 +12,7 @@ from confman_tui.clients.leader_requests import StoppedError
 from confman_tui.clients.stopping import unless_stopped
 from confman_tui.core.errors import ClusterError
 from confman_tui.history.write_verdict import UnreadNode
-from confman_tui.systems.interface import Entry
-from confman_tui.systems.replicas import ForwardsReads
+from confman_tui.systems.interface import Entry, ForwardsReads
 from confman_tui.systems.vitals import Vitals
 
 _POLL_S = 0.1

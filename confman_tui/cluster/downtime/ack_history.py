@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable
+from dataclasses import dataclass
 from math import floor
 
 from confman_tui.cluster.downtime.outage_bounds import Bounds
@@ -13,20 +14,18 @@ BINS_PER_SECOND = 10
 _HISTORY_S = 180.0
 
 
+@dataclass(slots=True, eq=False)
 class Gap:
     """A period between two write acknowledgements. Late acknowledgements can still increase ``longest_wait``, the
     longest time in seconds that a successful write waited because of the gap."""
 
-    __slots__ = ("bounds", "end", "intended", "is_downtime", "longest_wait", "start")
-
-    def __init__(self, start: float, end: float | None, bounds: Bounds, intended: int, is_downtime: bool) -> None:
-        self.start = start
-        self.end = end
-        self.bounds = bounds
-        self.intended = intended
-        """The number of writes started within the gap."""
-        self.is_downtime = is_downtime
-        self.longest_wait = 0.0
+    start: float
+    end: float | None
+    bounds: Bounds
+    intended: int
+    """The number of writes started within the gap."""
+    is_downtime: bool
+    longest_wait: float = 0.0
 
     @property
     def duration_s(self) -> float:

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections import deque
 from dataclasses import replace
+from typing import Protocol
 
 from confman_tui.cluster.downtime.gaps import LATE_REPORT_WAIT_S, WriteStream
-from confman_tui.cluster.election_analysis.attribution import POLL_TOLERANCE_S, InjectedFaults
 from confman_tui.cluster.election_analysis.cause import ResponseLog
 from confman_tui.cluster.election_analysis.open_election import ElectionStep, OpenElection
-from confman_tui.cluster.elections import Election
+from confman_tui.cluster.elections import Election, Fault
 from confman_tui.cluster.recovery import MAX_MEASURING_SPAN_S, rate_before, recovered_at
 from confman_tui.cluster.states import NO_RESPONSE_STATES, ClusterView, Fact, FactKind, Poll
 from confman_tui.settings.fault_kinds import LINK_FAULTS
@@ -21,6 +21,23 @@ FOLLOWING_LIMIT_S = 10.0
 
 _MAX_READ_INTERVALS = 12_000
 """Enough intervals of read counts for ten minutes, at 50 ms per interval."""
+
+POLL_TOLERANCE_S = 0.5
+"""A poll sent up to this long before a fault may still be affected by it. This equals the poll timeout."""
+
+
+class InjectedFaults(Protocol):
+    """How the election meter learns of injected faults; `FaultLog` implements it."""
+
+    @property
+    def isolated(self) -> frozenset[str]:
+        """Nodes that get no Raft messages: they respond, but can't agree on a leader."""
+
+    def blame(self, old_leader: str, lost: float) -> Fault | None:
+        """Return the injected fault that explains losing ``old_leader`` at time ``lost``; each fault only once."""
+
+    def suspect(self, lost: float) -> str:
+        """Describe any other action of this program that may have deposed a leader at time ``lost``, or return ""."""
 
 
 class ElectionMeter:

@@ -19,7 +19,7 @@ from typing import Any
 from pysyncobj import SyncObj, SyncObjConf
 from pysyncobj.node import Node
 
-from confman_tui.demo.node_contract import EXIT_DISK, Impair
+from confman_tui.demo.node_contract import EXIT_DISK, Impair, NodeOptions
 from confman_tui.demo.raft import log_matching, pysyncobj_hacks
 from confman_tui.demo.raft.heap_trimmer import HeapTrimmer
 from confman_tui.demo.raft.heartbeats import ROUND_FIELD, HeartbeatRounds
@@ -31,7 +31,7 @@ from confman_tui.demo.raft.prevote import PreVote
 from confman_tui.demo.raft.pysyncobj_hacks import SyncObjInternals, clock
 from confman_tui.demo.raft.read_barrier import ReadBarrier
 from confman_tui.demo.raft.replication import Replicator
-from confman_tui.demo.raft.values import LogGapError, RaftSettings, RaftStatus, WriteResult
+from confman_tui.demo.raft.values import LogGapError, RaftStatus, WriteResult
 from confman_tui.demo.storage.journal import JOURNAL_FILE
 from confman_tui.demo.storage.startup import SNAPSHOT_FILE, open_storage
 from confman_tui.demo.storage.store import Store
@@ -57,11 +57,12 @@ class RaftNode:
     DamagedError if the stored data is damaged, and OSError if it can't be read or written.
     """
 
-    def __init__(self, settings: RaftSettings, store: Store) -> None:
+    def __init__(self, settings: NodeOptions, store: Store) -> None:
         low, high = settings.election_timeout_s
+        peers = tuple(name for name in settings.nodes if name != settings.name)
         self._settings = settings
         self._store = store
-        self._links = Links(settings.name, settings.peers, silence_timeout_s=high, rtt_s=settings.rtt_ms / 1000)
+        self._links = Links(settings.name, peers, silence_timeout_s=high, rtt_s=settings.rtt_ms / 1000)
         self._links.on_message = self._on_message
         self._links.before_sending = self._prepare_outgoing
         self._heartbeat_interval_s = (
@@ -69,7 +70,7 @@ class RaftNode:
         )
         self._ping_every = min(0.5, low / 2)
         self._metrics = metrics = RaftMetrics()
-        self._heartbeat_rounds = HeartbeatRounds(metrics, 1 + len(settings.peers))
+        self._heartbeat_rounds = HeartbeatRounds(metrics, len(settings.nodes))
         self._round_to_echo = 0
         """The number of the heartbeat round in the leader's current message, to be sent back in the response."""
         self._writes = PendingWrites()

@@ -13,7 +13,6 @@ import signal
 import socket
 import time
 from collections.abc import Generator
-from dataclasses import replace
 from pathlib import Path
 from urllib.parse import urlsplit
 
@@ -36,7 +35,6 @@ from confman_tui.demo.node_contract import (
     Partition,
 )
 from confman_tui.demo.raft.node import RaftNode
-from confman_tui.demo.raft.values import RaftSettings
 from confman_tui.demo.server.api import Api
 from confman_tui.demo.storage.disk import DamagedError
 from confman_tui.demo.storage.store import Store
@@ -107,14 +105,8 @@ def _listen(url: str) -> socket.socket:
 
 async def _serve(options: NodeOptions, listening_socket: socket.socket) -> int:
     store = Store()
-    peers = tuple(name for name in options.nodes if name != options.name)
-    low, high = options.election_timeout_ms
-    settings = RaftSettings(
-        options.name, peers, (low / 1000, high / 1000), options.compact_after, options.first_election, options.fsync
-    )
-    settings = replace(settings, heartbeat_ms=options.heartbeat_ms, rtt_ms=options.rtt_ms)
     try:
-        raft = RaftNode(settings, store)
+        raft = RaftNode(options, store)
     except DamagedError as error:
         log.error("%s", error)
         return EXIT_DAMAGED

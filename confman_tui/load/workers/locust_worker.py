@@ -112,7 +112,7 @@ class LocustWorker(WorkerRunner):
             if self.refusal:
                 raise NoMasterError(self.refusal)
             if now() >= until and not self._last_wait_message_at:
-                where = f"{format_host_port(self.options.host, self.options.port)}"
+                where = format_host_port(self.options.host, self.options.port)
                 raise NoMasterError(
                     f"what answers at {where} is not a master, or has another {TOKEN_VARIABLE} than this worker"
                     if self.handshake_failed

@@ -22,8 +22,7 @@ from confman_tui.settings.tiers import (
     owner_namespace,
     workload_namespaces,
 )
-from confman_tui.systems.interface import Entry
-from confman_tui.systems.replicas import ForwardsReads
+from confman_tui.systems.interface import Entry, ForwardsReads
 from confman_tui.workloads.data.lease import TierOwner, tier_owners
 from confman_tui.workloads.streams.lease_registry import revoke_registered
 

@@ -107,12 +107,6 @@ class Master:
         )
         return [self.workers[client_id] for client_id in locust_master.in_dispatch_order(free)]
 
-    @property
-    def has_all_workers(self) -> bool:
-        ready = self.ready_workers()
-        local = sum(worker.local is not None for worker in ready)
-        return local >= self.plan.local and len(ready) - local >= self.plan.remote
-
     def cancel_wait(self) -> None:
         self._cancelled = True
 

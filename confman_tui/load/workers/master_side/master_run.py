@@ -166,8 +166,7 @@ class DistributedRun:
         environment, runner = master.environment, master.runner
         environment.user_classes = [user_class(plan.write_share)]
         environment.stop_timeout = longest_request_s(plan) + STOP_GRACE_S
-        if not master.has_all_workers:
-            master.wait_for_workers(lambda waiting: None)
+        master.wait_for_workers(lambda waiting: None)
         self._workers = master.begin_run(self)
         runner.stats.clear_all()
         runner.exceptions = {}

@@ -184,7 +184,6 @@ def _decode_message(
         content = decode(raw)
         if kind == MessageKind.MESSAGE:
             content = decode_custom_message(content)
-            what = f"'{type(content).__name__}' is malformed"
     except (ValueError, TypeError, RecursionError, OverflowError) as error:
         raise InvalidMessage(f"{what}: {messages.sanitize_text(str(error), 120)}") from None
     return Message(kind, content, receiver if sender is None else sender)  # type: ignore[no-untyped-call]
