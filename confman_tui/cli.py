@@ -55,7 +55,7 @@ def main(argv: Sequence[str] | None = None) -> int:
     try:
         parsed = parse(sys.argv[1:] if argv is None else argv)
         if parsed.help_keys:
-            from confman_tui.tui.keys.listing import key_help_text
+            from confman_tui.tui.keys.table import key_help_text
 
             write_result(key_help_text())
             return errors.EXIT_OK

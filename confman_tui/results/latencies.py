@@ -20,6 +20,8 @@ class Latencies:
     role: str = ""
     """The name of the style in which a graph draws these latencies, such as ``bar`` or ``uncorrected``."""
     name: str = ""
+    short_name: str = ""
+    """The label at the end of their line in the TUI, if ``name`` is too long for that."""
 
     @classmethod
     @lru_cache(maxsize=8)

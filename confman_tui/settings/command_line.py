@@ -16,6 +16,7 @@ from confman_tui.settings.options import BY_NAME, SETTINGS
 from confman_tui.settings.resolution import Flags
 from confman_tui.settings.setting import ARGUMENT_USAGE, BENCH, PROGRAM, SUBCOMMANDS, Setting
 from confman_tui.settings.values import boolean, closest
+from confman_tui.settings.values.input_text import with_suggestion
 
 
 @dataclass(frozen=True, slots=True)
@@ -176,6 +177,4 @@ def _unexpected_argument_message(word: str) -> str:
     allowed = f"the commands are {', '.join(SUBCOMMANDS)}"
     if not re.fullmatch("[a-z][a-z-]{0,15}", word):
         return f"a word on the command line is neither a flag's value nor a command; {allowed}"
-    close = closest(word, SUBCOMMANDS)
-    hint = f"did you mean {close}? T" if close else "t"
-    return f"'{word}' is neither a flag's value nor a command here; {hint}{allowed[1:]}"
+    return f"'{word}' is neither a flag's value nor a command here; {with_suggestion(word, SUBCOMMANDS, allowed)}"

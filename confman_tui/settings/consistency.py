@@ -279,13 +279,12 @@ def _resolve_demo_ports(draft: SettingsDraft) -> None:
 def _resolve_series(draft: SettingsDraft) -> None:
     """Turn a list of users, rates or payloads into the steps of a series; only one of them may be a list."""
     values = draft.values
-    _resolve_series_steps(draft, "users", "user_steps")
-    _resolve_series_steps(draft, "rate", "rate_steps")
-    _resolve_series_steps(draft, "payload", "payload_steps")
+    steps = {"users": "user_steps", "rate": "rate_steps", "payload": "payload_steps"}
+    for name, field in steps.items():
+        _resolve_series_steps(draft, name, field)
     if draft.command == SWEEP:
         # A sweep always measures one user in a closed loop, whatever is set for other runs.
         values["users"] = values["rate"] = None
-    steps = {"users": "user_steps", "rate": "rate_steps", "payload": "payload_steps"}
     varied = [draft.source(name) for name, field in steps.items() if values[field]]
     if not varied:
         return
@@ -360,9 +359,8 @@ def _check_bench_flags(draft: SettingsDraft) -> None:
 
 def _check_flags_that_need_another(draft: SettingsDraft) -> None:
     values = draft.values
-    if (values["headless"] if draft.command == BENCH else draft.command in (CAPACITY, DRILL, SWEEP)) and not values[
-        "demo"
-    ]:
+    headless = values["headless"] if draft.command == BENCH else draft.command in (CAPACITY, DRILL, SWEEP)
+    if headless and not values["demo"]:
         _refuse_flags(draft, _DEMO_FLAGS, "{flag} needs --demo")
     if draft.command == WORKER and values["master"] is None:
         raise UsageError("a worker needs --master HOST:PORT, the address that its master names")

@@ -17,7 +17,8 @@ from confman_tui.settings.sources.origins import Origin, Rank, SettingsDraft
 from confman_tui.settings.sources.precedence import Flags, origins_of
 from confman_tui.settings.sources.settings_file import FileSettings
 from confman_tui.settings.themes import THEMES
-from confman_tui.settings.values import closest, quote_input
+from confman_tui.settings.values import quote_input
+from confman_tui.settings.values.input_text import with_suggestion
 
 __all__ = ["Flags", "ResolvedSettings", "check_key_bindings", "from_fields", "resolve"]
 
@@ -115,9 +116,5 @@ def check_key_bindings(resolved: ResolvedSettings, known: Collection[str]) -> No
     """Raise UsageError if the ``[keys]`` table has a binding ID that is not among the TUI's ``known`` ones."""
     for binding in resolved.settings.keys:
         if binding not in known:
-            close = closest(binding, known)
-            hint = f"did you mean {close}? K" if close else "k"
-            raise UsageError(
-                f"{resolved.config_file}: [keys]: the action {quote_input(binding)} is not known; "
-                f"{hint}nown actions: {', '.join(sorted(known))}"
-            )
+            hint = with_suggestion(binding, known, f"known actions: {', '.join(sorted(known))}")
+            raise UsageError(f"{resolved.config_file}: [keys]: the action {quote_input(binding)} is not known; {hint}")

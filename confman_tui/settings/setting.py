@@ -121,10 +121,7 @@ def setting(
     default: str | None = None,
     *,
     repr: bool = True,
-    short: str = "",
-    alias: str = "",
-    bare: str = "",
-    **attributes: bool,
+    **attributes: bool | str,
 ) -> Any:
     """Declare a settable field of `Settings`, with the arguments of `Setting`. ``usage`` is the flag with its metavar
     (``--wait TIME``); a flag alone is a switch, off by default. Pass ``repr=False`` for possible secrets."""
@@ -137,9 +134,6 @@ def setting(
         "parse": parse,
         "default": default if metavar else "false",
         "help": help,
-        "short": short,
-        "alias": alias,
-        "bare": bare,
         **attributes,
     }
     return field(metadata=described, repr=repr)

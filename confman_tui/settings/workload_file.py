@@ -60,15 +60,9 @@ def parse_workload(document: Mapping[str, object], stem: str) -> Scenario:
     keys = given.get("keys", DEFAULT_KEYS)
     if given.get("list_size", 0) > keys:
         raise ValueError(f"list_size is {given['list_size']}, but there are only {keys} keys")
-    workload = Workload(
-        name=given.get("name") or scenario_name_from_stem(stem),
-        mix=given["operations"],
-        keys=keys,
-        **{_ATTRIBUTE_BY_FIELD.get(field, field): value for field, value in given.items() if field in _OPTIONAL_FIELDS},
-    )
-    pace = {
-        _ATTRIBUTE_BY_FIELD.get(field, field): given[field] for field in ("users", "duration", "rate") if field in given
-    }
+    attributes = {_ATTRIBUTE_BY_FIELD.get(field, field): value for field, value in given.items()}
+    pace = {name: attributes.pop(name) for name in ("users", "duration_s", "rate") if name in attributes}
+    workload = Workload(**{"name": scenario_name_from_stem(stem), "keys": keys, **attributes})
     return scenarios.scenario_from_workload(workload, **pace)
 
 
@@ -204,18 +198,9 @@ PARSER_BY_FIELD: Mapping[str, Callable[[object], Any]] = {
     "routing": _scalar_parser(values.choice(tuple(Routing))),
 }
 _ATTRIBUTE_BY_FIELD = {
+    "operations": "mix",
     "value_size": "value_sizes",
     "think_time": "think_s",
     "lease_ttl": "lease_ttl_s",
     "duration": "duration_s",
 }
-_OPTIONAL_FIELDS = (
-    "distribution",
-    "value_size",
-    "list_size",
-    "think_time",
-    "watchers",
-    "leases",
-    "lease_ttl",
-    "routing",
-)

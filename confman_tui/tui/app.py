@@ -38,8 +38,7 @@ from confman_tui.session.events import (
     ThresholdsChanged,
     VerificationEnded,
 )
-from confman_tui.tui.actions.command_palette import ActionProvider
-from confman_tui.tui.actions.dialogs import DialogActions
+from confman_tui.tui.actions.dialogs import ActionProvider, DialogActions
 from confman_tui.tui.actions.faults import FaultActions
 from confman_tui.tui.actions.history import HistoryActions
 from confman_tui.tui.actions.quitting import QuitActions
@@ -90,13 +89,12 @@ class ConfmanApp(
 
     COMMANDS: ClassVar[set[type[Provider] | Callable[[], type[Provider]]]] = {ActionProvider}
     BINDINGS: ClassVar[list[BindingType]] = bindings(DASHBOARD_KEYS)
-    ACTIONS_BY_COMMAND: ActionsByCommand = actions_by_command(DASHBOARD_KEYS)
 
     def __init__(self, session: SessionCommands, options: UiOptions, *, lag: LagMeter | None = None) -> None:
         super().__init__(session, options, lag=lag)
         self._loop_of_app: asyncio.AbstractEventLoop | None = None
         self._early_quit: QuitRequested | None = None
-        self.ACTIONS_BY_COMMAND = actions_by_command(self.KEY_TABLE)
+        self._actions_by_command = actions_by_command(self.KEY_TABLE)
         for action in self.KEY_TABLE.actions:
             # the actions of locustfiles are not in BINDINGS
             if action.key and action.id.startswith(RUN_PREFIX) and action.id not in DASHBOARD_KEYS.by_id:
@@ -253,7 +251,7 @@ class ConfmanApp(
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
         """Return True if the action is available, None if not now, False if its key has another meaning now."""
-        entry = self.ACTIONS_BY_COMMAND.get((action, parameters))
+        entry = self._actions_by_command.get((action, parameters))
         if entry is None:
             return super().check_action(action, parameters)
         if entry.id in ("retry", "revive") and (entry.id == "retry") != (self.state.phase is Phase.OFFLINE):
@@ -272,7 +270,7 @@ class ConfmanApp(
         if await super().run_action(action, default_namespace, namespaces):
             return True
         _, name, parameters = textual_actions.parse(action) if isinstance(action, str) else action
-        entry = self.ACTIONS_BY_COMMAND.get((name, parameters))
+        entry = self._actions_by_command.get((name, parameters))
         by_key = default_namespace is self
         if entry is None or (by_key and self.check_action(name, parameters) is False):
             return False

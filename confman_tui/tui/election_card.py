@@ -14,12 +14,11 @@ from confman_tui.results.timeline.run_timeline import stalled_writes_text
 from confman_tui.tui import numbers
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.node_names import name_of
-from confman_tui.tui.text import clean, fit, wrap
+from confman_tui.tui.text import clean, fit, wrap, wrap_pieces
 
 STEPS = tuple((word, glyph, field) for (field, word), glyph in zip(election_text.CHARTED_PHASES, "░▒▓█▃", strict=True))
 """For each step: its name, the glyph that fills the bar up to the step, and its field of `Election`."""
 MAX_BAR_WIDTH = 72
-_LAST_STEP = STEPS[-1][0]
 _STEPS_WIDTH = sum(len(f"{glyph} {word} 0.00 s  ") for word, glyph, _ in STEPS)
 _INDENT = "  "
 _MAX_EVIDENCE_LINES = 6
@@ -52,22 +51,26 @@ def election_duration_s(election: Election) -> float:
     return max(last, election.agree_s or 0.0)
 
 
+def _step_color(glyph: str, look: ThemeStyles) -> str:
+    return look.good if glyph == STEPS[-1][1] else look.downtime_color
+
+
 def bar(
     election: Election, width: int, look: ThemeStyles, *, full_bar_s: float = 0.0, now: float | None = None
 ) -> Content:
     """Draw the steps as a bar, up to ``now`` if ongoing. ``width`` spans ``full_bar_s`` (0: the whole election)."""
-    ends = [(STEPS[place][:2], end) for place, end in election_text.phase_end_times(election).items()]
+    ends = [(STEPS[place][1], end) for place, end in election_text.phase_end_times(election).items()]
     if now is not None:
-        ends.append((awaited_step(election), max([now - election.origin, *(after for _, after in ends)])))
+        ends.append((awaited_step(election)[1], max([now - election.origin, *(after for _, after in ends)])))
     whole = full_bar_s or max((after for _, after in ends), default=0.0)
     if whole <= 0 or width < 1:
         return Content("")
     spans: list[tuple[str, str]] = []
     drawn = 0
-    for (word, glyph), after in ends:
+    for glyph, after in ends:
         end = min(round(after / whole * width), width)
         if end > drawn:
-            spans.append((glyph * (end - drawn), look.good if word == _LAST_STEP else look.downtime_color))
+            spans.append((glyph * (end - drawn), _step_color(glyph, look)))
             drawn = end
     return Content.assemble(*spans)
 
@@ -76,31 +79,14 @@ def step_lines(
     election: Election, width: int, look: ThemeStyles, *, ongoing: bool = False, last: tuple[str, str] = ("", "")
 ) -> list[Content]:
     """Return each step's name and seconds, wrapped to ``width``. ``last`` is a (text, style) to append."""
-    parts = [
-        (f"{step.glyph} ", f"{step.label} {numbers.short_seconds(step.after_s)}", step.label)
-        for step in observed_steps(election)
-    ]
+    parts = [(step.glyph, f"{step.label} {numbers.short_seconds(step.after_s)}") for step in observed_steps(election)]
     if ongoing:
         word, glyph = awaited_step(election)
-        parts.append((f"{glyph} ", f"{word} …", word))
-    pieces = [
-        Content.assemble((glyph, look.good if word == _LAST_STEP else look.downtime_color), (wording, look.text))
-        for glyph, wording, word in parts
-    ]
+        parts.append((glyph, f"{word} …"))
+    pieces = [Content.assemble((f"{glyph} ", _step_color(glyph, look)), (text, look.text)) for glyph, text in parts]
     if last[0]:
         pieces.append(Content.assemble(last))
-    lines: list[Content] = []
-    line, used = Content(""), 0
-    for piece in pieces:
-        needed = piece.cell_length
-        if used and used + 2 + needed > width:
-            lines.append(line)
-            line, used = Content(""), 0
-        if used:
-            line, used = line.append("  "), used + 2
-        line += piece
-        used += needed
-    return [*lines, line] if used else lines
+    return wrap_pieces(pieces, width)
 
 
 def cause_label(election: Election, names: Mapping[str, str]) -> str:
@@ -132,9 +118,9 @@ def election_summary_text(election: Election, names: Mapping[str, str], *, ongoi
     if election.cause is ElectionCause.SPURIOUS:
         head = f"spurious election, {name_of(election.old_leader, names)}"
     head += f" {outcome(election, names, ongoing=ongoing)}"
-    wording = [head, *([gap] if (gap := downtime_and_stall_text(election)) else []), *([steps] if steps else [])]
-    line = ": ".join([wording[0], ", ".join(wording[1:])]) if len(wording) > 1 else wording[0]
-    return clean("; ".join([line, *([why] if (why := _evidence_text(election, names)) else [])]))
+    if details := ", ".join(filter(None, (downtime_and_stall_text(election), steps))):
+        head += f": {details}"
+    return clean("; ".join(filter(None, (head, _evidence_text(election, names)))))
 
 
 def _evidence_text(election: Election, names: Mapping[str, str]) -> str:

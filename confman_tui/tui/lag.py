@@ -21,11 +21,8 @@ class LagMeter:
         self._handle = loop.call_at(due, self._record_lag, due)
 
     def _record_lag(self, scheduled_at: float) -> None:
-        loop = asyncio.get_running_loop()
-        now = loop.time()
-        self._lags_s.append(max(0.0, now - scheduled_at))
-        following = now + self.INTERVAL_S
-        self._handle = loop.call_at(following, self._record_lag, following)
+        self._lags_s.append(max(0.0, asyncio.get_running_loop().time() - scheduled_at))
+        self.start()
 
     def stop(self) -> None:
         if self._handle is not None:

@@ -70,12 +70,8 @@ class Plan:
     thresholds: int = 0
 
     @property
-    def total_rows(self) -> int:
-        beside = max(self.table, self.log) if self.log_beside else self.table + self.log
-        return (
-            self.header + self.cards + self.timeline + self.graphs + self.elections + beside
-            + self.running_row + self.last_event + self.key_bar + self.thresholds
-        )  # fmt: skip
+    def table_and_log(self) -> int:
+        return max(self.table, self.log) if self.log_beside else self.table + self.log
 
 
 def plan(width: int, height: int, node_count: int, scenario_count: int) -> Plan:

@@ -90,13 +90,8 @@ class Mailbox:
 
     def drain(self) -> list[Event]:
         with self._lock:
-            events: list[Event] = list(self._queue)
+            events = [event for event in (*self._queue, self._cluster, self._progress) if event is not None]
             self._queue.clear()
-            if self._cluster is not None:
-                events.append(self._cluster)
-                self._cluster = None
-            if self._progress is not None:
-                events.append(self._progress)
-                self._progress = None
+            self._cluster = self._progress = None
             self._wakeup_posted = False
         return events

@@ -18,6 +18,11 @@ def display_names(nodes: Sequence[str], health: ClusterHealth | None) -> dict[st
     return names
 
 
+def address_names(nodes: Sequence[str]) -> dict[str, str]:
+    """Return each endpoint's short address, cleaned because it comes from a saved run."""
+    return {node: clean(name, 40) for node, name in short_names(nodes).items()}
+
+
 def name_of(node: str | None, names: Mapping[str, str]) -> str:
     """Return the node's name from ``names``. Otherwise return its address, or just its port if ``names`` is empty."""
     if node is None:

@@ -40,6 +40,11 @@ def log_time(at: float, now: float, decimals: int = 2) -> str:
     return moment.strftime("%a %H:%M:%S")
 
 
+def counted(number: int, noun: str) -> str:
+    """Return ``1 node`` or ``3 nodes``."""
+    return f"{number} {noun}" + "s" * (number != 1)
+
+
 def per_cent(fraction: float) -> str:
     return f"{fraction * 100:.0f} %"
 

@@ -7,23 +7,14 @@ import traceback
 
 from confman_tui.core.errors import EXIT_CRASH
 from confman_tui.core.streams import try_print
-from confman_tui.session.commands import SessionCommands
 from confman_tui.session.exit_reasons import ExitReasons
 from confman_tui.tui.app import ConfmanApp
-from confman_tui.tui.start_options import UiOptions
 from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.text import clean
 
 
 def _clean_keeping_indent(line: str) -> str:
     return line[: len(line) - len(line.lstrip())] + clean(line, 400)
-
-
-def run(session: SessionCommands, options: UiOptions) -> int:
-    """Run the TUI and return its exit code. The session may not have ended yet: the caller joins it."""
-    app = ConfmanApp(session, options)
-    run_and_report(app)
-    return app.state.exit_code
 
 
 def run_and_report(app: ConfmanApp) -> None:

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import re
 import unicodedata
-from collections.abc import Sequence
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
 from functools import lru_cache
+from typing import TypeVar
 
 from rich.cells import cell_len, set_cell_size
 from textual.content import Content
@@ -15,6 +16,8 @@ MAX_CHARACTERS = 2_000
 """Longer texts are cut: a node that responds with 10 KB must not slow down the TUI."""
 
 ELLIPSIS = "…"
+GAP = "  "
+T = TypeVar("T")
 
 _LINE_BREAK_POINT = re.compile(r"(?<!\bterm) (?!(?:s|ms|%|KB|MB)\b)")
 """Where a line may be broken: neither between ``term`` and its number nor between a number and its unit."""
@@ -99,6 +102,24 @@ def wrap(text: str, width: int, max_lines: int) -> list[str]:
     return lines
 
 
+def fill_rows(items: Iterable[T], width: int, width_of: Callable[[T], int]) -> list[list[T]]:
+    """Arrange the items in order, `GAP` apart, in rows of ``width`` cells; a wider item gets a row of its own."""
+    rows: list[list[T]] = []
+    used = 0
+    for item in items:
+        if not rows or used + width_of(item) > width:
+            rows.append([])
+            used = 0
+        rows[-1].append(item)
+        used += width_of(item) + len(GAP)
+    return rows
+
+
+def wrap_pieces(pieces: Iterable[Content], width: int) -> list[Content]:
+    """Join the pieces into lines of ``width`` cells, without breaking a piece."""
+    return [Content(GAP).join(row) for row in fill_rows(pieces, width, lambda piece: piece.cell_length)]
+
+
 @dataclass(frozen=True, slots=True)
 class Part:
     """A piece of a line, shown as a whole or not at all."""
@@ -117,12 +138,10 @@ class Part:
         return self.rank if shortened or not self.short or self.short_rank is None else self.short_rank
 
 
-def line(width: int, left: Sequence[Part], right: Sequence[Part] = (), gap: str = "  ") -> Content:
+def line(width: int, left: Sequence[Part], right: Sequence[Part] = (), gap: str = GAP) -> Content:
     """Lay out ``left`` and ``right`` in one line, shortening and then dropping the highest ranks until it fits."""
     pieces = [(part, side, False) for side, parts in enumerate((left, right)) for part in parts if part.text]
-    while pieces:
-        if _needed_width(pieces, gap) <= width:
-            break
+    while pieces and _needed_width(pieces, gap) > width:
         index = max(range(len(pieces)), key=lambda at: (pieces[at][0].next_rank(pieces[at][2]), at))
         part, side, shortened = pieces[index]
         if part.short and not shortened:

@@ -14,7 +14,8 @@ from confman_tui.core import clock
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.injector import FaultPlan
 from confman_tui.session.events import Phase, PhaseChanged, Sink
-from confman_tui.tui.run_app import run
+from confman_tui.tui.app import ConfmanApp
+from confman_tui.tui.run_app import run_and_report
 from confman_tui.tui.start_options import UiOptions
 from tests.support.chart_history import Feed
 
@@ -65,7 +66,9 @@ class FedConductor:
 def main() -> int:
     """Show it until ``q``."""
     with tempfile.TemporaryDirectory() as folder:
-        return run(FedConductor(), UiOptions(output_dir=Path(folder)))
+        app = ConfmanApp(FedConductor(), UiOptions(output_dir=Path(folder)))
+        run_and_report(app)
+        return app.state.exit_code
 
 
 if __name__ == "__main__":

@@ -126,11 +126,11 @@ async def test_a_scrolled_view_is_not_fitted_to_the_run(tmp_path):
 def test_a_fitted_window_can_be_left_by_every_key():
     window = TimeWindow(60.0)
     window.fit("write-10u", 1000.0, 1020.0)
-    assert window.fitted
+    assert window.fitted_run
     assert not window.live
     assert "write-10u" in window.title
     assert window.zoom_in()
-    assert (window.span, window.fitted) == (15.0, False)
+    assert (window.span, window.fitted_run) == (15.0, None)
     assert window.axis(2000.0).end == pytest.approx(1020.0, abs=1.0)
     window.go_live()
     window.fit("write-10u", 1000.0, 1020.0)

@@ -7,8 +7,8 @@ import pytest
 from confman_tui.results.model import Change, Comparison
 from confman_tui.session.events import Phase, PhaseChanged, ScenarioEnded, ScenarioStarted
 from confman_tui.tui.colours import ThemeStyles
+from confman_tui.tui.widgets.row_fields import change_style, format_change
 from confman_tui.tui.widgets.scenario_table import columns_for
-from confman_tui.tui.widgets.throughput_change import change_style, format_change
 from tests.support import screen_story
 from tests.support.screen import open_screen
 

@@ -16,7 +16,7 @@ from confman_tui.tui.layout import watch_plan
 from confman_tui.tui.state.ui_state import initial_state
 from confman_tui.tui.state.updates import apply
 from tests.support.health import URLS, poll_of, view_of
-from tests.support.screen import open_screen
+from tests.support.screen import open_screen, total_rows
 
 
 def assessed(now, alarms=()):
@@ -84,7 +84,7 @@ def test_a_watch_fits_every_screen():
     for width in (40, 60, 80, 120, 200):
         for height in range(8, 70):
             for nodes, members in ((1, 0), (1, 5), (3, 3), (5, 5), (9, 0), (9, 9), (3, 64)):
-                assert watch_plan(width, height, nodes, members).total_rows <= height, (width, height, nodes, members)
+                assert total_rows(watch_plan(width, height, nodes, members)) <= height, (width, height, nodes, members)
 
 
 @pytest.mark.parametrize(("members", "cleared"), [("Lff", True), ("Lfx", False)])

@@ -29,16 +29,14 @@ from confman_tui.settings.scenarios import CATALOGUE, default_scenarios
 from confman_tui.tui.app import ConfmanApp
 from confman_tui.tui.keys.availability import FAULTS_NOT_ALLOWED_TEXT
 from confman_tui.tui.keys.table import ACTIONS, BY_ID, binding_ids
-from confman_tui.tui.screens.choice import ChoiceDialog
+from confman_tui.tui.screens.choice import ChoiceDialog, TierDialog
 from confman_tui.tui.screens.confirm import ConfirmDialog
 from confman_tui.tui.screens.details import DetailsDialog
 from confman_tui.tui.screens.dialog import Box
 from confman_tui.tui.screens.fault import FaultDialog
-from confman_tui.tui.screens.forms import DrillDialog
+from confman_tui.tui.screens.forms import DrillDialog, OverridesDialog
 from confman_tui.tui.screens.help import HelpDialog
-from confman_tui.tui.screens.overrides import OverridesDialog
 from confman_tui.tui.screens.rounds import RoundsDialog
-from confman_tui.tui.screens.tier import TierDialog
 from confman_tui.tui.state.event_log import Topic
 from confman_tui.tui.textual_hacks import CellsUpdate
 from confman_tui.tui.widgets.cards import NodeCard

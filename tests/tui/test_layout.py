@@ -15,12 +15,13 @@ from confman_tui.tui.layout import (
     with_reads,
     with_thresholds,
 )
+from tests.support.screen import total_rows
 
 
 @given(st.integers(20, 300), st.integers(6, 120), st.integers(1, 9), st.integers(1, 12))
 def test_no_plan_exceeds_the_screen(width, height, nodes, scenarios):
     made = plan(width, height, nodes, scenarios)
-    assert made.total_rows <= height
+    assert total_rows(made) <= height
     assert made.header >= 1
     if height >= nodes + 4:
         assert made.timeline >= nodes + 2
@@ -35,7 +36,7 @@ def test_no_plan_exceeds_the_screen(width, height, nodes, scenarios):
 def test_the_row_of_thresholds_takes_no_more_than_there_is(width, height, nodes, scenarios):
     without = plan(width, height, nodes, scenarios)
     made = with_thresholds(without)
-    assert made.total_rows <= height
+    assert total_rows(made) <= height
     assert made.thresholds == (1 if without.cards else 0)
     assert made.log or made.last_event or not without.log
     assert made.graph_count == without.graph_count
@@ -64,19 +65,19 @@ def test_the_sketch_of_120_columns():
     assert made.graph_count == 2
     assert made.graphs_side_by_side
     assert made.log_beside
-    assert made.total_rows == 40
+    assert total_rows(made) == 40
 
 
 def test_the_sketch_of_80_columns():
     made = plan(80, 24, 3, 6)
     assert (made.card_style, made.cards) == (CardStyle.LINE, 3)
     assert (made.graph_count, made.table, made.running_row, made.last_event) == (1, 0, 2, 1)
-    assert made.total_rows == 24
+    assert total_rows(made) == 24
 
 
 def test_the_table_scrolls_before_the_graphs_get_flat():
     crowded = with_metrics(with_reads(plan(120, 40, 3, 10)), 120)
     made = with_readable_graphs(crowded, taken_rows=1)
     assert (crowded.graphs, made.graphs) == (11, 13)
-    assert made.total_rows == crowded.total_rows
+    assert total_rows(made) == total_rows(crowded)
     assert with_readable_graphs(plan(200, 60, 3, 10), taken_rows=1) == plan(200, 60, 3, 10)

@@ -7,10 +7,10 @@ import pytest
 from confman_tui.clients.metrics.activity import Durations, NodeActivity, NodeScrape
 from confman_tui.session.events import ClusterChanged, MetricsScraped
 from confman_tui.tui.charts.axis import TimeWindow
-from confman_tui.tui.charts.heartbeats import HeartbeatPlot
+from confman_tui.tui.charts.health import HeartbeatPlot
 from confman_tui.tui.history.history import History
 from confman_tui.tui.layout import plan, with_metrics
-from tests.support.screen import open_screen
+from tests.support.screen import open_screen, total_rows
 from tests.support.screen_story import NODES, START, view
 
 LEADER, OTHER, OLD = NODES
@@ -83,7 +83,7 @@ def test_cards_get_a_line_more_where_there_is_room(size, more):
     before = plan(*size, 3, 6)
     made = with_metrics(before, size[0])
     assert made.cards - before.cards == more
-    assert made.total_rows == before.total_rows
+    assert total_rows(made) == total_rows(before)
 
 
 @pytest.mark.heavy

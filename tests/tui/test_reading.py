@@ -20,7 +20,7 @@ from confman_tui.tui.layout import plan
 from confman_tui.tui.state.latency_buckets import LatencyBuckets, sum_buckets
 from confman_tui.tui.widgets.scenario_table import columns_for
 from tests.support import screen_story
-from tests.support.screen import open_screen
+from tests.support.screen import open_screen, total_rows
 from tests.support.waiting import until
 
 T = screen_story.START
@@ -215,7 +215,7 @@ def test_large_screens_have_more_columns_and_panes():
     roomy = plan(200, 50, 3, 6)
     assert roomy.histogram
     assert roomy.elections == 5
-    assert roomy.total_rows <= 50
+    assert total_rows(roomy) <= 50
     assert not plan(120, 40, 3, 6).histogram
 
 

@@ -18,8 +18,7 @@ from confman_tui.session.events import (
 )
 from confman_tui.settings.volume import SeedVolume
 from confman_tui.tui.screens.details import DetailsDialog
-from confman_tui.tui.screens.forms import SweepDialog
-from confman_tui.tui.screens.overrides import OverridesDialog
+from confman_tui.tui.screens.forms import OverridesDialog, SweepDialog
 from confman_tui.tui.screens.series_curves import SeriesDialog
 from tests.support import result_samples, screen_story
 from tests.support.screen import open_screen

@@ -36,10 +36,18 @@ def _text_block(comparison: RunComparison) -> str:
 
 
 def intro_lines(comparison: RunComparison) -> list[str]:
-    unlike = [f"{NOT_COMPARABLE_WARNING}: {'; '.join(comparison.not_comparable)}"] * bool(comparison.not_comparable)
+    return [summary(comparison), *side_lines(comparison), *warning_lines(comparison)]
+
+
+def side_lines(comparison: RunComparison) -> list[str]:
+    """Describe the old and the new runs, and what differed between their clusters."""
     changed = [f"what differed: {'; '.join(comparison.cluster_differences)}"] * bool(comparison.cluster_differences)
-    sides = side_text("old", comparison.old), side_text("new", comparison.new)
-    return [summary(comparison), *sides, *changed, *unlike, *comparison.failures]
+    return [side_text("old", comparison.old), side_text("new", comparison.new), *changed]
+
+
+def warning_lines(comparison: RunComparison) -> list[str]:
+    unlike = [f"{NOT_COMPARABLE_WARNING}: {'; '.join(comparison.not_comparable)}"] * bool(comparison.not_comparable)
+    return [*unlike, *comparison.failures]
 
 
 def comparison_table(comparison: RunComparison) -> Table:

@@ -85,6 +85,8 @@ class Line:
     """The lower edge of an area. If it is empty, the area reaches down to the x axis."""
     tooltips: Sequence[str] = ()
     """A tooltip for each point or pair of points."""
+    short_name: str = ""
+    """The label at the line's end in the TUI, if ``name`` is too long for that."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -28,7 +28,10 @@ def comparison_graphs(comparison: RunComparison, bins: int = 60) -> list[Graph]:
         for one in filter(None, map(comparison.metric, names))
         if is_drill or max(*one.old_values, *one.new_values, 0.0) > one.metric.floor
     ]
-    latencies = [Latencies(_merged_histogram(side), role, name) for role, name, side in sides]
+    latencies = [
+        Latencies(_merged_histogram(side), role, name, one_line(side.label, 35).rpartition(" ")[2])
+        for role, name, side in sides
+    ]
     return [*bars, *filter(None, (percentile_graph(latencies), histogram_graph(latencies, bins)))]
 
 

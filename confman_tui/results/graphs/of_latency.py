@@ -28,7 +28,7 @@ def percentile_graph(runs: Sequence[Latencies]) -> Graph | None:
     x = Axis(0.0, end, fixed_ticks=tuple((place, name) for name, place in places.items() if place < end * 0.98))
     lines = []
     for run in runs:
-        lines.append(Line(run.role, run.name, _percentile_step_curve(run, x, y)))
+        lines.append(Line(run.role, run.name, _percentile_step_curve(run, x, y), short_name=run.short_name))
         known = {
             name: percent for name, percent in PERCENTILES.items() if not percentile_is_max(percent, run.request_count)
         }

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Callable, Sequence
 from contextlib import suppress
+from dataclasses import replace
 from statistics import median
 
 from confman_tui.results.capacity import Capacity, TrialOutcome
@@ -144,12 +145,15 @@ def capacity_graphs(series: RunSeries, capacity: Capacity) -> list[Graph]:
     x = Axis.up_to(max(by_rate), unit=AxisUnit.PER_SECOND)
     trials = [result for results in by_rate.values() for result in results]
     limit_ms, limited = trials[0].thresholds[0].limit / 1000, trials[0].thresholds[0].expression
+    short = ""
     with suppress(ThresholdError):  # from a file of another version
-        limited = requirement_name(parse_saved(limited), {kind for one in trials for kind in one.outcome.operations})
+        threshold = parse_saved(limited)
+        limited = requirement_name(threshold, {kind for one in trials for kind in one.outcome.operations})
+        short = requirement_name(threshold, ())
     latencies = (
         Line("asked", "threshold", [(0.0, limit_ms), (x.high, limit_ms)]),
         line("p50", "p50", lambda result: result.outcome.p50_us, AxisUnit.MILLISECONDS),
-        line("p99", limited, lambda run: run.thresholds[0].value, AxisUnit.MILLISECONDS),
+        replace(line("p99", limited, lambda run: run.thresholds[0].value, AxisUnit.MILLISECONDS), short_name=short),
     )
     rates = (
         Line("asked", "offered", [(0.0, 0.0), (x.high, x.high)]),

@@ -13,6 +13,7 @@ from confman_tui.core.text_encoding import decode_text
 from confman_tui.settings import values
 from confman_tui.settings.options import SETTINGS
 from confman_tui.settings.setting import Setting
+from confman_tui.settings.values.input_text import with_suggestion
 
 KEYS_TABLE, CONTEXTS_TABLE = "keys", "contexts"
 _FILE_SETTINGS = {
@@ -118,10 +119,9 @@ def read_text(path: Path, file_kind: str = "settings file") -> str:
 
 
 def _unknown_key_message(name: str) -> str:
-    close = values.closest(name.lower().replace("_", "-"), _FILE_SETTINGS)
-    hint = f"did you mean {close}? K" if close else "k"
     known = ", ".join((*_FILE_SETTINGS, f"[{CONTEXTS_TABLE}.NAME]", f"[{KEYS_TABLE}]"))
-    return f"the key {values.quote_input(name)} is not known; {hint}nown keys: {known}"
+    hint = with_suggestion(name, _FILE_SETTINGS, f"known keys: {known}")
+    return f"the key {values.quote_input(name)} is not known; {hint}"
 
 
 def _flag_text(path: str, setting: Setting, value: object) -> str:

@@ -62,5 +62,11 @@ def closest(word: str, known: Iterable[str]) -> str | None:
     return None
 
 
+def with_suggestion(word: str, known: Iterable[str], clause: str) -> str:
+    """Return ``clause``, as a new sentence after "did you mean …?" if a known word is close to ``word``."""
+    close = closest(word, known)
+    return f"did you mean {close}? {clause[0].upper()}{clause[1:]}" if close else clause
+
+
 def _normalise_word(word: str) -> str:
     return word.strip().lstrip("-").casefold().replace("_", "-")

@@ -8,7 +8,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 from confman_tui.settings.values.input_text import describe_character, normalise_input, quote_input
-from confman_tui.settings.values.numbers import integer_parser, split_list
+from confman_tui.settings.values.numbers import AmbiguousNumberError, integer_parser, split_list
 from confman_tui.settings.values.strings import text
 from confman_tui.settings.values.times import seconds
 
@@ -17,8 +17,9 @@ _UNPRINTABLE = re.compile(rf"[\x00-\x1f\x7f-\x9f{_INVISIBLE}]")
 _OUTER_BLANKS = re.compile(rf"\A[\s{_INVISIBLE}]+|[\s{_INVISIBLE}]+\Z")
 
 
-def folder(value: str) -> Path:
-    """Parse a folder's path, expanding ``~``. Stray spaces and quotes are dropped unless that exact path exists."""
+def _parse_path(value: str, kind: str) -> Path:
+    """Parse the path of a file or folder (``kind``), which need not exist, expanding ``~``. Stray spaces and quotes
+    are dropped unless that exact path exists."""
     try:
         if value and os.path.lexists(exact := Path(value).expanduser()):
             return exact
@@ -26,23 +27,23 @@ def folder(value: str) -> Path:
         if quoted := re.fullmatch(r"""(["'])(.*)\1""", name):
             name = quoted[2]
         if not name or "\0" in name:
-            raise ValueError(f"{quote_input(value)} must be the path of a folder")
+            raise ValueError(f"{quote_input(value)} must be the path of a {kind}")
         path = Path(name).expanduser()
         if stray := _UNPRINTABLE.search(path.name if os.path.lexists(path.parent) else name):
             raise ValueError(
-                f"{quote_input(value)} must be the path of a folder without {describe_character(stray[0])}"
+                f"{quote_input(value)} must be the path of a {kind} without {describe_character(stray[0])}"
             )
         return path
     except RuntimeError as error:
         raise ValueError(f"{quote_input(value)} names a home folder that is not known") from error
 
 
+def folder(value: str) -> Path:
+    return _parse_path(value, "folder")
+
+
 def file(value: str) -> Path:
-    """Parse a file's path as `folder` does, without checking that it is readable."""
-    try:
-        return folder(value)
-    except ValueError as error:
-        raise ValueError(str(error).replace("path of a folder", "path of a file")) from None
+    return _parse_path(value, "file")
 
 
 def urls(value: str) -> str:
@@ -77,9 +78,9 @@ def ports(value: str) -> tuple[int, ...]:
     port, example = integer_parser(1, 65_535), "6100,6200,6300"
     try:
         numbers = tuple(port(part) for part in split_list(value, port, example))
-    except ValueError as error:
-        if " can mean " in str(error):
-            raise
+    except AmbiguousNumberError:
+        raise
+    except ValueError:
         numbers = ()
     if not 0 < len(numbers) <= 9 or len(set(numbers)) != len(numbers):
         allowed = f"auto, or one to nine different ports from 1 to 65535, such as {example}"

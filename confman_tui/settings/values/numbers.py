@@ -32,12 +32,16 @@ _SIZE_UNITS = {
 _PER_SECOND = ("", "/s", "/ s", "/sec", "/second", "per second", "rps", "req/s", "requests/s")
 
 
+class AmbiguousNumberError(ValueError):
+    """The text has more than one reading, which the message lists."""
+
+
 def number(text: str, *, whole: bool = False) -> Decimal | None:
     """Parse ``1024``, ``1_024``, ``1 024``, ``1,024.5``, ``0,5`` or ``1e3``; None if the text is no number. With
     ``whole``, the comma of ``1,024`` marks thousands. Raise ValueError if the text is ambiguous."""
     if re.fullmatch(_PLAIN_NUMBER, text):
         if whole and re.fullmatch(r"(?a)[+-]?[1-9]\d{0,2}\.\d{3}", text):
-            raise ValueError(
+            raise AmbiguousNumberError(
                 f"{quote_input(text)} can mean {text.replace('.', '')} or {_format_compact(text)}; "
                 "write it without a point"
             )
@@ -48,7 +52,7 @@ def number(text: str, *, whole: bool = False) -> Decimal | None:
             if bare.startswith("0"):
                 return Decimal(text.replace(",", "."))
             joined, decimal = text.replace(",", ""), _format_compact(text.replace(",", "."))
-            raise ValueError(f"{quote_input(text)} can mean {joined} or {decimal}; write one of these")
+            raise AmbiguousNumberError(f"{quote_input(text)} can mean {joined} or {decimal}; write one of these")
         return Decimal(text.replace(mark, "").replace(",", "."))
     if re.fullmatch(r"(?a)[+-]?\d{1,18},\d{1,9}", text):
         return Decimal(text.replace(",", "."))
@@ -129,7 +133,7 @@ def split_list(text: str, parse: Callable[[str], object], example: str) -> tuple
     if len(readings) == 1 and any(part.startswith("0") for part in parts):
         return (readings[0],)  # 0,5MB and 1,024: there is no 0 MB, and nobody writes 24 as 024
     if readings:
-        raise ValueError(
+        raise AmbiguousNumberError(
             f"{quote_input(text)} can mean {', '.join(readings)}, or {' and '.join(parts)}; "
             f"write {' or '.join(readings)}, or '{', '.join(parts)}' for a list"
         )

@@ -7,7 +7,12 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from typing import Literal
 
-from confman_tui.settings.values.input_text import closest, describe_character, normalise_input, quote_input
+from confman_tui.settings.values.input_text import (
+    describe_character,
+    normalise_input,
+    quote_input,
+    with_suggestion,
+)
 from confman_tui.settings.values.numbers import integer_parser
 
 TRUE = ("1", "true", "yes", "on")
@@ -34,9 +39,8 @@ def choice(known: Sequence[str]) -> Callable[[str], str]:
     def parse(text: str) -> str:
         word = re.sub("[ _]", "-", normalise_input(text).casefold())
         if word not in words:
-            close = closest(word, known) if word else None
-            hint = f"did you mean {close}? C" if close else "c"
-            raise ValueError(f"{quote_input(text)} is not known; {hint}hoose from {', '.join(known)}")
+            hint = with_suggestion(word, known, f"choose from {', '.join(known)}")
+            raise ValueError(f"{quote_input(text)} is not known; {hint}")
         return words[word]
 
     return parse

@@ -2,17 +2,21 @@
 
 from __future__ import annotations
 
-from textual.command import CommandPalette
+from functools import partial
+from typing import cast
+
+from textual.command import CommandPalette, DiscoveryHit, Hit, Hits, Provider
 
 from confman_tui.settings import Settings
 from confman_tui.tui.base_app import BaseApp
+from confman_tui.tui.keys.table import Action
+from confman_tui.tui.screens.choice import TierDialog
 from confman_tui.tui.screens.details import DetailsDialog
+from confman_tui.tui.screens.forms import OverridesDialog
 from confman_tui.tui.screens.help import HelpDialog
 from confman_tui.tui.screens.members import MembersDialog
-from confman_tui.tui.screens.overrides import OverridesDialog
 from confman_tui.tui.screens.rounds import RoundsDialog
 from confman_tui.tui.screens.series_curves import SeriesDialog
-from confman_tui.tui.screens.tier import TierDialog
 
 
 class DialogActions(BaseApp):
@@ -81,3 +85,25 @@ class DialogActions(BaseApp):
     def action_command_palette(self) -> None:
         if not isinstance(self.screen, CommandPalette):
             self.push_screen(CommandPalette(placeholder="What do you want to do?", id="--command-palette"))
+
+
+class ActionProvider(Provider):
+    def _key_text(self, action: str) -> str:
+        return f"key {cast(BaseApp, self.app).shown_key(action)}"
+
+    @property
+    def _actions(self) -> tuple[Action, ...]:
+        return tuple(action for action in cast(BaseApp, self.app).KEY_TABLE.actions if action.id != "palette")
+
+    async def discover(self) -> Hits:
+        for action in self._actions:
+            yield DiscoveryHit(
+                action.help, partial(self.app.run_action, action.command), help=self._key_text(action.id)
+            )
+
+    async def search(self, query: str) -> Hits:
+        matcher = self.matcher(query)
+        for action in self._actions:
+            if (score := matcher.match(action.help)) > 0:
+                do = partial(self.app.run_action, action.command)
+                yield Hit(score, matcher.highlight(action.help), do, help=self._key_text(action.id))

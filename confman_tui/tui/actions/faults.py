@@ -28,7 +28,7 @@ class FaultActions(BaseApp):
         self._inject_on_leader(FaultKind.ISOLATE)
 
     def action_pause(self) -> None:
-        paused = self.state.nodes_with_fault(frozenset({FaultKind.PAUSE}))
+        paused = self.state.nodes_with_fault(FaultKind.PAUSE)
         if paused:
             self._inject_fault(FaultKind.RESUME, paused[0])
         else:

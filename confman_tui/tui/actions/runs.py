@@ -10,10 +10,9 @@ from confman_tui.settings.volume import SeedVolume
 from confman_tui.tui import numbers
 from confman_tui.tui.base_app import BaseApp
 from confman_tui.tui.keys.table import RUN_PREFIX
-from confman_tui.tui.screens.capacity import CapacityChoice, CapacityDialog
 from confman_tui.tui.screens.choice import ChoiceDialog
 from confman_tui.tui.screens.confirm import ConfirmDialog
-from confman_tui.tui.screens.forms import SweepDialog
+from confman_tui.tui.screens.forms import CapacityChoice, CapacityDialog, SweepDialog
 from confman_tui.tui.state import updates
 
 RATE_STEP = 1.1

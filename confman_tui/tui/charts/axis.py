@@ -80,10 +80,11 @@ class TimeWindow:
     def __init__(self, span: float = 60.0) -> None:
         if span not in ZOOM_SPANS_S:
             raise ValueError(f"span {span:g} s; allowed: {', '.join(f'{allowed:g}' for allowed in ZOOM_SPANS_S)}")
-        self._span = span
+        self.span = span
         self._end: float | None = None
         self._frozen_at: float | None = None
-        self._fitted_run: tuple[str, float, float] | None = None
+        self.fitted_run: tuple[str, float, float] | None = None
+        """The (name, start, end) of the finished run that the window is sized to show, if any."""
         self._go_live_on_unfreeze = False
         self.current_run: CurrentRun | None = None
         """The run that the axis follows, unless the user has zoomed or scrolled."""
@@ -95,13 +96,9 @@ class TimeWindow:
 
     @property
     def _followed_run(self) -> CurrentRun | None:
-        if self.zoomed or self._end is not None or self._fitted_run is not None:
+        if self.zoomed or self._end is not None or self.fitted_run is not None:
             return None
         return self._frozen_run if self.frozen else self.current_run
-
-    @property
-    def span(self) -> float:
-        return self._span
 
     @property
     def frozen(self) -> bool:
@@ -109,36 +106,36 @@ class TimeWindow:
 
     @property
     def live(self) -> bool:
-        return self._end is None and self._frozen_at is None and self._fitted_run is None
+        return self._end is None and self._frozen_at is None and self.fitted_run is None
 
     @property
     def title(self) -> str:
         if (run := self._followed_run) is not None:
             return f"{run.name}, started {format_clock(run.start)}{' (held)' if self.frozen else ''}"
         if self.live:
-            return f"last {format_span(self._span)}{' (esc fits the run)' if self.current_run else ''}"
-        if self._fitted_run is not None:
-            name, start, stop = self._fitted_run
+            return f"last {format_span(self.span)}{' (esc fits the run)' if self.current_run else ''}"
+        if self.fitted_run is not None:
+            name, start, stop = self.fitted_run
             return f"{name}, {format_clock(start)} to {format_clock(stop)}{' (held)' if self.frozen else ''}"
         end = self._end if self._end is not None else self._frozen_at
         assert end is not None
         how = "held" if self.frozen and self._end is None else "scrolled back, esc returns"
-        return f"{format_span(self._span)} until {format_clock(end)} ({how})"
+        return f"{format_span(self.span)} until {format_clock(end)} ({how})"
 
     def axis(self, now: float) -> TimeAxis:
         if self._frozen_at is not None:
             now = min(now, self._frozen_at)
-        if self._fitted_run is not None:
-            return whole_run_axis(self._fitted_run[1], self._fitted_run[2], now)
+        if self.fitted_run is not None:
+            return whole_run_axis(self.fitted_run[1], self.fitted_run[2], now)
         if (run := self._followed_run) is not None:
             axis = run.axis(now)
             self._followed_axis_span_s = axis.span / (1 + 2 * MARGIN)
             return replace(axis, live=False) if self.frozen else axis
-        step = _AXIS_STEP_S_BY_SPAN[self._span]
+        step = _AXIS_STEP_S_BY_SPAN[self.span]
         right = math.floor(now / step) * step + step
         if self._end is None:
-            return TimeAxis(right - self._span, right, now, live=self._frozen_at is None)
-        return TimeAxis(self._end - self._span, self._end, now, live=False)
+            return TimeAxis(right - self.span, right, now, live=self._frozen_at is None)
+        return TimeAxis(self._end - self.span, self._end, now, live=False)
 
     def zoom_in(self) -> bool:
         """Show less time; return False if the window is already the shortest."""
@@ -149,39 +146,39 @@ class TimeWindow:
         return self._zoom(+1)
 
     def _zoom(self, direction: int) -> bool:
-        shown = self._span if self._followed_run is None else self._followed_axis_span_s
-        if self._fitted_run is not None:
-            shown = self._fitted_run[2] - self._fitted_run[1]
+        shown = self.span if self._followed_run is None else self._followed_axis_span_s
+        if self.fitted_run is not None:
+            shown = self.fitted_run[2] - self.fitted_run[1]
         wanted = [span for span in ZOOM_SPANS_S[::direction] if (span / shown) ** direction > 1 + MARGIN]
         if not wanted:
             return False
-        if self._fitted_run is not None:
+        if self.fitted_run is not None:
             self._leave_fitted_run(wanted[0])
-        self._span, self.zoomed = wanted[0], self.current_run is not None
+        self.span, self.zoomed = wanted[0], self.current_run is not None
         return True
 
     def _leave_fitted_run(self, span: float) -> None:
-        assert self._fitted_run is not None
-        self._span, self._end, self._fitted_run = span, self._fitted_run[2], None
+        assert self.fitted_run is not None
+        self.span, self._end, self.fitted_run = span, self.fitted_run[2], None
 
     def scroll(self, fraction: float, now: float, earliest: float | None = None) -> None:
         """Scroll by a fraction of the window (back if negative), not past ``earliest``; reaching now goes live."""
-        if self._fitted_run is not None:
+        if self.fitted_run is not None:
             if fraction > 0 and not self.frozen:
                 self.go_live()  # the time after the run was idle
                 return
-            _, start, stop = self._fitted_run
+            _, start, stop = self.fitted_run
             self._leave_fitted_run(next((span for span in ZOOM_SPANS_S if span >= stop - start), ZOOM_SPANS_S[-1]))
         elif self._followed_run is not None and fraction < 0:
-            self._span = next(
+            self.span = next(
                 (span for span in ZOOM_SPANS_S if span * (1 + MARGIN) >= self._followed_axis_span_s), ZOOM_SPANS_S[-1]
             )
         limit = now if self._frozen_at is None else min(now, self._frozen_at)
-        step = _AXIS_STEP_S_BY_SPAN[self._span]
-        end = (limit if self._followed_run is not None else self.axis(now).end) + fraction * self._span
+        step = _AXIS_STEP_S_BY_SPAN[self.span]
+        end = (limit if self._followed_run is not None else self.axis(now).end) + fraction * self.span
         end = math.floor(end / step + 0.5) * step
         if earliest is not None:
-            end = max(end, math.floor((earliest + self._span) / step) * step)
+            end = max(end, math.floor((earliest + self.span) / step) * step)
         self._end = None if end >= limit else end
 
     def centre_on(self, at: float, now: float) -> bool:
@@ -189,33 +186,23 @@ class TimeWindow:
         axis = self.axis(now)
         if axis.start <= at <= axis.end:
             return False
-        if self._fitted_run is not None:
+        if self.fitted_run is not None:
             self._leave_fitted_run(ZOOM_SPANS_S[-1])
-        self._end = min(at + self._span / 2, now)
+        self._end = min(at + self.span / 2, now)
         return True
 
     def go_live(self) -> None:
         """Follow the clock, or the current run, again. A frozen view stays frozen."""
         if self._frozen_at is None:
-            self._fitted_run = None
+            self.fitted_run = None
         else:
             self._go_live_on_unfreeze = True
         self._end, self.zoomed = None, False
 
-    @property
-    def fitted_run(self) -> tuple[str, float, float] | None:
-        """The (name, start, end) of the finished run that the window is sized to show, if any."""
-        return self._fitted_run
-
-    @property
-    def fitted(self) -> bool:
-        """Whether the window is sized to show one finished run from start to end."""
-        return self._fitted_run is not None
-
     def fit(self, name: str, start: float, end: float) -> None:
         """Size the window to show the named run from ``start`` to ``end``, unless the view is scrolled or frozen."""
         if self._frozen_at is None and self._end is None and end > start:
-            self._fitted_run, self._go_live_on_unfreeze = (name, start, end), False
+            self.fitted_run, self._go_live_on_unfreeze = (name, start, end), False
 
     def freeze(self, now: float) -> None:
         if self._frozen_at is None:
@@ -225,7 +212,7 @@ class TimeWindow:
         self._frozen_at = None
         self._end = None
         if self._go_live_on_unfreeze:
-            self._fitted_run, self._go_live_on_unfreeze = None, False
+            self.fitted_run, self._go_live_on_unfreeze = None, False
 
 
 def format_span(seconds: float) -> str:

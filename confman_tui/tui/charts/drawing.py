@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 import re
+from collections.abc import Sequence
 from typing import Any
 
 import plotext
@@ -26,25 +27,26 @@ def draw(spec: GraphSpec) -> Rows:
     figure.plot_size(spec.width, spec.height)
     figure.canvas("default")
     _draw_axes(figure, spec, styles)
-    low, high = _y_limits(spec)
     columns, rows = _plot_columns_and_rows(spec)
     bands = [(band.start, band.end) for band in spec.bands]
     for stretches, role, glyph in ((bands, "band", _BAND_GLYPH), (spec.excluded_ranges, "dim", "·")):
         marker = plotext.marker(glyph, _plotext_pixel_for_style(styles[role]))
         for start, end in stretches:
-            _draw_band(figure, spec, band_cells(start, end, spec.x_end, columns), marker, (low, high), columns)
+            _fill_columns(figure, spec, range(*band_cells(start, end, spec.x_end, columns)), marker, columns)
     # A mark is drawn over filled areas, which would hide it, but under lines and points, which it must not hide.
     _draw_layers(figure, spec, styles, columns, areas=True)
     for mark in spec.marks:
         if mark.has_line:
-            _draw_mark_line(figure, spec, mark.x, styles[mark.role], (low, high), columns)
+            # As a signal, since plotext draws its own lines below all signals.
+            marker = plotext.line("v", _plotext_pixel_for_style(styles[mark.role]))
+            _fill_columns(figure, spec, [_column_of(spec, mark.x, columns)], marker, columns)
     _draw_layers(figure, spec, styles, columns, areas=False)
     for band in spec.bands:
         if band.label:
-            _draw_band_label(figure, spec, band, styles[BAND_LABEL_ROLE], (low, high), columns)
+            _draw_band_label(figure, spec, band, styles[BAND_LABEL_ROLE], columns)
     for mark in spec.marks:
         if mark.label:
-            _draw_mark_label(figure, spec, mark, styles[mark.role], (low, high), columns, rows)
+            _draw_mark_label(figure, spec, mark, styles[mark.role], columns, rows)
     return ansi_to_rows(figure.build().string(), spec.width)
 
 
@@ -86,32 +88,23 @@ def _draw_axes(figure: Any, spec: GraphSpec, styles: dict[str, int]) -> None:
         upward.ticks([_y_position(spec, y) for y, _, _ in ticks], labels).pixel(text)
 
 
-def _draw_band(
-    figure: Any,
-    spec: GraphSpec,
-    column_range: tuple[int, int],
-    marker: Any,
-    y_limits: tuple[float, float],
-    columns: int,
-) -> None:
-    (low, high), (first, after) = y_limits, column_range
-    if first >= after:
+def _fill_columns(figure: Any, spec: GraphSpec, filled: Sequence[int], marker: Any, columns: int) -> None:
+    """Fill these columns, of ``columns`` in all, from bottom to top."""
+    if not filled:
         return
-    per_cell = spec.x_end / columns
+    low, high = _y_limits(spec)
     inner = (high - low) * 1e-6
-    xs = [(cell + 0.5) * per_cell for cell in range(first, after) for _ in (0, 1)]
-    _draw_bars(figure, xs, [low + inner, high - inner] * (after - first), marker)
+    xs = [(cell + 0.5) * spec.x_end / columns for cell in filled for _ in (0, 1)]
+    _draw_bars(figure, xs, [low + inner, high - inner] * len(filled), marker)
 
 
-def _draw_band_label(
-    figure: Any, spec: GraphSpec, band: Band, style: int, y_limits: tuple[float, float], columns: int
-) -> None:
+def _draw_band_label(figure: Any, spec: GraphSpec, band: Band, style: int, columns: int) -> None:
     first, after = band_cells(band.start, band.end, spec.x_end, columns)
     if after - first < len(band.label) + 2:
         return
     start = first + (after - first - len(band.label)) // 2
     text = plotext.colorize(band.label).fill(_plotext_pixel_for_style(style))
-    figure.draw(figure.text((start + 0.5) * spec.x_end / columns, sum(y_limits) / 2, text, alignment="left"))
+    figure.draw(figure.text((start + 0.5) * spec.x_end / columns, sum(_y_limits(spec)) / 2, text, alignment="left"))
 
 
 def _draw_bars(figure: Any, xs: list[float], ys: list[float], marker: Any) -> None:
@@ -178,21 +171,10 @@ def _column_of(spec: GraphSpec, x: float, columns: int) -> int:
     return min(max(math.floor(x * columns / spec.x_end + 1e-6), 0), columns - 1)
 
 
-def _draw_mark_line(
-    figure: Any, spec: GraphSpec, x: float, style: int, y_limits: tuple[float, float], columns: int
-) -> None:
-    # As a signal, since plotext draws its own lines below all signals.
-    at = (_column_of(spec, x, columns) + 0.5) * spec.x_end / columns
-    low, high = y_limits
-    inner = (high - low) * 1e-6
-    _draw_bars(figure, [at, at], [low + inner, high - inner], plotext.line("v", _plotext_pixel_for_style(style)))
-
-
-def _draw_mark_label(
-    figure: Any, spec: GraphSpec, mark: MarkSpec, style: int, y_limits: tuple[float, float], columns: int, rows: int
-) -> None:
+def _draw_mark_label(figure: Any, spec: GraphSpec, mark: MarkSpec, style: int, columns: int, rows: int) -> None:
     start, label = label_start(mark, spec.x_end, columns), mark.label
-    top = y_limits[1] - (y_limits[1] - y_limits[0]) / rows / 2
+    low, high = _y_limits(spec)
+    top = high - (high - low) / rows / 2
     text = plotext.colorize(label).fill(_plotext_pixel_for_style(style))
     figure.draw(figure.text((start + 0.5) * spec.x_end / columns, top, text, alignment="left"))
 

@@ -16,8 +16,7 @@ from confman_tui.tui.charts.palette import CAUSE_GLYPHS, CAUSE_ROLES, term_role
 from confman_tui.tui.charts.sizing import Y_AXIS_WIDTH, LegendItem, legend_of, plot_area_columns, spec_of
 from confman_tui.tui.charts.spec import GraphSpec, Layer, MarkSpec, label_start
 from confman_tui.tui.charts.ticks import LinearScale, LogScale, time_step
-from confman_tui.tui.history.history import History
-from confman_tui.tui.history.moments import WARMUP
+from confman_tui.tui.history.history import WARMUP, History
 
 MAX_POINTS = 120
 """The maximum number of points per line: more would cost time without showing more."""
@@ -196,5 +195,5 @@ class LatencyPlot(TimePlot):
 
     def spec(self, axis: TimeAxis, history: History, width: int, height: int) -> GraphSpec | None:
         lines = latency_lines(self._merged_samples(axis, history), axis.start)
-        lines = [line for line in lines if self.all_percentiles or line.name in ("p50", "p99")]
+        lines = [line for line in lines if self.all_percentiles or line.role in ("p50", "p99")]
         return self._log_ms_spec(lines, axis, history, width, height)

@@ -4,29 +4,66 @@ functions return two lists, with each cell's glyph and each cell's colour role (
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 
-from confman_tui.cluster.elections import FaultKind
+from confman_tui.checks.reads.finding import format_age
 from confman_tui.cluster.polling_mode import PROBE_IDLE_S
 from confman_tui.cluster.states import ALARMING_STATES, NodeState
 from confman_tui.results.formatting import short_seconds
 from confman_tui.results.model import Outage
+from confman_tui.settings.fault_kinds import ALL_FAULTS
 from confman_tui.tui.charts.axis import TimeAxis
-from confman_tui.tui.charts.grid import Grid, adjacent_ranges
 from confman_tui.tui.charts.palette import FAULT_GLYPH, FAULT_UNDONE_GLYPH, LANE_GLYPHS, term_role
-from confman_tui.tui.charts.reads_lane import STALE_GLYPH, reads_lane
 from confman_tui.tui.charts.strips import Row, row_of
 from confman_tui.tui.charts.ticks import LinearScale
 from confman_tui.tui.history.history import History
+from confman_tui.tui.history.reads import ReadStore
 
 _BAR_GLYPHS = " ▁▂▃▄▅▆▇█"
-_FAULT_UNDO_KINDS = frozenset({FaultKind.RESUME, FaultKind.HEAL, FaultKind.RESTART})
 NO_WRITES_SENT_GLYPH = "·"
 NO_WRITES_SENT_TEXT = "\u00a0no\u00a0writes\u00a0sent\u00a0"
 
 StyleIndexOf = Callable[[str], int]
 """Returns a colour role's index in the widget's list of styles."""
+FRESH_GLYPH, STALE_GLYPH, REFUSED_GLYPH = "▁", "▓", "×"
+
+
+@dataclass(frozen=True, slots=True)
+class Grid:
+    """A row of ``cells`` cells of ``cell_s`` seconds each, from the epoch time ``start``. Cells begin at multiples of
+    ``cell_s``, so that their content is stable as they scroll."""
+
+    start: float
+    cell_s: float
+    cells: int
+
+    @classmethod
+    def of(cls, axis: TimeAxis, cells: int) -> Grid:
+        cell = axis.span / cells
+        last = math.ceil(axis.end / cell - 1e-6)
+        return cls((last - cells) * cell, cell, cells)
+
+    @property
+    def end(self) -> float:
+        return self.start + self.cells * self.cell_s
+
+    def cell_at(self, at: float) -> int:
+        return math.floor((at - self.start) / self.cell_s + 1e-6)
+
+    def cell_midpoint_time(self, cell: int) -> float:
+        return self.start + (cell + 0.5) * self.cell_s
+
+
+def adjacent_ranges(cells: list[int]) -> list[tuple[int, int]]:
+    """Return (first, one past the last) of each run of adjacent cells."""
+    runs: list[tuple[int, int]] = []
+    for cell in cells:
+        if runs and cell == runs[-1][1]:
+            runs[-1] = (runs[-1][0], cell + 1)
+        else:
+            runs.append((cell, cell + 1))
+    return runs
 
 
 @dataclass(slots=True)
@@ -80,12 +117,12 @@ class Lanes:
         _mark_cells_without_writes(cells, roles, grid, history.earliest_time, axis.now)
         outages = history.account.outages(grid.start, grid.end, axis.now)
         for outage in outages:
-            _shade_downtime(cells, roles, *_outage_cells(grid, outage))
+            for cell in range(*_outage_cells(grid, outage)):
+                cells[cell], roles[cell] = "▒", "band"
         for outage in outages:
-            text, at = _outage_label(grid, outage)
-            # Reversed, so that the window looks like one solid block, blanks included.
-            for offset, character in enumerate(text.replace(" ", "\u00a0")):
-                cells[at + offset], roles[at + offset] = character, "band bold reverse"
+            length = short_seconds(outage.seconds)
+            texts = (f" write downtime {length} ", f" downtime {length} ", length, f"{outage.seconds:.1f}s")
+            _label_cells(cells, roles, *_outage_cells(grid, outage), texts, "band")
         return cells, roles
 
 
@@ -133,7 +170,7 @@ def _node_lane(grid: Grid, history: History, node: str) -> tuple[list[str], list
             cells[cell], roles[cell] = STALE_GLYPH, "alarm"
     for fault in history.account.faults_between(grid.start, grid.end):
         if node in fault.nodes and 0 <= (cell := grid.cell_at(fault.at)) < grid.cells:
-            undone = fault.kind in _FAULT_UNDO_KINDS
+            undone = fault.kind not in ALL_FAULTS
             cells[cell], roles[cell] = (FAULT_UNDONE_GLYPH, "good bold") if undone else (FAULT_GLYPH, "warn bold")
     return cells, roles
 
@@ -153,11 +190,6 @@ def _outage_cells(grid: Grid, outage: Outage) -> tuple[int, int]:
     first = math.floor((outage.start - grid.start) / grid.cell_s + 0.5)
     after = max(math.floor((outage.end - grid.start) / grid.cell_s + 0.5), first + 1)
     return max(first, 0), min(after, grid.cells)
-
-
-def _shade_downtime(cells: list[str], roles: list[str], start: int, stop: int) -> None:
-    for cell in range(start, stop):
-        cells[cell], roles[cell] = "▒", "band"
 
 
 def _mark_cells_without_writes(cells: list[str], roles: list[str], grid: Grid, since: float | None, now: float) -> None:
@@ -183,14 +215,12 @@ def _mark_cells_without_writes(cells: list[str], roles: list[str], grid: Grid, s
             cells[at : at + len(NO_WRITES_SENT_TEXT)] = NO_WRITES_SENT_TEXT
 
 
-def _outage_label(grid: Grid, outage: Outage) -> tuple[str, int]:
-    """Return the longest label that fits inside the outage (it must not cover successes), and its first cell."""
-    (first, after), seconds = _outage_cells(grid, outage), outage.seconds
-    length = short_seconds(seconds)
-    for text in (f" write downtime {length} ", f" downtime {length} ", length, f"{seconds:.1f}s"):
-        if len(text) <= after - first:
-            return text, first + (after - first - len(text)) // 2
-    return "", 0
+def _label_cells(cells: list[str], roles: list[str], first: int, after: int, texts: Sequence[str], role: str) -> None:
+    """Centre the first of ``texts`` that fits in the cells from ``first`` to before ``after``: a label must not cover
+    other cells. It is reversed, so that the range looks like one solid block, blanks included."""
+    text = next((text for text in texts if len(text) <= after - first), "")
+    for cell, character in enumerate(text.replace(" ", "\u00a0"), first + (after - first - len(text)) // 2):
+        cells[cell], roles[cell] = character, f"{role} bold reverse"
 
 
 def _term_lane(grid: Grid, history: History, names: Mapping[str, str]) -> tuple[list[str], list[str]]:
@@ -209,4 +239,26 @@ def _term_lane(grid: Grid, history: History, names: Mapping[str, str]) -> tuple[
                 for offset, character in enumerate(text):
                     cells[at + offset], roles[at + offset] = character, f"{term_role(term)} bold"
                 break
+    return cells, roles
+
+
+def reads_lane(grid: Grid, reads: ReadStore) -> tuple[list[str], list[str]]:
+    """Return the cells' (glyphs, colour roles). A cell is stale if any read was, refused only if all reads were."""
+    cells, roles = [" "] * grid.cells, ["dim"] * grid.cells
+    stale: list[int] = []
+    for cell, seen in enumerate(reads.per_cell(grid.start, grid.cell_s, grid.cells)):
+        if seen.stale > 0:
+            cells[cell], roles[cell] = STALE_GLYPH, "alarm"
+            stale.append(cell)
+        elif seen.fresh > 0:
+            cells[cell], roles[cell] = FRESH_GLYPH, "good"
+        elif seen.refused > 0:
+            cells[cell], roles[cell] = REFUSED_GLYPH, "warn"
+    for first, after in adjacent_ranges(stale):
+        oldest = reads.stalest_read(grid.start + first * grid.cell_s, grid.start + after * grid.cell_s)
+        if oldest is None or oldest.age_s is None:
+            continue
+        age = format_age(oldest.age_s, oldest.uncertainty_s)
+        texts = (f" stale by {age} ", f"{oldest.age_s:.2f} s", f"{oldest.age_s:.1f}s")
+        _label_cells(cells, roles, first, after, texts, "alarm")
     return cells, roles

@@ -50,7 +50,7 @@ class ChartRenderer:
 
     def __init__(
         self,
-        on_notice: Callable[[str], None] | None = None,
+        on_notice: Callable[[str], None] = lambda text: None,
         command: list[str] | None = None,
         restart_gap_s: float = MIN_RESTART_GAP_S,
     ) -> None:
@@ -123,11 +123,10 @@ class ChartRenderer:
 
     def cancel(self, key: str) -> None:
         self._waiting.pop(key, None)
-        for request, _rows in self._batch.drawn if self._batch is not None else ():
+        drawn = [request for request, _rows in self._batch.drawn] if self._batch is not None else []
+        for request in (*drawn, *self._in_flight_by_id.values()):
             if request.key == key:
                 request.on_drawn = _discard_rows
-        for number in [number for number, request in self._in_flight_by_id.items() if request.key == key]:
-            self._in_flight_by_id[number].on_drawn = _discard_rows
 
     def start(self) -> None:
         """Start the child now, so that the first graph does not have to wait for it. Needs a running loop."""
@@ -137,8 +136,8 @@ class ChartRenderer:
     def close(self) -> None:
         """Terminate the child without a grace period, and ignore further requests. May be called again."""
         self._closed = True
-        together, self._batch = self._batch, None
-        for timer in (self._restart_timer, self._watchdog, None if together is None else together.timer):
+        self._take_batch()
+        for timer in (self._restart_timer, self._watchdog):
             if timer is not None:
                 timer.cancel()
         self._waiting.clear()
@@ -156,10 +155,7 @@ class ChartRenderer:
 
     def _respawn_and_resend(self) -> None:
         self._restart_timer = None
-        if self._closed:
-            return
-        if self._child is None:
-            self._spawn()
+        self.start()
         self._send_waiting_requests()
 
     def _spawn(self) -> None:
@@ -169,7 +165,7 @@ class ChartRenderer:
             process = start(RENDERER_MODULE, command=self._command)
         except OSError as error:
             self._consecutive_crashes += 1
-            self._notify_user(f"the graph renderer can't be started: {error.strerror or error}")
+            self._on_notice(f"the graph renderer can't be started: {error.strerror or error}")
             return
         assert process.stdin is not None
         assert process.stdout is not None
@@ -187,16 +183,14 @@ class ChartRenderer:
         self._reset_watchdog()
         self._consecutive_crashes = 0
         if isinstance(message, GraphNotDrawn):
-            self._notify_user(f"a graph could not be drawn: {message.error}")
+            self._on_notice(f"a graph could not be drawn: {message.error}")
         elif self._batch is not None:
             self._batch.drawn.append((request, message.rows))
         else:
             request.on_drawn(message.rows)
         self._send_waiting_requests()
-        if self.idle and (batch := self._take_batch()) is not None:
-            for pending, rows in batch.drawn:
-                pending.on_drawn(rows)
-            batch.on_delivered()
+        if self.idle:
+            self._deliver_batch()
 
     def _reset_watchdog(self) -> None:
         if self._watchdog is not None:
@@ -218,9 +212,9 @@ class ChartRenderer:
             return
         self._consecutive_crashes += 1
         if self._consecutive_crashes == 1:
-            self._notify_user("graph renderer restarted")
+            self._on_notice("graph renderer restarted")
         elif self._consecutive_crashes == 3:
-            self._notify_user("no graphs: their renderer ended three times without drawing one")
+            self._on_notice("no graphs: their renderer ended three times without drawing one")
         self._send_waiting_requests()
 
     def _terminate_child(self) -> None:
@@ -229,10 +223,6 @@ class ChartRenderer:
             child.pipe.close()
             # without a grace period: it has nothing to save, and the TUI must not wait
             child.process.end(0.0)
-
-    def _notify_user(self, text: str) -> None:
-        if self._on_notice is not None:
-            self._on_notice(text)
 
 
 def _discard_rows(rows: Rows) -> None:

@@ -109,5 +109,7 @@ def _right_labels(lines: Sequence[Line], spec: GraphSpec, rows: int) -> list[tup
     found, above = [], rows
     for below, (value, line) in zip(range(len(ends) - 1, -1, -1), ends, strict=True):
         above = max(min(int(y.position(value) * rows), above - 1), below)
-        found.append((y.low * (y.high / y.low) ** ((above + 0.5) / rows), f" {line.name.split()[-1]}", line.role))
+        found.append(
+            (y.low * (y.high / y.low) ** ((above + 0.5) / rows), f" {line.short_name or line.name}", line.role)
+        )
     return found

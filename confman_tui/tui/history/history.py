@@ -6,20 +6,45 @@ from collections import deque
 from copy import copy
 from dataclasses import dataclass, replace
 
+from confman_tui.cluster.elections import Fault
 from confman_tui.cluster.metrics.history import MetricsHistory
 from confman_tui.cluster.states import NO_RESPONSE_STATES, ClusterView, NodeState
+from confman_tui.results.model import Outage
 from confman_tui.results.seconds_bucket import SecondsBucket
 from confman_tui.results.timeline.roles import MAX_RECORDS
 from confman_tui.results.timeline.run_timeline import RunTimeline
 from confman_tui.results.timeline.track import Track
 from confman_tui.session import events
 from confman_tui.tui.history.acks import AckStore
-from confman_tui.tui.history.health import HealthStore
-from confman_tui.tui.history.moments import WARMUP, Moment, ScenarioSpan
 from confman_tui.tui.history.reads import ReadStore
-from confman_tui.tui.history.samples import SampleStore, merge_buckets
+from confman_tui.tui.history.samples import HealthStore, SampleStore, merge_buckets
 
 POLL_HISTORY_S = 600
+WARMUP = "warm-up"
+"""The name under which a warm-up period is recorded in place of its scenario's name."""
+
+
+@dataclass(frozen=True, slots=True)
+class ScenarioSpan:
+    name: str
+    start: float
+    end: float | None
+
+
+@dataclass(frozen=True, slots=True)
+class Moment:
+    """The state of cluster and load at one moment, for the timeline's cursor."""
+
+    at: float
+    leader: str | None
+    term: int | None
+    states: dict[str, NodeState]
+    acks_per_s: float
+    """Acknowledged writes in the second around the moment."""
+    request_metrics: SecondsBucket | None
+    outage: Outage | None
+    faults: tuple[Fault, ...]
+    """The faults within half a second of the moment."""
 
 
 @dataclass(slots=True)

@@ -7,11 +7,11 @@ from dataclasses import dataclass
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.cluster.states import HEALTHY_STATES, NO_RESPONSE_STATES, STATE_TEXT, NodeState
 from confman_tui.session.events import Phase
-from confman_tui.settings.fault_kinds import ENDS_PROCESS, LINK_FAULTS
+from confman_tui.settings.fault_kinds import ALL_FAULTS, ENDS_PROCESS, LINK_FAULTS
 from confman_tui.tui.keys.table import ACTIONS, RUN_PREFIX, shown_key
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.state.rows import Row
-from confman_tui.tui.state.ui_state import DISRUPTIVE_FAULTS, UiState
+from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.text import clean
 
 MIN_DRILL_VOTERS = 3
@@ -138,7 +138,7 @@ def _why_no_drill(state: UiState) -> str | None:
     voters = len(state.view.membership.voters) if state.view is not None else MIN_DRILL_VOTERS
     if voters < MIN_DRILL_VOTERS:
         return f"A drill needs at least three voters, not {voters}: losing the leader would lose quorum."
-    faulty = state.nodes_with_fault(DISRUPTIVE_FAULTS)
+    faulty = state.nodes_with_fault(*ALL_FAULTS)
     for node in state.view.present if state.view is not None else ():
         if node.state in NO_RESPONSE_STATES or (node.node in faulty and node.state not in HEALTHY_STATES):
             ours = node.node in faulty or (config is not None and config.demo and node.state is NodeState.REFUSED)
@@ -164,14 +164,14 @@ def _why_no_fault(action: str, state: UiState) -> str | None:
     if not state.config.faults:
         return FAULTS_NOT_ALLOWED_TEXT
     if action == "revive":
-        if state.nodes_with_fault(DISRUPTIVE_FAULTS) or (state.config.demo and _any_node_down(state)):
+        if state.nodes_with_fault(*ALL_FAULTS) or (state.config.demo and _any_node_down(state)):
             return None
         return "No node is down, paused or isolated by us."
     if state.phase is Phase.DRILL:
         return f"The drill causes the faults; {shown_key('stop', state.keymap)} stops it."
     if action in ("kill", "pause", "isolate", "partition") and action not in state.config.faults:
         return f"No command to {action} these nodes: give --{action}-cmd."
-    if action == "pause" and state.nodes_with_fault(frozenset({FaultKind.PAUSE})):
+    if action == "pause" and state.nodes_with_fault(FaultKind.PAUSE):
         return None
     if action == "partition":
         return None if len(state.view.responding) > 1 else "A partition needs two nodes that are up."

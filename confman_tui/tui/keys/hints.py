@@ -19,7 +19,7 @@ CHOOSE_RUN = "choose_run"
 
 def label(action: Action, context: KeyContext) -> str:
     if action.id == "pause":
-        paused = context.state.nodes_with_fault(frozenset({FaultKind.PAUSE}))
+        paused = context.state.nodes_with_fault(FaultKind.PAUSE)
         return f"resume {name_of(paused[0], context.state.names)}" if paused else action.label
     if action.id == "filter":
         return action.label if context.log_shown else "events"

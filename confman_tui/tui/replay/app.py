@@ -12,7 +12,7 @@ from confman_tui.core.clock import Clock, now
 from confman_tui.core.errors import EXIT_OK
 from confman_tui.session.event_log.replay import RecordedEvents, ReplayClock, ReplaySession
 from confman_tui.session.events import Event, GeneratorLimitReached, LateWritesFound, NoticeGiven, VerificationEnded
-from confman_tui.tui.app import ActionsByCommand, ConfmanApp, actions_by_command, bindings
+from confman_tui.tui.app import ConfmanApp, bindings
 from confman_tui.tui.base_app import Panes
 from confman_tui.tui.keys.availability import KeyContext, why_unavailable
 from confman_tui.tui.keys.hints import KeyHint, hints
@@ -55,7 +55,6 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
 
     KEY_TABLE: KeyTable = REPLAY_KEYS
     BINDINGS: ClassVar[list[BindingType]] = bindings(REPLAY_KEYS)
-    ACTIONS_BY_COMMAND: ActionsByCommand = actions_by_command(REPLAY_KEYS)
 
     def __init__(
         self, recording: RecordedEvents, options: UiOptions, *, real: Clock = now, lag: LagMeter | None = None

@@ -11,20 +11,20 @@ from textual.binding import Binding, BindingType
 from textual.containers import Container
 from textual.widgets import Static
 
-from confman_tui.clients.node_names import short_names
 from confman_tui.cluster.elections import Election
 from confman_tui.results.comparison.model import ComparisonVerdict
-from confman_tui.results.comparison.table import comparison_table, intro_lines
+from confman_tui.results.comparison.table import comparison_table, side_lines, warning_lines
+from confman_tui.results.comparison.text import summary
 from confman_tui.results.graphs.of_comparison import comparison_graphs
 from confman_tui.results.store.loader import OpenedRun
 from confman_tui.results.store.run_store import StoredRun
 from confman_tui.results.tables.model import Table, Tone
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.election_card import bars_on_common_scale, cause_label
+from confman_tui.tui.node_names import address_names
 from confman_tui.tui.run_history.reading import ComparedRuns
 from confman_tui.tui.screens.dialog import Box
 from confman_tui.tui.screens.result_dialog import ResultDialog, text_block
-from confman_tui.tui.text import clean
 
 MAX_ELECTIONS_PER_SIDE = 6
 
@@ -55,20 +55,14 @@ class ComparisonDialog(ResultDialog):
 
     def show(self) -> None:
         runs, compared = self._runs, self._runs.comparison
-        verdict, *rest = intro_lines(compared)
-        plain = 3 if compared.cluster_differences else 2
-        sides, doubts = rest[:plain], rest[plain:]
-        doubts += [problem for run in (*runs.old, *runs.new) for problem in run.problems]
-        tone: Tone = (
-            "bad"
-            if compared.is_worse
-            else "good"
-            if compared.metrics_with_verdict(ComparisonVerdict.BETTER)
-            else "plain"
-        )
-        tone = "warn" if tone == "good" and compared.failures else tone
+        doubts = warning_lines(compared) + [problem for run in (*runs.old, *runs.new) for problem in run.problems]
+        tone: Tone = "bad" if compared.is_worse else "plain"
+        if not compared.is_worse and compared.metrics_with_verdict(ComparisonVerdict.BETTER):
+            tone = "warn" if compared.failures else "good"
         head = text_block(
-            (verdict, tone), *((text, "plain") for text in sides), *((f"▲ {text}", "warn") for text in doubts)
+            (summary(compared), tone),
+            *((text, "plain") for text in side_lines(compared)),
+            *((f"▲ {text}", "warn") for text in doubts),
         )
         self.write("verdict", head, comparison_table(compared))
         self.draw(self._graphs)
@@ -90,7 +84,7 @@ def _elections_of(runs: Sequence[OpenedRun]) -> list[tuple[Election, dict[str, s
     """Return each election of the runs, with its cluster's node display names keyed by endpoint."""
     found = []
     for run in runs:
-        names = {node: clean(name, 40) for node, name in short_names(run.stored.manifest.cluster.nodes).items()}
+        names = address_names(run.stored.manifest.cluster.nodes)
         if run.drill is not None:
             some = [one.election for one in run.drill.rounds if one.judged and one.election is not None]
         else:

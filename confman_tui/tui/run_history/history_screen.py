@@ -117,7 +117,7 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
 
     def _update_table(self, *, load_to_cursor: bool = False, cursor_run_id: str | None = None) -> None:
         shown = with_steps_folded(self._order.sorted(filter_rows(self._rows, self._filter)), self._expanded_series)
-        keep = cursor_run_id or (row.id if (row := self.table.run_at_cursor) is not None else None)
+        keep = cursor_run_id or self.table.cursor_run_id()
         self.table.show(shown, tuple(self._marked), self._order, keep, load_to_cursor=load_to_cursor)
         empty = self.query_one("#runs-empty", Static)
         empty.display = not shown
@@ -182,9 +182,12 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
             return None
         return StoredRun(row.manifest, self._store.folder / row.id)
 
-    def action_open(self) -> None:
+    def _run_at_cursor_or_warn(self) -> StoredRun | None:
         row = self.table.run_at_cursor
-        stored = self._stored_run_or_warn(row) if row is not None else None
+        return self._stored_run_or_warn(row) if row is not None else None
+
+    def action_open(self) -> None:
+        stored = self._run_at_cursor_or_warn()
         if stored is None or not self._may_read_runs_or_warn():
             return
 
@@ -207,8 +210,7 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
 
     def action_check(self) -> None:
         """Repeat the correctness checks on the saved operation history of the run under the cursor."""
-        row = self.table.run_at_cursor
-        stored = self._stored_run_or_warn(row) if row is not None else None
+        stored = self._run_at_cursor_or_warn()
         if stored is None or not self._may_read_runs_or_warn():
             return
 
@@ -252,8 +254,7 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
         self._start_worker(work(), "compare")
 
     def action_label(self) -> None:
-        row = self.table.run_at_cursor
-        stored = self._stored_run_or_warn(row) if row is not None else None
+        stored = self._run_at_cursor_or_warn()
         if stored is None:
             return
         if stored.manifest.has_newer_schema:  # fields that this version does not know would be lost
@@ -303,8 +304,7 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
         self._start_worker(work(), "report")
 
     def action_replay(self) -> None:
-        row = self.table.run_at_cursor
-        stored = self._stored_run_or_warn(row) if row is not None else None
+        stored = self._run_at_cursor_or_warn()
         if stored is not None:
             self._app_callbacks.replay(stored)
 

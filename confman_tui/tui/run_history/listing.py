@@ -6,6 +6,7 @@ from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime
 from enum import StrEnum
+from functools import partial
 
 from rich.cells import cell_len
 
@@ -169,39 +170,16 @@ def _metric_column(title: str, width: int, rank: int) -> RunColumn:
     return RunColumn(title, width, rank, text, order)
 
 
+_text_column = partial(RunColumn, left_aligned=True, sorts_ascending_first=True)
 MARKER_COLUMN_WIDTH = 3
 COLUMNS: tuple[RunColumn, ...] = (
     RunColumn("when", 19, 0, _start_time_text, lambda row: row.started, left_aligned=True),
-    RunColumn(
-        "label",
-        18,
-        8,
-        _label_cell,
-        lambda row: _label_cell(row, 200).casefold(),
-        left_aligned=True,
-        sorts_ascending_first=True,
-    ),
-    RunColumn(
-        "scenario",
-        26,
-        1,
-        _run_name,
-        lambda row: _run_name(replace(row, step_count=0), 80),
-        left_aligned=True,
-        sorts_ascending_first=True,
-    ),
-    RunColumn(
-        "cluster",
-        15,
-        9,
-        _cluster_cell,
-        lambda row: _cluster_cell(row, 200),
-        left_aligned=True,
-        sorts_ascending_first=True,
-    ),
+    _text_column("label", 18, 8, _label_cell, lambda row: _label_cell(row, 200).casefold()),
+    _text_column("scenario", 26, 1, _run_name, lambda row: _run_name(replace(row, step_count=0), 80)),
+    _text_column("cluster", 15, 9, _cluster_cell, lambda row: _cluster_cell(row, 200)),
     *(_metric_column("req/s", 7, 1), _metric_column("p99 ms", 7, 2), _metric_column("failed", 7, 4)),
     *(_metric_column("elections", 9, 7), _metric_column("downtime", 9, 6), _metric_column("lost", 5, 3)),
-    RunColumn("verdict", 22, 5, _verdict_cell, lambda row: row.verdict, left_aligned=True, sorts_ascending_first=True),
+    _text_column("verdict", 22, 5, _verdict_cell, lambda row: row.verdict),
 )
 COLUMNS_BY_TITLE = {column.title: column for column in COLUMNS}
 _TEXT_COLUMNS = ("label", "verdict", "scenario", "cluster")
@@ -297,7 +275,7 @@ def details_line(row: RunRow) -> str:
     pieces = [step_count_text(run, row.step_count) if row.step_count else "", run.label, run.cluster.name]
     metrics = run.figures
     if metrics.elections:
-        pieces.append("1 election" if metrics.elections == 1 else f"{metrics.elections} elections")
+        pieces.append(numbers.counted(metrics.elections, "election"))
     if metrics.longest_without_writes_s is not None:
         pieces.append(f"{numbers.short_seconds(metrics.longest_without_writes_s)} write downtime")
     if metrics.client_stall_s is not None:

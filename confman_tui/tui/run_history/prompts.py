@@ -37,7 +37,6 @@ class LabelDialog(FormDialog[str]):
 
     def on_mount(self) -> None:
         self.query_one(Input).max_length = MAX_LABEL_LENGTH
-        self.query_one(Input).focus()
 
     def read_form(self) -> str:
         return clean(self.query_one(Input).value, MAX_LABEL_LENGTH)

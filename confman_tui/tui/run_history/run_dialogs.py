@@ -16,7 +16,6 @@ from textual.content import Content
 from textual.events import Resize
 from textual.widgets import Static
 
-from confman_tui.clients.node_names import short_names
 from confman_tui.results.monitoring_text import monitoring_headline_text
 from confman_tui.results.store import listing
 from confman_tui.results.store.loader import OpenedRun
@@ -29,9 +28,9 @@ from confman_tui.settings.scenarios import CATALOGUE
 from confman_tui.tui.charts.axis import TimeWindow
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.election_card import card
-from confman_tui.tui.node_names import display_names
+from confman_tui.tui.node_names import address_names, display_names
 from confman_tui.tui.on_thread import on_thread
-from confman_tui.tui.run_history.graph_data import GraphData, load_graph_data
+from confman_tui.tui.run_history.reading import GraphData, load_graph_data
 from confman_tui.tui.screens.details import DetailsDialog
 from confman_tui.tui.screens.dialog import Box, Dialog
 from confman_tui.tui.screens.result_dialog import Block, text_block
@@ -40,8 +39,7 @@ from confman_tui.tui.screens.series_curves import SeriesDialog
 from confman_tui.tui.state.rows import DRILL, Row
 from confman_tui.tui.state.ui_state import UiState, initial_state
 from confman_tui.tui.text import clean
-from confman_tui.tui.widgets.graphs.graph import LatencyGraph, ThroughputGraph
-from confman_tui.tui.widgets.graphs.stream_graphs import LeaseGraph, WatchGraph
+from confman_tui.tui.widgets.graphs.graph import LatencyGraph, LeaseGraph, ThroughputGraph, WatchGraph
 from confman_tui.tui.widgets.graphs.timeline import ClusterTimeline
 
 MAX_ELECTION_CARDS = 20
@@ -85,8 +83,7 @@ class OpenedScenario(DetailsDialog, SavedRunDialog):
 
     def __init__(self, run: OpenedRun, renderer: ChartRenderer, actions: SavedRunActions) -> None:
         manifest = run.stored.manifest
-        names = {node: clean(name, 40) for node, name in short_names(manifest.cluster.nodes).items()}
-        super().__init__(scenario_row_of(run), names, renderer)
+        super().__init__(scenario_row_of(run), address_names(manifest.cluster.nodes), renderer)
         self.saved_run, self.run_actions = run, actions
         self._window = TimeWindow()
         self.graph_data: GraphData | None = None
@@ -134,9 +131,8 @@ class OpenedScenario(DetailsDialog, SavedRunDialog):
         """Return the blocks of text and tables for the dialog's (left, right) columns."""
         stored = self.saved_run.stored
         if self.saved_run.result is None:
-            return [text_block((f"No results: {listing.run_state_text(stored.manifest)}", "warn"))], [
-                listing.run_details_table(stored)
-            ]
+            missing = text_block((f"No results: {listing.run_state_text(stored.manifest)}", "warn"))
+            return [missing], [listing.run_details_table(stored)]
         left, right = super().columns()
         return left, [*right, listing.run_details_table(stored)]
 
@@ -229,7 +225,7 @@ def dialog_title(run: Manifest) -> str:
 
 def initial_ui_state(run: OpenedRun) -> UiState:
     state = initial_state(CATALOGUE)
-    state.names = {node: clean(name, 40) for node, name in short_names(run.stored.manifest.cluster.nodes).items()}
+    state.names = address_names(run.stored.manifest.cluster.nodes)
     return state
 
 

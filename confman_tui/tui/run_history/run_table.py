@@ -85,18 +85,17 @@ class RunTable(DataTable[Text]):
 
     def set_marked(self, marked_ids: Sequence[str]) -> None:
         before, self._marked = set(self._marked), marked_ids
-        look = self._theme_styles
-        for id_ in before ^ set(marked_ids):
-            index = next((at for at, row in enumerate(self._all_rows[: self.row_count]) if row.id == id_), None)
-            if index is not None:
-                self.update_cell(id_, "mark", self._marker_cell(self._all_rows[index], look))
+        changed, look = before ^ set(marked_ids), self._theme_styles
+        for row in self._all_rows[: self.row_count]:
+            if row.id in changed:
+                self.update_cell(row.id, "mark", self._marker_cell(row, look))
 
     def on_mount(self) -> None:
-        self.app.theme_changed_signal.subscribe(self, lambda _: self._rebuild(self._cursor_run_id()))
+        self.app.theme_changed_signal.subscribe(self, lambda _: self._rebuild(self.cursor_run_id()))
 
     def on_resize(self, event: Resize) -> None:
         if columns_for(self._row_width, self._all_rows) != self._columns:
-            self._rebuild(self._cursor_run_id())
+            self._rebuild(self.cursor_run_id())
 
     def on_data_table_header_selected(self, event: DataTable.HeaderSelected) -> None:
         event.stop()
@@ -130,7 +129,7 @@ class RunTable(DataTable[Text]):
     def _theme_styles(self) -> ThemeStyles:
         return ThemeStyles(self.app.current_theme.dark)
 
-    def _cursor_run_id(self) -> str | None:
+    def cursor_run_id(self) -> str | None:
         row = self.run_at_cursor
         return row.id if row is not None else None
 

@@ -1,4 +1,4 @@
-"""The dialog that offers a short list to choose from."""
+"""The dialog that offers a short list to choose from, and the one that chooses the tier."""
 
 from __future__ import annotations
 
@@ -10,6 +10,8 @@ from textual.content import Content
 from textual.widgets import OptionList, Static
 from textual.widgets.option_list import Option
 
+from confman_tui.settings.tiers import TIERS, Tier
+from confman_tui.tui import numbers
 from confman_tui.tui.screens.dialog import Box, Dialog
 from confman_tui.tui.text import clean
 
@@ -43,3 +45,20 @@ class ChoiceDialog(Dialog[Choice], Generic[Choice]):
 
     def on_option_list_option_selected(self, event: OptionList.OptionSelected) -> None:
         self.dismiss(self._choices[event.option_index][1])
+
+
+class TierDialog(ChoiceDialog[str]):
+    def __init__(self, current_tier: str) -> None:
+        names = list(TIERS)
+        super().__init__(
+            "tier",
+            "Another tier's data is seeded after the present one's has been removed.",
+            tuple((_tier_label(tier, current_tier), tier.name) for tier in TIERS.values()),
+            names.index(current_tier) if current_tier in names else 0,
+        )
+
+
+def _tier_label(tier: Tier, current_tier: str) -> str:
+    keys = numbers.count(tier.keys)
+    mark = " · in use" if tier.name == current_tier else ""
+    return f"{tier.name:<8}{tier.namespaces:>3} namespaces × {tier.keys_per_namespace:>3} keys = {keys:>6} keys{mark}"

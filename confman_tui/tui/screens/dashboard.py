@@ -13,8 +13,8 @@ from textual.events import Resize
 from textual.message import Message
 
 from confman_tui.tui.charts.axis import TimeAxis, TimeWindow
+from confman_tui.tui.charts.health import HEALTH_METRICS
 from confman_tui.tui.charts.renderer_client import ChartRenderer
-from confman_tui.tui.charts.vitals import HEALTH_METRICS
 from confman_tui.tui.keys import hints
 from confman_tui.tui.keys.hints import KeyHint
 from confman_tui.tui.keys.table import shown_key
@@ -35,9 +35,16 @@ from confman_tui.tui.textual_hacks import ScreenUnderDialogs
 from confman_tui.tui.widgets import offline
 from confman_tui.tui.widgets.cards import NodeCards
 from confman_tui.tui.widgets.elections_pane import ElectionsPane
-from confman_tui.tui.widgets.graphs.graph import HeartbeatGraph, LatencyGraph, ThroughputGraph, TimeGraph, VitalGraph
-from confman_tui.tui.widgets.graphs.live_histogram import LiveHistogram
-from confman_tui.tui.widgets.graphs.stream_graphs import LeaseGraph, WatchGraph
+from confman_tui.tui.widgets.graphs.graph import (
+    HeartbeatGraph,
+    LatencyGraph,
+    LeaseGraph,
+    LiveHistogram,
+    ThroughputGraph,
+    TimeGraph,
+    VitalGraph,
+    WatchGraph,
+)
 from confman_tui.tui.widgets.graphs.timeline import ClusterTimeline
 from confman_tui.tui.widgets.header import Header
 from confman_tui.tui.widgets.keybar import KeyBar
@@ -255,14 +262,14 @@ class Dashboard(ScreenUnderDialogs[None]):
         self.elections.display = layout.elections > 0 and not away
         beside = layout.log_beside
         self._table_and_log.display = (layout.table > 0 or layout.log > 0) and not away
-        self._table_and_log.styles.height = max(layout.table, layout.log) if beside else layout.table + layout.log
+        self._table_and_log.styles.height = layout.table_and_log
         # Toasts may cover old data on the left of lanes and graphs, but not the present, nor the log's line with the
         # same text.
         self.set_class(self._graphs.display or self._table_and_log.display, "notes-left")
         self.set_class(layout.graphs_side_by_side, "notes-narrow")
         under = layout.key_bar + layout.last_event + layout.running_row
         if self._table_and_log.display:
-            under += max(layout.table, layout.log) if beside else layout.table + layout.log
+            under += layout.table_and_log
         for rack in self.query("ToastRack"):
             rack.styles.margin = (0, 0, under, 0)
         self._table_and_log.set_class(beside, "beside")
@@ -305,14 +312,9 @@ class Dashboard(ScreenUnderDialogs[None]):
             self.throughput.idle_texts = short_menu(frame.state, keys), long_menu(frame.state)
         contents = (self._member_rows, self._reported_vitals, self._scenario_count)
         shape = (nodes, away, drills, run_is_over, thresholds, reads, metrics, *contents)
-        if (
-            frame.history.has_watchers_and_leases != self._has_watchers_and_leases
-        ):  # show their graph without a key press
-            self._has_watchers_and_leases, self._chosen_page, self._layout_inputs = (
-                frame.history.has_watchers_and_leases,
-                None,
-                None,
-            )
+        if (streams := frame.history.has_watchers_and_leases) != self._has_watchers_and_leases:
+            self._has_watchers_and_leases = streams
+            self._chosen_page = self._layout_inputs = None  # show their graph without a key press
         if shape != self._layout_inputs:
             self._layout_inputs = shape
             self._shown_nodes, self._is_offline, self._has_drill_row = nodes, away, drills
@@ -324,27 +326,23 @@ class Dashboard(ScreenUnderDialogs[None]):
         self.key_bar.show(key_hints)
         if self.cards.display:
             self.cards.show(frame, nodes, self.plan.card_style)
-        if self.members.display:
-            self.members.show(frame)
-        if self.elections.display:
-            self.elections.show(frame)
-        if self._table_and_log.display:
-            if self.table.display:
-                self.table.show(frame)
-            if self.log_pane.display:
-                self.log_pane.show(frame)
-        if self.threshold_row.display:
-            self.threshold_row.show(frame)
-        if self.last_run.display:
-            self.last_run.show(frame)
-        if self.running_row.display:
-            self.running_row.show(frame)
-        if self.last_event.display:
-            self.last_event.show(frame)
+        for pane in (
+            self.members,
+            self.elections,
+            self.threshold_row,
+            self.last_run,
+            self.running_row,
+            self.last_event,
+        ):
+            if pane.display:
+                pane.show(frame)
+        for inner_pane in (self.table, self.log_pane):
+            if self._table_and_log.display and inner_pane.display:
+                inner_pane.show(frame)
         if self.offline.display:
-            self.offline.show(
-                live, tuple((hint.key, hint.label) for hint in key_hints if hint.action in _OFFLINE_ACTIONS)
-            )
+            offered = (hint for hint in key_hints if hint.action in _OFFLINE_ACTIONS)
+            self.offline.keys_and_labels = tuple((hint.key, hint.label) for hint in offered)
+            self.offline.show(live)
 
     def reset_scales(self) -> None:
         self.timeline.reset_scale()

@@ -1,6 +1,9 @@
-"""The base of dialogs with input fields, and the forms that start a drill or a sweep."""
+"""Dialogs with input fields: for a drill, a sweep, a capacity search and the settings of the next runs."""
 
 from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import NamedTuple
 
 from textual.app import ComposeResult
 from textual.containers import Container, Horizontal
@@ -8,8 +11,13 @@ from textual.content import Content
 from textual.widgets import Button, Input, Label, OptionList, Static
 from textual.widgets.option_list import Option
 
-from confman_tui.settings import from_fields
+from confman_tui.results.thresholds.grammar import parse
+from confman_tui.results.thresholds.objective import DEFAULT_LATENCY_THRESHOLD, applies_to_trials
+from confman_tui.session.events import ConfigurationChanged
+from confman_tui.settings import Settings, from_fields
 from confman_tui.settings.fault_kinds import ROLLING_RESTART
+from confman_tui.settings.scenarios import Scenario
+from confman_tui.tui.keys.table import describe_mix
 from confman_tui.tui.screens.dialog import Box, Dialog, Result
 from confman_tui.tui.screens.fault import FAULT_DESCRIPTIONS
 
@@ -25,7 +33,6 @@ class FormDialog(Dialog[Result]):
     """A form: a dialog with a text, validated fields and two buttons."""
 
     SUBMIT_LABEL = "start"
-    CANCEL_LABEL = "cancel"
 
     def compose_field(self, name: str, value: str, hint: str, placeholder: str = "") -> ComposeResult:
         with Horizontal(classes="field"):
@@ -37,11 +44,14 @@ class FormDialog(Dialog[Result]):
         yield Static("", id="wrong", markup=False)
         with Container(classes="buttons"):
             yield Button(f"enter  {self.SUBMIT_LABEL}", id="yes", variant="primary", compact=True)
-            yield Button(f"esc  {self.CANCEL_LABEL}", id="no", compact=True)
+            yield Button("esc  cancel", id="no", compact=True)
 
     def read_form(self) -> Result:
         """Return the dialog's result, or raise ValueError with a sentence for the user."""
         raise NotImplementedError
+
+    def on_mount(self) -> None:
+        self.query("OptionList, Input").first().focus()
 
     def on_input_submitted(self) -> None:
         self._submit()
@@ -84,9 +94,8 @@ class DrillDialog(FormDialog[tuple[str, int]]):
             yield from self.compose_buttons()
 
     def on_mount(self) -> None:
-        faults = self.query_one(OptionList)
-        faults.highlighted = self._kinds.index(self._initial_kind) if self._initial_kind in self._kinds else 0
-        faults.focus()
+        chosen = self._kinds.index(self._initial_kind) if self._initial_kind in self._kinds else 0
+        self.query_one(OptionList).highlighted = chosen
 
     def on_option_list_option_highlighted(self, event: OptionList.OptionHighlighted) -> None:
         rolling = self._kinds[event.option_index] == ROLLING_RESTART
@@ -121,8 +130,97 @@ class SweepDialog(FormDialog[tuple[int, ...]]):
             yield from self.compose_field("entries", ", ".join(map(str, self._sizes)), "ascending, with commas")
             yield from self.compose_buttons()
 
-    def on_mount(self) -> None:
-        self.query_one(Input).focus()
-
     def read_form(self) -> tuple[int, ...]:
         return from_fields({"entries": self.query_one("#entries", Input).value}).entries
+
+
+def _number_text(value: float | None) -> str:
+    return "" if value is None else f"{value:.10g}"
+
+
+def _exact_size_text(size: int) -> str:
+    for unit, factor in (("MB", 1024 * 1024), ("KB", 1024)):
+        if size % factor == 0:
+            return f"{size // factor}{unit}"
+    return f"{size}B"
+
+
+class OverridesDialog(FormDialog[Settings]):
+    """The form for the next runs' settings. Each field accepts what its flag accepts; empty means the default."""
+
+    SUBMIT_LABEL = "apply"
+
+    def __init__(self, config: ConfigurationChanged) -> None:
+        super().__init__()
+        self._current_config = config
+
+    def compose(self) -> ComposeResult:
+        present = self._current_config
+        users = ", ".join(map(str, present.user_steps)) or _number_text(present.users)
+        rate = ", ".join(map(str, present.rate_steps)) or _number_text(present.rate)
+        payload = ", ".join(map(_exact_size_text, present.payload_steps)) or _exact_size_text(present.payload_bytes)
+        with Box("settings of the next runs", "tab · enter · esc"):
+            yield from self.compose_field("users", users, "1, 10, 50: a series", "per scenario")
+            yield from self.compose_field("rate", rate, "req/s; 100, 200: a series", "closed loop")
+            yield from self.compose_field(
+                "duration", _number_text(present.duration_s), "such as 30 or 2m", "per scenario"
+            )
+            yield from self.compose_field("payload", payload, "10, 1KB, 1MB: a series", "1KB")
+            yield from self.compose_field("warmup", _number_text(present.warmup_s), "seconds, not measured", "0")
+            yield from self.compose_field("repeat", str(present.repeat), "runs of each scenario", "1")
+            yield from self.compose_field("routing", present.routing or "", "round-robin, pinned", "healthy")
+            yield from self.compose_field(
+                "keepalive", _number_text(present.keepalive_s), "round-robin timeout, s", "40"
+            )
+            yield from self.compose_buttons()
+
+    def read_form(self) -> Settings:
+        return from_fields({str(item.id): item.value for item in self.query(Input)})
+
+
+class CapacityChoice(NamedTuple):
+    scenario: str
+    thresholds: tuple[str, ...]
+    trial_s: float
+    max_rate: float | None = None
+    """Requests per second; None: the value of ``--max-rate``, if any."""
+
+
+class CapacityDialog(FormDialog[CapacityChoice]):
+    """The form for the scenario, the thresholds, the length of a trial and the highest rate."""
+
+    SUBMIT_LABEL = "start the search"
+
+    def __init__(self, scenarios: Sequence[Scenario], last: CapacityChoice, flag_rate: float | None = None) -> None:
+        """Prefill from ``last`` and ``flag_rate`` (``--max-rate``). A ``--workload`` must be the last scenario."""
+        super().__init__()
+        self._scenarios = scenarios
+        self._last = last
+        self._flag_rate = flag_rate
+
+    def compose(self) -> ComposeResult:
+        with Box("find capacity", "↑ ↓ scenario · tab · enter · esc"):
+            yield Static("Raises the rate until the threshold fails. This slows other clients.", markup=False)
+            width = max(len(scenario.name) for scenario in self._scenarios)
+            yield OptionList(*(Option(Content(f"{one.name:<{width}}  {describe_mix(one)}")) for one in self._scenarios))
+            yield from self.compose_field(
+                "threshold", ", ".join(self._last.thresholds) or DEFAULT_LATENCY_THRESHOLD, ""
+            )
+            yield from self.compose_field("step", f"{self._last.trial_s:g}s", "length of a trial")
+            rate, unset = (f"{one:.10g}" if one else "" for one in (self._last.max_rate, self._flag_rate))
+            yield from self.compose_field("max-rate", rate, "highest req/s to try", unset or "no limit")
+            yield from self.compose_buttons()
+
+    def on_mount(self) -> None:
+        names, options = [scenario.name for scenario in self._scenarios], self.query_one(OptionList)
+        options.highlighted = names.index(self._last.scenario) if self._last.scenario in names else 0
+
+    def read_form(self) -> CapacityChoice:
+        scenario = self._scenarios[self.query_one(OptionList).highlighted or 0]
+        typed = from_fields({str(field.id): field.value for field in self.query(Input)})
+        usable = [
+            text for text in typed.thresholds if applies_to_trials(parse(text, self._scenarios[-1].name), scenario)
+        ]
+        if typed.thresholds and not usable:
+            raise ValueError(f"{scenario.name} has no results for {typed.thresholds[0]}")
+        return CapacityChoice(scenario.name, typed.thresholds, typed.step_s, typed.max_rate)

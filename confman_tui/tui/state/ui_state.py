@@ -10,7 +10,6 @@ from confman_tui.cluster.health.model import ClusterHealth
 from confman_tui.cluster.states import ClusterView
 from confman_tui.cluster.watch_summary import WatchSummary
 from confman_tui.core.errors import EXIT_NO_CLUSTER
-from confman_tui.history.write_verdict import Verification
 from confman_tui.load.metrics.saturation import GeneratorBound, GeneratorSample
 from confman_tui.load.run_model import SecondSample
 from confman_tui.results.model import DrillEnded, DrillRound, RunSeries, ScenarioResult, ThresholdResult
@@ -23,9 +22,7 @@ from confman_tui.session.events import (
     WatchModeChanged,
 )
 from confman_tui.session.exit_reasons import ExitReasons
-from confman_tui.settings.fault_kinds import ALL_FAULTS
 from confman_tui.settings.scenarios import Scenario
-from confman_tui.tui.state.batch import Batch
 from confman_tui.tui.state.event_log import EventLog
 from confman_tui.tui.state.rows import DRILL, Row
 
@@ -37,7 +34,28 @@ BUSY_PHASES = frozenset(
 )
 """Phases in which quitting by accident would lose something."""
 
-DISRUPTIVE_FAULTS = frozenset(ALL_FAULTS)
+
+@dataclass(frozen=True, slots=True)
+class Batch:
+    """Scenarios that were started together, and their results. Immutable, so a frozen view keeps its own."""
+
+    names: tuple[str, ...] = ()
+    results: tuple[ScenarioResult, ...] = ()
+    finished: bool = False
+    """Whether the session has become idle since the batch began."""
+
+    def with_result(self, result: ScenarioResult) -> Batch:
+        earlier = self.results[:-1] if len(result.repeats) > 1 else self.results
+        return replace(self, results=(*earlier, result)) if len(self.names) > 1 else self
+
+    def position(self, name: str) -> str:
+        """Return the scenario's position as text, such as ``2 of 5``; empty for a scenario that runs alone."""
+        together = len(self.names) > 1 and name in self.names
+        return f"{self.names.index(name) + 1} of {len(self.names)}" if together else ""
+
+    @property
+    def ended_count(self) -> int:
+        return len({result.catalogue_name for result in self.results})
 
 
 @dataclass(slots=True)
@@ -83,7 +101,6 @@ class UiState:
     """Nodes whose process ended by itself, each until it responds again."""
     elections: list[Election] = field(default_factory=list)
     ongoing_election: Election | None = None
-    verification: Verification | None = None
     drill_rounds: tuple[DrillRound, ...] = ()
     drill_ended: DrillEnded | None = None
     """The last drill's verdict; None while one runs."""
@@ -156,6 +173,11 @@ class UiState:
         return (*self.supported_rows, *drills)
 
     @property
+    def last_ended_row(self) -> Row | None:
+        done = [row for row in self.shown_rows if row.result is not None]
+        return max(done, key=lambda row: row.result.outcome.ended if row.result else 0.0, default=None)
+
+    @property
     def last_run_span(self) -> tuple[float, float] | None:
         """The last run's (start, end) times, warm-up included."""
         if self.last_result is None:
@@ -175,7 +197,7 @@ class UiState:
         """Acknowledged writes in the last second with data."""
         return sum(acknowledged for start, acknowledged in self.ack_slots if start >= self.last_ack_event_at - 1.0)
 
-    def nodes_with_fault(self, kinds: frozenset[FaultKind]) -> tuple[str, ...]:
+    def nodes_with_fault(self, *kinds: FaultKind) -> tuple[str, ...]:
         return tuple(node for node, fault in self.last_fault.items() if fault.kind in kinds)
 
     def copy(self) -> UiState:
@@ -193,5 +215,4 @@ class UiState:
 
 
 def initial_state(catalogue: Sequence[Scenario]) -> UiState:
-    rows = {scenario.name: Row(scenario) for scenario in catalogue}
-    return UiState(rows=rows, exit_reasons=ExitReasons())
+    return UiState(rows={scenario.name: Row(scenario) for scenario in catalogue})

@@ -37,16 +37,14 @@ from confman_tui.session.events import (
     SeriesStepEnded,
     StreamsSampled,
     ThresholdsChanged,
-    VerificationEnded,
     WatchModeChanged,
     WritesAcknowledged,
 )
 from confman_tui.settings.scenarios import WORKLOAD_HOTKEY
 from confman_tui.tui.node_names import display_names
-from confman_tui.tui.state.batch import Batch
 from confman_tui.tui.state.event_log import describe, election_line
 from confman_tui.tui.state.rows import DRILL, RowStatus, workload_row
-from confman_tui.tui.state.ui_state import UiState
+from confman_tui.tui.state.ui_state import Batch, UiState
 
 MAX_ELECTIONS = 500
 
@@ -150,8 +148,6 @@ def _apply_event(state: UiState, event: Event) -> None:
                 state.ongoing_election = None
             state.elections = [known for known in state.elections if known.origin != election.origin]
             state.elections = [*state.elections, election][-MAX_ELECTIONS:]
-        case VerificationEnded(_, result):
-            state.verification = result
         case LateWritesFound(name, keys=keys):
             _add_late_writes(state, name, keys)
         case DrillRoundEnded(ended):
@@ -159,7 +155,6 @@ def _apply_event(state: UiState, event: Event) -> None:
             state.drill_rounds, state.drill_ended = (*before, ended), None
         case DrillEnded():
             state.drill_rounds, state.drill_ended = event.rounds, event
-            state.verification = event.verification or state.verification
             store_result(state, DRILL.name, event)
         case SeriesStepEnded(series):
             state.series = series
@@ -243,8 +238,6 @@ def _apply_run_event(state: UiState, event: Event) -> None:
             store_result(state, result.catalogue_name, result)
             if (row := state.row(result.catalogue_name)) is not None:
                 row.end(result)
-        case _:
-            pass
 
 
 def _change_phase(state: UiState, event: PhaseChanged) -> None:
@@ -252,10 +245,7 @@ def _change_phase(state: UiState, event: PhaseChanged) -> None:
     state.phase_detail = event.detail
     state.phase_since = event.at
     state.progress = None
-    if (
-        event.phase in (Phase.GATHERING, Phase.SEEDING, Phase.IDLE, Phase.RUNNING, Phase.DRILL)
-        and not state.cluster_found
-    ):
+    if event.phase in (Phase.GATHERING, Phase.SEEDING, Phase.IDLE, Phase.RUNNING, Phase.DRILL):
         state.cluster_found = True
     if event.phase is Phase.DRILL and state.drill_ended is not None:
         state.drill_rounds, state.drill_ended = (), None

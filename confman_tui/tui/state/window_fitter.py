@@ -24,7 +24,7 @@ class WindowFitter:
             self._window.current_run = None
         match event:
             case ScenarioStarted() | FaultCaused() | FactObserved(fact=Fact(kind=FactKind.LEADER_LOST)):
-                if self._window.fitted:
+                if self._window.fitted_run is not None:
                     self._window.go_live()
             case PhaseChanged(phase=Phase.IDLE) if (
                 last := state.last_result
@@ -32,5 +32,3 @@ class WindowFitter:
                 self.last_fitted = last
                 if (span := state.last_run_span) is not None:
                     self._window.fit(last.name, *span)
-            case _:
-                pass

@@ -1,19 +1,20 @@
-"""The dashboard's node cards: each shows a node's state, term, health, ping latency and last fault."""
+"""The dashboard's node cards: each shows a node's state, term, health, ping latency, metrics and last fault."""
 
 from __future__ import annotations
 
 import math
 from collections.abc import Sequence
 
-from textual.app import ComposeResult
 from textual.containers import Grid
 from textual.content import Content
 
+from confman_tui.clients.metrics.activity import Durations
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.cluster.health.model import Problem
+from confman_tui.cluster.metrics.history import SLOW_MS, MetricsHistory
 from confman_tui.cluster.states import FAILED_STATES, STATE_TEXT, NodeState, NodeView
 from confman_tui.results.formatting import node_display_name
-from confman_tui.settings.fault_kinds import PAST_TENSE, format_amount
+from confman_tui.settings.fault_kinds import ALL_FAULTS, PAST_TENSE, format_amount
 from confman_tui.settings.values import format_size
 from confman_tui.tui import numbers
 from confman_tui.tui.charts.palette import STATE_GLYPHS
@@ -22,11 +23,9 @@ from confman_tui.tui.layout import CardStyle
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.text import Part, clean, fit, line
-from confman_tui.tui.widgets.card_metrics import metrics_line
 from confman_tui.tui.widgets.lines import Lines
 
 _STATE_LABEL_OVERRIDES = {NodeState.LEADER: "LEADER"}
-_UNDO_KINDS = frozenset({FaultKind.RESUME, FaultKind.HEAL, FaultKind.RESTART})
 HEAD_WIDTH, ALIGNED_WIDTH = 22, 76
 """From `ALIGNED_WIDTH` on, one-line cards pad their heading to `HEAD_WIDTH`, so that the details line up."""
 MIN_SPARKLINE_WIDTH = 8
@@ -35,14 +34,18 @@ UNDONE_FAULT_DISPLAY_S = 30.0
 
 
 _SPARKLINE_GLYPHS = "▁▂▃▄▅▆▇█"
+DURATIONS_WINDOW_S = 4.0
+"""Heartbeat and fsync times are taken from the metrics scrapes of this many seconds up to the latest one."""
+EVENT_COUNTS_WINDOW_S = 60.0
+MAX_SCRAPE_AGE_S = 15.0
+"""After this long without a successful scrape nothing is shown."""
 
 
-def sparkline(values: Sequence[float | None], width: int, ceiling: float | None = None, floor: float = 0.5e-3) -> str:
-    """Return the last ``width`` values as blocks, ``·`` for None, on a log scale so that a spike does not flatten the
-    rest. ``ceiling`` defaults to the largest value, and is at least 20 × ``floor``, so that noise stays flat."""
-    shown = list(values)[-width:] if width > 0 else []
-    known = [value for value in shown if value is not None]
-    top = max(ceiling if ceiling is not None else max(known, default=0.0), floor * 20)
+def sparkline(values: Sequence[float | None], width: int) -> str:
+    """Return the last ``width`` values (seconds) as blocks, ``·`` for None, on a log scale so that a spike does not
+    flatten the rest. The scale ends at the largest value, but not below 10 ms, so that noise stays flat."""
+    shown, floor = list(values)[-width:] if width > 0 else [], 0.5e-3
+    top = max([floor * 20, *filter(None, shown)])
     scale = (len(_SPARKLINE_GLYPHS) - 1) / math.log(top / floor)
     blocks = []
     for value in shown:
@@ -101,12 +104,8 @@ class NodeCard(Lines):
             self.styles.border = ("round", edge) if edge else None
 
     def _node_view(self, frame: Frame) -> NodeView:
-        view = frame.state.view
-        if view is not None:
-            for node in view.nodes:
-                if node.node == self.node:
-                    return node
-        return NodeView(self.node)
+        known = frame.state.view.node(self.node) if frame.state.view is not None else None
+        return known or NodeView(self.node)
 
     def build(self, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         frame = self._frame
@@ -129,7 +128,7 @@ class NodeCard(Lines):
         latency, cpu = _ping_text(view), _cpu_text(frame, self.node)
         if cpu and width - len(latency) - len(cpu) - 5 >= MIN_SPARKLINE_WIDTH:
             latency = f"{latency} · {cpu}"
-        spark = sparkline(tuple(frame.history.last_minute_polls(self.node)), max(0, width - len(latency) - 2))
+        spark = sparkline(frame.history.last_minute_polls(self.node), max(0, width - len(latency) - 2))
         second = Content.assemble((f"{latency}  ", look.text), (spark, look.state(view.state)))
         done = _last_fault_text(frame, self.node)
         error = _failure_text(frame, view)
@@ -160,9 +159,7 @@ class NodeCard(Lines):
         if view.state not in FAILED_STATES:
             right = [Part(_cpu_text(frame, self.node), look.dim, 5)]
             right.append(Part(_ping_text(view), look.text, 4))
-            right.append(
-                Part(sparkline(tuple(frame.history.last_minute_polls(self.node)), 10), look.state(view.state), 6)
-            )
+            right.append(Part(sparkline(frame.history.last_minute_polls(self.node), 10), look.state(view.state), 6))
         return line(width, parts, right)
 
 
@@ -245,7 +242,7 @@ def _last_fault_text(frame: Frame, node: str) -> str:
     if fault is None:
         return ""
     ago = max(0.0, frame.now - fault.at)
-    if fault.kind in _UNDO_KINDS and ago > UNDONE_FAULT_DISPLAY_S:
+    if fault.kind not in ALL_FAULTS and ago > UNDONE_FAULT_DISPLAY_S:
         return ""
     amount = format_amount(fault.kind, fault.amount)
     if fault.kind is FaultKind.PARTITION:
@@ -261,9 +258,6 @@ class NodeCards(Grid):
         super().__init__(id=id)
         self._shown_nodes: tuple[str, ...] = ()
 
-    def compose(self) -> ComposeResult:
-        yield from ()
-
     def show(self, frame: Frame, nodes: tuple[str, ...], style: CardStyle) -> None:
         if nodes != self._shown_nodes:
             self._shown_nodes = nodes
@@ -271,3 +265,47 @@ class NodeCards(Grid):
             self.mount_all([NodeCard(node) for node in nodes])
         for card in self.query(NodeCard):
             card.show(frame, style)
+
+
+def metrics_line(history: MetricsHistory, node: str, now: float, width: int, look: ThemeStyles) -> Content | None:
+    latest = history.latest(node)
+    if latest is None:
+        return None
+    if latest.detail:
+        return Content.assemble((fit(f"no metrics: {clean(latest.detail, 80)}", width), look.dim))
+    until = history.last_span_end(node)
+    if until is None or now - until > MAX_SCRAPE_AGE_S:
+        return None
+    parts = []
+    lately = history.activity(node, until - DURATIONS_WINDOW_S, until)
+    minute = history.activity(node, now - EVENT_COUNTS_WINDOW_S, now)
+    if lately is not None:
+        parts += [
+            _durations_part("heartbeat", lately.heartbeats, 0, look),
+            _durations_part("fsync", lately.flushes, 2, look),
+        ]
+        parts.append(Part(f"{lately.pending} pending" if lately.pending else "", look.text, 5))
+    if minute is not None:
+        parts.append(Part(_count_text(minute.to_candidate, "campaign", "campaigns"), look.warn, 1))
+        parts.append(Part(_count_text(minute.pre_votes, "pre-vote", "pre-votes"), look.text, 4))
+        parts.append(Part(_count_text(minute.slow_applies, "slow apply", "slow applies"), look.warn, 2))
+        parts.append(Part("log compaction" if minute.deleted_bytes else "", look.dim, 3))
+    return line(width, parts, gap=" · ") if any(part.text for part in parts) else None
+
+
+def _durations_part(name: str, durations: Durations, rank: int, look: ThemeStyles) -> Part:
+    if durations.mean_ms is None:
+        return Part("")
+    label, sign = ("max ", "≤") if durations.p99_ms is None else ("", "p99")
+    mean, slowest = f"{name} {_format_ms(durations.mean_ms)} ms", f"{sign} {_format_ms(durations.peak_ms)}"
+    slow = durations.slowest_over_ms >= SLOW_MS
+    short = f"{name} {slowest} ms" if slow else mean
+    return Part(f"{mean}, {label}{slowest}", look.warn if slow else look.text, rank, short, 5)
+
+
+def _format_ms(ms: float) -> str:
+    return f"{ms:.1f}" if ms < 10 else f"{ms:.0f}"
+
+
+def _count_text(count: int, singular: str, plural: str) -> str:
+    return "" if not count else f"1 {singular}" if count == 1 else f"{count} {plural}"

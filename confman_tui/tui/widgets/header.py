@@ -10,6 +10,7 @@ from confman_tui.cluster.health.model import ClusterHealth, Health, Problem
 from confman_tui.results.tables.health_tables import HEALTH_TONES, failure_tolerance_text
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.keys.table import shown_key
+from confman_tui.tui.numbers import counted
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.text import Part, line
 from confman_tui.tui.widgets import header_parts
@@ -33,7 +34,7 @@ class Header(FrameLines):
         )
         right = header_parts.activity(frame, look, width)
         if frame.events_behind is not None:
-            behind = "1 event" if frame.events_behind == 1 else f"{frame.events_behind} events"
+            behind = counted(frame.events_behind, "event")
             frozen = f" ‖ view held · {behind} behind · {shown_key('hold', frame.state.keymap)} resumes "
             right = [Part(frozen, look.badge(look.warn), 1, f" ‖ held · {behind} behind ")]
         left = [header_parts.writes_badge(frame, look), header_parts.leader_status(state, look)]

@@ -9,12 +9,13 @@ from confman_tui.load.metrics.saturation import CPU_LIMIT, GeneratorLimit, excee
 from confman_tui.load.run_model import SecondSample
 from confman_tui.results.tables.result_notes import read_routing_text
 from confman_tui.session.events import Phase
-from confman_tui.settings.options.demo import timing_text
+from confman_tui.settings.options.demo import timeout_range_text, timing_text
 from confman_tui.tui import numbers
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.keys.table import shown_key
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.state.frame import Frame, ReplayPosition
+from confman_tui.tui.state.rows import Row
 from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.text import Part, clean
 
@@ -101,7 +102,7 @@ def election_counts(watched: WatchSummary, look: ThemeStyles) -> Part:
     causes = ", ".join(f"{count} {cause.text}" for cause, count in counts.items())
     if not many:
         return Part("no election seen", look.dim, 1)
-    text = f"{many} election{'s' * (many != 1)}"
+    text = numbers.counted(many, "election")
     full_text = f"{text}: {causes} · longest without a leader {numbers.short_seconds(watched.longest_leaderless_s)}"
     return Part(full_text, look.warn, 1, text)
 
@@ -151,7 +152,7 @@ def activity(frame: Frame, look: ThemeStyles, width: int) -> list[Part]:
         ]
     row = state.rows.get(state.running_scenario or "")
     if row is not None and row.start_event is not None and state.phase in (Phase.RUNNING, Phase.STOPPING):
-        return _run_progress(frame, look, width)
+        return _run_progress(frame, row, look, width)
     word = _PHASE_LABELS[state.phase]
     if state.phase is Phase.DRILL and state.drill_rounds:
         last = state.drill_rounds[-1]
@@ -169,7 +170,7 @@ def activity(frame: Frame, look: ThemeStyles, width: int) -> list[Part]:
         parts.append(Part(numbers.bar(progress.done / progress.total, 16 if width >= 100 else 8), look.accent, 5))
         done = f"{numbers.count(progress.done)}/{numbers.count(progress.total)} {unit}".rstrip()
         parts.append(Part(done, look.text, 3))
-        if progress.rate > 0 and unit != "s":
+        if progress.rate > 0 and progress.activity not in (Phase.FINDING, Phase.WAITING):
             parts.append(Part(f"{numbers.rate(progress.rate)}/s", look.text, 7))
         if progress.left_s is not None:
             parts.append(Part(f"{numbers.minutes_and_seconds(progress.left_s + 0.5)} left", look.text, 6))
@@ -192,9 +193,8 @@ def _next_scenario(state: UiState, look: ThemeStyles) -> list[Part]:
     return [Part(following + more, look.text, 4, following)]
 
 
-def _run_progress(frame: Frame, look: ThemeStyles, width: int) -> list[Part]:
+def _run_progress(frame: Frame, row: Row, look: ThemeStyles, width: int) -> list[Part]:
     state = frame.state
-    row = state.rows[state.running_scenario or ""]
     assert row.start_event is not None
     elapsed, planned = max(0.0, frame.now - row.start_event.at), row.start_event.duration_s
     parts = [Part(f"▸ {row.scenario.name}", f"bold {look.accent}", 1)]
@@ -276,9 +276,8 @@ def polling_interval(state: UiState, look: ThemeStyles) -> list[Part]:
     if mode is None:
         return []
     every = numbers.short_interval(mode.pace.polls_every(mode.alert))
-    if mode.alert:
-        return [Part(f"polling every {every}", look.warn, 7)]
-    return [Part(f"polling every {every}", look.dim, 11)]
+    style, rank = (look.warn, 7) if mode.alert else (look.dim, 11)
+    return [Part(f"polling every {every}", style, rank)]
 
 
 def replay_badge(position: ReplayPosition, look: ThemeStyles) -> Part:
@@ -286,10 +285,6 @@ def replay_badge(position: ReplayPosition, look: ThemeStyles) -> Part:
     speed = f"{position.speed:g} ×"
     glyph, word = ("■", "ended") if position.ended else ("‖", f"paused, {speed}") if position.paused else ("▶", speed)
     return Part(f" {glyph} REPLAY {place} · {word} ", look.badge(look.accent), 0, f" {glyph} REPLAY {place} ", 4)
-
-
-def _node_count_text(count: int) -> str:
-    return "1 node" if count == 1 else f"{count} nodes"
 
 
 def cluster_summary(state: UiState, look: ThemeStyles) -> list[Part]:
@@ -302,14 +297,13 @@ def cluster_summary(state: UiState, look: ThemeStyles) -> list[Part]:
     if config.insecure:
         parts.append(Part("insecure: certificates not checked", look.alarm, 4, "insecure"))
     of_ours = "demo cluster, fsync" if config.fsync else "demo cluster"
-    of_ours = of_ours if config.demo else _node_count_text(len(config.nodes))
+    of_ours = of_ours if config.demo else numbers.counted(len(config.nodes), "node")
     parts.append(Part(of_ours, look.dim, 2, "demo", 7) if config.demo else Part(of_ours, look.dim, 7))
     if config.rtt_ms:
         parts.append(Part(f"RTT {config.rtt_ms} ms", look.warn, 1))
     if timing := timing_text(config.election_timeout_ms, config.heartbeat_ms):
-        parts.append(
-            Part(timing, look.dim, 7, timing_text(config.election_timeout_ms, None).removeprefix("election "), 9)
-        )
+        timeout = timeout_range_text(config.election_timeout_ms)
+        parts.append(Part(timing, look.dim, 7, timeout and f"timeout {timeout} ms", 9))
     if state.watched is not None:
         return parts
     tier, size = f"tier {config.tier}", numbers.size(config.payload_bytes)
@@ -317,7 +311,7 @@ def cluster_summary(state: UiState, look: ThemeStyles) -> list[Part]:
     parts.append(Part(f"{tier}: seeds {keys} keys · {size}", look.text, 5, f"{tier} · {size}", 8))
     changed = []
     if config.users is not None:
-        changed.append("1 user" if config.users == 1 else f"{config.users} users")
+        changed.append(numbers.counted(config.users, "user"))
     if config.rate_steps:
         changed.append(f"{','.join(map(str, config.rate_steps))}/s")
     elif config.rate is not None:

@@ -7,14 +7,13 @@ from dataclasses import dataclass
 
 from rich.cells import cell_len
 from textual.content import Content
-from textual.events import Click, Leave, MouseMove
+from textual.events import Click, Leave, MouseEvent, MouseMove
 from textual.message import Message
 
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.keys.hints import KeyHint
+from confman_tui.tui.text import GAP, fill_rows
 from confman_tui.tui.widgets.lines import Lines
-
-_GAP = 2
 
 
 class KeyBar(Lines):
@@ -44,8 +43,8 @@ class KeyBar(Lines):
             at = 0
             for hint in row:
                 if spans:
-                    spans.append(" " * _GAP)
-                    at += _GAP
+                    spans.append(GAP)
+                    at += len(GAP)
                 end = at + _hint_width(hint)
                 self._click_areas.append((number, at, end, hint))
                 spans += [(hint.key, f"bold {look.accent}"), (f" {hint.label}", look.text)]
@@ -53,18 +52,19 @@ class KeyBar(Lines):
             lines.append(Content.assemble(*spans))
         return lines
 
-    def _hint_at(self, x: int, y: int) -> KeyHint | None:
-        return next((hint for row, start, end, hint in self._click_areas if row == y and start <= x < end), None)
+    def _hint_under(self, event: MouseEvent) -> KeyHint | None:
+        if (spot := event.get_content_offset(self)) is None:
+            return None
+        areas = self._click_areas
+        return next((hint for row, start, end, hint in areas if row == spot.y and start <= spot.x < end), None)
 
     def on_click(self, event: Click) -> None:
-        spot = event.get_content_offset(self)
-        hint = self._hint_at(spot.x, spot.y) if spot is not None else None
+        hint = self._hint_under(event)
         if hint is not None:
             self.post_message(self.Pressed(hint.action))
 
     def on_mouse_move(self, event: MouseMove) -> None:
-        spot = event.get_content_offset(self)
-        hint = self._hint_at(spot.x, spot.y) if spot is not None else None
+        hint = self._hint_under(event)
         tooltip = Content(f"{hint.tooltip} ({hint.key})") if hint is not None else None
         if str(tooltip) != str(self.tooltip):
             self.tooltip = tooltip
@@ -81,15 +81,7 @@ def pack_rows(hints: Sequence[KeyHint], width: int, height: int) -> list[list[Ke
     """Arrange the entries in order in ``height`` rows of ``width`` cells, dropping the highest ranks to fit."""
     chosen = list(hints)
     while chosen:
-        rows: list[list[KeyHint]] = [[]]
-        used = 0
-        for hint in chosen:
-            needed = _hint_width(hint) + (_GAP if rows[-1] else 0)
-            if rows[-1] and used + needed > width:
-                rows.append([])
-                used, needed = 0, _hint_width(hint)
-            rows[-1].append(hint)
-            used += needed
+        rows = fill_rows(chosen, width, _hint_width)
         if len(rows) <= height and all(sum(map(_hint_width, row)) <= width for row in rows):
             return rows
         chosen.remove(max(chosen, key=lambda hint: hint.rank))

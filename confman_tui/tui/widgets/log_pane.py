@@ -58,7 +58,7 @@ class EventLogPane(Lines, can_focus=True):
         self._selected_rows_hidden_above = 0
         self._selected_rows_hidden_below = 0
         self._entry_by_row: list[int] = []
-        self._title = ""
+        self._titles = ("", "")
         self._names: dict[str, str] = {}
         self._now = 0.0
         self._filter_key = ""
@@ -155,11 +155,9 @@ class EventLogPane(Lines, can_focus=True):
         # The chosen line stays in place while new ones come. The title says so, or the log would seem to have stopped.
         place = f"{self.cursor + 1} of {len(self._entries)} · home newest" if self.cursor else ""
         if self._selected_rows_hidden_below:
-            place = (
-                f"↓ {self._selected_rows_hidden_below} more row{'s' if self._selected_rows_hidden_below > 1 else ''}"
-            )
-        if (wanted := f"{title}|{place}") != self._title:
-            self._title = wanted
+            place = f"↓ {numbers.counted(self._selected_rows_hidden_below, 'more row')}"
+        if (title, place) != self._titles:
+            self._titles = (title, place)
             self.border_title = title
             self.border_subtitle = place
 

@@ -16,30 +16,19 @@ from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.text import clean, fit, wrap
 from confman_tui.tui.widgets.header_parts import unlisted_leader_text
-from confman_tui.tui.widgets.lines import Lines
+from confman_tui.tui.widgets.lines import FrameLines
 
 
 def is_offline(state: UiState) -> bool:
     return state.phase is Phase.OFFLINE or (not state.cluster_found and state.phase in (Phase.STARTING, Phase.FINDING))
 
 
-class OfflinePanel(Lines):
+class OfflinePanel(FrameLines):
     """Shows why no cluster is connected, each node's state, and the keys that help."""
 
-    def __init__(self, *, id: str | None = None) -> None:
-        super().__init__(id=id)
-        self._frame: Frame | None = None
-        self._keys: tuple[tuple[str, str], ...] = ()
+    keys_and_labels: tuple[tuple[str, str], ...] = ()
 
-    def show(self, frame: Frame, keys_and_labels: tuple[tuple[str, str], ...]) -> None:
-        self._frame = frame
-        self._keys = keys_and_labels
-        self.redraw()
-
-    def build(self, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
-        frame = self._frame
-        if frame is None:
-            return ()
+    def lines_of(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         state = frame.state
         offline = state.phase is Phase.OFFLINE
         leads = state.view is not None and state.view.leader is not None
@@ -52,7 +41,7 @@ class OfflinePanel(Lines):
         lines = [Content.assemble((fit(heading, width), f"bold {look.alarm if offline else look.accent}"))]
         keys = [
             Content.assemble((f"{key:>6}", f"bold {look.accent}"), (f"  {fit(label, width - 8)}", look.text))
-            for key, label in self._keys
+            for key, label in self.keys_and_labels
         ]
         room = max(0, height - 1 - len(keys) - 1)
         airy = room >= 4

@@ -2,18 +2,28 @@
 
 from __future__ import annotations
 
+from confman_tui.results.model import Change, ScenarioResult
 from confman_tui.session.events import Phase
 from confman_tui.tui import numbers
+from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.rows import Row, RowStatus
 from confman_tui.tui.verdict import mark
-from confman_tui.tui.widgets.throughput_change import format_change, throughput_change_of
+
+MAX_SHOWN_PERCENT = 999
+
+
+def shown_users(row: Row) -> int:
+    """Return the users of the row's current or last run, or the scenario's own if the row shows no run."""
+    if row.status is RowStatus.RUNNING and row.start_event is not None:
+        return row.start_event.users
+    return row.scenario.users if row.result is None or row.status is RowStatus.QUEUED else row.result.users
 
 
 def row_fields(frame: Frame, row: Row) -> dict[str, str]:
     """Return the row's formatted values by column title (``req/s``, ``p99``, …); unknown values may be missing."""
-    scenario, started, sample = row.scenario, row.start_event, row.sample
-    fields = {"users": str(scenario.users), "time": numbers.UNKNOWN_TEXT, "failed": ""}
+    started, sample = row.start_event, row.sample
+    fields = {"users": str(shown_users(row)), "time": numbers.UNKNOWN_TEXT, "failed": ""}
     if row.status is RowStatus.QUEUED:
         fields["time"] = "queued"
     elif row.status is RowStatus.RUNNING and started is not None:
@@ -25,7 +35,6 @@ def row_fields(frame: Frame, row: Row) -> dict[str, str]:
             fields["time"] = f"{numbers.minutes_and_seconds(ended)}/{numbers.minutes_and_seconds(started.duration_s)}"
         else:
             fields["time"] = numbers.minutes_and_seconds(elapsed)
-        fields["users"] = str(started.users)
         fields["keys"] = numbers.count(started.entries_before)
         fields["failed"] = numbers.count(row.failures)
         if row.rate is not None:
@@ -46,7 +55,6 @@ def row_fields(frame: Frame, row: Row) -> dict[str, str]:
     elif row.result is not None and row.verdict is not None:
         result, outcome = row.result, row.result.outcome
         fields["time"] = f"{mark(row.verdict)} {result.duration_s:.1f} s"
-        fields["users"] = str(result.users)
         fields["keys"] = numbers.count(result.entries_before)
         fields["failed"] = numbers.count(outcome.failures)
         fields["req/s"] = numbers.rate(outcome.rps)
@@ -68,3 +76,29 @@ def row_fields(frame: Frame, row: Row) -> dict[str, str]:
             known = verified.conclusive or verified.failed
             fields["lost"] = numbers.count(verified.lost) if known else numbers.UNKNOWN_TEXT
     return fields
+
+
+def throughput_change_of(result: ScenarioResult | None) -> Change | None:
+    """Return the change in a run's requests per second, or None if no earlier run is comparable."""
+    comparison = result.comparison if result is not None else None
+    if comparison is None:
+        return None
+    return next((change for change in comparison.changes if change.measure == "rps"), None)
+
+
+def format_change(change: Change) -> str:
+    per_cent = round(change.change * 100)
+    text = (
+        "±0 %" if per_cent == 0 else f">+{MAX_SHOWN_PERCENT} %" if per_cent > MAX_SHOWN_PERCENT else f"{per_cent:+d} %"
+    )
+    return f"{'↑' if per_cent > 0 else '↓'}{text}" if per_cent and beyond_noise(change) else text
+
+
+def beyond_noise(change: Change) -> bool:
+    return change.within_noise is False
+
+
+def change_style(change: Change, look: ThemeStyles) -> str:
+    if not beyond_noise(change):
+        return look.dim
+    return f"bold {look.good if change.change > 0 else look.alarm}"

@@ -4,27 +4,24 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from rich.cells import cell_len
 from textual.content import Content
 
 from confman_tui.session.events import Phase
 from confman_tui.tui import verdict
 from confman_tui.tui.colours import ThemeStyles
+from confman_tui.tui.numbers import counted
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.rows import Row, RowStatus
 from confman_tui.tui.state.ui_state import UiState
-from confman_tui.tui.text import Part, line
+from confman_tui.tui.text import Part, line, wrap_pieces
 from confman_tui.tui.widgets.last_run import batch_parts
 from confman_tui.tui.widgets.lines import FrameLines
-from confman_tui.tui.widgets.row_fields import row_fields
+from confman_tui.tui.widgets.row_fields import change_style, row_fields, shown_users, throughput_change_of
 from confman_tui.tui.widgets.scenario_menu import other_run_menu_entries
-from confman_tui.tui.widgets.throughput_change import change_style, throughput_change_of
 
 
 def running_or_last_row(state: UiState) -> Row | None:
-    done = [row for row in state.shown_rows if row.result is not None]
-    last = max(done, key=lambda row: row.result.outcome.ended if row.result else 0.0, default=None)
-    return state.running_row or last
+    return state.running_row or state.last_ended_row
 
 
 class RunningRow(FrameLines):
@@ -45,7 +42,7 @@ class RunningRow(FrameLines):
         running = row.status is RowStatus.RUNNING
         style = f"bold {look.accent}" if running else look.text
         marked = f"{'▸' if running else ' '} {row.scenario.name}"
-        users = "1 user" if fields["users"] == "1" else f"{fields['users']} users"
+        users = counted(shown_users(row), "user")
         time_style = look.text if row.verdict is None else verdict.style(row.verdict, look)
         head = [Part(marked, style), Part(fields["time"], time_style, 1), Part(users, look.dim, 3)]
         if rate := fields.get("rate"):
@@ -83,20 +80,11 @@ class RunningRow(FrameLines):
 
     def _menu_lines(self, state: UiState, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         scenarios = [(row.scenario.key, row.scenario.name) for row in state.supported_rows]
-        lines: list[list[tuple[str, str]]] = [[]]
-        used = 0
-        for key, name in scenarios if self.lists_scenarios else other_run_menu_entries(state):
-            needed = len(key) + 1 + cell_len(name) + (2 if lines[-1] else 0)
-            if lines[-1] and used + needed > width:
-                lines.append([])
-                used, needed = 0, needed - 2
-            lines[-1].append((key, name))
-            used += needed
-        if len(lines) > height or used > width:
-            return (line(width, [Part(f"{self.scenario_keys} start a scenario", look.text)]),)
-        return [
-            Content("  ").join(
-                Content.assemble((key, f"bold {look.accent}"), (f" {name}", look.text)) for key, name in group
-            )
-            for group in lines
+        entries = [
+            Content.assemble((key, f"bold {look.accent}"), (f" {name}", look.text))
+            for key, name in (scenarios if self.lists_scenarios else other_run_menu_entries(state))
         ]
+        lines = wrap_pieces(entries, width)
+        if len(lines) > height or (lines and lines[-1].cell_length > width):
+            return (line(width, [Part(f"{self.scenario_keys} start a scenario", look.text)]),)
+        return lines

@@ -20,9 +20,8 @@ from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.rows import Row, RowStatus
 from confman_tui.tui.text import fit
 from confman_tui.tui.verdict import style
-from confman_tui.tui.widgets.lines import Lines
-from confman_tui.tui.widgets.row_fields import row_fields
-from confman_tui.tui.widgets.throughput_change import change_style, throughput_change_of
+from confman_tui.tui.widgets.lines import FrameLines
+from confman_tui.tui.widgets.row_fields import change_style, row_fields, throughput_change_of
 
 
 @dataclass(frozen=True, slots=True)
@@ -68,7 +67,7 @@ def columns_for(width: int, *, open_loop: bool = False, with_change: bool = Fals
     return tuple(chosen)
 
 
-class ScenarioTable(Lines, can_focus=True):
+class ScenarioTable(FrameLines, can_focus=True):
     """A row per scenario: the last second's metrics while it runs, the whole run's afterwards. Textual's `DataTable`
     repaints everything at each update, has no cells that start a run, and can't drop columns."""
 
@@ -98,7 +97,6 @@ class ScenarioTable(Lines, can_focus=True):
         self._scenario_by_line: list[str | None] = []
         """The scenario on each displayed line; None for the line of the whole suite."""
         self._gap = " "
-        self._frame: Frame | None = None
 
     def show(self, frame: Frame) -> None:
         self._frame = frame
@@ -160,10 +158,7 @@ class ScenarioTable(Lines, can_focus=True):
         else:
             self.post_message(self.RowStarted(None))
 
-    def build(self, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
-        frame = self._frame
-        if frame is None:
-            return ()
+    def lines_of(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         columns = columns_for(
             width,
             open_loop=any(row.rate is not None for row in frame.state.rows.values()),

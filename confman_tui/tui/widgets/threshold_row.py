@@ -27,12 +27,10 @@ class ThresholdRow(FrameLines):
         thresholds = frame.state.thresholds
         if not thresholds:
             return ()
-        texts = [_threshold_text(one) for one in thresholds]
-        if cell_len(_GAP.join(texts)) <= width:
-            return (
-                _join_styled_texts([(text, _style(one, look)) for text, one in zip(texts, thresholds, strict=True)]),
-            )
-        return (_join_styled_texts(_styled_texts_that_fit(thresholds, width, look)),)
+        pieces = [(_threshold_text(one), _style(one, look)) for one in thresholds]
+        if cell_len(_GAP.join(text for text, _ in pieces)) > width:
+            pieces = _styled_texts_that_fit(thresholds, width, look)
+        return (Content(_GAP).join(map(Content.assemble, pieces)),)
 
 
 def _threshold_text(threshold: ThresholdResult) -> str:
@@ -48,13 +46,6 @@ def _style(threshold: ThresholdResult, look: ThemeStyles) -> str:
     if threshold.failed:
         return f"bold {look.alarm}"
     return look.good if threshold.state is ThresholdState.PASSED else look.dim
-
-
-def _join_styled_texts(pieces: Sequence[tuple[str, str]]) -> Content:
-    spans: list[str | tuple[str, str]] = []
-    for text, style in pieces:
-        spans += [_GAP, (text, style)] if spans else [(text, style)]
-    return Content.assemble(*spans)
 
 
 def _styled_texts_that_fit(

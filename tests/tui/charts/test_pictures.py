@@ -19,8 +19,7 @@ from confman_tui.session import events
 from confman_tui.tui.charts.axis import ZOOM_SPANS_S, TimeAxis, TimeWindow
 from confman_tui.tui.charts.drawing import ansi_to_rows, draw
 from confman_tui.tui.charts.graphs import LatencyPlot, ThroughputPlot, seconds_per_point_for, time_ticks
-from confman_tui.tui.charts.grid import Grid
-from confman_tui.tui.charts.lanes import Lanes, fit_label
+from confman_tui.tui.charts.lanes import Grid, Lanes, fit_label
 from confman_tui.tui.charts.palette import CAUSE_ROLES, LANE_GLYPHS, STATE_GLYPHS, role_colors, term_color
 from confman_tui.tui.charts.strips import Row, StripCache, changed_spans, row_of
 from confman_tui.tui.charts.ticks import LinearScale, LogScale, linear_top_and_step

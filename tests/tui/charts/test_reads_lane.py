@@ -6,13 +6,12 @@ from confman_tui.checks.reads.analysis import ReadGuarantee, StaleRead
 from confman_tui.cluster.states import NodeState
 from confman_tui.session.events import ClusterChanged, RegistersRead
 from confman_tui.tui.charts.axis import TimeWindow
-from confman_tui.tui.charts.grid import Grid
-from confman_tui.tui.charts.lanes import Lanes
-from confman_tui.tui.charts.reads_lane import FRESH_GLYPH, REFUSED_GLYPH, STALE_GLYPH, reads_lane
+from confman_tui.tui.charts.lanes import FRESH_GLYPH, REFUSED_GLYPH, STALE_GLYPH, Grid, Lanes, reads_lane
 from confman_tui.tui.history.history import History
 from confman_tui.tui.history.reads import ReadStore
 from confman_tui.tui.layout import MIN_LOG_ROWS, plan, with_reads, with_thresholds
 from tests.support.chart_history import NODES, T0, view
+from tests.support.screen import total_rows
 
 GRID = Grid(T0, 1.0, 20)
 
@@ -78,7 +77,7 @@ def test_the_lane_takes_its_row_from_what_has_rows_to_give(width, height):
     before = plan(width, height, 3, 6)
     for made in (before, with_thresholds(before)):
         after = with_reads(made)
-        assert after.total_rows == made.total_rows
+        assert total_rows(after) == total_rows(made)
         assert after.timeline - made.timeline in (0, 1)
         assert after.log == 0 or after.log >= MIN_LOG_ROWS
     # at 60 × 20 there is none to give

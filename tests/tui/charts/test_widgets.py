@@ -1,5 +1,6 @@
 """The graphs and the timeline in a running app, drawn by the real renderer."""
 
+import re
 from functools import partial
 
 import pytest
@@ -12,7 +13,7 @@ from textual.widgets import Static
 from confman_tui.cluster.states import ClusterView, NodeState, NodeView
 from confman_tui.session import events
 from confman_tui.tui.base_app import STYLES
-from confman_tui.tui.charts.axis import TimeWindow
+from confman_tui.tui.charts.axis import TimeWindow, format_clock
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.history.history import History
 from confman_tui.tui.widgets.graphs.base import ChartWidget
@@ -41,7 +42,6 @@ class Board(App[None]):
         self.window = TimeWindow()
         self.notices: list[str] = []
         self.renderer = ChartRenderer(self.notices.append, restart_gap_s=0.2)
-        self.cursor: float | None = None
 
     def compose(self):
         yield ClusterTimeline(self.window, id="timeline")
@@ -70,8 +70,11 @@ class Board(App[None]):
     def on_cluster_timeline_view_changed(self):
         self.show()
 
-    def on_cluster_timeline_cursor_moved(self, message):
-        self.cursor = message.at
+
+def cursor_clock(timeline):
+    """Return the time of day that the timeline shows for its cursor; None without a cursor."""
+    found = re.search(r"(\d\d:\d\d:\d\d)\.\d", str(timeline.border_subtitle))
+    return found and found[1]
 
 
 def lines(widget):
@@ -196,17 +199,17 @@ async def test_keys_move_a_cursor_that_shows_past_metrics():
         timeline.focus()
         await pilot.press("left")
         await pilot.pause()
-        assert app.cursor == pytest.approx(app.time, abs=1.0)
+        assert cursor_clock(timeline) in [format_clock(app.time + seconds) for seconds in (-1, 0, 1)]
         assert "★ :6200 leads, term 7" in str(timeline.border_subtitle)
         for _ in range(5):
             await pilot.press("shift+left")
         await pilot.pause()
-        assert app.cursor is not None
+        assert cursor_clock(timeline) is not None
         assert "term 6" in str(timeline.border_subtitle)
         assert "writes/s" in str(timeline.border_subtitle)
         await pilot.press("escape")
         await pilot.pause()
-        assert app.cursor is None
+        assert cursor_clock(timeline) is None
         assert "leader change" in str(timeline.border_subtitle)
 
 
@@ -217,11 +220,11 @@ async def test_the_mouse_is_a_cursor_too():
         timeline = app.query_one(ClusterTimeline)
         await pilot.hover(timeline, offset=(100, 2))
         await pilot.pause()
-        assert app.cursor is not None
+        assert cursor_clock(timeline) is not None
         assert "leads" in str(timeline.border_subtitle)
         await pilot.hover("Static", offset=(2, 0))
         await pilot.pause()
-        assert app.cursor is None
+        assert cursor_clock(timeline) is None
 
 
 @pytest.mark.heavy

@@ -8,8 +8,7 @@ import pytest
 
 from confman_tui.cli import main
 from confman_tui.tui.keys.keymap import check_keymap
-from confman_tui.tui.keys.listing import key_help_text
-from confman_tui.tui.keys.table import ACTIONS
+from confman_tui.tui.keys.table import ACTIONS, key_help_text
 
 
 def test_each_action_has_a_line_that_the_settings_file_takes():
@@ -49,6 +48,6 @@ def test_it_helps_also_where_the_settings_file_is_wrong(tmp_path, monkeypatch, c
 
 
 def test_it_needs_no_textual():
-    code = "import sys, confman_tui.tui.keys.listing as l; l.listing(); print('textual' in sys.modules)"
+    code = "import sys, confman_tui.tui.keys.table as l; l.key_help_text(); print('textual' in sys.modules)"
     done = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True)
     assert done.stdout.strip() == "False"

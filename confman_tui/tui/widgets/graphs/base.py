@@ -131,13 +131,9 @@ class ChartWidget(DirectCellsWidget):
             self.repaint(Region(-left, self.outer_size.height - top - 1, width, 1))
 
     def _border_content(self, parts: Sequence[TitlePart]) -> Content:
-        content = Content("")
-        for text, role in parts:
-            if role:
-                content = content.append(Content.styled(text, VisualStyle.parse(self.color(role))))
-            else:
-                content = content.append(text)
-        return content
+        return Content.assemble(
+            *((text, VisualStyle.parse(self.color(role))) if role else text for text, role in parts)
+        )
 
     def refresh(self, *regions: Region, **options: Any) -> Self:
         if self._suppress_refresh:

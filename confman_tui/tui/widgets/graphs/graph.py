@@ -8,22 +8,29 @@ from itertools import count
 from typing import Any, ClassVar
 
 from confman_tui.results.graphs import model
+from confman_tui.results.graphs.of_latency import histogram_graph
+from confman_tui.results.graphs.of_streams import LEASE_GRAPH, WATCH_GRAPH, StreamGraphDefinition
+from confman_tui.results.latencies import Latencies
 from confman_tui.tui.charts.axis import TimeAxis, format_span
 from confman_tui.tui.charts.graphs import LatencyPlot, ThroughputPlot, TimePlot
-from confman_tui.tui.charts.health import HealthPlot
-from confman_tui.tui.charts.heartbeats import HeartbeatPlot
+from confman_tui.tui.charts.health import HealthMetric, HealthMetricPlot, HealthPlot, HeartbeatPlot
+from confman_tui.tui.charts.palette import member_role
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.charts.sizing import LegendItem, legend_of, spec_of
 from confman_tui.tui.charts.spec import GraphSpec
 from confman_tui.tui.charts.strips import Row
-from confman_tui.tui.charts.vitals import HealthMetric, HealthMetricPlot
 from confman_tui.tui.history.history import History
+from confman_tui.tui.node_names import name_of
+from confman_tui.tui.state.latency_buckets import sum_buckets
+from confman_tui.tui.state.rows import LIVE_HISTOGRAM_S
+from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.widgets.graphs.base import ChartWidget, TitlePart
 
 SpecBuilder = Callable[[int, int], GraphSpec | None]
 """Takes (width, height) in cells and returns the graph's spec; None when there is nothing to draw."""
 
 _graph_numbers = count(1)
+_MEMBER_COLOR_ROLES = tuple(map(member_role, range(5)))
 
 
 class GraphWidget(ChartWidget):
@@ -189,11 +196,8 @@ class LatencyGraph(TimeGraph):
 
         def spec(width: int, height: int) -> GraphSpec | None:
             drawn = self.plot.spec(axis, history, width, height)
-            health = (
-                self._health_check_plot.spec(axis, history, width, height)
-                if drawn is None and not axis.origin
-                else None
-            )
+            falls_back = drawn is None and not axis.origin
+            health = self._health_check_plot.spec(axis, history, width, height) if falls_back else None
             self._shows_health_checks = health is not None
             return drawn if health is None else health
 
@@ -240,3 +244,55 @@ class ResultGraph(GraphWidget):
     def show_graph(self, graph: model.Graph | None) -> None:
         self._graph = graph
         self.show(partial(spec_of, graph) if graph else None)
+
+
+class LiveHistogram(ResultGraph):
+    TITLE = "latency histogram"
+    _last_drawn_inputs: object = None
+
+    def show_latest_run(self, state: UiState) -> None:
+        """Show the current or last run; redraw only after a new one-second sample or the end of a run."""
+        row, ended = state.running_row, state.last_ended_row
+        last = ended.result if ended else None
+        stamp = (row and row.sample and row.sample.end, last and last.outcome.ended)
+        if not self.is_drawable or stamp == self._last_drawn_inputs:
+            return
+        self._last_drawn_inputs = stamp
+        if row and row.sample:
+            runs = [Latencies(dict(sum_buckets(row.recent_latencies)), "bar", f"last {LIVE_HISTOGRAM_S} s")]
+        else:
+            runs = [Latencies.read(last.outcome.histogram, "bar", last.name)] if last else []
+        self.show_graph(histogram_graph(runs))
+
+
+class _WatchPlot(TimePlot):
+    VIEW: ClassVar[StreamGraphDefinition] = WATCH_GRAPH
+    status = ""
+    """The title's status text, as of the end of the visible period."""
+
+    def spec(self, axis: TimeAxis, history: History, width: int, height: int) -> GraphSpec | None:
+        samples = [one for one in history.account.streams if axis.start <= (one.start + one.end) / 2 <= axis.end]
+        self.status = next(filter(None, map(self.VIEW.status, reversed(samples))), "")
+        lines = self.VIEW.lines(samples, axis.start, lambda node: name_of(node, self.names), _MEMBER_COLOR_ROLES)
+        return self._log_ms_spec(lines, axis, history, width, height)
+
+
+class _LeasePlot(_WatchPlot):
+    VIEW = LEASE_GRAPH
+
+
+class WatchGraph(TimeGraph):
+    """The delay from a write to its watch event, per member. The title shows the longest time without an event."""
+
+    PLOT = _WatchPlot
+    plot: _WatchPlot
+
+    @property
+    def title(self) -> str:
+        return " · ".join(filter(None, (f"{self.plot.VIEW.title} (max, ms)", self.plot.status)))
+
+
+class LeaseGraph(WatchGraph):
+    """Renewal latency per member, with the numbers of live and lost leases in the title."""
+
+    PLOT = _LeasePlot

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from typing import ClassVar
 
 from textual import events
@@ -14,12 +13,9 @@ from confman_tui.cluster.states import STATE_TEXT, NodeState
 from confman_tui.results.timeline.run_timeline import outage_cause
 from confman_tui.settings.fault_kinds import ALL_FAULTS
 from confman_tui.tui.charts.axis import TimeAxis, TimeWindow, format_clock
-from confman_tui.tui.charts.grid import Grid
-from confman_tui.tui.charts.lanes import Lanes, label_width
+from confman_tui.tui.charts.lanes import STALE_GLYPH, Grid, Lanes, label_width
 from confman_tui.tui.charts.palette import FAULT_GLYPH, FAULT_UNDONE_GLYPH, LANE_GLYPHS, STATE_GLYPHS, term_role
-from confman_tui.tui.charts.reads_lane import STALE_GLYPH
-from confman_tui.tui.history.history import History
-from confman_tui.tui.history.moments import Moment
+from confman_tui.tui.history.history import History, Moment
 from confman_tui.tui.node_names import display_names, name_of
 from confman_tui.tui.numbers import milliseconds, short_seconds
 from confman_tui.tui.text import clean
@@ -47,12 +43,6 @@ class ClusterTimeline(ChartWidget, can_focus=True):
 
     class ViewChanged(Message):
         """The window was zoomed or scrolled here: everything on its axis must be drawn again."""
-
-    class CursorMoved(Message):
-        def __init__(self, at: float | None) -> None:
-            super().__init__()
-            self.at = at
-            """Seconds since the epoch; None when there is no cursor."""
 
     def __init__(self, window: TimeWindow, *, show_writes: bool = True, id: str | None = None) -> None:
         super().__init__(id=id)
@@ -97,12 +87,12 @@ class ClusterTimeline(ChartWidget, can_focus=True):
             column = None
         if column != self._hovered_column:
             self._hovered_column = column
-            self._cursor_changed()
+            self._draw()
 
     def on_leave(self) -> None:
         if self._hovered_column is not None:
             self._hovered_column = None
-            self._cursor_changed()
+            self._draw()
 
     def on_mouse_scroll_up(self, event: events.MouseScrollUp) -> None:
         event.stop()
@@ -124,11 +114,11 @@ class ClusterTimeline(ChartWidget, can_focus=True):
         target = newest if current is None else min(max(current + cells, 0), newest)
         self._hovered_column = None
         self._cursor_time = grid.cell_midpoint_time(target)
-        self._cursor_changed()
+        self._draw()
 
     def action_drop_cursor(self) -> None:
         self._cursor_time = self._hovered_column = None
-        self._cursor_changed()
+        self._draw()
 
     def action_scroll_time(self, fraction: float) -> None:
         if self._axis_and_history is not None:
@@ -137,8 +127,7 @@ class ClusterTimeline(ChartWidget, can_focus=True):
             self.post_message(self.ViewChanged())
 
     def action_zoom(self, zoom_in: bool) -> None:
-        changed: Callable[[], bool] = self._window.zoom_in if zoom_in else self._window.zoom_out
-        if changed():
+        if self._window.zoom_in() if zoom_in else self._window.zoom_out():
             self.post_message(self.ViewChanged())
 
     def action_live(self) -> None:
@@ -158,12 +147,6 @@ class ClusterTimeline(ChartWidget, can_focus=True):
         if self._hovered_column is not None:
             return self._hovered_column if self._hovered_column < grid.cells else None
         return None if self._cursor_time is None else min(max(grid.cell_at(self._cursor_time), 0), grid.cells - 1)
-
-    def _cursor_changed(self) -> None:
-        self._draw()
-        grid = self._grid()
-        cursor = None if grid is None else self._cursor_column(grid)
-        self.post_message(self.CursorMoved(None if grid is None or cursor is None else grid.cell_midpoint_time(cursor)))
 
     def _draw(self) -> None:
         if not self.is_drawable:
