@@ -56,10 +56,7 @@ def limitations(membership: Membership, *, discover: bool = False) -> Iterator[s
         )
     for url in membership.proxies:
         if url in membership.balancers:
-            yield (
-                f"{url} is a load balancer or proxy, not a member: different members respond through it, and the "
-                "load's results count for this address, not for the member that served them"
-            )
+            yield f"{url} is a load balancer or proxy, not a member: different members respond through it"
         else:
             yield f"{url} is a client agent, not a server: it forwards requests and reports no term"
     for member in membership.members:

@@ -95,6 +95,12 @@ class Membership:
         learners = {member.endpoint for member in self.members if not member.voter}
         return tuple(url for url in self.endpoints if url not in (*learners, *self.removed, *self.unidentified))
 
+    @property
+    def names_by_id(self) -> dict[str, str]:
+        """Each member's name, with the start of its ID if another member has the same name, as etcd allows."""
+        names = [member.name for member in self.members]
+        return {one.id: one.name + f"-{one.id[:6]}" * (names.count(one.name) > 1) for one in self.members}
+
     def member(self, label: str | None) -> Member | None:
         return next((member for member in self.members if member.label == label), None)
 

@@ -26,6 +26,8 @@ class MemberCheck:
     """When the node last responded to a check, or to the poll that started one."""
     serves: bool | None = None
     """None: the response shows neither success nor failure."""
+    member_id: str = ""
+    """Through a load balancer: the member that served the read, if the response says."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -37,6 +37,7 @@ from confman_tui.settings.values import MAX_PAYLOAD, quote_input
 from confman_tui.settings.workload import Workload
 from confman_tui.systems import SYSTEMS
 from confman_tui.systems.interface import GRPC
+from confman_tui.systems.members import MAX_MEMBERS, NamesResponder
 from confman_tui.workloads.data.key_registry import read_registry
 
 _MIN_TROUBLE_INTERVAL_S = 0.05
@@ -85,7 +86,8 @@ class RunContext:
         self.request_factories = request_factories(plan, self.reads, self.writes)
         self.next_request = weighted_mix(self.request_factories, plan.workload.mix)
         unknown = MAX_PAYLOAD if plan.keys and plan.write_share < 1 else 0
-        growth = 2 if SYSTEMS[plan.access.system].facts.is_plugin else 1  # room for base64 or hex
+        system = SYSTEMS[plan.access.system]
+        growth = 2 if system.facts.is_plugin else 1  # room for base64 or hex
         self.max_body_bytes = value_response_limit(growth * max(plan.payload_bytes, plan.seeded_bytes or unknown))
         if plan.key_space is not None:
             # base64 adds a third to each value
@@ -98,6 +100,8 @@ class RunContext:
         self._next_user_number = 0
         self._error_texts: set[str] = set()
         self._short_names: dict[str, str] = {}
+        self._responder_id = system.responder if isinstance(system, NamesResponder) else lambda body: ""
+        self._responder_ids = {""}
         if any(node.startswith("https:") for node in board.current.nodes):
             # reading the CAs must not count as the latency of the first requests; a wrong file fails those
             with suppress(UsageError):
@@ -165,6 +169,15 @@ class RunContext:
         if node not in self._short_names:
             self._short_names = {node: full_name(node), **short_names(self.board.current.nodes)}
         return self._short_names[node]
+
+    def responder_name(self, body: bytes) -> str:
+        """Return the name of the member that gave a response, or its ID if the member list lacks it. The name is empty
+        if the response has no ID, or if a server has used more IDs than a cluster can have members."""
+        member_id = self._responder_id(body)
+        if member_id not in self._responder_ids and len(self._responder_ids) >= MAX_MEMBERS:
+            return ""
+        self._responder_ids.add(member_id)
+        return self.board.current.member_names.get(member_id, member_id)
 
     def client_for_user(self, options: ClientOptions) -> RequestClient:
         if self.schedule is None:

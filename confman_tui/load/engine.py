@@ -118,12 +118,13 @@ class Engine:
         ready: tuple[str, ...],
         nodes: tuple[str, ...] = (),
         aliases: Mapping[str, str] = NO_ALIASES,
+        balancers: tuple[str, ...] = (),
+        member_names: Mapping[str, str] | None = None,
     ) -> None:
-        """Set the leader and the ``ready`` nodes, which serve reads, from each user's next request on. Only one thread
-        may call this. ``nodes`` are the configured nodes in the order in which users are assigned (default: the order
-        of first appearance). ``aliases`` maps the alternative addresses in redirects to nodes."""
+        """Call `TargetBoard.publish`, which takes effect with each user's next request, also on workers. Only one
+        thread may call this."""
         before = self._target_board.current
-        self._target_board.publish(leader, ready, nodes, aliases)
+        self._target_board.publish(leader, ready, nodes, aliases, balancers, member_names)
         if self._target_board.current is not before and (self._master is not None or self._locustfile_run is not None):
             self._post_command(self._send_targets)
 

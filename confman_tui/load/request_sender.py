@@ -78,6 +78,8 @@ class UserRequestSender:
             self.body_bytes = 0 if response is None else len(response.content)
             self.response = LocustResponse(self.node, prepared.request, self._credentials.headers, response)
         self.response.error = failure
+        if node in self._context.board.current.balancers:
+            self.response.member = self._context.responder_name(b"" if response is None else response.content)
         return failure
 
     def _send_following_redirects_and_login(self, prepared: PreparedRequest, timeout_s: float) -> RequestFailure | None:

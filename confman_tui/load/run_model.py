@@ -217,6 +217,8 @@ class SecondSample:
     """How many stalled users are still waiting at the second's end."""
     named: Mapping[str, OperationSample] = field(default_factory=dict)
     """A locustfile's requests by type and name, such as ``GET /config``."""
+    per_member: Mapping[str, int] = field(default_factory=dict)
+    """The requests to load balancers by the name of the member that responded, which is empty if unknown."""
 
     def combined(self, kinds: Collection[OperationKind]) -> OperationSample:
         """Return the sum of this second's samples of the given kinds of operation."""
@@ -396,6 +398,8 @@ class RunOutcome:
     """How many users had a failed request or waited for at least a second."""
     named: Mapping[str, OperationOutcome] = field(default_factory=dict)
     """A locustfile's requests by type and name, such as ``GET /config``. `operations` counts them as gets and puts."""
+    by_member: tuple[NodeOutcome, ...] = ()
+    """The requests to load balancers by the member that responded. ``node`` is its name, or empty if unknown."""
     task_errors: tuple[TaskError, ...] = ()
     locustfile_exit_code: int = 0
     """What a locustfile set as ``environment.process_exit_code``."""

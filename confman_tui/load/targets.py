@@ -24,6 +24,10 @@ class Targets:
     """Every node, in the order in which users are assigned to them, beginning with the configured endpoint."""
     others: dict[str, str] = field(default_factory=dict)
     """Maps each alternative address that appears in redirects to its node in ``nodes``."""
+    balancers: tuple[str, ...] = ()
+    """The nodes that are load balancers. Their responses are also counted for the member that gave them."""
+    member_names: dict[str, str] = field(default_factory=dict)
+    """Each member's unique name by its ID, if there are ``balancers``."""
     followers: tuple[str, ...] = field(init=False)
 
     def __post_init__(self) -> None:
@@ -88,10 +92,13 @@ class TargetBoard:
         ready: tuple[str, ...],
         nodes: tuple[str, ...] = (),
         aliases: Mapping[str, str] = NO_ALIASES,
+        balancers: tuple[str, ...] = (),
+        member_names: Mapping[str, str] | None = None,
     ) -> None:
         """Replace the targets. ``nodes`` are the configured nodes in order; if empty, all nodes seen so far are used.
-        ``aliases`` maps alternative addresses to nodes."""
+        ``aliases`` maps alternative addresses to nodes. For the last two arguments, see `Targets`."""
         old = self.current
         seen = tuple(dict.fromkeys((*(nodes or old.nodes), *ready, *((leader,) if leader else ()))))
-        if (old.leader, old.ready, old.nodes, old.others) != (leader, ready, seen, aliases):
-            self.current = Targets(leader, ready, leader or old.last_leader, seen, dict(aliases))
+        names = dict(member_names or {})
+        if (new := Targets(leader, ready, leader or old.last_leader, seen, dict(aliases), balancers, names)) != old:
+            self.current = new

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections import defaultdict
+from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from math import inf
@@ -17,6 +18,7 @@ from confman_tui.cluster.polling_mode import POLL_TIMEOUT_S
 from confman_tui.cluster.states import ClusterView, MemberCheck, Poll, PollKind
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import ClusterError
+from confman_tui.systems.members import NamesResponder
 from confman_tui.systems.signs import Sign, Signs
 
 HEALTHY_INTERVAL_S: Final = 5.0
@@ -25,6 +27,8 @@ TROUBLE_INTERVAL_S: Final = 1.0
 AFTER_CHANGE_INTERVAL_S: Final = 0.1
 """The minimum time between checks after the leader or a node's state has changed."""
 TIMEOUT_S: Final = 2.0
+_FIRST_CHECKS_PER_MEMBER: Final = 4
+"""A load balancer gets this many checks for each member at the start, one after each poll."""
 _NO_CHECK: Final = MemberCheck()
 
 
@@ -38,6 +42,8 @@ class _EndpointChecks:
     requests: int = 0
     """The number of check requests sent since the last poll."""
     task: asyncio.Task[None] | None = None
+    count: int = 0
+    """How many checks were started."""
 
 
 class MemberChecker:
@@ -46,14 +52,16 @@ class MemberChecker:
     def __init__(
         self,
         health_checks: Signs,
-        transport: LightTransport,
+        new_transport: Callable[[], LightTransport],
         clock: Clock,
         poll_timeout_s: float,
         client: ClusterClient | None = None,
     ) -> None:
+        """``new_transport`` is called once, and again for each check of a load balancer, so that it chooses anew."""
+        self._new_transport = new_transport
         self._client = client
         self._health_check_requests = health_checks
-        self._transport = transport
+        self._transport = new_transport()
         self._clock = clock
         self._timeout_s = max(TIMEOUT_S, poll_timeout_s)
         self._checks: defaultdict[str, _EndpointChecks] = defaultdict(_EndpointChecks)
@@ -74,11 +82,15 @@ class MemberChecker:
             return
         failing = checks.latest.serves is False
         every_s = TROUBLE_INTERVAL_S if fast or failing or view.leader_is_unreachable else HEALTHY_INTERVAL_S
+        is_balancer = poll.response is not None
+        if is_balancer:
+            member_count = len(view.membership.members)
+            every_s = 0.0 if checks.count < _FIRST_CHECKS_PER_MEMBER * member_count else every_s / max(1, member_count)
         if view.at - checks.started_at >= (
             AFTER_CHANGE_INTERVAL_S if view.last_change_at > checks.started_at else every_s
         ):
-            checks.started_at = view.at
-            checks.task = asyncio.create_task(self._check(poll.node, silent), name=f"check {poll.node}")
+            checks.started_at, checks.count = view.at, checks.count + 1
+            checks.task = asyncio.create_task(self._check(poll.node, silent, is_balancer), name=f"check {poll.node}")
 
     async def stop(self) -> None:
         tasks = [checks.task for checks in self._checks.values() if checks.task is not None]
@@ -87,22 +99,31 @@ class MemberChecker:
         await asyncio.gather(*tasks, return_exceptions=True)
         await self._transport.aclose()
 
-    async def _check(self, node: str, poll_timed_out: bool) -> None:
+    async def _check(self, node: str, poll_timed_out: bool, is_balancer: bool) -> None:
         checks, health = self._checks[node], self._health_check_requests
         check = (poll_timed_out and health.serves_without_status) or health.serves
-        serve_check = asyncio.create_task(self._send_check(node, check))
+        transport = self._new_transport() if is_balancer else self._transport
+        serve_check = asyncio.create_task(self._send_check(node, check, transport))
         try:
-            if not poll_timed_out or (health.responds is not None and await self._send_check(node, health.responds)):
+            if not poll_timed_out or (
+                health.responds and (await self._send_check(node, health.responds, transport))[0]
+            ):
                 checks.latest = replace(checks.latest, responded_at=checks.started_at)
-            serves = await serve_check
+            serves, body = await serve_check
             responded_at = checks.started_at if serves else checks.latest.responded_at
-            checks.latest, checks.ended_at = MemberCheck(checks.started_at, responded_at, serves), self._clock()
+            system = self._client.system if self._client is not None and is_balancer else None
+            member_id = system.responder(body) if isinstance(system, NamesResponder) else ""
+            checks.latest = MemberCheck(checks.started_at, responded_at, serves, member_id)
+            checks.ended_at = self._clock()
         finally:
             serve_check.cancel()
             checks.task = None
+            if transport is not self._transport:
+                await transport.aclose()
 
-    async def _send_check(self, node: str, check: Sign) -> bool | None:
-        """Return whether the check passes; None if the connection broke, or this process was paused at the timeout."""
+    async def _send_check(self, node: str, check: Sign, transport: LightTransport) -> tuple[bool | None, bytes]:
+        """Return whether the check passes, and the response's body. The first is None if the connection broke, or this
+        process was paused at the timeout."""
         check_request, began = check.request, self._clock()
         self._checks[node].requests += 1
         request = httpx.Request(
@@ -113,9 +134,10 @@ class MemberChecker:
                 async with asyncio.timeout(self._timeout_s):
                     if check.as_client and self._client is not None:
                         client_response = await self._client.invoke(node, check_request)
-                        return check.holds(client_response.status, client_response.body)
-                    response = await self._transport.handle_async_request(request)
-                    return check.holds(response.status_code, await response.aread())
+                        return check.holds(client_response.status, client_response.body), client_response.body
+                    response = await transport.handle_async_request(request)
+                    body = await response.aread()
+                    return check.holds(response.status_code, body), body
             except TimeoutError:
-                return False if self._clock() - began < self._timeout_s + POLL_TIMEOUT_S else None
-        return None
+                return False if self._clock() - began < self._timeout_s + POLL_TIMEOUT_S else None, b""
+        return None, b""

@@ -14,6 +14,7 @@ import os
 import time
 from collections.abc import Callable, Sequence
 from contextlib import suppress
+from functools import partial
 
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.tls import context_for
@@ -117,13 +118,15 @@ class ObserverService:
             if options.metrics
             else None
         )
+        if self._scraper is not None:
+            self._scraper.balancers = self._balancers.endpoints
         self._members = MemberTracker(
             self._view_machine.membership, self._client, self._on_members, self._clock, discover=options.discover
         )
         self._voter_lists = MemberLists(self._client)
-        signs, transport = signs_of(system), transport_for(options.access.protocol, tls)
+        signs, new_transport = signs_of(system), partial(transport_for, options.access.protocol, tls)
         self._checker = (
-            MemberChecker(signs, transport, self._clock, self._pace.poll_timeout_s, self._client) if signs else None
+            MemberChecker(signs, new_transport, self._clock, self._pace.poll_timeout_s, self._client) if signs else None
         )
         others = self._view_machine.names.aliases
         self._client.set_aliases(others)

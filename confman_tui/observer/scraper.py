@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import asyncio
 import ssl
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from typing import Final
 
 import httpx
@@ -16,12 +16,13 @@ from confman_tui.clients.http_failures import classify
 from confman_tui.clients.light_transport import LightTransport
 from confman_tui.clients.metrics.activity import NodeScrape
 from confman_tui.clients.metrics.exposition import ExpositionError, parse
-from confman_tui.clients.metrics.health import HealthReader
+from confman_tui.clients.metrics.health import HealthReader, responder_of
 from confman_tui.clients.metrics.totals import NodeTotals
 from confman_tui.clients.tls import plain_context
 from confman_tui.core.clock import Clock
 from confman_tui.settings.values import format_size
 from confman_tui.systems.interface import Metrics
+from confman_tui.systems.members import MAX_MEMBERS
 
 SLOW_INTERVAL_S: Final = 5.0
 FAST_INTERVAL_S: Final = 1.0
@@ -46,7 +47,7 @@ class _NodeScraper:
     ) -> None:
         self.node = node
         self._metrics = metrics
-        self._health = HealthReader(metrics)
+        self._health_by_member: dict[str, HealthReader] = {}
         self._identity = auth_headers
         self._headers = {"Accept": "text/plain", "Accept-Encoding": "identity", "Connection": "close"}
         self.busy = False
@@ -60,7 +61,7 @@ class _NodeScraper:
         every = FAST_INTERVAL_S if polling_fast else SLOW_INTERVAL_S
         return self._last_scrape_at + (every if self.has_metrics else NO_METRICS_INTERVAL_S)
 
-    async def scrape(self) -> NodeScrape:
+    async def scrape(self, is_balancer: bool) -> NodeScrape:
         began = self._last_scrape_at = self._clock()
         try:
             async with asyncio.timeout(TIMEOUT_S):
@@ -78,8 +79,14 @@ class _NodeScraper:
             return NodeScrape(self.node, self._clock(), classify(error)[1])
         self.has_metrics = True
         before, self._previous_totals = self._previous_totals, (began, totals)
-        activity = totals.since(before[1], before[0], ended) if before else None
-        return NodeScrape(self.node, ended, activity=activity, health=self._health.read(body, totals.flushes, ended))
+        # Behind a load balancer, each scrape may reach another member, whose counters can't be subtracted.
+        activity = totals.since(before[1], before[0], ended) if before and not is_balancer else None
+        member_id = responder_of(body, self._metrics)
+        if len(self._health_by_member) > MAX_MEMBERS:
+            self._health_by_member.clear()
+        reader = self._health_by_member.setdefault(member_id, HealthReader(self._metrics))
+        health = reader.read(body, totals.flushes, ended)
+        return NodeScrape(self.node, ended, activity=activity, health=health, member_id=member_id)
 
     async def _fetch_metrics(self) -> bytes:
         if not self._metrics.path:
@@ -119,6 +126,7 @@ class Scraper:
         self._scraper_for: Callable[[str], _NodeScraper] = lambda node: _NodeScraper(
             node, clock, tls, metrics, auth_headers or {}
         )
+        self.balancers: Collection[str] = ()
         self._nodes: dict[str, _NodeScraper] = {}
         self.add(nodes)
         self._report = report
@@ -158,7 +166,7 @@ class Scraper:
 
     async def _scrape(self, scraper: _NodeScraper) -> None:
         try:
-            self._report(await scraper.scrape())
+            self._report(await scraper.scrape(scraper.node in self.balancers))
         finally:
             scraper.busy = False
 

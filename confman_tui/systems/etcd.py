@@ -59,6 +59,8 @@ _RESPONSE_START: Final = b'{"header":{'
 _ZERO_BYTE_BASE64: Final = "AA=="
 """The byte 0, which as a range's start and end selects all keys."""
 _KVS_START: Final = re.compile(rb'"kvs"\s*:\s*(?=\[)')
+_RESPONDER_ID = re.compile(rb'"member_id": ?"(\d{1,20})"')
+_MAX_RESPONSE_HEADER_BYTES = 200
 _VALUE_FIELD: Final = b'"value":"'
 
 _SUCCESS: Final = Outcome(Meaning.DONE, False)
@@ -185,6 +187,10 @@ class Etcd:
             for member in response["members"]
         )
         return MemberList(members, _hex_id(response["header"]["cluster_id"]))
+
+    def responder(self, body: bytes) -> str:
+        found = _RESPONDER_ID.search(body, 0, _MAX_RESPONSE_HEADER_BYTES)
+        return f"{int(found[1]):x}" if found else ""
 
     def status_reader(self) -> StatusReader:
         return self

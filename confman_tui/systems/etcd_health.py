@@ -11,7 +11,9 @@ from confman_tui.systems.interface import Request, line
 from confman_tui.systems.signs import DataHash, Sign, Signs
 from confman_tui.systems.vitals import Alarm, HealthLimits, HealthSeries, Limit, Vitals, unsigned
 
-SERIES: Final = HealthSeries(quota="etcd_server_quota_backend_bytes", peers="etcd_network_active_peers")
+SERIES: Final = HealthSeries(
+    quota="etcd_server_quota_backend_bytes", peers="etcd_network_active_peers", member="etcd_server_id"
+)
 
 _FREE_SPACE_ADVICE: Final = (
     "Run `etcdctl compact REVISION` and `etcdctl defrag --cluster`, or raise --quota-backend-bytes"

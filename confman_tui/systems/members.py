@@ -1,4 +1,4 @@
-"""The optional interfaces of a system that lists its members or reports failed ones."""
+"""The optional interfaces of a system that lists its members, reports failed ones, or names the one that responds."""
 
 from __future__ import annotations
 
@@ -66,6 +66,14 @@ class ListsMembers(Protocol):
 
     def members(self, body: bytes) -> MemberList:
         """Parse the body of a 200. Raises ValueError, KeyError or TypeError if it is malformed."""
+
+
+@runtime_checkable
+class NamesResponder(Protocol):
+    """A `System` whose responses say which member gave them, even through a load balancer."""
+
+    def responder(self, body: bytes) -> str:
+        """Return the `Member.id` in the response to a read or write; empty if it has none, as errors don't."""
 
 
 @runtime_checkable

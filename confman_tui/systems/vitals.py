@@ -43,6 +43,8 @@ class HealthSeries:
     """The series that is 1 for each connected peer and has the peer's member ID in the label ``Remote``."""
     hints: Mapping[int, str] = field(default_factory=dict)
     """Advice on how to enable metrics, keyed by the HTTP status with which the node refuses them."""
+    member: str = ""
+    """The series that has the responding member's ID in the label ``server_id``."""
 
 
 @dataclass(frozen=True, slots=True)

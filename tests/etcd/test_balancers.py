@@ -1,13 +1,17 @@
 """One address in front of several real members."""
 
 import json
+import re
 import socket
 import subprocess
+from collections import Counter
 
+import httpx
 import pytest
 
 from tests.support.balancer import balancer
 from tests.support.etcd_members import etcd_members
+from tests.support.hanging_disk import hanging
 from tests.support.health import events_of, status_of
 from tests.support.program import StartedProgram, run
 from tests.support.server_ports import server_port
@@ -30,6 +34,8 @@ def test_each_response_counts_for_the_member_that_gave_it(cluster, tmp_path, pro
     roles = {member["name"]: member["role"] for member in health["members"] if member["voter"]}
     assert (code, roles.pop(cluster.leader().name)) == (0, "leader")
     assert list(roles.values()) == ["follower", "follower"]
+    assert [member["evidence"]["serves"] for member in health["members"] if member["voter"]] == [True] * 3
+    assert (health["failure_tolerance"], health["not_checked"][:2]) == (1, ["connected", "agrees"])
     assert "balancer" in [finding["kind"] for finding in health["findings"]]
 
 
@@ -44,7 +50,40 @@ def test_a_benchmark_runs_through_it(cluster, tmp_path, scenario):
     assert (row["failures"], row["elections"], cluster.key_count()) == (0, [], 0)
     assert not [reason for reason in row["reasons"] if reason["word"] != "generator-bound"]
     assert "is a load balancer" in done.stderr
-    assert "results count for this address" in " ".join(done.stderr.split())
+
+
+def handled(cluster, method):
+    """How many calls of a gRPC method each member has served, by its own metrics."""
+    pattern = rf'grpc_server_handled_total{{grpc_code="OK",grpc_method="{method}".*}} (\S+)'
+    return Counter(
+        {one.name: float(re.search(pattern, httpx.get(f"{one.url}/metrics").text)[1]) for one in cluster.members}
+    )
+
+
+@pytest.mark.parametrize("flags", ["--protocol http", "--protocol grpc", "--workers 2"])
+def test_the_load_counts_for_the_members_that_served_it(cluster, tmp_path, flags):
+    before = handled(cluster, "Put")
+    with balancer(cluster.urls) as url:
+        line = f"--headless --json --nodes {url} --scenario write-10u --duration 2 --probe off {flags}"
+        done = run([*line.split(), *PATIENT], tmp_path)
+    (row,) = json.loads(done.stdout)["scenarios"]
+    ours, theirs = {one["member"]: one["writes"] for one in row["by_member"]}, handled(cluster, "Put") - before
+    assert len(ours) > 1
+    assert sum(ours.values()) == row["requests"] > 100
+    others = theirs.total() - row["requests"]
+    assert others < 15, "only a few writes were not the load's"
+    assert all(0 <= theirs[member] - writes <= others for member, writes in ours.items()), (ours, theirs)
+    assert row["node_metrics"] == [], "counters of different members can't be subtracted"
+
+
+def test_a_member_whose_disk_hangs_is_no_spare(tmp_path):
+    with etcd_members() as cluster, balancer(cluster.urls) as url:
+        leader, stuck = cluster.leader(), cluster.followers()[0]
+        with hanging(stuck.process):
+            cluster.call(leader, "kv/put", key="YQ==")
+            _, health = status_of([url], tmp_path, *PATIENT)
+    assert health["failure_tolerance"] == 0
+    assert not next(one for one in health["members"] if one["name"] == stuck.name)["evidence"]["serves"]
 
 
 def test_a_watch_calls_only_the_dead_member_down_and_sees_the_election(tmp_path):

@@ -2,6 +2,7 @@
 
 import socket
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack, contextmanager
 from time import perf_counter
 
 import gevent
@@ -84,6 +85,51 @@ def test_two_answers_to_one_request_are_malformed_and_reach_no_other(engine):
         outcome = run(engine, plan(users=2, write_share=0.0, target=Target.ANY))
     assert outcome.requests > 0
     assert outcome.error_texts == {"other: malformed answer": outcome.requests}
+
+
+@contextmanager
+def scripted_connection(client):
+    """Yield a function that sends a request on one connection, has it answered with bytes, and returns the future."""
+    with socket.create_server(("127.0.0.1", 0)) as listener, ThreadPoolExecutor(1) as user, ExitStack() as stack:
+        url, accepted = f"http://127.0.0.1:{listener.getsockname()[1]}", []
+
+        def exchange(response, timeout_s=DEADLINE_S):
+            future = user.submit(lambda: client.send_request(url, READ, {}, perf_counter() + timeout_s))
+            accepted[:] = accepted or [stack.enter_context(listener.accept()[0])]
+            accepted[0].recv(1000)
+            accepted[0].sendall(response)
+            return future
+
+        yield exchange
+        user.submit(client.close).result(DEADLINE_S)
+
+
+def test_responses_of_one_size_are_told_apart(client):
+    chunked = b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n1\r\n%b\r\n0\r\n\r\n"
+    sent = [
+        http(200, b"1"),
+        http(200, b"2"),
+        http(200, b"3").replace(b"200", b"500", 1),
+        chunked % b"4",
+        chunked % b"5",
+    ]
+    sent += [http(200, b"6", "A: 1"), http(200, b"7", "A: 2")]
+    with scripted_connection(client) as exchange:
+        got = [exchange(response).result(DEADLINE_S) for response in sent]
+    assert b"".join(one.content for one in got) == b"1234567"
+    assert [(one.status_code, one.header(b"a")) for one in got[1::2] + got[2::4]] == [
+        *((200, ""), (200, ""), (200, "1")),
+        *((500, ""), (200, "2")),
+    ]
+
+
+@pytest.mark.parametrize(("first_s", "second_s"), [(DEADLINE_S, 0.2), (1.0, 1.5)])
+def test_each_request_of_a_connection_has_its_own_deadline(client, first_s, second_s):
+    with scripted_connection(client) as exchange:
+        assert exchange(http(200, b"1"), first_s).result(DEADLINE_S).content == b"1"
+        began = perf_counter()
+        assert isinstance(exchange(b"", second_s).exception(DEADLINE_S / 2), TimeoutError)
+        assert perf_counter() - began >= second_s
 
 
 def test_unsolicited_bytes_end_a_connection(client):

@@ -18,7 +18,7 @@ def test_a_member_is_checked_every_five_seconds_unless_it_fails(signs, status, s
     async def poll_for_a_minute():
         now, polls = 101.0, []
         transport = httpx.MockTransport(lambda _: httpx.Response(status, json={"header": {}}))
-        checker = MemberChecker(signs, transport, lambda: now, 0.39)
+        checker = MemberChecker(signs, lambda: transport, lambda: now, 0.39)
         for _ in range(240):
             polls.append(checker.attach(Poll(URLS[0], now, now, PollKind.ANSWER, ready=True)))
             checker.start_if_due(polls[-1], replace(view_of("Lff"), at=now), fast=False)

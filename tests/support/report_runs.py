@@ -216,6 +216,6 @@ def _hostile(held: ScenarioResult) -> ScenarioResult:
         held,
         note=HOSTILE,
         elections=(replace(the_election(), fault=fault, old_leader=evil, new_leader=evil),),
-        outcome=replace(held.outcome, error_texts={HOSTILE: 86}, by_node=(node,), invalid=HOSTILE),
+        outcome=replace(held.outcome, error_texts={HOSTILE: 86}, by_node=(node,), by_member=(node,), invalid=HOSTILE),
         verification=replace(held.verification, note=HOSTILE, lost=1) if held.verification else None,
     )

@@ -130,6 +130,12 @@ def outcome(**changes: Any) -> RunOutcome:
     return replace(base, **changes)
 
 
+def through_balancer() -> RunOutcome:
+    """A run through one load balancer, with some requests that got no response."""
+    members = (NodeOutcome("", 0, 0, 0, 12, None, None), NodeOutcome("n1", 0, 1320, 0, 0, 30_000, 90_111))
+    return outcome(by_member=members)
+
+
 def read_by_node() -> RunOutcome:
     """A run in which the first node was read from three times as often as the last, which failed now and then."""
     by_node = (

@@ -123,6 +123,8 @@ class NodeScrape:
     health: HealthMetrics | None = None
     hint: str = ""
     """How to get metrics, if the node refused them."""
+    member_id: str = ""
+    """The member whose metrics these are; empty if they don't say."""
 
 
 def sum_of(activities: Iterable[NodeActivity]) -> NodeActivity | None:

@@ -19,6 +19,7 @@ FSYNC_WINDOW_S: Final = 60.0
 MIN_FSYNCS: Final = 20
 """With fewer fsyncs in `FSYNC_WINDOW_S`, the fsync p99 covers the whole time since the node started."""
 _PEER_ID_LABEL: Final = re.compile(rb'Remote="([0-9a-f]{1,16})"')
+_OWN_ID_LABEL: Final = re.compile(rb'server_id="([0-9a-f]{1,16})"')
 
 
 class HealthReader:
@@ -50,6 +51,12 @@ class HealthReader:
             commits=_first_sample_value(body, series.commits),
             live_peers=tuple(peer[1].decode() for peer, active in peers if peer and active) if peers else None,
         )
+
+
+def responder_of(body: bytes, metrics: Metrics) -> str:
+    """Return the ID of the member whose metrics these are; empty if they don't say."""
+    labels = (_OWN_ID_LABEL.search(labels) for labels, _ in _samples(body, metrics.health.member))
+    return next((found[1].decode() for found in labels if found), "")
 
 
 def p99_between(before: Histogram, after: Histogram) -> float | None:

@@ -2,15 +2,26 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable
 from dataclasses import replace
+from math import inf
 from typing import Final
 
+from confman_tui.clients.metrics.activity import HealthMetrics, NodeScrape
 from confman_tui.clients.node_names import full_name
-from confman_tui.cluster.health.model import HealthFinding, MemberHealth, Problem, Role, Severity
-from confman_tui.cluster.health.reports import EndpointReports
+from confman_tui.cluster.health.model import (
+    HEALTH_SIGNALS,
+    HealthFinding,
+    MemberEvidence,
+    MemberHealth,
+    Problem,
+    Role,
+    Severity,
+)
+from confman_tui.cluster.health.progress import CommitCounter
+from confman_tui.cluster.health.reports import STALE_S, EndpointReports
 from confman_tui.cluster.membership import Member, Membership
-from confman_tui.cluster.states import Poll
+from confman_tui.cluster.states import ClusterView, MemberCheck, Poll
 
 RECENT_S: Final = 5.0
 """A member that the balancer has not chosen for this long is unknown again."""
@@ -23,46 +34,77 @@ class BalancedMembers:
 
     def __init__(self) -> None:
         self.endpoints: set[str] = set()
-        self._reports: dict[str, EndpointReports] = {}
+        self._reports_by_raft_id: dict[str, EndpointReports] = {}
+        self._served_at_by_id: dict[str, float] = {}
+        self._scrapes_by_id: dict[str, NodeScrape] = {}
         self._first_at: float | None = None
 
-    def add_response(self, response: Poll) -> None:
+    def add_response(self, response: Poll, check: MemberCheck | None) -> None:
+        """Record a member's status, and the balancer's latest linearizable read, which any member may have served."""
         self.endpoints.add(response.node)
         self._first_at = self._first_at or response.sent
-        self._reports.setdefault(response.own_name or "", EndpointReports()).record_poll(response)
+        self._reports_by_raft_id.setdefault(response.own_name or "", EndpointReports()).record_poll(response)
+        if check is not None and check.serves:
+            self._served_at_by_id[check.member_id] = check.at
+
+    def add_scrape(self, scrape: NodeScrape) -> None:
+        self._scrapes_by_id[scrape.member_id] = scrape
 
     def recent(self, membership: Membership, now: float) -> dict[Member, EndpointReports]:
         """Return the reports of each member that has responded within `RECENT_S`."""
-        self._reports = {key: one for key, one in self._reports.items() if one.poll and now - one.poll.sent < RECENT_S}
-        return {one: self._reports[one.raft_id] for one in membership.members if one.raft_id in self._reports}
+        self._reports_by_raft_id = {
+            key: one for key, one in self._reports_by_raft_id.items() if one.poll and now - one.poll.sent < RECENT_S
+        }
+        self._served_at_by_id = {key: at for key, at in self._served_at_by_id.items() if now - at < STALE_S}
+        self._scrapes_by_id = {key: one for key, one in self._scrapes_by_id.items() if now - one.at < STALE_S}
+        found = {one: reports for one in membership.members if (reports := self._reports_by_raft_id.get(one.raft_id))}
+        for member, reports in found.items():
+            scrape = self._scrapes_by_id.get(member.id)
+            reports.served_at = self._served_at_by_id.get(member.id, -inf)
+            reports.metrics = (scrape and scrape.health) or HealthMetrics()
+        return found
 
     def expects_first_responses(self, members: Iterable[MemberHealth], now: float) -> bool:
-        """Return whether some member has not responded yet, and `FIRST_ROUND_S` is not over."""
+        """Return whether evidence about some member is missing, and `FIRST_ROUND_S` is not over."""
         early = self._first_at is not None and now - self._first_at < FIRST_ROUND_S
-        return early and any(member.evidence.responds is None for member in members)
-
-    def findings(self, membership: Membership) -> Iterator[HealthFinding]:
-        for url in sorted(self.endpoints.union(membership.balancers)):
-            text = f"{full_name(url)} is a load balancer or proxy: different members respond through it"
-            advice = (
-                "The load's results count for this address, not for the member that served them. "
-                "Whether each member serves is checked only at its own address."
-            )
-            yield HealthFinding(Problem.BALANCER, Severity.INFO, text, advice, full_name(url))
+        return early and any(member.evidence.responds is None or member.works is None for member in members)
 
 
-def with_response(member: MemberHealth, reports: EndpointReports) -> MemberHealth:
-    """Return the health of a member without its own endpoint, updated with its response through a balancer."""
-    poll, vitals = reports.poll, reports.vitals
+def balancer_finding(url: str) -> HealthFinding:
+    text = f"{full_name(url)} is a load balancer or proxy: different members respond through it"
+    advice = (
+        "A response counts for the member that it names; errors name none. "
+        "Links and data are checked only at the members' own addresses."
+    )
+    return HealthFinding(Problem.BALANCER, Severity.INFO, text, advice, full_name(url))
+
+
+def with_responses(
+    member: MemberHealth, reports: EndpointReports, view: ClusterView, commits: CommitCounter
+) -> MemberHealth:
+    """Return the health of a member without its own endpoint, updated with its responses through a balancer.
+    ``commits`` follows the leader's commit index."""
+    poll, vitals, applied = reports.poll, reports.vitals, reports.vitals.applied_index
     assert poll is not None
     role = member.role if member.role in (Role.LEADER, Role.LEARNER) else Role.FOLLOWER
+    observable = {"responds": True, "serves": role is not Role.LEARNER, "progresses": applied is not None}
+    evidence = MemberEvidence(
+        responds=True,
+        serves=member.evidence.serves or reports.serves(view.at, view.leader_since or -inf),
+        progresses=reports.progresses(commits),
+        unobservable=tuple(sign for sign in HEALTH_SIGNALS if not observable.get(sign)),
+    )
     return replace(
         member,
         role=role if poll.ready else Role.NOT_READY,
         error="" if poll.ready else "it knows no leader",
         version=vitals.version,
         term=poll.term,
+        lag_entries=None if applied is None else commits.lag_of(applied, reports.vitals_at),
         db_bytes=vitals.db_bytes,
         db_in_use_bytes=vitals.db_in_use_bytes,
-        evidence=replace(member.evidence, responds=True),
+        quota_bytes=vitals.quota_bytes or reports.metrics.quota_bytes,
+        fsync_p99_ms=reports.metrics.fsync_p99_ms,
+        fsyncs=reports.metrics.fsyncs,
+        evidence=evidence,
     )

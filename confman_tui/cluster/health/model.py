@@ -207,7 +207,8 @@ class ClusterHealth:
     @property
     def not_checked(self) -> tuple[str, ...]:
         """Names of skipped checks and unknown `HEALTH_SIGNALS`, with the voters affected unless all are."""
-        voters = [member for member in self.members if member.endpoint and member.voter and member.works is not False]
+        observed = [member for member in self.members if member.endpoint or member.evidence.responds]
+        voters = [member for member in observed if member.voter and member.works is not False]
         unknown = {sign: [one.name for one in voters if getattr(one.evidence, sign) is None] for sign in HEALTH_SIGNALS}
         signs = [
             f"{sign} ({', '.join(who)})" if len(who) < len(voters) else sign for sign, who in unknown.items() if who

@@ -15,7 +15,7 @@ from confman_tui.clients.node_names import short_names
 from confman_tui.cluster.health import rules
 from confman_tui.cluster.health.agreement import ContradictionFinder
 from confman_tui.cluster.health.assessment import assess
-from confman_tui.cluster.health.behind_balancers import BalancedMembers, with_response
+from confman_tui.cluster.health.behind_balancers import BalancedMembers, balancer_finding, with_responses
 from confman_tui.cluster.health.model import (
     HEALTH_SIGNALS,
     ClusterHealth,
@@ -28,7 +28,7 @@ from confman_tui.cluster.health.model import (
 )
 from confman_tui.cluster.health.progress import CommitCounter
 from confman_tui.cluster.health.reports import FAILURE_GRACE_S, STALE_S, EndpointReports
-from confman_tui.cluster.membership import Member
+from confman_tui.cluster.membership import Member, Membership
 from confman_tui.cluster.states import (
     FAILED_STATES,
     NO_RESPONSE_STATES,
@@ -82,11 +82,17 @@ class HealthTracker:
             alarms, served = set(reports.vitals.alarms or ()), reports.check.serves
             reports.record_poll(poll)
             if poll.response is not None:
-                self._balanced_members.add_response(poll.response)
+                self._balanced_members.add_response(poll.response, poll.check)
             return alarms != set(reports.vitals.alarms or ()) or served != reports.check.serves
 
     def record_scrape(self, scrape: NodeScrape) -> None:
         with self._lock:
+            if scrape.node in self._balanced_members.endpoints and scrape.health is not None:
+                self._balanced_members.add_scrape(scrape)
+                # All that holds for the address is who is alive: the member that responded, and its connected peers.
+                peers = scrape.health.live_peers if scrape.member_id else None
+                alive = None if peers is None else (scrape.member_id, *peers)
+                scrape = replace(scrape, health=HealthMetrics(live_peers=alive))
             self._reports[scrape.node].record_scrape(scrape)
 
     def record_acknowledged_writes(self, sent_at: Mapping[str, float]) -> None:
@@ -100,6 +106,11 @@ class HealthTracker:
         with self._lock:
             reports = self._reports[endpoint]
             reports.live_peers, reports.live_peers_at = member_ids, at
+
+    def balancers(self, membership: Membership) -> tuple[str, ...]:
+        """Return the endpoints that were found to be load balancers, at the start or since."""
+        with self._lock:
+            return tuple(sorted(self._balanced_members.endpoints.union(membership.balancers)))
 
     def revision_of(self, endpoint: str) -> int | None:
         with self._lock:
@@ -125,7 +136,7 @@ class HealthTracker:
                 *(finding for member in members for finding in rules.check_limits(member, self._limits)),
                 *rules.check_certificates(self.certificate_expiries, view.at),
                 *rules.check_setup(members, membership),
-                *self._balanced_members.findings(membership),
+                *map(balancer_finding, self.balancers(membership)),
                 *rules.unobserved_findings(members, membership, hints),
             ]
         health = assess(view.at, members, has_leader=has_leader, may_serve=served or awaited, other_findings=findings)
@@ -163,9 +174,10 @@ class HealthTracker:
         self, view: ClusterView, up: Sequence[EndpointReports], commits: CommitCounter, may_serve: bool
     ) -> list[MemberHealth]:
         """Assess all members. ``up``: the responding nodes' reports; ``may_serve``: see `assessment.assess`."""
+        names = view.membership.names_by_id
         for url, name in short_names([node.node for node in view.nodes]).items():
             member, reports = view.membership.member(url), self._reports[url]
-            reports.name = _unique_name(member, view) if member and view.membership.reported else reports.name or name
+            reports.name = names[member.id] if member and view.membership.reported else reports.name or name
         conflicts, suspects = self.agreement.compare(
             [self._reports[node.node] for node in view.nodes], view.membership, view.at
         )
@@ -179,7 +191,7 @@ class HealthTracker:
             follows = node.state not in NO_RESPONSE_STATES and listed.role is not Role.NOT_READY
             agrees = False if conflict else (follows and listed.name not in suspects) or None
             members.append(replace(listed, evidence=replace(listed.evidence, agrees=agrees, conflict=conflict)))
-        members += [self._assess_without_endpoint(member, view, up, members) for member in view.membership.unlisted]
+        members += [self._assess_without_endpoint(one, view, up, members, commits) for one in view.membership.unlisted]
         voters = [member for member in members if member.voter and member.role is not Role.DOWN]
         cut = {frozenset(pair) for pair in self.cut_links()}
         return [self._with_link_evidence(one, voters, cut, view.at) if one in voters else one for one in members]
@@ -234,16 +246,17 @@ class HealthTracker:
         )
 
     def _assess_without_endpoint(
-        self, member: Member, view: ClusterView, responding: Sequence[EndpointReports], polled: Sequence[MemberHealth]
+        self,
+        member: Member,
+        view: ClusterView,
+        responding: Sequence[EndpointReports],
+        polled: Sequence[MemberHealth],
+        commits: CommitCounter,
     ) -> MemberHealth:
         """Assess a member that has no endpoint. It is down if no peer is connected to it; an open connection proves
         nothing, since the process may be frozen."""
         behind = self._balanced_members.recent(view.membership, view.at)
-        contacts = [
-            reports.live_peers
-            for reports in responding
-            if view.at - reports.live_peers_at < STALE_S and self._is_attributable(reports, behind)
-        ]
+        contacts = [reports.live_peers for reports in responding if view.at - reports.live_peers_at < STALE_S]
         role, error, evidence = Role.UNKNOWN, "", MemberEvidence()
         if member.label == view.leader:
             role = Role.LEADER
@@ -256,19 +269,9 @@ class HealthTracker:
             role, error = Role.DOWN, "no contact with its peers"
         elif not member.voter:
             role = Role.LEARNER
-        name, alarms = _unique_name(member, view), self._alarms_of(member) or None
+        name, alarms = view.membership.names_by_id[member.id], self._alarms_of(member) or None
         known = MemberHealth(name, None, role, member.voter, member.id, alarms=alarms, error=error, evidence=evidence)
-        return with_response(known, behind[member]) if member in behind else known
-
-    def _is_attributable(self, reports: EndpointReports, balanced_members: Iterable[Member]) -> bool:
-        """Return whether it is known which member sent these metrics: a member omits itself from its list of peers."""
-        if (
-            reports.poll is None
-            or reports.poll.node not in self._balanced_members.endpoints
-            or reports.metrics.live_peers is None
-        ):
-            return True
-        return any(member.id not in reports.live_peers for member in balanced_members)
+        return with_responses(known, behind[member], view, commits) if member in behind else known
 
     def _with_link_evidence(
         self, member: MemberHealth, voters: Sequence[MemberHealth], cut_links: set[frozenset[str]], now: float
@@ -301,12 +304,6 @@ class HealthTracker:
 
     def _alarms_of(self, member: Member | None) -> tuple[str, ...]:
         return tuple(sorted(alarm.name for alarm in self._alarms if member and alarm.raft_id == member.raft_id))
-
-
-def _unique_name(member: Member, view: ClusterView) -> str:
-    """Return the member's name, with the start of its ID if another member has the same name, as etcd allows."""
-    shared = sum(other.name == member.name for other in view.membership.members) > 1
-    return f"{member.name}-{member.id[:6]}" if shared else member.name
 
 
 def _error_text(node: NodeView) -> str:

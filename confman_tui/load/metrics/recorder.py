@@ -57,6 +57,7 @@ class Recorder:
         late_us: int | None = None,
         node: str = "",
         redirect_us: int | None = None,
+        response: Any = None,
         **_: Any,
     ) -> None:
         """Count one of Locust's request events; ``response_time`` is in ms.
@@ -72,8 +73,10 @@ class Recorder:
         counts = sent.get(kind)
         if counts is None:
             counts = sent[kind] = OperationCounts()
+        took_us = int(response_time * 1000)
+        if (member := getattr(response, "member", None)) is not None:
+            second.count_for_member(member, kind, None if exception else took_us + (late_us or 0))
         if exception is None:
-            took_us = int(response_time * 1000)
             if late_us is not None:
                 second.uncorrected[took_us] = second.uncorrected.get(took_us, 0) + 1
                 took_us += late_us

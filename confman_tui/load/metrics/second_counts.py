@@ -95,6 +95,9 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
     """How many stalled users are still waiting at the second's end."""
     named: Annotated[dict[Text, OperationCounts], Meta(max_length=100)] = {}
     """A locustfile's requests by type and name; `by_node` counts them too."""
+    by_member: Annotated[dict[Text, dict[OperationKind, OperationCounts]], Meta(max_length=2 * MAX_NODES)] = {}
+    """The requests to load balancers by the name of the member that responded, which is empty if unknown. `by_node`
+    counts them too."""
 
     @classmethod
     def merged(cls, parts: Iterable[SecondCounts]) -> SecondCounts:
@@ -104,6 +107,8 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
         for part in parts:
             for node, sent in part.by_node.items():
                 _add_operations(whole.by_node.setdefault(node, {}), sent)
+            for member, sent in part.by_member.items():
+                _add_operations(whole.by_member.setdefault(member, {}), sent)
             _add_operations(whole.named, part.named)
             add_counts(whole.uncorrected, part.uncorrected)
             add_counts(whole.redirects, part.redirects)
@@ -118,6 +123,14 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
             whole.worker_wait.update(part.worker_wait)
         return whole
 
+    def count_for_member(self, member: str, kind: OperationKind, latency_us: int | None) -> None:
+        """Add a request to `by_member`; ``latency_us`` is None if it failed."""
+        counts = self.by_member.setdefault(member, {}).setdefault(kind, OperationCounts())
+        if latency_us is None:
+            counts.failed += 1
+        else:
+            add_counts(counts.latencies, {latency_us: 1})
+
     def by_operation(self) -> dict[OperationKind, OperationCounts]:
         whole: dict[OperationKind, OperationCounts] = {}
         for sent in self.by_node.values():
@@ -126,7 +139,7 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
 
     @property
     def requests(self) -> int:
-        return sum(counts.requests for sent in self.by_node.values() for counts in sent.values())
+        return sum(request_counts(self.by_node).values())
 
     def move_start(self, start: float) -> None:
         """Change ``start``; the read marks keep their absolute times."""
@@ -140,6 +153,11 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
             (self.start + since / 1000, self.start + until / 1000, ok, failed)
             for since, until, ok, failed in zip(marks, marks, marks, marks, strict=True)
         )
+
+
+def request_counts(by_name: Mapping[str, Mapping[OperationKind, OperationCounts]]) -> dict[str, int]:
+    """Return the number of requests of each node or member."""
+    return {name: sum(counts.requests for counts in sent.values()) for name, sent in by_name.items()}
 
 
 def _add_operations(into: dict[_Key, OperationCounts], more: Mapping[_Key, OperationCounts]) -> None:

@@ -9,7 +9,7 @@ from dataclasses import asdict
 from confman_tui.cluster.polling_mode import late_write_s
 from confman_tui.core.percentiles import histogram_percentiles
 from confman_tui.load.metrics.histogram import LatencyCounts, encode, percentiles_us
-from confman_tui.load.metrics.second_counts import FailureKey, OperationCounts, SecondCounts, add_counts
+from confman_tui.load.metrics.second_counts import FailureKey, OperationCounts, SecondCounts, add_counts, request_counts
 from confman_tui.load.run_model import (
     Cause,
     NodeOutcome,
@@ -34,51 +34,23 @@ _RECENT_SECONDS = 3
 _RUN_PERCENTS = (50.0, 90.0, 95.0, 99.0, 99.9, 99.99)
 
 
-class _CountSums:
-    """The sums of several seconds' counts. Latencies are stored per node and operation, and merged on demand."""
+class _SumsByNode:
+    """The sums of several seconds' requests by node (or member) and operation. Latencies are merged on demand."""
 
     def __init__(self) -> None:
         self.latencies = defaultdict[tuple[str, OperationKind], LatencyCounts](LatencyCounts)
         self.failed = Counter[tuple[str, OperationKind]]()
-        self.named = defaultdict[str, LatencyCounts](LatencyCounts)
-        """The latencies of a locustfile's successful requests, by request type and name."""
-        self.named_failed = Counter[str]()
-        self.uncorrected = LatencyCounts()
-        """Open loop: latencies from each request's actual start rather than from its due time."""
-        self.redirects = LatencyCounts()
-        self.redirected = 0
-        self.failures: dict[FailureKey, int] = {}
-        self.schedule_lag_s = 0.0
 
-    def add(self, second: SecondCounts) -> None:
-        for node, sent in second.by_node.items():
+    def add(self, by_node: Mapping[str, Mapping[OperationKind, OperationCounts]]) -> None:
+        for node, sent in by_node.items():
             for kind, counts in sent.items():
                 self.latencies[node, kind].add(counts.latencies)
                 self.failed[node, kind] += counts.failed
-        for name, counts in second.named.items():
-            self.named[name].add(counts.latencies)
-            self.named_failed[name] += counts.failed
-        self.uncorrected.add(second.uncorrected)
-        self.redirects.add(second.redirects)
-        self.redirected += second.redirected
-        add_counts(self.failures, second.failures)
-        self.schedule_lag_s = max(self.schedule_lag_s, second.schedule_lag_s)
 
-    def merged(self, other: _CountSums) -> _CountSums:
-        whole = _CountSums()
-        for part in (self, other):
-            for key, counts in part.latencies.items():
-                whole.latencies[key] = LatencyCounts.merged(whole.latencies[key], counts)
-            for name, counts in part.named.items():
-                whole.named[name] = LatencyCounts.merged(whole.named[name], counts)
-            whole.named_failed.update(part.named_failed)
-            whole.failed.update(part.failed)
-            add_counts(whole.failures, part.failures)
-        whole.uncorrected = LatencyCounts.merged(self.uncorrected, other.uncorrected)
-        whole.redirects = LatencyCounts.merged(self.redirects, other.redirects)
-        whole.redirected = self.redirected + other.redirected
-        whole.schedule_lag_s = max(self.schedule_lag_s, other.schedule_lag_s)
-        return whole
+    def add_sums(self, other: _SumsByNode) -> None:
+        for key, counts in other.latencies.items():
+            self.latencies[key] = LatencyCounts.merged(self.latencies[key], counts)
+        self.failed.update(other.failed)
 
     def latencies_of(
         self, kinds: Collection[OperationKind] = tuple(OperationKind), node: str | None = None
@@ -99,7 +71,7 @@ class _CountSums:
     def requests(self) -> int:
         return self.failed.total() + sum(counts.total for counts in self.latencies.values())
 
-    def by_node(self) -> tuple[NodeOutcome, ...]:
+    def outcomes(self) -> tuple[NodeOutcome, ...]:
         return tuple(self._outcome_of_node(node) for node in sorted({node for node, _ in self.latencies}))
 
     def _outcome_of_node(self, node: str) -> NodeOutcome:
@@ -108,6 +80,49 @@ class _CountSums:
         writes_failed = sum(self.failed[node, kind] for kind in WRITE_KINDS)
         percents = percentiles_us(LatencyCounts.merged(reads, writes), (50.0, 99.0))
         return NodeOutcome(node, reads.total, writes.total, reads_failed, writes_failed, *percents.values())
+
+
+class _CountSums:
+    """The sums of several seconds' counts."""
+
+    def __init__(self) -> None:
+        self.nodes, self.members = _SumsByNode(), _SumsByNode()
+        self.named = defaultdict[str, LatencyCounts](LatencyCounts)
+        """The latencies of a locustfile's successful requests, by request type and name."""
+        self.named_failed = Counter[str]()
+        self.uncorrected = LatencyCounts()
+        """Open loop: latencies from each request's actual start rather than from its due time."""
+        self.redirects = LatencyCounts()
+        self.redirected = 0
+        self.failures: dict[FailureKey, int] = {}
+        self.schedule_lag_s = 0.0
+
+    def add(self, second: SecondCounts) -> None:
+        self.nodes.add(second.by_node)
+        self.members.add(second.by_member)
+        for name, counts in second.named.items():
+            self.named[name].add(counts.latencies)
+            self.named_failed[name] += counts.failed
+        self.uncorrected.add(second.uncorrected)
+        self.redirects.add(second.redirects)
+        self.redirected += second.redirected
+        add_counts(self.failures, second.failures)
+        self.schedule_lag_s = max(self.schedule_lag_s, second.schedule_lag_s)
+
+    def merged(self, other: _CountSums) -> _CountSums:
+        whole = _CountSums()
+        for part in (self, other):
+            whole.nodes.add_sums(part.nodes)
+            whole.members.add_sums(part.members)
+            for name, counts in part.named.items():
+                whole.named[name] = LatencyCounts.merged(whole.named[name], counts)
+            whole.named_failed.update(part.named_failed)
+            add_counts(whole.failures, part.failures)
+        whole.uncorrected = LatencyCounts.merged(self.uncorrected, other.uncorrected)
+        whole.redirects = LatencyCounts.merged(self.redirects, other.redirects)
+        whole.redirected = self.redirected + other.redirected
+        whole.schedule_lag_s = max(self.schedule_lag_s, other.schedule_lag_s)
+        return whole
 
 
 class RunTotals:
@@ -131,7 +146,7 @@ class RunTotals:
 
     @property
     def requests(self) -> int:
-        return self._opening_sums.requests + self._after_opening.requests
+        return self._opening_sums.nodes.requests + self._after_opening.nodes.requests
 
     @property
     def warmup_over(self) -> bool:
@@ -176,7 +191,7 @@ class RunTotals:
             max_us=greatest,
             in_flight=second.in_flight,
             oldest_in_flight_s=second.oldest_in_flight_s,
-            per_node={node: sum(part.requests for part in parts.values()) for node, parts in second.by_node.items()},
+            per_node=request_counts(second.by_node),
             engine_cpu=second.engine_cpu,
             hub_lag_s=second.hub_lag_s,
             reads_failed=sum(part.failed for part in reads),
@@ -198,6 +213,7 @@ class RunTotals:
             still_stalled=second.still_stalled,
             error_texts=texts,
             named={name: _operation_sample(counts, None) for name, counts in second.named.items()},
+            per_member=request_counts(second.by_member),
         )
 
     def _add_stalls(self, second: SecondCounts) -> None:
@@ -210,14 +226,14 @@ class RunTotals:
         left_out = self._warmup_s > 0
         sums = self._after_opening if left_out else self._opening_sums.merged(self._after_opening)
         started = self._opening_counted_until if left_out else self._started
-        reads, writes, whole = sums.latencies_of(READ_KINDS), sums.latencies_of(WRITE_KINDS), sums.latencies_of()
-        by_node = sums.by_node()
+        reads, writes, whole = map(sums.nodes.latencies_of, (READ_KINDS, WRITE_KINDS, tuple(OperationKind)))
+        by_node = sums.nodes.outcomes()
         causes, texts = _failures_by_cause_and_text(sums.failures)
         return RunOutcome(
             started=started,
             ended=max(ended, started),
-            requests=sums.requests,
-            failures=sums.failed.total(),
+            requests=sums.nodes.requests,
+            failures=sums.nodes.failed.total(),
             failures_by_cause=causes,
             error_texts=texts,
             reads_ok=reads.total,
@@ -238,9 +254,10 @@ class RunTotals:
             not_started=self._not_started,
             schedule_lag_s=sums.schedule_lag_s,
             by_node=by_node,
+            by_member=sums.members.outcomes(),
             client_stall_s=round(self._stall_s, 6),
             stalled_users=len(self._stalled),
-            operations=sums.by_operation(),
+            operations=sums.nodes.by_operation(),
             named={name: _operation_outcome(sums.named[name], sums.named_failed[name]) for name in sorted(sums.named)},
         )
 
@@ -248,12 +265,12 @@ class RunTotals:
         seconds, rest_s = self._opening_counted_until - self._started, ended - self._opening_counted_until
         if seconds <= 0 or rest_s <= 0 or (not left_out and seconds > MAX_OPENING_SHARE * (seconds + rest_s)):
             return None
-        first, rest = self._opening_sums.latencies_of(), self._after_opening.latencies_of()
+        first, rest = self._opening_sums.nodes.latencies_of(), self._after_opening.nodes.latencies_of()
         first_percents, rest_percents = (percentiles_us(counts, (50.0, 99.0)) for counts in (first, rest))
         return OpeningSeconds(
             seconds=seconds,
             ok=first.total,
-            failures=self._opening_sums.failed.total(),
+            failures=self._opening_sums.nodes.failed.total(),
             p50_us=first_percents[50.0],
             p99_us=first_percents[99.0],
             max_us=first.greatest,

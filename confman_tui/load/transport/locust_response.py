@@ -25,6 +25,8 @@ class LocustResponse(FastResponse):
     content: bytes | None = None
     error: BaseException | None = None
     """What ``raise_for_status`` raises."""
+    member: str | None = None
+    """For a request to a load balancer, the name of the member that responded, or empty if that is unknown."""
     elapsed = None
     history = ()
 

@@ -9,7 +9,7 @@ from typing import Any
 
 from confman_tui.cluster.polling_mode import WatchUse
 from confman_tui.load.metrics.generator_use import GAUGES, GeneratorUse
-from confman_tui.load.run_model import Cause, OperationOutcome, RunOutcome
+from confman_tui.load.run_model import Cause, NodeOutcome, OperationOutcome, RunOutcome
 from confman_tui.results.election_causes import cause_counts
 from confman_tui.results.files.election_files import (
     election_document,
@@ -80,7 +80,8 @@ def scenario_document(result: ScenarioResult) -> dict[str, Any]:
         "p9999_us": outcome.p9999_us,
         "per_node": dict(outcome.per_node),
         "reads": to_json(result.reads),
-        "by_node": _per_node_documents(result),
+        "by_node": [{"node": one.node, **_node_document(one, result)} for one in outcome.by_node],
+        "by_member": [{"member": one.node or None, **_node_document(one, result)} for one in outcome.by_member],
         "redirected": outcome.redirected,
         "redirect_p50_us": outcome.redirect_p50_us,
         "redirect_max_us": outcome.redirect_max_us,
@@ -158,23 +159,19 @@ def _operations_document(
     }
 
 
-def _per_node_documents(result: ScenarioResult) -> list[dict[str, Any]]:
-    """Serialize each node's request metrics. A redirected request counts for the node that it was first sent to."""
-    return [
-        {
-            "node": node.node,
-            "requests": node.requests,
-            "failed": node.failed,
-            "reads": node.reads,
-            "writes": node.writes,
-            "reads_failed": node.reads_failed,
-            "writes_failed": node.writes_failed,
-            "rps": _per_second(node.ok, result),
-            "p50_us": node.p50_us,
-            "p99_us": node.p99_us,
-        }
-        for node in result.outcome.by_node
-    ]
+def _node_document(node: NodeOutcome, result: ScenarioResult) -> dict[str, Any]:
+    """Serialize the request metrics of a node or member, without its name."""
+    return {
+        "requests": node.requests,
+        "failed": node.failed,
+        "reads": node.reads,
+        "writes": node.writes,
+        "reads_failed": node.reads_failed,
+        "writes_failed": node.writes_failed,
+        "rps": _per_second(node.ok, result),
+        "p50_us": node.p50_us,
+        "p99_us": node.p99_us,
+    }
 
 
 def _node_fields(document: Mapping[str, Any]) -> dict[str, Any]:
@@ -315,6 +312,7 @@ def result_fields(document: Mapping[str, Any]) -> dict[str, Any]:
             for part in document.get("named_requests", ())
         },
         "by_node": [_node_fields(node) for node in document.get("by_node", ())],
+        "by_member": [_node_fields({**one, "node": one["member"] or ""}) for one in document.get("by_member", ())],
         "uncorrected": uncorrected,
         "not_started": document.get("not_started") or 0,
         "schedule_lag_s": document.get("schedule_lag_s") or 0.0,

@@ -117,7 +117,12 @@ def _metric_tables(result: ScenarioResult | None, name: NodeNamer) -> list[Table
         return []
     outcome = result.outcome
     failed = tables.failures_table(outcome.failures_by_cause, outcome.error_texts, outcome.requests)
-    others = (tables.nodes_table(result, name), tables.repeats_table(result), tables.repeat_statistics_table(result))
+    others = (
+        tables.nodes_table(result, name),
+        tables.members_table(result),
+        tables.repeats_table(result),
+        tables.repeat_statistics_table(result),
+    )
     return [operations_table(result), tables.latency_table(result), failed, *others]
 
 

@@ -8,7 +8,7 @@ from confman_tui.core.percentiles import histogram_percentiles, percentile_is_ma
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.metrics.failure_rows import failure_rows
 from confman_tui.load.metrics.generator_use import GeneratorUse
-from confman_tui.load.run_model import Cause
+from confman_tui.load.run_model import Cause, NodeOutcome, RunOutcome
 from confman_tui.results.formatting import (
     UNKNOWN_TEXT,
     count,
@@ -48,6 +48,7 @@ _GAUGE_LABELS = {
     "oldest_in_flight_s": "longest in flight, s",
 }
 _PERCENT_GAUGES = ("engine_cpu", "engine_wait", "program_cpu", "machine_cpu")
+_UNKNOWN_MEMBER = "(unknown)"
 _MAX_DETAIL_LINES = 20
 
 
@@ -162,25 +163,42 @@ def failures_table(failed: Mapping[Cause, int], errors: Mapping[str, int], reque
 
 
 def nodes_table(result: ScenarioResult, name: NodeNamer = node_display_name) -> Table:
-    """Tabulate each node's reads, writes, failures and latency; only request counts if the rest was not recorded."""
-    outcome, lasted = result.outcome, max(result.outcome.ended - result.outcome.started, 1e-9)
+    outcome = result.outcome
     if not outcome.by_node:
         return requests_per_node_table(outcome.per_node, name)
-    rows = [
-        (name(one.node), *map(count, (one.reads, one.writes, one.failed)), rate(one.ok / lasted), *latencies)
-        for one in outcome.by_node
-        for latencies in [map(milliseconds, (one.p50_us, one.p99_us))]
-    ]
     notes = [f"{name(one.node)} {label}" for one in result.availability if (label := read_outage_text(one))]
     notes += ["A request that was redirected counts for the node that it was sent to first."] * bool(outcome.redirected)
-    heading = ("node", "reads", "writes", "failed", "req/s", "p50 ms", "p99 ms")
-    return Table("Requests per node", heading, rows, notes, optional_columns=("p50 ms", "req/s"))
+    return _request_metrics_table("node", [(name(one.node), one) for one in outcome.by_node], outcome, notes)
 
 
-def requests_per_node_table(per_node: Mapping[str, int], name: NodeNamer) -> Table:
+def members_table(result: ScenarioResult) -> Table:
+    """Tabulate the requests to load balancers by the member that responded; empty without a load balancer."""
+    members = {one.node or _UNKNOWN_MEMBER: one for one in result.outcome.by_member}
+    notes = [f"{_UNKNOWN_MEMBER}: no response, or one that does not name its member."] * (_UNKNOWN_MEMBER in members)
+    return _request_metrics_table("member", list(members.items()), result.outcome, notes)
+
+
+def _request_metrics_table(
+    subject: str, named: Sequence[tuple[str, NodeOutcome]], run: RunOutcome, notes: list[str]
+) -> Table:
+    lasted = max(run.ended - run.started, 1e-9)
+    rows = [
+        (name, *map(count, (one.reads, one.writes, one.failed)), rate(one.ok / lasted), *latencies)
+        for name, one in named
+        for latencies in [map(milliseconds, (one.p50_us, one.p99_us))]
+    ]
+    heading = (subject, "reads", "writes", "failed", "req/s", "p50 ms", "p99 ms")
+    return Table(f"Requests per {subject}", heading, rows, notes, optional_columns=("p50 ms", "req/s"))
+
+
+def requests_per_node_table(per_node: Mapping[str, int], name: NodeNamer, subject: str = "node") -> Table:
     sent = sum(per_node.values())
     rows = [(name(node), count(many), per_cent(many, sent)) for node, many in sorted(per_node.items())]
-    return Table("Requests per node", ("node", "requests", "of all"), rows)
+    return Table(f"Requests per {subject}", (subject, "requests", "of all"), rows)
+
+
+def requests_per_member_table(per_member: Mapping[str, int]) -> Table:
+    return requests_per_node_table(per_member, lambda name: name or _UNKNOWN_MEMBER, "member")
 
 
 def thresholds_table(thresholds: Sequence[tuple[str, ThresholdResult]]) -> Table:

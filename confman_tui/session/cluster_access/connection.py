@@ -223,9 +223,10 @@ class ClusterConnection:
                     Level.ERROR, ended.explanation, self._clock(), node=ended.node, word=ended.short_reason
                 )
                 self._emit(notice)
-        self._engine.set_targets(
-            view.write_endpoint, view.ready, self._nodes_in_assignment_order, self.monitor.view_machine.names.aliases
-        )
+        nodes, aliases = self._nodes_in_assignment_order, self.monitor.view_machine.names.aliases
+        balancers = self.monitor.health.tracker.balancers(view.membership)
+        member_names = view.membership.names_by_id if balancers else None
+        self._engine.set_targets(view.write_endpoint, view.ready, nodes, aliases, balancers, member_names)
 
     def _pause_probe_while_full(self) -> None:
         """Pause the probe's writes near the storage quota, so that an idle dashboard never fills the database."""

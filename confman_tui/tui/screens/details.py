@@ -87,6 +87,7 @@ class DetailsDialog(ResultDialog):
             return [_live_counts_table(row), operations, thresholds, generator], [
                 failed,
                 tables.requests_per_node_table(row.requests_per_node, name),
+                tables.requests_per_member_table(row.requests_per_member),
             ]
         outcome = result.outcome
         left: list[Block] = [operations_table(result), tables.run_overview_table(result), thresholds]
@@ -99,6 +100,7 @@ class DetailsDialog(ResultDialog):
         return left, [
             tables.failures_table(outcome.failures_by_cause, outcome.error_texts, outcome.requests),
             tables.nodes_table(result, name),
+            tables.members_table(result),
             incidents_table(incidents_of(result, name), outcome.started),
             *(partial(card, election, self._names) for election in result.elections),
             tables.resource_usage_table(result.generator, name),

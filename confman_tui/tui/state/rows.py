@@ -41,6 +41,7 @@ class Row:
     failures_by_cause: Counter[Cause] = field(default_factory=Counter)
     error_texts: Counter[str] = field(default_factory=Counter)
     requests_per_node: Counter[str] = field(default_factory=Counter)
+    requests_per_member: Counter[str] = field(default_factory=Counter)
     max_latency_us: int | None = None
     recent_latencies: deque[LatencyBuckets] = field(default_factory=lambda: deque(maxlen=LIVE_HISTOGRAM_S))
     result: ScenarioResult | None = None
@@ -61,6 +62,7 @@ class Row:
         self.failures_by_cause = Counter()
         self.error_texts = Counter()
         self.requests_per_node = Counter()
+        self.requests_per_member = Counter()
         self.max_latency_us = None
         self.recent_latencies.clear()
         self.rate = event.rate
@@ -73,6 +75,7 @@ class Row:
         self.failures_by_cause.update(sample.failed)
         self.error_texts.update(sample.error_texts)
         self.requests_per_node.update(sample.per_node)
+        self.requests_per_member.update(sample.per_member)
         self.recent_latencies.append(LatencyBuckets(sample.latencies))
         if sample.max_us is not None:
             self.max_latency_us = max(self.max_latency_us or 0, sample.max_us)
@@ -92,6 +95,7 @@ class Row:
             failures_by_cause=Counter(self.failures_by_cause),
             error_texts=Counter(self.error_texts),
             requests_per_node=Counter(self.requests_per_node),
+            requests_per_member=Counter(self.requests_per_member),
             recent_latencies=deque(self.recent_latencies, maxlen=LIVE_HISTOGRAM_S),
         )
 

@@ -156,6 +156,10 @@ BAD: dict[str, Bad] = {
     "a second of last year": lambda fake, run, url: ours(second_counted(run, start=now() - 3e7)),
     "half a mark": lambda fake, run, url: ours(second_counted(run, read_marks=[1, 2, 3])),
     "a formula for a node": lambda fake, run, url: ours(second_counted(run, by_node={"=1+1": {"get": [{5: 1}, 0]}})),
+    "an escape for a member": lambda fake, run, url: ours(second_counted(run, by_member={"\x1b[2J": {}})),
+    "a response to no request": lambda fake, run, url: ours(
+        second_counted(run, by_member={"n1": {"get": [{5: 9}, 0]}})
+    ),
     "another's CPU": lambda fake, run, url: ours(second_counted(run, worker_cpu={"worker-1": 0.1})),
     "a formula for a key": lambda fake, run, url: write(fake, url, key="=1+1"),
     "another's key": lambda fake, run, url: write(fake, url, key="key-000000000001"),
@@ -176,6 +180,7 @@ def test_a_worker_that_sends_invalid_messages_is_dropped_alone(port, server, mon
     monkeypatch.setattr("confman_tui.load.workers.master_side.master.WORKER_LATE_AFTER_S", DEADLINE_S)
     monkeypatch.setattr("confman_tui.load.workers.master_side.worker_record._MAX_MESSAGES_PER_S", 60)
     monkeypatch.setattr("locust.runners.HEARTBEAT_LIVENESS", DEADLINE_S)  # heartbeats wait behind the flood
+    monkeypatch.setattr("confman_tui.load.workers.master_side.intake._MAX_REPORTED_WORKERS", len(BAD) + 1)
     with port.joined(len(BAD) + 1) as fakes:
         port.engine.set_targets(server.url, (server.url,))
         samples: list[SecondSample] = []

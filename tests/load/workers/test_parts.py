@@ -47,6 +47,7 @@ seconds = st.builds(
     redirects=counts,
     redirected=st.integers(0, 50),
     by_node=st.dictionaries(nodes, node_counts, max_size=3),
+    by_member=st.dictionaries(nodes, node_counts, max_size=3),
     worker_cpu=st.dictionaries(st.text(max_size=5), st.floats(0, 1), max_size=1),
 )
 

@@ -12,7 +12,12 @@ from math import inf
 from locust.stats import bucket_response_time
 
 from confman_tui.history.operation import Kind, Operation
-from confman_tui.load.metrics.second_counts import MAX_REQUESTS_PER_SECOND, MAX_TEXT_LENGTH, SecondCounts
+from confman_tui.load.metrics.second_counts import (
+    MAX_REQUESTS_PER_SECOND,
+    MAX_TEXT_LENGTH,
+    SecondCounts,
+    request_counts,
+)
 from confman_tui.load.run_model import RunPlan
 from confman_tui.load.workers.plan import WorkerShare
 from confman_tui.load.workers.protocol.envelope import Stats
@@ -71,6 +76,8 @@ class WorkerReportChecker:
             raise Implausible("reads of no time")
         if any(sanitize_text(text) != text for _, _, text in counts.failures):
             raise Implausible("an error text that can't be shown")
+        if not all(name.isprintable() for name in counts.by_member):
+            raise Implausible("a member's name that can't be shown")
         _check_sums(counts)
         self._last_second_number = message.number
         self.requests += counts.requests
@@ -126,6 +133,8 @@ def _check_sums(counts: SecondCounts) -> None:
     ok = requests - failed
     if counts.named or sums != by_kind or sum(counts.uncorrected.values()) not in (0, ok):
         raise Implausible("requests that do not add up")
+    if sum(request_counts(counts.by_member).values()) > requests:
+        raise Implausible("more responses of members than requests")
     if sum(counts.redirects.values()) > counts.redirected or counts.redirected > requests:
         raise Implausible("redirects that do not add up")
 
