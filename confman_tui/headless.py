@@ -13,8 +13,7 @@ from contextlib import contextmanager
 from functools import partial
 from typing import Any, TextIO
 
-from confman_tui.clients.leader_requests import StoppedError
-from confman_tui.clients.stopping import unless_stopped
+from confman_tui.clients.leader_requests import StoppedError, unless_stopped
 from confman_tui.cluster.states import FactKind
 from confman_tui.core import errors, event_loop, signals
 from confman_tui.core.clock import now

@@ -14,12 +14,11 @@ import httpx
 from confman_tui.clients import bounds
 from confman_tui.clients.errors import OversizedError, UnknownSystemError
 from confman_tui.clients.http_failures import printable_line
-from confman_tui.clients.light_transport import MAX_BODY_BYTES
+from confman_tui.clients.light_transport import MAX_BODY_BYTES, LightTransport
 from confman_tui.clients.policy import Credentials, Login, LoginRefusal, NextAction, RequestPolicy
 from confman_tui.clients.redirects import NO_ALIASES, target_of
 from confman_tui.clients.responses import NodeResponse, redirected_again_error, redirected_away_error
 from confman_tui.clients.tls import plain_context
-from confman_tui.clients.transports import transport_for
 from confman_tui.settings.values import format_size
 from confman_tui.systems.interface import GRPC, Access, Meaning, Outcome, Request
 
@@ -44,6 +43,14 @@ class OpenResponse:
 def compression_of(headers: Mapping[str, str]) -> str:
     coding = headers.get("content-encoding", "").strip().lower()
     return "" if coding in ("", "identity") else printable_line(coding, 20)
+
+
+def transport_for(protocol: str, tls: ssl.SSLContext) -> LightTransport:
+    if protocol != GRPC:
+        return LightTransport(tls)
+    from confman_tui.clients.grpc.transport import GrpcTransport  # only now: protobuf costs each process memory
+
+    return GrpcTransport(tls)
 
 
 class RequestSender:

@@ -1,4 +1,4 @@
-"""Sends many requests to the leader, a bounded number at a time, and continues through elections."""
+"""Sends many requests to the leader, a bounded number at a time, through elections and until the user stops them."""
 
 from __future__ import annotations
 
@@ -24,6 +24,11 @@ _GRACE_AFTER_STOP_S = 0.4
 _INITIAL_CONCURRENCY = 4
 _FAST_RESPONSE_S = 1.0
 """Each item done within this time adds 1 to the concurrency; starting at the maximum would swamp a slow cluster."""
+
+
+GRACE_S = 0.5
+"""How long work may continue after a stop, so that most responses in flight are not lost."""
+CANCEL_TIMEOUT_S = 0.7
 
 
 class StoppedError(Exception):
@@ -152,3 +157,21 @@ class LeaderRequests:
             await asyncio.sleep(self._continue_after_stop_s + _GRACE_AFTER_STOP_S)
             for task in tasks:
                 task.cancel()
+
+
+async def unless_stopped(work: Awaitable[T], stop: asyncio.Event, grace_s: float = GRACE_S) -> T:
+    """Return the work's result. ``grace_s`` after ``stop`` is set, cancel the work and raise StoppedError."""
+    task = asyncio.ensure_future(work)
+    stopped = asyncio.ensure_future(stop.wait())
+    try:
+        await asyncio.wait({task, stopped}, return_when=asyncio.FIRST_COMPLETED)
+        if not task.done():
+            await asyncio.wait({task}, timeout=grace_s)
+        if not task.done():
+            task.cancel()
+            await asyncio.wait({task}, timeout=CANCEL_TIMEOUT_S)
+            raise StoppedError
+        return task.result()
+    finally:
+        stopped.cancel()
+        task.cancel()

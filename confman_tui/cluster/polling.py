@@ -15,16 +15,16 @@ import httpx
 
 from confman_tui.clients.addresses import is_loopback, normalise
 from confman_tui.clients.bounds import MAX_HEALTH_BYTES
-from confman_tui.clients.exchange import compression_of
+from confman_tui.clients.exchange import compression_of, transport_for
 from confman_tui.clients.http_failures import PROXY_ERROR_STATUSES, classify, printable_line
 from confman_tui.clients.redirects import FOLLOWED_STATUSES, UNSAFE_STATUSES, format_location
 from confman_tui.clients.tls import plain_context
-from confman_tui.clients.transports import transport_for
 from confman_tui.cluster.polling_mode import DEFAULT_POLL_S, LATE_POLL_S, POLL_TIMEOUT_S
 from confman_tui.cluster.states import Poll, PollKind
 from confman_tui.core.clock import Clock
 from confman_tui.core.clock import now as program_clock
 from confman_tui.core.errors import ClusterError
+from confman_tui.core.event_loop import cancel_and_wait
 from confman_tui.settings.values import format_size
 from confman_tui.systems import CONFMAN
 from confman_tui.systems.interface import HTTP, UNKNOWN_CLIENT, Meaning, Request, StatusError, StatusReader, System
@@ -257,9 +257,7 @@ class Poller:
     async def stop(self) -> None:
         """Stop polling and close the connections; there are no callbacks after this."""
         tasks, self._tasks = self._tasks, []
-        for task in tasks:
-            task.cancel()
-        await asyncio.gather(*tasks, return_exceptions=True)
+        await cancel_and_wait(tasks)
 
     def _report(self, poll: Poll) -> None:
         if poll.term is not None and self._terms.setdefault(poll.node, poll.term) != poll.term:

@@ -75,6 +75,8 @@ class Poll:
     """If the endpoint is a load balancer: the poll as attributed to the member that responded."""
     listed: ListedVoters | None = None
     """The node's latest list of voters, on systems that list their members."""
+    other_cluster: bool = False
+    """Whether the poll failed because a node of a different cluster responded."""
 
 
 class NodeState(StrEnum):
@@ -168,6 +170,8 @@ class NodeView:
     """When its last successful poll was sent."""
     detail: str = ""
     """The last error, until the node responds again."""
+    other_cluster: bool = False
+    """Whether the last poll reached a node of a different cluster."""
 
 
 @dataclass(frozen=True, slots=True)

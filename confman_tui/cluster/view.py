@@ -137,11 +137,12 @@ class ViewMachine:
                 latency_s=max(0.0, poll.answered - poll.sent),
                 last_answer=poll.sent,
                 detail=poll.detail,
+                other_cluster=False,
             )
             if before in FAILED_STATES:
                 self._emit(FactKind.NODE_BACK, poll, uncertainty_s, node.url, poll.term)
             return
-        node.view = replace(node.view, ready=False, detail=poll.detail)
+        node.view = replace(node.view, ready=False, detail=poll.detail, other_cluster=poll.other_cluster)
         fact = _FAILURE_FACTS.get(self._record.state(node))
         if fact is not None and fact is not _FAILURE_FACTS.get(before):
             self._emit(fact, poll, uncertainty_s, node.url, node.view.term, poll.detail)

@@ -14,12 +14,11 @@ from collections.abc import Callable, Mapping
 from concurrent.futures import Future
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, TypeVar, cast
 
 from confman_tui.clients.redirects import NO_ALIASES
 from confman_tui.history.operation import OperationSink
-from confman_tui.load.locust_support.locust_logs import LogCapture
-from confman_tui.load.locust_support.locust_setup import prepare_locust
+from confman_tui.load.locust_support.locust_setup import LogCapture, LogStream, prepare_locust
 from confman_tui.load.run_model import EngineHealth, RunOutcome, RunPlan, SecondSample
 from confman_tui.load.targets import TargetBoard
 from confman_tui.load.workers.plan import WaitProgress, WorkerPlan
@@ -27,6 +26,9 @@ from confman_tui.load.workers.plan import WaitProgress, WorkerPlan
 if TYPE_CHECKING:
     from confman_tui.load.locustfiles.run import LocustfileRun
     from confman_tui.load.workers.master_side.master import Master
+
+
+_T = TypeVar("_T")
 
 
 class EngineBusyError(RuntimeError):
@@ -76,10 +78,7 @@ class Engine:
         """Run ``plan``. ``on_sample`` and ``observer`` (which records writes) are called on the engine's thread and
         must not block. The future gives the outcome, even of a stopped run; use `stop_run` to cancel. It raises
         `EngineBusyError` during another run, `EngineClosedError` after `close`, or the error that broke the run."""
-        future: Future[RunOutcome] = Future()
-        future.set_running_or_notify_cancel()
-        self._post_command(partial(self._begin_run, plan, on_sample, observer, future), future)
-        return future
+        return self._submit(partial(self._begin_run, plan, on_sample, observer))
 
     @property
     def thread_id(self) -> int | None:
@@ -90,18 +89,12 @@ class Engine:
         """Start the missing local workers and wait for the remote ones. Workers stay until different ones are requested
         or the engine ends. ``on_wait`` is called on the engine's thread several times a second, and `stop_run` ends the
         wait. The future gives the address at which workers join, or raises `WorkerError`."""
-        future: Future[str] = Future()
-        future.set_running_or_notify_cancel()
-        self._post_command(partial(self._begin_worker_wait, plan, on_wait, future), future)
-        return future
+        return self._submit(partial(self._begin_worker_wait, plan, on_wait))
 
     def load_locustfile(self, plan: RunPlan, registry_file: str) -> Future[str]:
         """Start workers that import the locustfile of ``plan``, which the next run must use; ``registry_file`` lists
         the seeded keys. The future gives the locustfile's digest, or raises UsageError (at once after `stop_run`)."""
-        future: Future[str] = Future()
-        future.set_running_or_notify_cancel()
-        self._post_command(partial(self._begin_locustfile_load, plan, registry_file, future), future)
-        return future
+        return self._submit(partial(self._begin_locustfile_load, plan, registry_file))
 
     def stop_run(self, *, within_s: float | None = None) -> None:
         """End the current run, if any: start no new requests, and keep sampling until those in flight end or time out.
@@ -154,6 +147,13 @@ class Engine:
             self._logs.remove()
         return ended
 
+    def _submit(self, begin: Callable[[], Callable[[], _T]]) -> Future[_T]:
+        """Start a job unless another is in progress. ``begin`` prepares the job, and returns what a greenlet runs."""
+        future: Future[_T] = Future()
+        future.set_running_or_notify_cancel()
+        self._post_command(partial(self._start_job, begin, future), future)
+        return future
+
     def _post_command(self, command: Callable[[], None], future: Future[Any] | None = None) -> None:
         with self._lock:
             wake = self._wakeup_watcher
@@ -171,7 +171,7 @@ class Engine:
         from gevent.event import Event
 
         hub = gevent.get_hub()
-        hub.exception_stream = self._logs.stream()
+        hub.exception_stream = LogStream()
         woken = Event()
         # the callback runs in the hub itself and may not block: it only wakes the loop below. The watcher stays
         # referenced here, which also keeps an idle hub alive.
@@ -215,15 +215,17 @@ class Engine:
         if set_targets is not None:
             set_targets(self._target_board.current)
 
-    def _check_idle(self, future: Future[Any]) -> bool:
-        """Return whether a run or a wait for workers may begin; if not, fail ``future`` with the reason."""
-        if self._closing:
-            future.set_exception(EngineClosedError("the load engine has ended"))
-        elif self._run is not None or self._waiting_for_workers:
-            future.set_exception(EngineBusyError("a run is already in progress"))
+    def _start_job(self, begin: Callable[[], Callable[[], _T]], future: Future[_T]) -> None:
+        try:
+            if self._closing:
+                raise EngineClosedError("the load engine has ended")
+            if self._run is not None or self._waiting_for_workers:
+                raise EngineBusyError("a run is already in progress")
+            job = begin()
+        except Exception as error:
+            future.set_exception(error)
         else:
-            return True
-        return False
+            self._spawn_for_future(job, future)
 
     def _get_or_create_master(self, plan: WorkerPlan) -> Master:
         from confman_tui.load.workers.master_side.master import Master
@@ -235,16 +237,8 @@ class Engine:
             self._master = Master(plan, lambda message: self.on_trouble(message))
         return self._master
 
-    def _begin_worker_wait(
-        self, plan: WorkerPlan, on_wait: Callable[[WaitProgress], None], future: Future[str]
-    ) -> None:
-        if not self._check_idle(future):
-            return
-        try:
-            master = self._get_or_create_master(plan)
-        except Exception as error:
-            future.set_exception(error)
-            return
+    def _begin_worker_wait(self, plan: WorkerPlan, on_wait: Callable[[WaitProgress], None]) -> Callable[[], str]:
+        master = self._get_or_create_master(plan)
         master.reset_cancel()
         self._waiting_for_workers = True
 
@@ -252,34 +246,22 @@ class Engine:
             master.wait_for_workers(on_wait)
             return master.address
 
-        self._spawn_for_future(wait_for_address, future)
+        return wait_for_address
 
-    def _begin_locustfile_load(self, plan: RunPlan, registry_file: str, future: Future[str]) -> None:
+    def _begin_locustfile_load(self, plan: RunPlan, registry_file: str) -> Callable[[], str]:
         from confman_tui.load.locustfiles.run import LocustfileRun
 
-        if not self._check_idle(future):
-            return
         if self._locustfile_run is not None:
             self._locustfile_run.close()
         self._locustfile_run = LocustfileRun(self._target_board, lambda message: self.on_trouble(message))
         self._waiting_for_workers = True
-        self._spawn_for_future(partial(self._locustfile_run.load, plan, registry_file), future)
+        return partial(self._locustfile_run.load, plan, registry_file)
 
     def _begin_run(
-        self,
-        plan: RunPlan,
-        on_sample: Callable[[SecondSample], None],
-        observer: OperationSink | None,
-        future: Future[RunOutcome],
-    ) -> None:
-        if not self._check_idle(future):
-            return
-        try:
-            self._run = self._make_run(plan, on_sample, observer)
-        except Exception as error:
-            future.set_exception(error)
-            return
-        self._spawn_for_future(self._run.execute, future)
+        self, plan: RunPlan, on_sample: Callable[[SecondSample], None], observer: OperationSink | None
+    ) -> Callable[[], RunOutcome]:
+        self._run = self._make_run(plan, on_sample, observer)
+        return cast(Callable[[], RunOutcome], self._run.execute)
 
     def _spawn_for_future(self, function: Callable[[], Any], future: Future[Any]) -> None:
         import gevent

@@ -16,7 +16,7 @@ from confman_tui.core.child_process.pipes import MessagePipe
 from confman_tui.core.child_process.start import ChildProcess, start
 from confman_tui.core.clock import Clock, now
 from confman_tui.core.errors import ClusterError
-from confman_tui.core.event_loop import sleep_or_until_set
+from confman_tui.core.event_loop import cancel_and_wait, sleep_or_until_set
 from confman_tui.core.shared_times import SharedWriteTimes
 from confman_tui.history.operation import WRITES, Kind, Operation, OperationSink
 from confman_tui.observer.messages import (
@@ -181,9 +181,7 @@ class Observer:
     async def stop(self) -> None:
         """End the process; no callback is called afterwards."""
         self._closed = True
-        if self._restarting is not None:
-            self._restarting.cancel()
-            await asyncio.gather(self._restarting, return_exceptions=True)
+        await cancel_and_wait([self._restarting])
         process, pipe, ended = self._process, self._pipe, self._ended
         if process is not None and pipe is not None and ended is not None:
             pipe.stop_sending()

@@ -18,6 +18,7 @@ from confman_tui.cluster.polling_mode import POLL_TIMEOUT_S
 from confman_tui.cluster.states import ClusterView, MemberCheck, Poll, PollKind
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import ClusterError
+from confman_tui.core.event_loop import cancel_and_wait
 from confman_tui.systems.members import NamesResponder
 from confman_tui.systems.signs import Sign, Signs
 
@@ -93,10 +94,7 @@ class MemberChecker:
             checks.task = asyncio.create_task(self._check(poll.node, silent, is_balancer), name=f"check {poll.node}")
 
     async def stop(self) -> None:
-        tasks = [checks.task for checks in self._checks.values() if checks.task is not None]
-        for task in tasks:
-            task.cancel()
-        await asyncio.gather(*tasks, return_exceptions=True)
+        await cancel_and_wait(checks.task for checks in self._checks.values())
         await self._transport.aclose()
 
     async def _check(self, node: str, poll_timed_out: bool, is_balancer: bool) -> None:

@@ -1,17 +1,22 @@
-"""Keeps the membership current while the nodes are polled, and filters out nodes of other clusters."""
+"""Keeps the membership current while the nodes are polled, and recognizes other clusters and load balancers."""
 
 from __future__ import annotations
 
 import asyncio
+from collections import Counter
 from collections.abc import Callable
 from dataclasses import replace
+from math import inf
+from typing import Final
 
 from confman_tui.clients.client import ClusterClient
+from confman_tui.clients.node_names import full_name
 from confman_tui.cluster.discovery import TIMEOUT_S, discoverable
 from confman_tui.cluster.membership import Membership
-from confman_tui.cluster.states import OTHER_CLUSTER, ClusterView, Poll, PollKind
+from confman_tui.cluster.states import OTHER_CLUSTER, ClusterView, ListedVoters, Poll, PollKind
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import ClusterError
+from confman_tui.core.event_loop import cancel_and_wait
 from confman_tui.core.quorum import quorum_of
 from confman_tui.observer.messages import MembersRead
 from confman_tui.systems.members import MAX_MEMBERS, ListsMembers, MemberList
@@ -21,6 +26,14 @@ MIN_POLLS_PER_READ = 4
 """The member list is read at most once in this many polls of a node."""
 UNREADABLE_LIST_RETRY_S = 30.0
 """The retry interval while the member list has never been readable. Long, because servers may log each denial."""
+
+LEADER_REPORT_MAX_AGE_S = 1.5
+"""How long a member's report of who leads stays valid while the load balancer sends the polls to other members."""
+_MIN_MEMBER_SWITCHES = 2
+"""How often the responding member must change before an endpoint counts as a load balancer. Once is not enough: two
+restarted pods may have swapped their addresses."""
+
+READ_INTERVAL_S: Final = 1.0
 
 
 class MemberTracker:
@@ -61,7 +74,9 @@ class MemberTracker:
         if self._is_foreign(poll):
             self._other_cluster_endpoints.add(poll.node)
             if len(self._other_cluster_endpoints & self._raft_ids.keys()) < quorum_of(len(self._raft_ids)):
-                return Poll(poll.node, poll.sent, poll.answered, PollKind.NOT_CONFMAN, detail=OTHER_CLUSTER)
+                return Poll(
+                    poll.node, poll.sent, poll.answered, PollKind.NOT_CONFMAN, detail=OTHER_CLUSTER, other_cluster=True
+                )
             # Most of our own nodes changed their identity, as they do when a snapshot is restored.
             self._cluster_identity.clear()
             self._other_cluster_endpoints.clear()
@@ -95,17 +110,12 @@ class MemberTracker:
         return True
 
     async def stop(self) -> None:
-        if (reading := self._read_task) is not None:
-            reading.cancel()
-            await asyncio.gather(reading, return_exceptions=True)
+        await cancel_and_wait([self._read_task])
 
     async def _read_member_list(self, node: str) -> None:
         at, before = self._clock(), self._membership
         try:
-            async with asyncio.timeout(TIMEOUT_S):
-                listed = await self._client.members(node)
-        except (ClusterError, TimeoutError):
-            listed = None
+            listed = await _members_or_none(self._client, node)
         finally:
             self._read_task = None
         uncertainty_s = at - self._read_at
@@ -129,3 +139,96 @@ class MemberTracker:
             return after
         after = replace(after, endpoints=(*after.endpoints, *new))
         return after.updated(listed, self._raft_ids, rejoin=rejoin, foreign=self._other_cluster_endpoints)
+
+
+class BalancerDetector:
+    """Detects load balancers (endpoints at which different members respond), and marks their polls as a proxy's."""
+
+    def __init__(self, membership: Membership) -> None:
+        self.endpoints = set(membership.balancers)
+        """The endpoints that are known to be load balancers."""
+        self._responder: dict[str, str] = {}
+        self._member_switches = Counter[str]()
+        self._recent_polls: dict[tuple[str, str], Poll] = {}
+
+    def filter_poll(self, poll: Poll, membership: Membership) -> Poll:
+        """Return a balancer's poll with the leader replaced by the best recent report; other polls are unchanged."""
+        responder, node = poll.own_name, poll.node
+        if responder is None or poll.proxy:
+            return poll
+        before, self._responder[node] = self._responder.get(node, responder), responder
+        if before != responder and (not membership.reported or _are_members(membership, before, responder)):
+            self._member_switches[node] += 1
+            if self._member_switches[node] >= _MIN_MEMBER_SWITCHES:
+                self.endpoints.add(node)
+        if node not in self.endpoints:
+            return poll
+        self._recent_polls = {
+            key: one for key, one in self._recent_polls.items() if poll.sent - one.sent < LEADER_REPORT_MAX_AGE_S
+        }
+        self._recent_polls[node, responder] = poll
+        # A member that is cut off knows no leader, which says nothing of the others.
+        responses = [one for one in self._recent_polls.values() if one.node == node]
+        best = max(responses, key=lambda one: (one.ready, one.term or 0, one.sent))
+        forwarded = replace(poll, own_name=f"balancer {full_name(node)}", proxy=True, learner=False, response=poll)
+        return replace(forwarded, role="follower", ready=best.ready, leader=best.leader, term=None, vitals=None)
+
+
+def _are_members(membership: Membership, *raft_ids: str) -> bool:
+    return {member.raft_id for member in membership.members}.issuperset(raft_ids)
+
+
+class MemberLists:
+    """Requests each member's own list of voters (once, and then regularly only while the members disagree), and
+    attaches the list to that member's later polls."""
+
+    def __init__(self, client: ClusterClient) -> None:
+        self._client = client
+        self._voters_by_node: dict[str, ListedVoters] = {}
+        self._leaders: dict[str, str | None] = {}
+        """The leader that each responding member reports."""
+        self._read_tasks: dict[str, asyncio.Task[None]] = {}
+
+    def attach(self, poll: Poll, membership: Membership) -> Poll:
+        node = poll.node
+        if poll.own_name is None or poll.proxy or poll.learner or not membership.reported:
+            self._leaders.pop(node, None)
+            self._voters_by_node.pop(node, None)
+            return poll
+        if len(membership.endpoints) < 2:
+            return poll
+        self._leaders[node] = poll.leader
+        listed = self._voters_by_node.get(node, ListedVoters())
+        due = node not in self._read_tasks and poll.sent - (listed.at or -inf) >= READ_INTERVAL_S
+        if due and (not listed.at or self._members_disagree(membership)):
+            self._read_tasks[node] = asyncio.create_task(
+                self._read_voters(node, poll.sent), name=f"member list of {node}"
+            )
+            return replace(poll, listed=listed, requests=poll.requests + 1)
+        return replace(poll, listed=listed)
+
+    async def stop(self) -> None:
+        await cancel_and_wait(self._read_tasks.values())
+
+    def _members_disagree(self, membership: Membership) -> bool:
+        voters = {member.raft_id for member in membership.voters}
+        lists = [set(listed.raft_ids) for listed in self._voters_by_node.values() if listed.raft_ids]
+        return len(set(self._leaders.values())) > 1 or any(listed != voters for listed in lists)
+
+    async def _read_voters(self, node: str, at: float) -> None:
+        try:
+            listed = await _members_or_none(self._client, node)
+        finally:
+            del self._read_tasks[node]
+        members = listed.members if listed else ()
+        self._voters_by_node[node] = ListedVoters(
+            at, tuple(sorted(member.raft_id for member in members if member.voter))
+        )
+
+
+async def _members_or_none(client: ClusterClient, node: str) -> MemberList | None:
+    try:
+        async with asyncio.timeout(TIMEOUT_S):
+            return await client.members(node)
+    except (ClusterError, TimeoutError):
+        return None

@@ -17,8 +17,8 @@ from contextlib import suppress
 from functools import partial
 
 from confman_tui.clients.client import ClusterClient
+from confman_tui.clients.exchange import transport_for
 from confman_tui.clients.tls import context_for
-from confman_tui.clients.transports import transport_for
 from confman_tui.cluster.polling import Poller
 from confman_tui.cluster.polling_mode import PollingMode
 from confman_tui.cluster.states import ClusterView, FactKind, Poll, PollKind
@@ -28,10 +28,8 @@ from confman_tui.core.child_process.inside import STDIN, end_with_program, reser
 from confman_tui.core.child_process.pipes import MessagePipe, receive, send
 from confman_tui.core.clock import Clock
 from confman_tui.core.shared_times import SharedWriteTimes
-from confman_tui.observer.balancers import BalancerDetector
 from confman_tui.observer.member_checks import MemberChecker
-from confman_tui.observer.member_lists import MemberLists
-from confman_tui.observer.member_tracker import MemberTracker
+from confman_tui.observer.member_tracker import BalancerDetector, MemberLists, MemberTracker
 from confman_tui.observer.messages import (
     EndRecoveryTracking,
     MembersRead,

@@ -20,6 +20,7 @@ from confman_tui.clients.metrics.health import HealthReader, responder_of
 from confman_tui.clients.metrics.totals import NodeTotals
 from confman_tui.clients.tls import plain_context
 from confman_tui.core.clock import Clock
+from confman_tui.core.event_loop import cancel_and_wait
 from confman_tui.settings.values import format_size
 from confman_tui.systems.interface import Metrics
 from confman_tui.systems.members import MAX_MEMBERS
@@ -174,6 +175,4 @@ class Scraper:
         """Cancel all scrapes; nothing is reported afterwards."""
         if self._next_scrape_timer is not None:
             self._next_scrape_timer.cancel()
-        for task in self._tasks:
-            task.cancel()
-        await asyncio.gather(*self._tasks, return_exceptions=True)
+        await cancel_and_wait(self._tasks)

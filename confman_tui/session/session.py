@@ -12,8 +12,7 @@ from typing import Any
 
 from confman_tui.clients.addresses import port_of
 from confman_tui.clients.errors import UnknownSystemError
-from confman_tui.clients.leader_requests import StoppedError
-from confman_tui.clients.stopping import unless_stopped
+from confman_tui.clients.leader_requests import StoppedError, unless_stopped
 from confman_tui.core.clock import Clock, now
 from confman_tui.core.errors import EXIT_DATA_LEFT_BEHIND, ClusterError
 from confman_tui.core.event_loop import threadsafe

@@ -1,4 +1,4 @@
-"""Checks and decodes base64 values in JSON responses."""
+"""Encodes, checks and decodes base64 values in JSON."""
 
 from __future__ import annotations
 
@@ -40,3 +40,7 @@ def text_of(encoded: object) -> str:
     if not isinstance(encoded, str):
         raise ValueError("no base64")
     return b64decode(encoded, validate=True).decode("utf-8", "replace")
+
+
+def base64_of(text: str) -> str:
+    return b64encode(text.encode("utf-8", "surrogatepass")).decode()

@@ -10,6 +10,8 @@ from urllib.parse import quote
 
 from confman_tui.systems import confman_metrics as names
 from confman_tui.systems.interface import (
+    ACCEPT_HEADERS,
+    JSON_HEADERS,
     Account,
     Entry,
     Facts,
@@ -26,13 +28,13 @@ from confman_tui.systems.interface import (
     StatusReader,
     Writer,
     described,
+    holds_value,
+    json_object_or_empty,
     line,
 )
 from confman_tui.systems.json_list import JsonListing
 from confman_tui.systems.vitals import HealthSeries
 
-_READ_HEADERS: Final = {"Accept": "application/json", "Accept-Encoding": "identity"}
-_WRITE_HEADERS: Final = {"Content-Type": "application/json"}
 _NO_HEADERS: Final[dict[str, str]] = {}
 _CONTROL_BYTES: Final = bytes(range(32))
 _ESCAPED_PLUS: Final = b"\\u002B"
@@ -99,16 +101,9 @@ class Confman:
     )
 
     def status(self, code: int, body: bytes) -> Status:
-        foreign = StatusError(described(code, body), foreign=True)
-        if code not in (200, 503):
-            raise foreign
-        try:
-            parsed = json.loads(body)
-        except (ValueError, RecursionError):
-            raise foreign from None
-        cluster = parsed.get("cluster") if isinstance(parsed, dict) else None
+        cluster = json_object_or_empty(body).get("cluster") if code in (200, 503) else None
         if not isinstance(cluster, dict) or "role" not in cluster or "term" not in cluster:
-            raise foreign
+            raise StatusError(described(code, body), foreign=True)
         role, leader, term = cluster["role"], cluster.get("leader"), cluster["term"]
         if role not in ("leader", "follower"):
             raise StatusError(f"role {line(json.dumps(role), 40)} is neither leader nor follower", foreign=False)
@@ -124,7 +119,7 @@ class Confman:
         return self
 
     def headers(self, secret: str) -> dict[str, str]:
-        return {"X-Api-Key": secret, **_READ_HEADERS} if secret else dict(_READ_HEADERS)
+        return {"X-Api-Key": secret, **ACCEPT_HEADERS} if secret else dict(ACCEPT_HEADERS)
 
     def login(self, account: Account) -> Request | None:
         """Return None: an API key needs no login."""
@@ -167,7 +162,7 @@ class Confman:
     def create(self, namespace: str, description: str | None, owner: str | None) -> Request | None:
         attributes = {"description": description, "owner": owner}
         body = json.dumps({name: text for name, text in attributes.items() if text is not None}, separators=(",", ":"))
-        return Request("PUT", namespace_path(namespace), body.encode(), _WRITE_HEADERS)
+        return Request("PUT", namespace_path(namespace), body.encode(), JSON_HEADERS)
 
     def delete(self, namespace: str, key: str | None = None) -> Request:
         """Build a request that deletes a key or a namespace. A namespace that was never created keeps its keys."""
@@ -211,7 +206,7 @@ class _Writer:
     """Implements `Writer`: builds writes, and checks that a response starts with the expected namespace and key."""
 
     method = "PUT"
-    headers: Mapping[str, str] = _WRITE_HEADERS
+    headers: Mapping[str, str] = JSON_HEADERS
 
     def __init__(self, namespace: str, key_prefix: str) -> None:
         self._path = entry_path(namespace, key_prefix)
@@ -255,10 +250,7 @@ class _Read:
                 body = body.replace(_ESCAPED_PLUS, b"+")
                 if body.startswith(self._expected_prefix) and body[at : at + 1] == b'"':
                     return True
-        entry = _parse_entry(body, self._namespace, self._key)
-        if entry is None or self._expected_value is None:
-            return entry is not None
-        return bool(entry["value"] == self._expected_value.first(self._expected_value.size))
+        return holds_value(self, body, self._expected_value)
 
     def value(self, body: bytes) -> str | None:
         entry = _parse_entry(body, self._namespace, self._key)
@@ -316,11 +308,8 @@ def _response_prefix(namespace: str, key: str) -> bytes:
 
 
 def _parse_entry(body: bytes | None, namespace: str, key: str) -> dict[str, Any] | None:
-    try:
-        entry = json.loads(body or b"")
-    except (ValueError, RecursionError):
-        return None
-    if not isinstance(entry, dict) or not isinstance(entry.get("value"), str):
+    entry = json_object_or_empty(body)
+    if not isinstance(entry.get("value"), str):
         return None
     names = entry.get("namespace"), entry.get("key")
     # Confman leaves an escaped slash in a name as it is
@@ -334,8 +323,4 @@ def _parse_entry(body: bytes | None, namespace: str, key: str) -> dict[str, Any]
 def _problem_title(body: bytes | None) -> str:
     if not body or len(body) > _MAX_ERROR_BYTES or not body.lstrip().startswith(b"{"):
         return ""
-    try:
-        document = json.loads(body)
-    except (ValueError, RecursionError):
-        return ""
-    return line(document.get("title")) if isinstance(document, dict) else ""
+    return line(json_object_or_empty(body).get("title"))

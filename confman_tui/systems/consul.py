@@ -5,7 +5,6 @@ from __future__ import annotations
 
 import json
 import re
-from base64 import b64encode
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from os.path import commonprefix
@@ -13,9 +12,10 @@ from typing import Any, Final, TypeVar
 from urllib.parse import quote
 
 from confman_tui.systems import consul_health
-from confman_tui.systems.base64_value import EncodedValue, text_of
+from confman_tui.systems.base64_value import EncodedValue, base64_of, text_of
 from confman_tui.systems.cas import FUTURE_REVISION, Swap, Versioned
 from confman_tui.systems.interface import (
+    ACCEPT_HEADERS,
     UNKNOWN_CLIENT,
     Account,
     Entry,
@@ -32,6 +32,7 @@ from confman_tui.systems.interface import (
     StatusError,
     Writer,
     described,
+    holds_value,
     line,
 )
 from confman_tui.systems.json_list import JsonListing
@@ -201,8 +202,7 @@ class Consul:
         return _StatusReader(self)
 
     def headers(self, secret: str) -> dict[str, str]:
-        common = {"Accept": "application/json", "Accept-Encoding": "identity"}
-        return {**common, "X-Consul-Token": secret} if secret else common
+        return {**ACCEPT_HEADERS, "X-Consul-Token": secret} if secret else dict(ACCEPT_HEADERS)
 
     def login(self, account: Account) -> Request | None:
         """Return None: a token needs no login."""
@@ -232,7 +232,7 @@ class Consul:
         return _Writer(namespace, beginning)
 
     def batch(self, entries: Sequence[Entry]) -> Request | None:
-        values = [(f"{one.namespace}/{one.key}", b64encode(one.value.encode()).decode()) for one in entries]
+        values = [(f"{one.namespace}/{one.key}", base64_of(one.value)) for one in entries]
         sets = [{"KV": {"Verb": "set", "Key": key, "Value": value}} for key, value in values]
         return Request("PUT", "/v1/txn", json.dumps(sets).encode())
 
@@ -251,12 +251,7 @@ class Consul:
 
     def swap(self, namespace: str, key: str, revision: int, value: str) -> Request:
         """Build a compare-and-swap as a transaction, which returns the new index, unlike ``?cas=``."""
-        swap = {
-            "Verb": "cas",
-            "Key": f"{namespace}/{key}",
-            "Index": revision,
-            "Value": b64encode(value.encode()).decode(),
-        }
+        swap = {"Verb": "cas", "Key": f"{namespace}/{key}", "Index": revision, "Value": base64_of(value)}
         return Request("PUT", "/v1/txn", json.dumps([{"KV": swap}]).encode())
 
     def size_trial(self, namespace: str, key: str, value: str, *, cas: bool) -> Request:
@@ -419,11 +414,7 @@ class _Read:
             and (self._base64_matcher is None or self._base64_matcher.is_behind(body, _VALUE_FIELD, at))
         ):
             return True
-        try:
-            value = self.value(body or b"")
-        except ValueError:
-            return False
-        return self._expected_value is None or value == self._expected_value.first(self._expected_value.size)
+        return holds_value(self, body, self._expected_value)
 
     def value(self, body: bytes) -> str | None:
         try:

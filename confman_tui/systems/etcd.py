@@ -13,9 +13,11 @@ from typing import Any, Final, Generic, TypeVar
 
 from confman_tui.core.protocol_names import ETCD_PROTOCOLS
 from confman_tui.systems import etcd_health
-from confman_tui.systems.base64_value import EncodedValue, text_of
+from confman_tui.systems.base64_value import EncodedValue, base64_of, text_of
 from confman_tui.systems.cas import FUTURE_REVISION, Swap, Versioned
 from confman_tui.systems.interface import (
+    ACCEPT_HEADERS,
+    JSON_HEADERS,
     UNKNOWN_CLIENT,
     Account,
     Entry,
@@ -33,6 +35,8 @@ from confman_tui.systems.interface import (
     StatusReader,
     Writer,
     described,
+    holds_value,
+    json_object_or_empty,
     line,
 )
 from confman_tui.systems.json_list import ListParser
@@ -40,10 +44,9 @@ from confman_tui.systems.members import Member, MemberList
 
 _T = TypeVar("_T")
 
-_JSON_HEADERS: Final = {"Content-Type": "application/json"}
-_REQUIRE_LEADER_HEADERS: Final = {**_JSON_HEADERS, "Grpc-Metadata-Hasleader": "true"}
+REQUIRE_LEADER_HEADERS: Final = {**JSON_HEADERS, "Grpc-Metadata-Hasleader": "true"}
 """With these headers, a node without a leader fails a request at once instead of after 7 s. Serializable reads and
-status requests are sent without them."""
+status requests are sent without them. Kubernetes sends them too, so that such a node cancels its watches."""
 _LINEARIZABLE: Final = "linearizable"
 _SERIALIZABLE: Final = "serializable"
 _MAX_ERROR_BYTES: Final = 64 * 1024
@@ -125,8 +128,8 @@ class Etcd:
         },
         limits=etcd_health.LIMITS,
     )
-    status_request = Request("POST", "/v3/maintenance/status", b"{}", _JSON_HEADERS)
-    members_request = Request("POST", "/v3/cluster/member/list", b"{}", _JSON_HEADERS)
+    status_request = Request("POST", "/v3/maintenance/status", b"{}", JSON_HEADERS)
+    members_request = Request("POST", "/v3/cluster/member/list", b"{}", JSON_HEADERS)
     members_rejoin = False
     signs = etcd_health.SIGNS
     members_permission = "a --user"
@@ -145,7 +148,7 @@ class Etcd:
     )
 
     def status(self, code: int, body: bytes) -> Status:
-        response = _json_object_or_empty(body)
+        response = json_object_or_empty(body)
         outcome = self.outcome(code, body)
         if outcome.meaning in UNKNOWN_CLIENT:
             reason = _STATUS_PERMISSION_ADVICE if "permission denied" in outcome.text else self.facts.explain(outcome)
@@ -173,7 +176,7 @@ class Etcd:
 
     def members(self, body: bytes) -> MemberList:
         """Parse the member list. A member has no name and no client URL until it has started."""
-        response = _json_object_or_empty(body)
+        response = json_object_or_empty(body)
         if response["members"] and not any("ID" in member for member in response["members"]):
             raise ValueError("a gRPC proxy lists itself instead of the members")
         members = tuple(
@@ -196,16 +199,15 @@ class Etcd:
         return self
 
     def headers(self, secret: str) -> dict[str, str]:
-        common = {"Accept": "application/json", "Accept-Encoding": "identity"}
-        return {**common, "Authorization": secret} if secret else common
+        return {**ACCEPT_HEADERS, "Authorization": secret} if secret else dict(ACCEPT_HEADERS)
 
     def login(self, account: Account) -> Request | None:
         """Build a login request (about 80 ms). Its token is valid on all nodes, but expires on each separately."""
         body = json.dumps({"name": account.user, "password": account.password}).encode()
-        return Request("POST", "/v3/auth/authenticate", body, _JSON_HEADERS)
+        return Request("POST", "/v3/auth/authenticate", body, JSON_HEADERS)
 
     def token(self, body: bytes) -> str:
-        token = _json_object_or_empty(body).get("token")
+        token = json_object_or_empty(body).get("token")
         if not isinstance(token, str) or not token or line(token, 4096) != token:
             raise ValueError("no token")
         return token
@@ -214,7 +216,7 @@ class Etcd:
         """Classify a response by its message, since one status can mean "not applied" or "unknown"."""
         if code == 200:
             return _SUCCESS
-        response = _json_object_or_empty(body)
+        response = json_object_or_empty(body)
         text = _error_message(response)
         if not text and code == 400 and body:
             text = line(body[:200].decode("utf-8", "replace"), 100)
@@ -232,7 +234,7 @@ class Etcd:
         return _Writer(namespace, beginning)
 
     def batch(self, entries: Sequence[Entry]) -> Request | None:
-        puts = [{"key": _base64(f"{one.namespace}/{one.key}"), "value": _base64(one.value)} for one in entries]
+        puts = [{"key": base64_of(f"{one.namespace}/{one.key}"), "value": base64_of(one.value)} for one in entries]
         return _request("/v3/kv/txn", {"success": [{"request_put": put} for put in puts]})
 
     def read(
@@ -244,15 +246,15 @@ class Etcd:
         """Return None: a namespace is only a key prefix."""
 
     def delete(self, namespace: str, key: str | None = None) -> Request:
-        which = _prefix_range(f"{namespace}/") if key is None else {"key": _base64(f"{namespace}/{key}")}
+        which = _prefix_range(f"{namespace}/") if key is None else {"key": base64_of(f"{namespace}/{key}")}
         return _request("/v3/kv/deleterange", which)
 
     def swap(self, namespace: str, key: str, revision: int, value: str) -> Request:
         """Build the transaction that Kubernetes sends, which reads the key if the comparison fails."""
-        name = {"key": _base64(f"{namespace}/{key}")}
+        name = {"key": base64_of(f"{namespace}/{key}")}
         transaction = {
             "compare": [{**name, "target": "MOD", "mod_revision": str(revision)}],
-            "success": [{"request_put": {**name, "value": _base64(value)}}],
+            "success": [{"request_put": {**name, "value": base64_of(value)}}],
             "failure": [{"request_range": name}],
         }
         return _request("/v3/kv/txn", transaction)
@@ -271,7 +273,7 @@ class Etcd:
         return _parse_value_and_revision(json.loads(body))
 
     def is_deleted(self, body: bytes) -> bool:
-        return isinstance(_json_object_or_empty(body).get("header"), dict)
+        return isinstance(json_object_or_empty(body).get("header"), dict)
 
     def entries(self, namespace: str, *, values: bool = True) -> Listing[Entry]:
         return _PagedEntries(namespace, values)
@@ -288,10 +290,6 @@ class Etcd:
         return _PrefixCounts((beginning, *others), lambda counts: [counts[0] - sum(counts[1:])])
 
 
-def _base64(text: str) -> str:
-    return b64encode(text.encode("utf-8", "surrogatepass")).decode()
-
-
 def _parse_value_and_revision(range_response: Mapping[str, Any]) -> Versioned:
     found = range_response.get("kvs")
     return Versioned(int(found[0]["mod_revision"]), text_of(found[0].get("value", ""))) if found else Versioned(0)
@@ -300,16 +298,16 @@ def _parse_value_and_revision(range_response: Mapping[str, Any]) -> Versioned:
 def _prefix_range(prefix: str) -> dict[str, str]:
     if not prefix:
         return {"key": _ZERO_BYTE_BASE64, "range_end": _ZERO_BYTE_BASE64}
-    return {"key": _base64(prefix), "range_end": _base64(prefix[:-1] + chr(ord(prefix[-1]) + 1))}
+    return {"key": base64_of(prefix), "range_end": base64_of(prefix[:-1] + chr(ord(prefix[-1]) + 1))}
 
 
 def _request(path: str, body: Mapping[str, object]) -> Request:
-    return Request("POST", path, json.dumps(body).encode(), _REQUIRE_LEADER_HEADERS)
+    return Request("POST", path, json.dumps(body).encode(), REQUIRE_LEADER_HEADERS)
 
 
 class _Writer:
     method = "POST"
-    headers: Mapping[str, str] = _REQUIRE_LEADER_HEADERS
+    headers: Mapping[str, str] = REQUIRE_LEADER_HEADERS
 
     def __init__(self, namespace: str, key_prefix: str) -> None:
         key = f"{namespace}/{key_prefix}".encode("utf-8", "surrogatepass")
@@ -326,7 +324,7 @@ class _Writer:
     def is_done(self, body: bytes | None, proof: bytes) -> bool:
         if body and body.startswith(proof) and body.endswith(b"}}"):
             return True
-        header = _json_object_or_empty(body).get("header")
+        header = json_object_or_empty(body).get("header")
         return isinstance(header, dict) and "revision" in header
 
 
@@ -338,9 +336,9 @@ class _Read:
     def __init__(
         self, namespace: str, key: str, expected_value: KnownValue | None, compared_chars: int, serializable: bool
     ) -> None:
-        self._key = _base64(f"{namespace}/{key}").encode()
+        self._key = base64_of(f"{namespace}/{key}").encode()
         body = b'{"key":"' + self._key + (b'","serializable":true}' if serializable else b'"}')
-        self.request = Request("POST", "/v3/kv/range", body, _JSON_HEADERS if serializable else _REQUIRE_LEADER_HEADERS)
+        self.request = Request("POST", "/v3/kv/range", body, JSON_HEADERS if serializable else REQUIRE_LEADER_HEADERS)
         self._expected_value = expected_value
         self._expected_key_field = b'"kvs":[{"key":"' + self._key + b'"'
         self._base64_matcher = None if expected_value is None else EncodedValue(expected_value, compared_chars)
@@ -353,16 +351,10 @@ class _Read:
             and (self._base64_matcher is None or self._base64_matcher.is_behind(body, _VALUE_FIELD, at))
         ):
             return True
-        try:
-            value = self.value(body or b"")
-        except ValueError:
-            return False
-        return value is not None and (
-            self._expected_value is None or value == self._expected_value.first(self._expected_value.size)
-        )
+        return holds_value(self, body, self._expected_value)
 
     def value(self, body: bytes) -> str | None:
-        response = _json_object_or_empty(body)
+        response = json_object_or_empty(body)
         if not isinstance(response.get("header"), dict):
             raise ValueError("no answer of etcd")
         found = response.get("kvs")
@@ -414,7 +406,7 @@ class _PagedEntries:
     def end(self) -> Sequence[Entry]:
         if self._parser is not None:
             self._parser.close()
-        elif not isinstance(_json_object_or_empty(self._bytes_before_list).get("header"), dict):
+        elif not isinstance(json_object_or_empty(self._bytes_before_list).get("header"), dict):
             raise ValueError("no list")
         self.request = None
         if self._entries_in_page == self._query["limit"]:
@@ -440,18 +432,10 @@ class _PrefixCounts(Generic[_T]):
 
     def end(self) -> Sequence[_T]:
         self.request = None
-        responses = _json_object_or_empty(self._body).get("responses")
+        responses = json_object_or_empty(self._body).get("responses")
         if not isinstance(responses, list) or len(responses) != self._prefix_count:
             raise ValueError("no numbers")
         return self._convert_counts([int(one["response_range"].get("count", 0)) for one in responses])
-
-
-def _json_object_or_empty(body: bytes | None) -> dict[str, Any]:
-    try:
-        response = json.loads(body or b"")
-    except (ValueError, RecursionError):
-        return {}
-    return response if isinstance(response, dict) else {}
 
 
 def _error_message(response: dict[str, Any]) -> str:

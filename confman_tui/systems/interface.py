@@ -3,10 +3,11 @@ and `load` send the requests. Keys live in namespaces, which are key prefixes on
 
 from __future__ import annotations
 
+import json
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import StrEnum
-from typing import NamedTuple, Protocol, TypeVar, runtime_checkable
+from typing import Any, NamedTuple, Protocol, TypeVar, runtime_checkable
 
 from confman_tui.core.protocol_names import protocol_line
 from confman_tui.systems.vitals import HealthLimits, HealthSeries, Vitals
@@ -15,6 +16,9 @@ T_co = TypeVar("T_co", covariant=True)
 
 HTTP, GRPC = "http", "grpc"
 """The protocols. Requests are always written as HTTP; `confman_tui.clients.grpc` translates those of etcd."""
+
+JSON_HEADERS = {"Content-Type": "application/json"}
+ACCEPT_HEADERS = {"Accept": "application/json", "Accept-Encoding": "identity"}
 
 BATCH_ENTRIES, BATCH_BYTES = 64, 256 * 1024
 """The max keys and bytes per batch that every system with transactions accepts."""
@@ -361,6 +365,23 @@ class ForwardsReads(Protocol):
     def local_read(self, namespace: str, key: str) -> Read: ...
 
     def local_entries(self, namespace: str) -> Listing[Entry]: ...
+
+
+def json_object_or_empty(body: bytes | None) -> dict[str, Any]:
+    try:
+        parsed = json.loads(body or b"")
+    except (ValueError, RecursionError):
+        return {}
+    return parsed if isinstance(parsed, dict) else {}
+
+
+def holds_value(read: Read, body: bytes | None, expected: KnownValue | None) -> bool:
+    """Parse a read's response, and return whether the key exists, with the ``expected`` value if one is given."""
+    try:
+        value = read.value(body or b"")
+    except ValueError:
+        return False
+    return value is not None and (expected is None or value == expected.first(expected.size))
 
 
 def described(code: int, body: bytes) -> str:

@@ -15,6 +15,7 @@ from confman_tui import plugin as public
 from confman_tui.core.errors import ClusterError
 from confman_tui.systems.cas import Swap, Versioned
 from confman_tui.systems.interface import (
+    JSON_HEADERS,
     UNKNOWN_CLIENT,
     Account,
     Entry,
@@ -44,7 +45,6 @@ _OUTCOMES: Final = {
     public.Outcome.REJECTED: Outcome(Meaning.REJECTED, True),
     public.Outcome.UNAVAILABLE: Outcome(Meaning.NOT_REPLICATED, False),
 }
-_JSON_HEADERS: Final = {"Content-Type": "application/json"}
 _NO_HEADERS: Final[dict[str, str]] = {}
 _SAMPLE_KEY: Final = "bench-probe", "key-none"
 _METRIC_NAMES: Final = (
@@ -77,7 +77,7 @@ def request_of(request: object) -> Request:
         raise TypeError(f"expected a Request whose path begins with /, got {request!r}")
     body, headers = request.body, request.headers or _NO_HEADERS  # shared objects are encoded only once
     if request.json is not None:
-        body, headers = json.dumps(request.json), {**_JSON_HEADERS, **headers} if headers else _JSON_HEADERS
+        body, headers = json.dumps(request.json), {**JSON_HEADERS, **headers} if headers else JSON_HEADERS
     path = quote(request.path, safe="/?&=%:@!$'()*+,;")
     return Request(request.method.upper(), path, body.encode() if isinstance(body, str) else body, headers)
 

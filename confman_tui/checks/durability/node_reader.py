@@ -11,8 +11,7 @@ from typing import Protocol, TypeVar
 
 from confman_tui.checks.durability.slices import KeySlice
 from confman_tui.clients.errors import RETRYABLE
-from confman_tui.clients.leader_requests import StoppedError
-from confman_tui.clients.stopping import unless_stopped
+from confman_tui.clients.leader_requests import StoppedError, unless_stopped
 from confman_tui.core.errors import ClusterError
 from confman_tui.history.operation import NO_VALUE
 from confman_tui.history.write_outcome import value_digest

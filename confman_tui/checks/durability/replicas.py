@@ -8,8 +8,7 @@ from contextlib import suppress
 
 from confman_tui.clients import bounds
 from confman_tui.clients.client import ClusterClient
-from confman_tui.clients.leader_requests import StoppedError
-from confman_tui.clients.stopping import unless_stopped
+from confman_tui.clients.leader_requests import StoppedError, unless_stopped
 from confman_tui.core.errors import ClusterError
 from confman_tui.history.write_verdict import UnreadNode
 from confman_tui.systems.interface import Entry, ForwardsReads

@@ -14,6 +14,7 @@ from confman_tui.clients.discovery.detection import PROBE_TIMEOUT_S
 from confman_tui.clients.errors import UnreachableError
 from confman_tui.clients.poll_kind import PollKind
 from confman_tui.core.errors import ClusterError
+from confman_tui.core.event_loop import cancel_and_wait
 from confman_tui.systems import ETCD
 from confman_tui.systems.interface import GRPC, HTTP, Access, Request, StatusError
 
@@ -44,9 +45,7 @@ async def etcd_protocols(nodes: Sequence[str], tls: ssl.SSLContext | None) -> Et
         if pending:
             await asyncio.wait(pending, timeout=_WAIT_FOR_SLOW_ENDPOINTS_S)
     finally:
-        for task in pending:
-            task.cancel()
-        await asyncio.gather(*pending, return_exceptions=True)
+        await cancel_and_wait(pending)
     return served
 
 

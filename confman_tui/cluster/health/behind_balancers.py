@@ -18,8 +18,7 @@ from confman_tui.cluster.health.model import (
     Role,
     Severity,
 )
-from confman_tui.cluster.health.progress import CommitCounter
-from confman_tui.cluster.health.reports import STALE_S, EndpointReports
+from confman_tui.cluster.health.reports import STALE_S, CommitCounter, EndpointReports
 from confman_tui.cluster.membership import Member, Membership
 from confman_tui.cluster.states import ClusterView, MemberCheck, Poll
 

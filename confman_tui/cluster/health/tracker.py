@@ -26,8 +26,7 @@ from confman_tui.cluster.health.model import (
     Role,
     Severity,
 )
-from confman_tui.cluster.health.progress import CommitCounter
-from confman_tui.cluster.health.reports import FAILURE_GRACE_S, STALE_S, EndpointReports
+from confman_tui.cluster.health.reports import FAILURE_GRACE_S, STALE_S, CommitCounter, EndpointReports
 from confman_tui.cluster.membership import Member, Membership
 from confman_tui.cluster.states import (
     FAILED_STATES,

@@ -1,15 +1,19 @@
 """Imports Locust once in each process that generates load. Call `prepare_locust` on the main thread before the TUI
-starts, because importing Locust replaces the SIGWINCH handler."""
+starts, because importing Locust replaces the SIGWINCH handler. `LogCapture` keeps the log output of Locust and gevent
+off stderr, where it would corrupt the TUI."""
 
 from __future__ import annotations
 
 import contextlib
 import importlib
+import logging
 import os
 import signal
 import sys
 import threading
 from collections.abc import Iterator
+from contextlib import suppress
+from pathlib import Path
 from types import ModuleType
 
 _prepared = False
@@ -64,3 +68,42 @@ def _skip_web_ui_and_ca_certificates() -> Iterator[None]:
     finally:
         urllib3.util.create_urllib3_context = make_context
         del sys.modules["locust.web"]
+
+
+class LogCapture:
+    """Sends Locust's and the root logger's records to a file, or nowhere."""
+
+    def __init__(self, path: Path | None) -> None:
+        self._path = path
+        self._handler: logging.Handler | None = None
+
+    def install(self) -> None:
+        """Start capturing. Without a file, or when the file can't be opened, records are dropped."""
+        if self._handler is not None:
+            return
+        handler: logging.Handler = logging.NullHandler()
+        if self._path is not None:
+            with suppress(OSError):
+                handler = logging.FileHandler(self._path, encoding="utf-8")
+            handler.setFormatter(logging.Formatter("%(asctime)s %(levelname)s %(name)s: %(message)s"))
+        self._handler = handler
+        # a record of "locust" climbs to the root logger: one handler there takes both, and a handler, even one that
+        # drops everything, keeps logging from writing to stderr by itself
+        logging.getLogger().addHandler(handler)
+
+    def remove(self) -> None:
+        if self._handler is not None:
+            logging.getLogger().removeHandler(self._handler)
+            self._handler.close()
+            self._handler = None
+
+
+class LogStream:
+    """A file-like object that logs the text written to it as errors; gevent prints its exceptions to it."""
+
+    def write(self, text: str) -> None:
+        if text.strip():
+            logging.getLogger(__name__).error("%s", text.rstrip())
+
+    def flush(self) -> None:
+        """Do nothing: lines are logged at once."""

@@ -23,7 +23,7 @@ from confman_tui.load.locustfiles.protocol import LocustfileFinished, SecondRepo
 from confman_tui.load.run_model import EngineHealth, RunOutcome, RunPlan, SecondSample, TaskError
 from confman_tui.load.targets import TargetBoard, Targets
 from confman_tui.load.workers.master_side.master import wait_until
-from confman_tui.load.workers.master_side.sample_emitter import SampleEmitter
+from confman_tui.load.workers.master_side.merge import SampleEmitter
 from confman_tui.load.workers.protocol.messages import BeginRun, EndRun, TroubleSeen, UseTargets
 
 STOP_TIMEOUT_S = 4.0

@@ -11,8 +11,7 @@ from confman_tui import __version__
 from confman_tui.clients.addresses import parse_nodes
 from confman_tui.clients.tls import TlsOptions
 from confman_tui.core import errors, signals
-from confman_tui.load.locust_support.locust_logs import LogCapture
-from confman_tui.load.locust_support.locust_setup import prepare_locust
+from confman_tui.load.locust_support.locust_setup import LogCapture, prepare_locust
 from confman_tui.load.workers.plan import NoMasterError, WorkerConfig
 from confman_tui.settings import Settings
 from confman_tui.settings.values import format_host_port

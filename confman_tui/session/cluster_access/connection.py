@@ -12,8 +12,7 @@ from confman_tui.clients.addresses import is_loopback, parse_node
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.discovery.certificates import CLIENT_CERTIFICATE, read_expiries
 from confman_tui.clients.key_by_key import KeyByKeyClient, WrittenKeys
-from confman_tui.clients.leader_requests import LeaderRequests, StoppedError
-from confman_tui.clients.stopping import unless_stopped
+from confman_tui.clients.leader_requests import LeaderRequests, StoppedError, unless_stopped
 from confman_tui.clients.tls import TlsOptions, context_for, needs_tls
 from confman_tui.cluster.member_changes import limitations
 from confman_tui.cluster.polling_mode import PROBE_TIMEOUT_S, WatchPace

@@ -12,8 +12,7 @@ from pathlib import Path
 
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.errors import KeyReadOnlyError
-from confman_tui.clients.leader_requests import StoppedError
-from confman_tui.clients.stopping import unless_stopped
+from confman_tui.clients.leader_requests import StoppedError, unless_stopped
 from confman_tui.core import paths
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import EXIT_SAVE_FAILED, ClusterError, UsageError

@@ -6,8 +6,7 @@ import contextlib
 from collections.abc import Sequence
 
 from confman_tui.clients.errors import KeyReadOnlyError
-from confman_tui.clients.leader_requests import StoppedError
-from confman_tui.clients.stopping import unless_stopped
+from confman_tui.clients.leader_requests import StoppedError, unless_stopped
 from confman_tui.core.errors import ClusterError, UsageError
 from confman_tui.session.cluster_access.dataset import Dataset, ProgressReporter
 from confman_tui.session.events import Phase

@@ -16,7 +16,7 @@ async def require_one_cluster(monitor: Monitor, *, writing: bool) -> None:
     """Raise UsageError for different clusters (by ID, or else by leader) or, if ``writing``, for only learners."""
     membership = monitor.membership
     for node in monitor.view.nodes:
-        if node.detail == OTHER_CLUSTER:
+        if node.other_cluster:
             raise MixedClustersError(f"{node.node} {OTHER_CLUSTER}: list members of one cluster")
     if writing and all(node.state is NodeState.LEARNER for node in monitor.view.nodes):
         raise UsageError(f"{membership.endpoints[0]} is a learner, which takes no requests: add a voter to --nodes")

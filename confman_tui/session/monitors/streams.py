@@ -9,8 +9,7 @@ import time
 from contextlib import suppress
 
 from confman_tui.clients.client import ClusterClient
-from confman_tui.clients.leader_requests import LeaderRequests, StoppedError
-from confman_tui.clients.stopping import unless_stopped
+from confman_tui.clients.leader_requests import LeaderRequests, StoppedError, unless_stopped
 from confman_tui.core.child_process.pipes import MessagePipe
 from confman_tui.core.child_process.start import ChildProcess, start
 from confman_tui.core.clock import Clock

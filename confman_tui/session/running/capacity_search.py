@@ -11,8 +11,7 @@ from math import ceil, inf, sqrt
 from statistics import median
 
 from confman_tui.clients.errors import RETRYABLE
-from confman_tui.clients.leader_requests import StoppedError
-from confman_tui.clients.stopping import unless_stopped
+from confman_tui.clients.leader_requests import StoppedError, unless_stopped
 from confman_tui.core.errors import EXIT_DATA_LOSS, EXIT_WORKER_FAILED, ConfmanTuiError
 from confman_tui.results.capacity import Capacity, TrialOutcome
 from confman_tui.results.late_phantoms import step_stem

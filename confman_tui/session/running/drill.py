@@ -8,8 +8,7 @@ from dataclasses import replace
 
 from confman_tui.checks.client_stall import ClientStall
 from confman_tui.checks.reads.finding import CHECK as READS
-from confman_tui.clients.leader_requests import StoppedError
-from confman_tui.clients.stopping import unless_stopped
+from confman_tui.clients.leader_requests import StoppedError, unless_stopped
 from confman_tui.cluster.downtime.gaps import WriteStream
 from confman_tui.cluster.elections import Election, Fault
 from confman_tui.cluster.states import STATE_TEXT

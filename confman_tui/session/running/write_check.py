@@ -10,8 +10,7 @@ from confman_tui.checks.durability.finding import durability_finding
 from confman_tui.checks.durability.replicas import ReplicaReader
 from confman_tui.checks.durability.verification import verify
 from confman_tui.checks.run_history import RunHistory
-from confman_tui.clients.leader_requests import StoppedError
-from confman_tui.clients.stopping import unless_stopped
+from confman_tui.clients.leader_requests import StoppedError, unless_stopped
 from confman_tui.cluster.caught_up import CatchUpTracker, LaggingNode, nodes_to_wait_for
 from confman_tui.cluster.states import ClusterView
 from confman_tui.history.write_verdict import UnreadNode, Verification

@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import json
-from base64 import b64decode, b64encode
+from base64 import b64decode
 
+from confman_tui.systems.base64_value import base64_of
+from confman_tui.systems.etcd import REQUIRE_LEADER_HEADERS
 from confman_tui.systems.interface import Request, line
 from confman_tui.systems.streams.interface import (
     Call,
@@ -16,8 +18,6 @@ from confman_tui.systems.streams.interface import (
     written_number,
 )
 
-_REQUIRE_LEADER_HEADERS = {"Content-Type": "application/json", "Grpc-Metadata-Hasleader": "true"}
-"""With these headers, which Kubernetes also sends, a member without a leader cancels its watches instead of hanging."""
 _LEASE_NOT_FOUND = b"requested lease not found"
 
 
@@ -31,11 +31,11 @@ class EtcdStreams:
     ttl_range_s = (2, 3600)
 
     def put(self, key: str, number: int) -> Call[int]:
-        response = yield _post("kv/put", key=_base64(key), value=_base64(str(number)))
+        response = yield _post("kv/put", key=base64_of(key), value=base64_of(str(number)))
         return whole(response.json()["header"]["revision"])
 
     def watch(self, key: str, after: int, consistency: str) -> Request:
-        return _post("watch", create_request={"key": _base64(key), "start_revision": str(after + 1)})
+        return _post("watch", create_request={"key": base64_of(key), "start_revision": str(after + 1)})
 
     def changes(self, response: Response) -> Changes:
         message = response.json()
@@ -63,7 +63,7 @@ class EtcdStreams:
 
     def check(self, lease: GrantedLease, key: str) -> Call[LeaseState]:
         """Check whether a lease exists by attaching ``key``: that goes through Raft, unlike a TimeToLive request."""
-        response = yield _post("kv/put", key=_base64(key), lease=str(int(lease.id, 16)))
+        response = yield _post("kv/put", key=base64_of(key), lease=str(int(lease.id, 16)))
         if _LEASE_NOT_FOUND in response.body:
             return LeaseState.GONE
         whole(response.json()["header"]["revision"])
@@ -80,9 +80,5 @@ class EtcdStreams:
             response.json()
 
 
-def _base64(text: str) -> str:
-    return b64encode(text.encode()).decode()
-
-
 def _post(path: str, **body: object) -> Request:
-    return Request("POST", f"/v3/{path}", json.dumps(body).encode(), _REQUIRE_LEADER_HEADERS)
+    return Request("POST", f"/v3/{path}", json.dumps(body).encode(), REQUIRE_LEADER_HEADERS)

@@ -250,7 +250,7 @@ def test_nothing_is_dropped_and_percentiles_are_those_of_the_pooled_values(
     for name in "abc":
         merger.leave(name)
     whole += [*merger.pop_complete(at), *merger.pop_remaining()]
-    assert merger.pending_requests == 0
+    assert merger.pop_remaining() == []
     for second in whole:
         pooled = sum((Counter(part.latencies) for part in second.by_operation().values()), Counter())
         sample = totals.add(second)

@@ -20,7 +20,7 @@ from confman_tui.load.run import STOP_GRACE_S, TICK_S, EngineDefect, longest_req
 from confman_tui.load.run_model import EngineHealth, RunOutcome, RunPlan, SecondSample
 from confman_tui.load.targets import TargetBoard, Targets
 from confman_tui.load.workers.master_side.master import Master, wait_until
-from confman_tui.load.workers.master_side.sample_emitter import SampleEmitter
+from confman_tui.load.workers.master_side.merge import SampleEmitter
 from confman_tui.load.workers.master_side.worker_record import WorkerRecord
 from confman_tui.load.workers.plan import WorkerError, WorkerShare
 from confman_tui.load.workers.protocol.envelope import Stats

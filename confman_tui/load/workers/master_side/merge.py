@@ -1,12 +1,17 @@
-"""Merges the per-second counts of several workers. Reads no clock: times are arguments. A one-second interval is
-complete once every expected worker has reported it, or `LATE_WORKER_WAIT_S` after its end. Later reports count for the
-next interval, so nothing is dropped and the samples add up to the total."""
+"""Merges the per-second counts of several workers into a run's samples. A one-second interval is complete once every
+expected worker has reported it, or `LATE_WORKER_WAIT_S` after its end. Later reports count for the next interval, so
+nothing is dropped and the samples add up to the total."""
 
 from __future__ import annotations
 
+import time
+from collections.abc import Callable, Iterable
 from math import inf
 
+from confman_tui.core.clock import now
 from confman_tui.load.metrics.second_counts import SecondCounts
+from confman_tui.load.metrics.totals import RunTotals
+from confman_tui.load.run_model import SecondSample
 
 LATE_WORKER_WAIT_S = 0.5
 """How long after its end a second waits for a worker that is late."""
@@ -40,11 +45,6 @@ class SecondsMerger:
         self._unmerged.append((number, worker, second))
         if worker in self._last_number_by_worker:
             self._last_number_by_worker[worker] = inf if last else max(self._last_number_by_worker[worker], number)
-
-    @property
-    def pending_requests(self) -> int:
-        """The number of requests in the reports that have not been merged yet."""
-        return sum(second.requests for _number, _worker, second in self._unmerged)
 
     def pop_complete(self, at: float) -> list[SecondCounts]:
         merged = []
@@ -80,6 +80,42 @@ class SecondsMerger:
         merged.move_start(self.ended)
         merged.end = self.ended = max(self.ended + _MIN_SAMPLE_S, *(ends or [self.started + number]))
         return merged
+
+
+class SampleEmitter(SecondsMerger):
+    """Adds each merged second to `totals` and passes its sample to ``on_sample``. Used on the engine's thread."""
+
+    def __init__(
+        self,
+        started: float,
+        warmup_s: float,
+        on_sample: Callable[[SecondSample], None],
+        on_error: Callable[[BaseException], None],
+    ) -> None:
+        """``on_error`` receives the errors raised by ``on_sample`` or while adding up."""
+        super().__init__(started)
+        self.totals = RunTotals(started, warmup_s)
+        self._on_sample = on_sample
+        self._on_error = on_error
+        self._last_thread_cpu_s = time.thread_time()
+
+    def emit_complete(self) -> None:
+        self._emit(self.pop_complete(now()))
+
+    def emit_remaining(self) -> None:
+        self._emit(self.pop_remaining())
+
+    def _emit(self, seconds: Iterable[SecondCounts]) -> None:
+        for second in seconds:
+            # the CPU is this thread's, but the lag is only the workers': a late hub there delays requests, while a late
+            # master only delays the samples
+            cpu = time.thread_time()
+            second.engine_cpu = (cpu - self._last_thread_cpu_s) / max(second.end - second.start, 1e-9)
+            self._last_thread_cpu_s = cpu
+            try:
+                self._on_sample(self.totals.add(second))
+            except BaseException as error:
+                self._on_error(error)
 
 
 def _keep_latest_gauges(reports: list[tuple[int, str, SecondCounts]]) -> None:
