@@ -8,7 +8,7 @@ import psutil
 import pytest
 
 from confman_tui.results.reports.building import build_report
-from confman_tui.results.reports.sources import load_run_data
+from confman_tui.results.reports.writing import load_run_data
 from confman_tui.results.store.run_store import RunStore
 from confman_tui.results.timeline.run_timeline import IncidentKind, incidents_of, outage_text
 from confman_tui.tui.run_history.reading import load_graph_data

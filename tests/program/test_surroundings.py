@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 
 from confman_tui.core.errors import UsageError
-from confman_tui.results.reports.sources import load_run_data
+from confman_tui.results.reports.writing import load_run_data
 from confman_tui.results.store.run_store import RunStore
 from confman_tui.settings import resolve
 from tests.support.program import HEADLESS_DEMO, PROGRAM, StartedProgram, environment

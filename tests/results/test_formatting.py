@@ -12,9 +12,7 @@ from hypothesis import strategies as st
 
 from confman_tui.checks.reads.analysis import ReadGuarantee, ReadsVerdict, StaleRead
 from confman_tui.results import formatting
-from confman_tui.results.files.election_files import write_elections
-from confman_tui.results.files.reads_files import write_reads
-from confman_tui.results.files.recovery_files import write_recoveries
+from confman_tui.results.files.election_files import write_elections, write_reads, write_recoveries
 from confman_tui.results.files.timeline_csv import TimelineWriter
 from tests.support import result_samples
 

@@ -19,8 +19,7 @@ from confman_tui.results.comparison.model import (
     RunComparison,
     Side,
 )
-from confman_tui.results.comparison.table import comparison_markdown, comparison_text
-from confman_tui.results.comparison.text import summary, worse_metrics_text
+from confman_tui.results.comparison.text import comparison_markdown, comparison_text, summary, worse_metrics_text
 from confman_tui.results.formatting import iso, one_line, rounded
 from confman_tui.results.store.manifest import Manifest
 from confman_tui.results.store.related_runs import SERIES_KINDS, RelatedRuns

@@ -10,6 +10,9 @@ from confman_tui import __version__
 from confman_tui.results.files.election_files import (
     election_document,
     election_fields,
+    reads_document,
+    recovery_document,
+    recovery_fields,
     verification_document,
     verification_fields,
 )
@@ -23,8 +26,6 @@ from confman_tui.results.files.formats import (
     write_rows,
 )
 from confman_tui.results.files.output_folder import LeftOutError
-from confman_tui.results.files.reads_files import reads_document
-from confman_tui.results.files.recovery_files import recovery_document, recovery_fields
 from confman_tui.results.files.scenario_json import verdict_document
 from confman_tui.results.formatting import from_iso, iso, rounded
 from confman_tui.results.model import DrillEnded, DrillRound

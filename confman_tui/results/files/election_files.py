@@ -1,17 +1,21 @@
-"""Writes elections and durability results as JSON and to ``_elections.csv``, ``_verification.csv``, ``_lost.csv``."""
+"""Writes what happened to the cluster as JSON and CSV: elections, node recoveries, and the results of the durability
+and read checks."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from dataclasses import fields
 from itertools import chain
 from pathlib import Path
 from typing import Any
 
+from confman_tui.checks.reads.analysis import ReadsVerdict, StaleRead
 from confman_tui.cluster.elections import Election
+from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.write_verdict import Breach, Verification
 from confman_tui.results.files.formats import to_json, write_rows
 from confman_tui.results.files.output_folder import path_of, remove
-from confman_tui.results.formatting import from_iso, iso
+from confman_tui.results.formatting import from_iso, iso, rounded
 from confman_tui.results.statistics.repeats import VERIFICATION_COUNT_FIELDS
 
 _COLUMNS = (
@@ -22,6 +26,11 @@ _COLUMNS = (
     *("cause", "evidence", "stuck_writes", "stuck_s", "stuck_on", "transfer", "client_stall_s", "stalled_users"),
 )
 _COLUMNS_MISSING_IN_EARLY_VERSIONS = {"detected_s", "writes_from_poll", "stalled", *_COLUMNS[_COLUMNS.index("cause") :]}
+_RECOVERY_COLUMNS = tuple(field.name for field in fields(NodeRecovery))
+_STALE_READ_COLUMNS = (
+    *("at", "node", "client", "key", "value", "newest", "broke", "age_s", "uncertainty_s", "ready"),
+    *("fault", "fault_node", "fault_at"),
+)
 
 
 def election_document(election: Election, utc_offset_at: float | None = None) -> dict[str, Any]:
@@ -96,3 +105,59 @@ def write_lost(directory: Path, tier: str, scenario: str, verification: Verifica
         read = {"nodes_read": verification.nodes_read, "nodes": verification.nodes}
         rows.append({"namespace": namespace, "key": key, "verdict": one.breach, **read, **one.holds})
     return write_rows(path, ("namespace", "key", "verdict", "nodes_read", "nodes", *nodes), rows)
+
+
+def recovery_document(recovery: NodeRecovery, utc_offset_at: float | None = None) -> dict[str, Any]:
+    """Serialize a recovery, with phases in seconds from its start, in the UTC offset valid at ``utc_offset_at``."""
+    return {**to_json(recovery), "at": iso(recovery.at, "microseconds", utc_offset_at)}
+
+
+def recovery_fields(document: Mapping[str, Any]) -> dict[str, Any]:
+    return {**document, "at": from_iso(document["at"])}
+
+
+def write_recoveries(directory: Path, tier: str, scenario: str, recoveries: Sequence[NodeRecovery]) -> Path | None:
+    """Write ``_returns.csv``, or remove an earlier run's file if no node recovered. Raises ResultsError."""
+    path = path_of(directory, tier, scenario, "returns.csv")
+    if not recoveries:
+        remove(path)
+        return None
+    return write_rows(
+        path, _RECOVERY_COLUMNS, [recovery_document(recovery, recoveries[0].at) for recovery in recoveries]
+    )
+
+
+def reads_document(verdict: ReadsVerdict | None) -> dict[str, Any] | None:
+    if verdict is None:
+        return None
+    return {**to_json(verdict), "judged": verdict.conclusive, "unexplained": verdict.unexplained}
+
+
+def write_reads(directory: Path, tier: str, scenario: str, verdict: ReadsVerdict | None) -> Path | None:
+    """Write the first 1,000 violations to ``_reads.csv``; if reads were not checked, remove it. Raises ResultsError."""
+    path = path_of(directory, tier, scenario, "reads.csv")
+    if verdict is None:
+        remove(path)
+        return None
+    return write_rows(
+        path, _STALE_READ_COLUMNS, [_stale_read_row(stale, verdict.broken[0].at) for stale in verdict.broken]
+    )
+
+
+def _stale_read_row(stale_read: StaleRead, first_timestamp: float) -> dict[str, Any]:
+    fault = stale_read.fault
+    return {
+        "at": iso(stale_read.at, "microseconds", first_timestamp),
+        "node": stale_read.node,
+        "client": stale_read.client,
+        "key": stale_read.key,
+        "value": stale_read.value,
+        "newest": stale_read.newest,
+        "broke": "; ".join(stale_read.broke),
+        "age_s": rounded(stale_read.age_s, 6) if stale_read.age_s is not None else "",
+        "uncertainty_s": rounded(stale_read.uncertainty_s, 6) if stale_read.age_s is not None else "",
+        "ready": int(stale_read.ready),
+        "fault": str(fault.kind) if fault is not None else "",
+        "fault_node": fault.node if fault is not None else "",
+        "fault_at": iso(fault.at, "microseconds", first_timestamp) if fault is not None else "",
+    }

@@ -4,9 +4,10 @@ model's field names, but times are ISO texts, derived metrics are added, and the
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
-from dataclasses import replace
+from dataclasses import fields, replace
 from typing import Any
 
+from confman_tui.clients.metrics.activity import Durations
 from confman_tui.cluster.polling_mode import WatchUse
 from confman_tui.load.metrics.generator_use import GAUGES, GeneratorUse
 from confman_tui.load.run_model import Cause, NodeOutcome, OperationOutcome, RunOutcome
@@ -14,18 +15,18 @@ from confman_tui.results.election_causes import cause_counts
 from confman_tui.results.files.election_files import (
     election_document,
     election_fields,
+    reads_document,
+    recovery_document,
+    recovery_fields,
     verification_document,
     verification_fields,
 )
 from confman_tui.results.files.formats import from_json, to_json
-from confman_tui.results.files.metrics_json import metrics_document, metrics_fields
-from confman_tui.results.files.reads_files import reads_document
-from confman_tui.results.files.recovery_files import recovery_document, recovery_fields
 from confman_tui.results.findings import findings_of
 from confman_tui.results.formatting import from_iso, iso, rounded
-from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
-from confman_tui.results.statistics.first_seconds import first_seconds_differ
+from confman_tui.results.model import DrillEnded, NodeMetrics, RunSeries, ScenarioResult
 from confman_tui.results.statistics.repeats import spread_by_metric
+from confman_tui.results.tables.result_notes import first_seconds_differ
 from confman_tui.results.timeline.run_timeline import outages_by_elections
 from confman_tui.results.verdict import short_reason, verdict_of
 
@@ -358,3 +359,19 @@ def _convert_if_present(
 ) -> dict[str, Any] | None:
     part = document.get(key)
     return None if part is None else convert(part)
+
+
+def metrics_document(metrics: NodeMetrics) -> dict[str, Any]:
+    """Serialize a node's metrics. Durations are in ms, and None for operations that never occurred."""
+    activity = metrics.activity
+    document = {"node": metrics.node, **to_json(activity, 3)}
+    for name in (item.name for item in fields(activity)):
+        if isinstance(durations := getattr(activity, name), Durations):
+            document[name] = {**document[name], "mean_ms": rounded(durations.mean_ms, 3)} if durations.count else None
+    return {**document, "since": iso(activity.since, "microseconds"), "until": iso(activity.until, "microseconds")}
+
+
+def metrics_fields(document: Mapping[str, Any]) -> dict[str, Any]:
+    times = {"since": from_iso(document["since"]), "until": from_iso(document["until"])}
+    activity = {name: value for name, value in document.items() if value is not None}
+    return {"node": document["node"], "activity": {**activity, **times}}

@@ -10,12 +10,16 @@ from statistics import median_low
 from typing import Any
 
 from confman_tui import __version__
-from confman_tui.results.files.election_files import write_elections, write_lost, write_verification
+from confman_tui.results.files.election_files import (
+    write_elections,
+    write_lost,
+    write_reads,
+    write_recoveries,
+    write_verification,
+)
 from confman_tui.results.files.environment import cluster_document, environment_document
 from confman_tui.results.files.formats import INVALID_DOCUMENT_ERRORS, is_wrong_schema_error, read_json, write_json
 from confman_tui.results.files.output_folder import LeftOutError, path_of
-from confman_tui.results.files.reads_files import write_reads
-from confman_tui.results.files.recovery_files import write_recoveries
 from confman_tui.results.files.scenario_json import result_from, scenario_document
 from confman_tui.results.model import ScenarioResult
 from confman_tui.settings import Settings

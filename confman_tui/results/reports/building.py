@@ -20,7 +20,7 @@ from confman_tui.results.tables.drill_table import recovery_table, rounds_table
 from confman_tui.results.tables.election_text import elections_table, incidents_table
 from confman_tui.results.tables.health_tables import findings_history_table, health_headline, members_table
 from confman_tui.results.tables.model import NO_TABLE, Table
-from confman_tui.results.tables.operations import operations_table
+from confman_tui.results.tables.run_tables import operations_table
 from confman_tui.results.tables.series_table import (
     insignificant_change_lines,
     series_headline_texts,

@@ -14,9 +14,8 @@ from confman_tui.results.files.timeline_rows import Timeline, TimelineRow, merge
 from confman_tui.results.formatting import node_display_name, one_line
 from confman_tui.results.graphs.model import Mark
 from confman_tui.results.model import Outage
-from confman_tui.results.timeline.roles import Roles
+from confman_tui.results.timeline.roles import Roles, Track, V
 from confman_tui.results.timeline.run_timeline import Incident, NodeNamer, RunTimeline, outage_text
-from confman_tui.results.timeline.track import Track, V
 
 _INCIDENT_LOOKBACK_S = 1.0
 """Incidents up to this long before the first sample are shown, since an outage may begin before the load."""

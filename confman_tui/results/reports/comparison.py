@@ -7,8 +7,7 @@ from dataclasses import dataclass, replace
 
 from confman_tui.results.comparison.comparability import DifferenceKind, differing_properties
 from confman_tui.results.comparison.model import ComparisonVerdict, RunComparison
-from confman_tui.results.comparison.table import NOT_COMPARABLE_WARNING, comparison_table
-from confman_tui.results.comparison.text import LEGEND, side_text, summary
+from confman_tui.results.comparison.text import LEGEND, NOT_COMPARABLE_WARNING, comparison_table, side_text, summary
 from confman_tui.results.formatting import one_line
 from confman_tui.results.headline import TONE_BY_STATE
 from confman_tui.results.tables.model import NO_TABLE, Table, Tone

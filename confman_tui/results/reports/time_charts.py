@@ -16,8 +16,14 @@ from confman_tui.load.run_model import Cause
 from confman_tui.results.files.timeline_rows import TimelineRow
 from confman_tui.results.formatting import node_display_name, one_line
 from confman_tui.results.graphs.model import Axis, AxisUnit, Graph, Line, Mark, Point
-from confman_tui.results.graphs.of_streams import LEASE_GRAPH, WATCH_GRAPH, StreamGraphDefinition
-from confman_tui.results.graphs.over_time import failure_lines, latency_lines, sample_points
+from confman_tui.results.graphs.over_time import (
+    LEASE_GRAPH,
+    WATCH_GRAPH,
+    StreamGraphDefinition,
+    failure_lines,
+    latency_lines,
+    sample_points,
+)
 from confman_tui.results.reports.chart_data import Lane, Span, TimeChartData
 from confman_tui.results.reports.drawing import SvgChart, draw_graph, draw_lanes
 from confman_tui.results.reports.svg import format_elapsed

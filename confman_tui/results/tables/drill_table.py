@@ -25,10 +25,10 @@ from confman_tui.results.statistics.drill_rounds import (
     round_metrics,
     statistic_names_to_show,
 )
-from confman_tui.results.tables.availability_text import read_outage_text
 from confman_tui.results.tables.election_text import PHASE_NAMES, term_text
 from confman_tui.results.tables.findings import finding_lines
 from confman_tui.results.tables.model import Table, Tone
+from confman_tui.results.tables.result_notes import read_outage_text
 from confman_tui.results.thresholds.text import threshold_line
 from confman_tui.results.timeline.run_timeline import NodeNamer, stalled_writes_text
 from confman_tui.results.verdict import text_without_drill_prefix, verdict_of

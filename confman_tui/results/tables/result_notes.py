@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Sequence
 from datetime import datetime
 
+from confman_tui.checks.reads.availability import NodeAvailability
 from confman_tui.core.protocol_names import ETCD_PROTOCOLS, protocol_line
 from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.load.run_model import CAUSE_TEXT, Cause, NodeOutcome
 from confman_tui.results.formatting import milliseconds, node_display_name, per_cent, rate, seconds, three_digits
 from confman_tui.results.model import Change, ScenarioResult
-from confman_tui.results.statistics.first_seconds import first_seconds_differ
 from confman_tui.settings.payload_kinds import KIND_TEXT, PayloadKind
 from confman_tui.settings.scenarios import ReadRouting
 
@@ -201,3 +201,33 @@ def read_back_note(result: ScenarioResult) -> str:
     warm = v.acknowledged - v.by_probe - counted if result.warmup_s and not result.repeats else 0
     more = [f"{count:,} {kind} writes" for count, kind in ((v.by_probe, "probe"), (warm, "warm-up")) if count > 0]
     return f"the acknowledged writes include {' and '.join(more)}" * bool(more)
+
+
+def read_outage_text(availability: NodeAvailability) -> str:
+    """Return a text such as ``served no reads for 5.2 s while others did``; empty if the node always served."""
+    if not round(availability.unserved_s or 0.0, 1):
+        return ""
+    times = f"{availability.times:,} times; " if availability.times > 1 else ""
+    return f"served no reads for {availability.unserved_s:.1f} s while others did ({times}by {availability.basis})"
+
+
+def read_outage_lines(results: Sequence[ScenarioResult]) -> list[str]:
+    return [
+        f"{result.name}: {node_display_name(one.node)} {text}"
+        for result in results
+        for one in result.availability
+        if (text := read_outage_text(one))
+    ]
+
+
+def first_seconds_differ(result: ScenarioResult) -> bool:
+    """Return whether the first seconds differ from the rest: throughput by 10 %, p50 by +20 %, or p99 by +100 %."""
+    first = result.outcome.opening
+    if first is None:
+        return False
+
+    def beyond(one: int | None, other: int | None, ratio: float) -> bool:
+        return one is not None and other is not None and other > 0 and one > ratio * other
+
+    slower = first.rest_rps > 0 and abs(first.rps / first.rest_rps - 1) > 0.1
+    return slower or beyond(first.p50_us, first.rest_p50_us, 1.2) or beyond(first.p99_us, first.rest_p99_us, 2.0)

@@ -8,11 +8,9 @@ from itertools import groupby
 from confman_tui.load.metrics.failure_rows import failure_rows
 from confman_tui.results.formatting import milliseconds, one_line, per_cent, rate, three_digits, wrap_for_terminal
 from confman_tui.results.model import ScenarioResult
-from confman_tui.results.tables.availability_text import read_outage_lines
 from confman_tui.results.tables.election_text import election_lines
 from confman_tui.results.tables.findings import finding_lines
 from confman_tui.results.tables.model import MAX_TABLE_WIDTH, Table
-from confman_tui.results.tables.operations import operations_table
 from confman_tui.results.tables.result_notes import (
     comparison_line,
     first_seconds_line,
@@ -21,6 +19,7 @@ from confman_tui.results.tables.result_notes import (
     payload_kind_note,
     read_back_note,
     read_distribution_notes,
+    read_outage_lines,
     redirect_notes,
     system_caveat_lines,
     target_rate_note,
@@ -30,7 +29,7 @@ from confman_tui.results.tables.result_notes import (
     unverified_writes_note,
     users_note,
 )
-from confman_tui.results.tables.run_tables import repeat_statistics_table
+from confman_tui.results.tables.run_tables import operations_table, repeat_statistics_table
 from confman_tui.results.thresholds.text import threshold_lines
 from confman_tui.settings.scenarios import Scenario, builtin_names, by_name
 

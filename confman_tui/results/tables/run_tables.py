@@ -8,7 +8,7 @@ from confman_tui.core.percentiles import histogram_percentiles, percentile_is_ma
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.metrics.failure_rows import failure_rows
 from confman_tui.load.metrics.generator_use import GeneratorUse
-from confman_tui.load.run_model import Cause, NodeOutcome, RunOutcome
+from confman_tui.load.run_model import Cause, NodeOutcome, RunOutcome, SecondSample
 from confman_tui.results.formatting import (
     UNKNOWN_TEXT,
     count,
@@ -23,13 +23,13 @@ from confman_tui.results.formatting import (
 from confman_tui.results.latencies import Latencies
 from confman_tui.results.model import ScenarioResult, ThresholdResult, ThresholdState
 from confman_tui.results.statistics.repeats import repetitions_of, spread_by_metric
-from confman_tui.results.tables.availability_text import read_outage_text
 from confman_tui.results.tables.model import NO_TABLE, Pair, Table, Tone
-from confman_tui.results.tables.result_notes import METRIC_LABELS, READ_TARGET_LABELS, users_note
+from confman_tui.results.tables.result_notes import METRIC_LABELS, READ_TARGET_LABELS, read_outage_text, users_note
 from confman_tui.results.thresholds.text import THRESHOLD_GLYPHS, threshold_state_text
 from confman_tui.results.timeline.run_timeline import NodeNamer
 from confman_tui.settings.scenarios import Routing
 from confman_tui.settings.values import format_size
+from confman_tui.settings.workload import OperationKind
 
 _PERCENTILES = (
     *(("p50", 50.0, "p50_us"), ("p90", 90.0, "p90_us"), ("p95", 95.0, "p95_us"), ("p99", 99.0, "p99_us")),
@@ -50,6 +50,8 @@ _GAUGE_LABELS = {
 _PERCENT_GAUGES = ("engine_cpu", "engine_wait", "program_cpu", "machine_cpu")
 _UNKNOWN_MEMBER = "(unknown)"
 _MAX_DETAIL_LINES = 20
+_HEADING = ("operation", "requests", "failed", "req/s", "p50 ms", "p95 ms", "p99 ms", "max ms")
+_PLAIN_OPERATION_KINDS = {OperationKind.GET, OperationKind.PUT}
 
 
 def format_metric(metric: str, value: float | None) -> str:
@@ -260,3 +262,35 @@ def resource_usage_table(
         for label, (used, is_share) in found.items()
     ]
     return Table(title, ("", "mean", "max"), rows)
+
+
+def operations_table(result: ScenarioResult) -> Table:
+    """Tabulate each operation or locustfile request name; empty for built-in scenarios that only get and put."""
+    outcome = result.outcome
+    if not result.workload and (len(outcome.operations) == 1 or outcome.operations.keys() <= _PLAIN_OPERATION_KINDS):
+        return NO_TABLE
+    seconds = max(outcome.ended - outcome.started, 1e-9)
+    rows = [
+        (
+            *(kind, count(part.requests), count(part.failures), rate(part.ok / seconds)),
+            *map(milliseconds, (part.p50_us, part.p95_us, part.p99_us, part.max_us)),
+        )
+        for kind, part in (outcome.named or outcome.operations).items()
+    ]
+    return Table(
+        "Operations", _HEADING, rows, (result.workload,), optional_columns=("p95 ms", "max ms", "requests", "p50 ms")
+    )
+
+
+def live_operations_table(sample: SecondSample | None) -> Table:
+    if sample is None:
+        return NO_TABLE
+    operations = [(str(kind), sample.operations[kind]) for kind in OperationKind if kind in sample.operations]
+    parts = sorted(sample.named.items()) or operations
+    seconds = max(sample.end - sample.start, 1e-3)
+    rows = [
+        (kind, count(part.failed), rate(part.ok / seconds), milliseconds(part.p50_us), milliseconds(part.p99_us))
+        for kind, part in parts
+    ]
+    heading = ("operation", "failed", "req/s", "p50 ms", "p99 ms")
+    return Table("Operations, last second", heading, rows, optional_columns=("p50 ms",))

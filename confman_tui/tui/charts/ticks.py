@@ -5,8 +5,7 @@ from __future__ import annotations
 import math
 from dataclasses import dataclass
 
-from confman_tui.results.graphs.model import Axis
-from confman_tui.results.graphs.ticks import nice_step
+from confman_tui.results.graphs.model import Axis, nice_step
 
 _TICK_INTERVALS_S = (1, 2, 5, 10, 15, 20, 30, 60, 120, 300, 600)
 

@@ -11,9 +11,8 @@ from confman_tui.cluster.metrics.history import MetricsHistory
 from confman_tui.cluster.states import NO_RESPONSE_STATES, ClusterView, NodeState
 from confman_tui.results.model import Outage
 from confman_tui.results.seconds_bucket import SecondsBucket
-from confman_tui.results.timeline.roles import MAX_RECORDS
+from confman_tui.results.timeline.roles import MAX_RECORDS, Track
 from confman_tui.results.timeline.run_timeline import RunTimeline
-from confman_tui.results.timeline.track import Track
 from confman_tui.session import events
 from confman_tui.tui.history.acks import AckStore
 from confman_tui.tui.history.reads import ReadStore

@@ -13,8 +13,7 @@ from textual.widgets import Static
 
 from confman_tui.cluster.elections import Election
 from confman_tui.results.comparison.model import ComparisonVerdict
-from confman_tui.results.comparison.table import comparison_table, side_lines, warning_lines
-from confman_tui.results.comparison.text import summary
+from confman_tui.results.comparison.text import comparison_table, side_lines, summary, warning_lines
 from confman_tui.results.graphs.of_comparison import comparison_graphs
 from confman_tui.results.store.loader import OpenedRun
 from confman_tui.results.store.run_store import StoredRun

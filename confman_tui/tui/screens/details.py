@@ -22,8 +22,8 @@ from confman_tui.results.latencies import Latencies
 from confman_tui.results.tables import run_tables as tables
 from confman_tui.results.tables.election_text import incidents_table
 from confman_tui.results.tables.model import Table
-from confman_tui.results.tables.operations import live_operations_table, operations_table
 from confman_tui.results.tables.result_notes import comparison_line, generator_bound_line
+from confman_tui.results.tables.run_tables import live_operations_table, operations_table
 from confman_tui.results.timeline.run_timeline import incidents_of
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.election_card import card

@@ -12,8 +12,7 @@ from confman_tui.history.write_verdict import Verification
 from confman_tui.load.metrics.histogram import LatencyCounts, encode
 from confman_tui.results.comparison.compare import compare_runs
 from confman_tui.results.comparison.model import ComparisonVerdict, NotComparableError
-from confman_tui.results.comparison.table import comparison_text
-from confman_tui.results.comparison.text import summary
+from confman_tui.results.comparison.text import comparison_text, summary
 from confman_tui.results.statistics.repeats import merge_repeats
 from confman_tui.results.store.manifest import ClusterInfo, MonitoringInfo
 from confman_tui.results.store.run_store import StoredRun

@@ -15,9 +15,9 @@ from confman_tui.results.reports.building import build_report
 from confman_tui.results.reports.conditions import cluster_text
 from confman_tui.results.reports.html import render_html
 from confman_tui.results.reports.model import RunData
-from confman_tui.results.reports.sources import load_run_data
 from confman_tui.results.reports.svg import colour
 from confman_tui.results.reports.time_charts import evidence_chart
+from confman_tui.results.reports.writing import load_run_data
 from tests.support.report_runs import keep
 from tests.support.result_samples import NODES
 

@@ -11,7 +11,7 @@ from confman_tui.cluster.elections import ElectionCause
 from confman_tui.results.reports.building import build_report
 from confman_tui.results.reports.markdown import MAX_BYTES, escaped, render_markdown
 from confman_tui.results.reports.model import RunData
-from confman_tui.results.reports.sources import load_run_data
+from confman_tui.results.reports.writing import load_run_data
 from tests.support.report_runs import keep
 from tests.support.result_samples import election, result
 

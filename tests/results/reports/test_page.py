@@ -12,7 +12,7 @@ from confman_tui.results.model import SeriesKind, ThresholdResult, ThresholdStat
 from confman_tui.results.reports.building import build_report
 from confman_tui.results.reports.html import render_html
 from confman_tui.results.reports.model import RunData
-from confman_tui.results.reports.sources import load_run_data
+from confman_tui.results.reports.writing import load_run_data
 from tests.support.report_runs import keep
 from tests.support.result_samples import repeated, result, sweep, user_series
 

@@ -14,10 +14,9 @@ from confman_tui.results.files.scenario_json import scenario_document
 from confman_tui.results.files.summary import read_summary, save_result
 from confman_tui.results.model import ThresholdState
 from confman_tui.results.previous_run import PreviousRun
-from confman_tui.results.statistics.first_seconds import first_seconds_differ
 from confman_tui.results.statistics.repeats import median_of, merge_repeats, spread_by_metric, values_of
 from confman_tui.results.store.manifest import ClusterInfo, write_manifest
-from confman_tui.results.tables.result_notes import comparison_line, first_seconds_line
+from confman_tui.results.tables.result_notes import comparison_line, first_seconds_differ, first_seconds_line
 from confman_tui.results.tables.results_table import results_table
 from confman_tui.results.thresholds.evaluation import check_value
 from confman_tui.results.thresholds.grammar import parse

@@ -16,7 +16,7 @@ from confman_tui.cluster.states import ClusterView, NodeState, NodeView
 from confman_tui.core.errors import EXIT_NOT_LINEARIZABLE
 from confman_tui.history.operation import Operation
 from confman_tui.history.write_outcome import WriteOutcome
-from confman_tui.results.files.reads_files import write_reads
+from confman_tui.results.files.election_files import write_reads
 from confman_tui.session.events import Event, RegistersRead, ScenarioEnded
 from confman_tui.session.exit_reasons import ExitReasons
 from confman_tui.session.monitors.read_check import ReadCheck

@@ -13,8 +13,15 @@ from rich.style import Style
 from confman_tui.cluster.elections import WriteWindow
 from confman_tui.cluster.states import NodeState
 from confman_tui.load.run_model import Cause
-from confman_tui.results.graphs.model import Axis
-from confman_tui.results.graphs.ticks import log_ceil, log_floor, log_ticks, milliseconds_label, nice_step, rate_label
+from confman_tui.results.graphs.model import (
+    Axis,
+    log_ceil,
+    log_floor,
+    log_ticks,
+    milliseconds_label,
+    nice_step,
+    rate_label,
+)
 from confman_tui.session import events
 from confman_tui.tui.charts.axis import ZOOM_SPANS_S, TimeAxis, TimeWindow
 from confman_tui.tui.charts.drawing import ansi_to_rows, draw

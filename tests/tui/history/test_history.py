@@ -12,7 +12,7 @@ from confman_tui.cluster.elections import WriteWindow
 from confman_tui.cluster.states import ClusterView, Fact, FactKind, NodeState
 from confman_tui.load.run_model import Cause
 from confman_tui.results.seconds_bucket import SecondsBucket
-from confman_tui.results.timeline.track import Track
+from confman_tui.results.timeline.roles import Track
 from confman_tui.session import events
 from confman_tui.tui.history.acks import AckStore
 from confman_tui.tui.history.history import History

@@ -9,7 +9,7 @@ from typing import Any, ClassVar
 
 from confman_tui.results.graphs import model
 from confman_tui.results.graphs.of_latency import histogram_graph
-from confman_tui.results.graphs.of_streams import LEASE_GRAPH, WATCH_GRAPH, StreamGraphDefinition
+from confman_tui.results.graphs.over_time import LEASE_GRAPH, WATCH_GRAPH, StreamGraphDefinition
 from confman_tui.results.latencies import Latencies
 from confman_tui.tui.charts.axis import TimeAxis, format_span
 from confman_tui.tui.charts.graphs import LatencyPlot, ThroughputPlot, TimePlot
