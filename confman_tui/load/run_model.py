@@ -10,6 +10,7 @@ from enum import StrEnum
 from pathlib import Path
 
 from confman_tui.clients.tls import DEFAULT_TLS_OPTIONS, TlsOptions
+from confman_tui.core.local_limits import LocalLimit
 from confman_tui.settings.payload_kinds import PayloadKind
 from confman_tui.settings.scenarios import KEEPALIVE_S, REQUEST_TIMEOUT_S, ReadRouting, Routing, Target
 from confman_tui.settings.workload import OperationKind, Workload
@@ -219,6 +220,8 @@ class SecondSample:
     """A locustfile's requests by type and name, such as ``GET /config``."""
     per_member: Mapping[str, int] = field(default_factory=dict)
     """The requests to load balancers by the name of the member that responded, which is empty if unknown."""
+    unsent: Mapping[LocalLimit, int] = field(default_factory=dict)
+    """The failures that this machine caused, by what it lacked."""
 
     def combined(self, kinds: Collection[OperationKind]) -> OperationSample:
         """Return the sum of this second's samples of the given kinds of operation."""

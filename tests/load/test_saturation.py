@@ -7,6 +7,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from confman_tui.core.local_limits import LocalLimit
 from confman_tui.load.metrics.generator_use import GeneratorUseTotals
 from confman_tui.load.metrics.saturation import (
     CPU_LIMIT,
@@ -33,10 +34,10 @@ ON_SCREEN = replace(WATCHED, screen_lag_s=0.004)
 Second = tuple[SecondSample, GeneratorSample | None]
 
 
-def lacking(text):
+def lacking(limit):
     """A second in which three requests could not be sent."""
-    cause = Cause.OUT_OF_FILES if "file" in text else Cause.THIS_MACHINE
-    return replace(IDLE, failed={cause: 3}, error_texts={text: 3})
+    cause = Cause.OUT_OF_FILES if limit is LocalLimit.FILES else Cause.THIS_MACHINE
+    return replace(IDLE, failed={cause: 3}, unsent={limit: 3})
 
 
 def run_of(*samples, watched=WATCHED):
@@ -195,10 +196,10 @@ def test_less_load_never_makes_it_worse(samples):
         (replace(BUSY, engine_cpu=0.4), replace(WATCHED, machine_cpu=0.3, engine_wait=0.58), PLAN, 2,
          "cores were free, but not for this program: the load thread used 40 % of a core and waited for one 58 % of "
 "the time", "a higher CPU limit, if its container has one, or fewer users"),
-        (lacking("out of file descriptors"), None, PLAN, 2,
+        (lacking(LocalLimit.FILES), None, PLAN, 2,
          "out of file descriptors: 12 requests could not open a connection",
          "a higher limit of open files (ulimit -n), or fewer users"),
-        (lacking("this machine: no free local port"), None, PLAN, 2,
+        (lacking(LocalLimit.PORTS), None, PLAN, 2,
          "no free local port: 12 requests could not open a connection",
          "nodes that keep connections open, or more local ports (net.ipv4.ip_local_port_range), or fewer users"),
         (LATE, WATCHED, PLAN, 4, "event-loop lag up to 45 ms", "--workers 1 or more, or fewer users"),

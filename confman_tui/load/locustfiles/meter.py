@@ -148,7 +148,7 @@ class Meter:
             text = error if isinstance(error, CatchResponseError | str) else f"{type(error).__name__}: {error}"
             failure = RequestFailure(Cause.OTHER, self.sanitize(re.sub("0x[0-9a-f]{6,}", "0x…", str(text))))
         if failure.text not in self._error_texts and len(self._error_texts) >= MAX_ERROR_TEXTS:
-            failure = RequestFailure(failure.cause, OTHER)
+            failure.text = RequestFailure(failure.cause, OTHER).text
         else:
             self._error_texts.add(failure.text)
         if failure.cause in _OUTAGE_CAUSES or status in (503, 504):

@@ -96,6 +96,8 @@ class Recorder:
             # a request that never left this machine says nothing about an election
             self._reads_failed += failure.cause not in LOCAL_CAUSES
         add_counts(second.failures, {(kind, failure.cause, failure.text): 1})
+        if failure.local_limit is not None:
+            add_counts(second.unsent, {failure.local_limit: 1})
 
     def mark_reads(self, at: float) -> None:
         """Record how many reads ended since the previous call: measuring elections needs a finer resolution than

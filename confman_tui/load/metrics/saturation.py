@@ -22,7 +22,7 @@ from enum import StrEnum
 from functools import partial
 
 from confman_tui.core.local_limits import LocalLimit
-from confman_tui.load.run_model import CAUSE_TEXT, LOCAL_CAUSES, Cause, RunPlan, SecondSample
+from confman_tui.load.run_model import LOCAL_CAUSES, RunPlan, SecondSample
 
 CPU_LIMIT = 0.90
 """The share of one core above which a thread or a worker, rather than the cluster, limits the load."""
@@ -94,10 +94,6 @@ _LOCAL_LIMIT_ADVICE = {
     LocalLimit.MEMORY: "more memory",
     LocalLimit.THREADS: "a higher limit of threads and processes (ulimit -u, or the container's)",
 }
-_LOCAL_LIMIT_BY_ERROR_TEXT = {
-    CAUSE_TEXT[Cause.OUT_OF_FILES]: LocalLimit.FILES,
-    **{f"{CAUSE_TEXT[Cause.THIS_MACHINE]}: {lack}": lack for lack in LocalLimit},
-}
 
 
 @dataclass(slots=True)
@@ -133,13 +129,7 @@ class _SaturatedPeriod:
             used |= {"known": 1.0, "machine": generator.machine_cpu, "others": generator.others_cpu or 0.0}
             used["nodes"] = sum(generator.node_cpu.values())
         self._add_weighted(used, sample.end - sample.start)
-        self.unsent_requests.update(
-            {
-                _LOCAL_LIMIT_BY_ERROR_TEXT[text]: n
-                for text, n in sample.error_texts.items()
-                if text in _LOCAL_LIMIT_BY_ERROR_TEXT
-            }
-        )
+        self.unsent_requests.update(sample.unsent)
         self.worst_lag_s = max(self.worst_lag_s, sample.hub_lag_s)
         self.workers = max(self.workers, len(sample.worker_cpu))
         self.shares_process_with_tui = self.shares_process_with_tui or (

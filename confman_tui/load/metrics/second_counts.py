@@ -11,6 +11,7 @@ from typing import Annotated, TypeVar
 
 from msgspec import Meta, Struct
 
+from confman_tui.core.local_limits import LocalLimit
 from confman_tui.load.run_model import Cause
 from confman_tui.settings.values import MAX_RATE, MAX_USERS
 from confman_tui.settings.workload import OperationKind
@@ -98,6 +99,8 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
     by_member: Annotated[dict[Text, dict[OperationKind, OperationCounts]], Meta(max_length=2 * MAX_NODES)] = {}
     """The requests to load balancers by the name of the member that responded, which is empty if unknown. `by_node`
     counts them too."""
+    unsent: dict[LocalLimit, Annotated[int, Meta(ge=1, le=MAX_REQUESTS_PER_SECOND)]] = {}
+    """The `failures` that this machine caused, by what it lacked."""
 
     @classmethod
     def merged(cls, parts: Iterable[SecondCounts]) -> SecondCounts:
@@ -113,6 +116,7 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
             add_counts(whole.uncorrected, part.uncorrected)
             add_counts(whole.redirects, part.redirects)
             add_counts(whole.failures, part.failures)
+            add_counts(whole.unsent, part.unsent)
             whole.read_marks += _shift_marks(part.read_marks, part.start - whole.start)
             for name in ("users", "redirected", "in_flight", "not_started", "rate", "still_stalled"):
                 setattr(whole, name, getattr(whole, name) + getattr(part, name))

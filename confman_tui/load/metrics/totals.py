@@ -214,6 +214,7 @@ class RunTotals:
             error_texts=texts,
             named={name: _operation_sample(counts, None) for name, counts in second.named.items()},
             per_member=request_counts(second.by_member),
+            unsent=second.unsent,
         )
 
     def _add_stalls(self, second: SecondCounts) -> None:

@@ -30,7 +30,7 @@ _CAUSES_WITH_DETAIL = (Cause.OTHER, Cause.ERROR_STATUS, Cause.THIS_MACHINE, *_CA
 class RequestFailure(Exception):
     """One failed request, in the form Locust's statistics receive: its ``repr`` is the row's text."""
 
-    __slots__ = ("cause", "did_not_happen", "rejected", "text")
+    __slots__ = ("cause", "did_not_happen", "local_limit", "rejected", "text")
 
     def __init__(self, cause: Cause, detail: str = "", *, did_not_happen: bool = False, rejected: bool = False) -> None:
         super().__init__(cause, detail)
@@ -43,6 +43,8 @@ class RequestFailure(Exception):
         """True when the request was certainly not carried out."""
         self.rejected = rejected
         """True when the request itself was wrong, such as too large."""
+        self.local_limit: LocalLimit | None = None
+        """What this machine lacked to send the request, for the `LOCAL_CAUSES`."""
 
     def __repr__(self) -> str:
         return self.text if self.cause in _CAUSES_WITH_DETAIL else CAUSE_TEXT[self.cause]
@@ -84,17 +86,21 @@ def _failure_from_grpc_error(error: GrpcError) -> RequestFailure:
     return RequestFailure(cause, str(error))
 
 
+def _failure_from_local_limit(limit: LocalLimit) -> RequestFailure:
+    cause, detail = (Cause.OUT_OF_FILES, "") if limit is LocalLimit.FILES else (Cause.THIS_MACHINE, limit)
+    # memory can also run out while the response is read
+    failure = RequestFailure(cause, detail, did_not_happen=limit is not LocalLimit.MEMORY)
+    failure.local_limit = limit
+    return failure
+
+
 def failure_from_error(error: BaseException) -> RequestFailure:
     if isinstance(error, RequestFailure):
         return error
     if isinstance(error, GrpcError):
         return _failure_from_grpc_error(error)
-    limit = local_limit_of(error)
-    if limit is LocalLimit.FILES:
-        return RequestFailure(Cause.OUT_OF_FILES, did_not_happen=True)
-    if limit is not None:
-        # memory can also run out while the response is read
-        return RequestFailure(Cause.THIS_MACHINE, limit, did_not_happen=limit is not LocalLimit.MEMORY)
+    if (limit := local_limit_of(error)) is not None:
+        return _failure_from_local_limit(limit)
     if isinstance(error, ConnectionRefusedError):
         return RequestFailure(Cause.REFUSED, did_not_happen=True)
     if isinstance(error, TimeoutError | gevent.Timeout):

@@ -133,6 +133,8 @@ def _check_sums(counts: SecondCounts) -> None:
     ok = requests - failed
     if counts.named or sums != by_kind or sum(counts.uncorrected.values()) not in (0, ok):
         raise Implausible("requests that do not add up")
+    if sum(counts.unsent.values()) > failed:
+        raise Implausible("more unsent requests than failures")
     if sum(request_counts(counts.by_member).values()) > requests:
         raise Implausible("more responses of members than requests")
     if sum(counts.redirects.values()) > counts.redirected or counts.redirected > requests:
