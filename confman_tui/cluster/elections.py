@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from enum import StrEnum
 
@@ -146,3 +147,11 @@ class Election:
         if self.term_after is None:  # a client agent reports no term
             return self.new_leader is not None and self.new_leader == self.old_leader
         return self.new_leader is not None and self.term_after == self.term_before
+
+
+def cause_counts(elections: Iterable[Election]) -> Mapping[ElectionCause, int] | None:
+    """Count elections by cause, except stalls in which the leader stayed; None if any saved cause is missing."""
+    causes = [election.cause for election in elections if not election.stalled]
+    if None in causes:
+        return None
+    return {cause: causes.count(cause) for cause in ElectionCause}

@@ -11,10 +11,11 @@ from confman_tui.load.metrics.saturation import GeneratorBound, GeneratorSample
 from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.files.scenario_json import scenario_document
 from confman_tui.results.files.summary import read_summary, save_result
-from confman_tui.results.files.timeline_csv import TimelineWriter, generator_bound_mark
+from confman_tui.results.files.timeline_csv import TimelineWriter
 from confman_tui.results.results_only import results_only
 from confman_tui.results.tables.model import MAX_TABLE_WIDTH
 from confman_tui.results.tables.results_table import results_table
+from confman_tui.results.timeline.run_timeline import generator_bound_text
 from tests.support import result_samples
 
 BOUND = GeneratorBound(12, "the load thread used 97 % of a core", "--workers 1 or more, or fewer users")
@@ -42,7 +43,7 @@ WATCHED = GeneratorSample(
 def test_the_timeline_has_a_row_a_second_of_it(tmp_path):
     writer = TimelineWriter(tmp_path / "a.csv", result_samples.NODES)
     busy = result_samples.sample(0, worker_cpu={"worker-1": 0.5, "worker-2": 0.75}, worker_wait={"worker-1": 0.25})
-    writer.append_row(busy, result_samples.view(), [generator_bound_mark(BOUND)], generator=WATCHED)
+    writer.append_row(busy, result_samples.view(), [generator_bound_text(BOUND)], generator=WATCHED)
     writer.append_row(
         result_samples.sample(1), generator=replace(WATCHED, machine_cpu=None, screen_lag_s=None, engine_wait=None)
     )

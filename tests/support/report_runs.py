@@ -15,9 +15,10 @@ from confman_tui.history.write_verdict import Verification
 from confman_tui.load.metrics.generator_use import GeneratorUse, MeanAndMax
 from confman_tui.load.metrics.histogram import LatencyCounts, encode, percentiles_us
 from confman_tui.load.run_model import Cause, NodeOutcome, SecondSample
-from confman_tui.results.files.timeline_csv import TimelineWriter, election_mark, fault_mark
+from confman_tui.results.files.timeline_csv import TimelineWriter, election_mark
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.store.run_store import StoredRun
+from confman_tui.results.timeline.run_timeline import fault_text
 from tests.support import compared_runs
 from tests.support.result_samples import NODES, START, outcome, result
 
@@ -121,7 +122,7 @@ def timeline(path: Path, *, seconds: int = 60, reads: bool = False, mark: str = 
         counts[0] += sample.reads_ok
         counts[1] += sample.writes_ok
         event = the_election()
-        marks = [fault_mark(event.fault)] if second == 20 and event.fault is not None else []
+        marks = [fault_text(event.fault)] if second == 20 and event.fault is not None else []
         marks += [election_mark(event)] if second == 22 else []
         marks += ["restart 127.0.0.1:6100 (drill)"] if second == 38 else []
         marks += [mark] if mark and second == 5 else []

@@ -8,10 +8,10 @@ from dataclasses import fields, replace
 from typing import Any
 
 from confman_tui.clients.metrics.activity import Durations
+from confman_tui.cluster.elections import cause_counts
 from confman_tui.cluster.polling_mode import WatchUse
 from confman_tui.load.metrics.generator_use import GAUGES, GeneratorUse
 from confman_tui.load.run_model import Cause, NodeOutcome, OperationOutcome, RunOutcome
-from confman_tui.results.election_causes import cause_counts
 from confman_tui.results.files.election_files import (
     election_document,
     election_fields,
@@ -119,7 +119,9 @@ def _with_iso_time(value: object, key: str) -> Any:
     return document
 
 
-def _with_parsed_time(document: Mapping[str, Any], key: str) -> dict[str, Any]:
+def _with_parsed_time(document: Mapping[str, Any] | None, key: str) -> Any:
+    if document is None:
+        return None
     return {**document, key: from_iso(document[key]) if document.get(key) else None}
 
 
@@ -219,8 +221,7 @@ def _repeats_document(result: ScenarioResult) -> dict[str, Any]:
     """Serialize the repeats, statistics over the completed ones, and the comparison with the previous run."""
     comparison = None
     if result.comparison is not None:
-        comparison = to_json(result.comparison)
-        comparison["kept_at"] = iso(result.comparison.kept_at, "microseconds")
+        comparison = _with_iso_time(result.comparison, "kept_at")
         comparison["changes"] = [
             {
                 **to_json(change),
@@ -239,10 +240,6 @@ def _repeats_document(result: ScenarioResult) -> dict[str, Any]:
         "repeated": to_json(spread_by_metric(result), 3),
         "comparison": comparison,
     }
-
-
-def _comparison_fields(document: Mapping[str, Any]) -> dict[str, Any]:
-    return {**document, "kept_at": from_iso(document["kept_at"])}
 
 
 def _generator_document(usage: GeneratorUse | None) -> dict[str, Any] | None:
@@ -334,20 +331,15 @@ def result_fields(document: Mapping[str, Any]) -> dict[str, Any]:
         "outcome": outcome,
         "elections": [election_fields(election) for election in document["elections"]],
         "outages": [
-            {
-                **_with_parsed_time(one, "start"),
-                "fault": _convert_if_present(one, "fault", lambda fault: _with_parsed_time(fault, "at")),
-            }
+            {**_with_parsed_time(one, "start"), "fault": _with_parsed_time(one.get("fault"), "at")}
             for one in document.get("outages", ())
         ],
-        "generator_bound": _convert_if_present(
-            document, "generator_bound", lambda bound: _with_parsed_time(bound, "since")
-        ),
+        "generator_bound": _with_parsed_time(document.get("generator_bound"), "since"),
         "membership_changes": [_with_parsed_time(fact, "at") for fact in document.get("membership_changes", ())],
         "returns": [recovery_fields(returned) for returned in document.get("returns", ())],
         "verification": _convert_if_present(document, "verification", verification_fields),
         "repeats": [{**run, "started": from_iso(run["started"])} for run in document.get("repeats", ())],
-        "comparison": _convert_if_present(document, "comparison", _comparison_fields),
+        "comparison": _with_parsed_time(document.get("comparison"), "kept_at"),
         "generator": _convert_if_present(document, "generator", _generator_fields),
         "watch": _convert_if_present(document, "watch", _monitoring_fields),
         "node_metrics": [metrics_fields(node) for node in document.get("node_metrics", ())],

@@ -11,14 +11,13 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 
 from confman_tui.clients.metrics.activity import NodeActivity
-from confman_tui.cluster.elections import Election, Fault, WriteWindow
+from confman_tui.cluster.elections import Election, WriteWindow
 from confman_tui.cluster.states import ClusterView
 from confman_tui.load.metrics.generator_use import gauges_of
-from confman_tui.load.metrics.saturation import GeneratorBound, GeneratorSample
+from confman_tui.load.metrics.saturation import GeneratorSample
 from confman_tui.load.run_model import Cause, SecondSample
 from confman_tui.results.files.output_folder import os_error_text
 from confman_tui.results.formatting import iso, node_display_name
-from confman_tui.settings.fault_kinds import format_fault
 
 _COLUMNS_BEFORE_FAILURE_COUNTS = ("time", "users", "ok", "reads_ok", "writes_ok", "warmup")
 _COLUMNS_AFTER_FAILURE_COUNTS = (
@@ -192,21 +191,8 @@ def _open_loop_cells(sample: SecondSample) -> dict[str, object]:
     }
 
 
-def rate_mark(rate: float) -> str:
-    return f"rate {rate:g}/s"
-
-
 def _format_gauge(name: str, value: float | None) -> str | None:
     return None if value is None else f"{value:.2f}" if name.endswith("_ms") else f"{value:.3f}"
-
-
-def generator_bound_mark(bound: GeneratorBound) -> str:
-    return f"generator-bound: {bound.reason}"
-
-
-def fault_mark(fault: Fault) -> str:
-    peer = fault.peer and node_display_name(fault.peer)
-    return f"{format_fault(fault.kind, node_display_name(fault.node), fault.amount, peer)} ({fault.by})"
 
 
 def downtime_mark(window: WriteWindow) -> str:

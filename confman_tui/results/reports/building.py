@@ -43,8 +43,8 @@ def build_report(data: RunData) -> RunReport:
     result, name = data.result, data.run_timeline.member_name
     elections = _elections(data)
     chart = time_chart_data(data.timeline, data.run_timeline, _outages(data), _incidents(data))
-    verification = merge_verifications(one.verification for one in data.results) or getattr(
-        data.drill, "verification", None
+    verification = merge_verifications(one.verification for one in data.results) or (
+        data.drill.verification if data.drill else None
     )
     thresholds = _thresholds(data)
     verdict = data.verdict
@@ -130,7 +130,7 @@ def _report_name(data: RunData) -> str:
     if data.series is not None:
         return one_line(data.series.title, 120)
     if data.drill is not None:
-        return "rolling restart" if any(one.rolling for one in data.drill.rounds) else "election drill"
+        return "rolling restart" if data.drill.is_rolling_restart else "election drill"
     return one_line(data.result.name if data.result is not None else data.kind, 60)
 
 
@@ -156,10 +156,6 @@ def _thresholds(data: RunData) -> list[tuple[str, ThresholdResult]]:
     if not found and data.result is not None:
         found = data.result.thresholds
     return [("", one) for one in found]
-
-
-def _violation_counts(verification: Verification) -> tuple[tuple[str, int], ...]:
-    return ("lost", verification.lost), ("diverged", verification.diverged), ("phantom", verification.phantom)
 
 
 def _outages(data: RunData) -> tuple[Outage, ...]:
@@ -243,7 +239,7 @@ def _lost_writes_tile(verification: Verification | None) -> tuple[SummaryTile, .
         return ()
     read = f"of {v.acknowledged:,} acknowledged" + (f", read from {v.nodes_read} of {v.nodes} nodes" if v.nodes else "")
     if v.failed:
-        text = [f"{count:,} {word}" for word, count in _violation_counts(v)[1:] if count]
+        text = [f"{count:,} {word}" for word, count in (("diverged", v.diverged), ("phantom", v.phantom)) if count]
         return (SummaryTile("Writes lost", f"{v.lost:,}", "", "; ".join([read, *text]), "bad"),)
     if not v.conclusive:
         return (SummaryTile("Writes lost", "inconclusive", "", read, "warn" if v.inconclusive else "plain"),)

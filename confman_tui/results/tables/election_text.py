@@ -5,8 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from math import inf
 
-from confman_tui.cluster.elections import Election, ElectionCause
-from confman_tui.results.election_causes import cause_counts
+from confman_tui.cluster.elections import Election, ElectionCause, cause_counts
 from confman_tui.results.formatting import UNKNOWN_TEXT, clock_time, hundredths, node_display_name
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.tables.model import NO_TABLE, Table

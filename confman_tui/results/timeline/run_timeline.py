@@ -15,6 +15,7 @@ from confman_tui.cluster.states import Fact
 from confman_tui.cluster.watch_summary import WatchSummary
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.stream_records import StreamSample, append_bounded
+from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.results.formatting import node_display_name, one_line
 from confman_tui.results.model import Outage, ScenarioResult
 from confman_tui.results.timeline.cluster_events import (
@@ -240,9 +241,9 @@ def _unsorted_incidents(result: ScenarioResult, name_of: NodeNamer) -> Iterator[
                         fault.at - one.offset_s + after_s, IncidentKind.OTHER, f"the command {text}: {ran.line}"
                     )
     for changed in result.rate_changes:
-        yield Incident(started + changed.after_s, IncidentKind.LOAD, f"rate {changed.rate:g}/s")
+        yield Incident(started + changed.after_s, IncidentKind.LOAD, rate_text(changed.rate))
     if (bound := result.generator_bound) is not None and bound.since is not None:
-        yield Incident(bound.since, IncidentKind.LOAD, f"generator-bound: {bound.reason}")
+        yield Incident(bound.since, IncidentKind.LOAD, generator_bound_text(bound))
     yield from cluster_incidents(result.elections, result.outages, result.returns, name_of)
     yield from membership_incidents(result.membership_changes)
 
@@ -275,6 +276,14 @@ def cluster_incidents(
         yield Incident(outage.start, IncidentKind.OUTAGE, outage_text(outage, name_of))
     for back in recoveries:
         yield Incident(back.at + (back.total_s or 0.0), IncidentKind.RECOVERY, recovery_text(back, name_of))
+
+
+def rate_text(rate: float) -> str:
+    return f"rate {rate:g}/s"
+
+
+def generator_bound_text(bound: GeneratorBound) -> str:
+    return f"generator-bound: {bound.reason}"
 
 
 def fault_text(fault: Fault, name_of: NodeNamer = node_display_name) -> str:

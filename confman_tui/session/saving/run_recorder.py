@@ -24,15 +24,12 @@ from confman_tui.load.run_model import Cause, RunOutcome, RunPlan, SecondSample
 from confman_tui.results.files.timeline_csv import (
     downtime_mark,
     election_mark,
-    fault_mark,
-    generator_bound_mark,
-    rate_mark,
 )
 from confman_tui.results.model import NodeMetrics, RateChange, ScenarioResult
 from confman_tui.results.store.run_folder import RunFolder
 from confman_tui.results.store.writer import ResultWriter
 from confman_tui.results.thresholds.grammar import Threshold
-from confman_tui.results.timeline.run_timeline import RunTimeline
+from confman_tui.results.timeline.run_timeline import RunTimeline, fault_text, generator_bound_text, rate_text
 from confman_tui.results.verdict import STOPPED_EARLY
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.events import (
@@ -146,7 +143,7 @@ class ScenarioRun:
         match event:
             case FaultCaused(fault):
                 self.record_load_start()
-                self._pending_timeline_notes.append(fault_mark(fault))
+                self._pending_timeline_notes.append(fault_text(fault))
             case ElectionMeasured(election) if len(self.timeline.elections) > elections:
                 self._pending_timeline_notes.append(election_mark(election))
             case WritesAcknowledged(open_window=window) if window is not None:
@@ -178,7 +175,7 @@ class ScenarioRun:
         self._engine.set_rate(rate)
         self._rate = rate
         self._rate_changes.append((at, rate))
-        self._pending_timeline_notes.append(rate_mark(rate))
+        self._pending_timeline_notes.append(rate_text(rate))
         self._emit(RateChanged(self.plan.scenario, at, rate, before))
         return True
 
@@ -234,7 +231,7 @@ class ScenarioRun:
             return
         bound = self._generator_bound_rule.ongoing
         assert bound is not None
-        self._pending_timeline_notes.append(generator_bound_mark(bound))
+        self._pending_timeline_notes.append(generator_bound_text(bound))
         if first:
             self._emit(GeneratorLimitReached(self.plan.scenario, self._clock(), bound))
 

@@ -12,8 +12,9 @@ import pytest
 from confman_tui.clients.metrics.activity import Durations
 from confman_tui.cluster.elections import WriteWindow
 from confman_tui.load.run_model import Cause
-from confman_tui.results.files.timeline_csv import TimelineWriter, downtime_mark, election_mark, fault_mark, rate_mark
+from confman_tui.results.files.timeline_csv import TimelineWriter, downtime_mark, election_mark
 from confman_tui.results.formatting import from_iso
+from confman_tui.results.timeline.run_timeline import fault_text, rate_text
 from tests.support import result_samples
 
 _OPEN_LOOP = (
@@ -36,7 +37,7 @@ def test_a_row_has_the_seconds_figures(tmp_path):
     writer = TimelineWriter(path, result_samples.NODES)
     fault = result_samples.election().fault
     assert fault is not None
-    marks = [fault_mark(fault), election_mark(result_samples.election())]
+    marks = [fault_text(fault), election_mark(result_samples.election())]
     writer.append_row(result_samples.sample(0), result_samples.view(), marks, has_write_downtime=True)
     writer.append_row(result_samples.sample(1, p50_us=None, p95_us=None, p99_us=None, max_us=None, failed={}))
     assert writer.close() == path
@@ -63,7 +64,7 @@ def test_a_row_of_an_open_loop(tmp_path):
     writer = TimelineWriter(tmp_path / "a_timeline.csv", result_samples.NODES)
     figures = {"uncorrected_p50_us": 900, "uncorrected_p99_us": 4_000, "uncorrected_max_us": 9_000}
     writer.append_row(
-        result_samples.sample(0, rate=550.0, not_started=17, schedule_lag_s=0.25, **figures), marks=[rate_mark(550.0)]
+        result_samples.sample(0, rate=550.0, not_started=17, schedule_lag_s=0.25, **figures), marks=[rate_text(550.0)]
     )
     path = writer.close()
     assert path is not None
