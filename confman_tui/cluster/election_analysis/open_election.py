@@ -12,8 +12,8 @@ from confman_tui.cluster.election_analysis.cause import (
     RecentResponses,
     ResponseLog,
     diagnose_cause,
+    transfer_evidence,
 )
-from confman_tui.cluster.election_analysis.transfer import transfer_evidence
 from confman_tui.cluster.elections import Election, ElectionCause, Fault
 from confman_tui.cluster.states import Poll, PollKind
 

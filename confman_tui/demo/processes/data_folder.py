@@ -130,7 +130,8 @@ def _open_lock(path: Path) -> int:
 def _check_or_create_cluster_info(path: Path, nodes: Sequence[Path], system: str) -> None:
     layout = path / _CLUSTER_INFO_FILE
     if not layout.exists() and not layout.is_symlink():
-        _write_cluster_info(layout, _ClusterInfo(_FOLDER_FORMAT_VERSION, len(nodes), system))
+        info = _ClusterInfo(_FOLDER_FORMAT_VERSION, len(nodes), system)
+        disk.write_atomically(layout, msgspec.json.encode(info), fsync=False)
         return
     try:
         found = msgspec.json.decode(disk.read_regular_file(layout, _MAX_CLUSTER_INFO_BYTES), type=_ClusterInfo)
@@ -156,14 +157,11 @@ def _check_or_create_cluster_info(path: Path, nodes: Sequence[Path], system: str
     upgrade.finish(nodes)
 
 
-def _write_cluster_info(path: Path, content: _ClusterInfo, *, fsync: bool = False) -> None:
-    disk.write_atomically(path, msgspec.json.encode(content), fsync=fsync)
-
-
 def _upgrade_format(path: Path, nodes: Sequence[Path]) -> None:
     try:
         upgrade.prepare(nodes)
-        _write_cluster_info(path / _CLUSTER_INFO_FILE, _ClusterInfo(_FOLDER_FORMAT_VERSION, len(nodes)), fsync=True)
+        info = _ClusterInfo(_FOLDER_FORMAT_VERSION, len(nodes))
+        disk.write_atomically(path / _CLUSTER_INFO_FILE, msgspec.json.encode(info), fsync=True)
     except DamagedError as error:
         raise UsageError(
             f"--demo-data {path} was made by an earlier version, and can't be upgraded: {error}. Nothing was changed; "

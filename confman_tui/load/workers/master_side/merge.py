@@ -127,5 +127,4 @@ def _keep_latest_gauges(reports: list[tuple[int, str, SecondCounts]]) -> None:
     for number, worker, second in reports:
         if number < latest[worker]:
             for gauge in _GAUGES:
-                if hasattr(second, gauge):
-                    setattr(second, gauge, 0)
+                setattr(second, gauge, 0)
