@@ -1,11 +1,10 @@
-"""The findings that warn about the cluster's health: alarms that blocked writes, and a run that ends with an unhealthy
-member or during write downtime."""
+"""The finding that warns if a run ends with an unhealthy member, or during write downtime."""
 
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
 
-from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, Problem, Role, Severity
+from confman_tui.cluster.health.model import ClusterHealth, Problem, Role
 from confman_tui.cluster.health.record import HealthRecord
 from confman_tui.cluster.states import ClusterView, NodeState
 from confman_tui.history.finding import Finding, FindingStatus
@@ -13,7 +12,6 @@ from confman_tui.history.finding import Finding, FindingStatus
 CHECK = "end state"
 MIN_FINAL_OUTAGE_S = 2.0
 """A shorter outage at the end of a run may be an ordinary election, a slow write or a late poll."""
-ALARMS_CHECK = "alarms"
 
 
 def member_problems(
@@ -71,18 +69,3 @@ def end_state_finding(
     if not problems:
         return None
     return Finding(CHECK, FindingStatus.WARNING, "; ".join(text for _, text in problems), brief=problems[0][0])
-
-
-def blocking_alarms(health: HealthRecord) -> list[HealthFinding]:
-    """Return the alarms that blocked writes at some time."""
-    seen = [one.finding for one in health.seen]
-    return [one for one in seen if one.kind is Problem.ALARM and one.severity is Severity.CRITICAL]
-
-
-def alarms_finding(health: HealthRecord) -> Finding | None:
-    """Return a warning if an alarm blocked writes, or None. An alarm by itself never fails a run."""
-    if not (alarms := blocking_alarms(health)):
-        return None
-    return Finding(
-        ALARMS_CHECK, FindingStatus.WARNING, "; ".join(one.text for one in alarms), brief=f"{alarms[0].subject} alarm"
-    )

@@ -79,7 +79,7 @@ checks.durability.slices: paced>cooperatively choose>sample_writes SLICE_KEYS>MA
   Slice>KeySlice
 checks.durability.verification: Standing>CatchUpStatus
 checks.end_state: UNRECOVERED_S>MIN_FINAL_OUTAGE_S
-checks.fault_context: after_fault>after_fault_text host>without_scheme
+checks.fault_context > checks.run_history: after_fault>after_fault_text host>without_scheme
 checks.leases: Ending>LeaseLoss
 checks.reads.availability: Stretch>Period
 checks.reads.evidence: unexplained>violation_evidence
@@ -112,21 +112,23 @@ clients.policy: Step>NextAction Refusal>LoginRefusal Call>RequestPolicy
 clients.protocols > clients.discovery.protocols: Served>EtcdProtocolSupport
 clients.redirects: cleaned>format_location FOLLOWED>FOLLOWED_STATUSES OTHERS>UNSAFE_STATUSES NO_OTHERS>NO_ALIASES
   NO_LOCATION>NO_LOCATION_TEXT
-clients.stopping: LETS_GO_WITHIN_S>CANCEL_TIMEOUT_S
+clients.stopping > clients.leader_requests: LETS_GO_WITHIN_S>CANCEL_TIMEOUT_S
 clients.tls: MACHINE_CAS>DEFAULT_TLS_OPTIONS wants_certificate>requires_client_certificate
-cluster.attribution > cluster.election_analysis.attribution: SLACK_S>POLL_TOLERANCE_S
+clients.transports > clients.exchange
+cluster.attribution > cluster.election_analysis.meter: SLACK_S>POLL_TOLERANCE_S
 cluster.caught_up: Behind>LaggingNode CatchUp>CatchUpTracker awaited>nodes_to_wait_for
   DOWN_FOR_GOOD_S>GIVE_UP_AFTER_DOWN_S
 cluster.downtime.gaps: Drained>WriteActivity SETTLE_S>LATE_REPORT_WAIT_S
 cluster.downtime.outage_bounds: CLIENT_S>EDGE_MARGIN_S SLOW_WAITS>SLOW_WRITE_FACTOR SLOW_S>SLOW_WRITE_S
   FIRST_WRITES_S>SLOW_FIRST_WRITE_S Beginning>GapStart
 cluster.downtime.usual_gap: LEAST_WINDOW_S>MIN_WINDOW_S USUAL_GAPS>USUAL_GAP_FACTOR
+cluster.downtime.usual_wait > cluster.downtime.outage_bounds
 cluster.election_cause > cluster.election_analysis.cause: Answers>RecentResponses AnswerLog>ResponseLog
   Evidence>ElectionEvidence Judgement>CauseDiagnosis judge>diagnose_cause ANSWERS_KEPT_S>RESPONSE_HISTORY_S
   GONE_S>GONE_AFTER_SILENCE_S TOO_LATE_S>MIN_SILENCE_BEFORE_CAMPAIGN_S CUT_OFF_S>PARTITIONED_AFTER_S
 cluster.election_meter > cluster.election_analysis.meter
 cluster.faults > faults
-cluster.health.progress: RATE_OVER_S>MIN_RATE_PERIOD_S
+cluster.health.progress > cluster.health.reports: RATE_OVER_S>MIN_RATE_PERIOD_S
 cluster.health.rules: blind_spots>unobserved_findings
 cluster.leadership: ELECTED_S>MAX_ELECTION_TO_SERVING_S
 cluster.light_transport > clients.light_transport
@@ -139,8 +141,8 @@ cluster.polling: parse_answer>parse_response HANDSHAKES>MAX_HANDSHAKE_ROUND_TRIP
 cluster.recovery: span_of>measuring_span_s back_at>recovered_at BEFORE_S>BASELINE_S LEAST_BEFORE_S>MIN_BASELINE_S
   EXPECTED_WRITES>MIN_WRITES_PER_MEASUREMENT MOST_SPAN_S>MAX_MEASURING_SPAN_S
 cluster.states: WELL_STATES>HEALTHY_STATES NO_ANSWER_STATES>NO_RESPONSE_STATES STATE_WORDS>STATE_TEXT
-cluster.transfer > cluster.election_analysis.transfer: WITHIN_S>MAX_TRANSFER_S
-cluster.unlisted_leader: witness>follower_of_unlisted_leader
+cluster.transfer > cluster.election_analysis.cause: WITHIN_S>MAX_TRANSFER_S
+cluster.unlisted_leader > cluster.leadership: witness>follower_of_unlisted_leader
 cluster.watch_mode > cluster.polling_mode: WatchMode>PollingMode agrees>all_follow_leader
   DEFAULT_POLL_ALERT_S>DEFAULT_FAST_POLL_S PROBE_ALERT_S>FAST_PROBE_INTERVAL_S WELL_FOR_S>HEALTHY_BEFORE_NORMAL_MODE_S
   LATE_WRITE_TIMES>LATE_WRITE_P99_FACTOR DEADLINE_S>POLL_TIMEOUT_S
@@ -163,13 +165,13 @@ core.streams: write_what_can_not_be_encoded>install_encoding_fallbacks check_can
 demo.allocator > demo.raft.heap_trimmer: TRIM_EVERY_S>MIN_TRIM_INTERVAL_S
 demo.answers > demo.server.responses: Answer>AsgiResponse Listing>StreamedList problem>problem_details
   invalid>validation_failed
-demo.api > demo.server.api
+demo.api > demo.server.api: application>Api
 demo.body > demo.server.body: Shape>BodySchema Errors>ErrorsByField ENTRY>ENTRY_SCHEMA NAMESPACE>NAMESPACE_SCHEMA
   JSON_TYPE>JSON_CONTENT_TYPE
 demo.datafolder > demo.processes.data_folder: sweep>remove_abandoned_folders
 demo.disk > demo.storage.disk: open_plain>open_regular_file read_plain>read_regular_file
 demo.dotnet > demo.server.dotnet: written_time>format_time stored_time>format_time_ms location>redirect_location
-demo.ending > demo.processes.exit_text: why_ended>exit_reason word_for>short_exit_reason way_on>recovery_advice
+demo.ending > demo.processes.node_processes: why_ended>exit_reason word_for>short_exit_reason way_on>recovery_advice
   LOG>LOG_FILE
 demo.etcd > demo.processes.etcd: LONGEST_TIMEOUT_MS>MAX_ELECTION_TIMEOUT_MS HEARTBEATS>HEARTBEATS_PER_ELECTION_TIMEOUT
   KEPT_HISTORY>COMPACTION_RETENTION
@@ -182,7 +184,7 @@ demo.journal > demo.storage.journal: JOURNAL>JOURNAL_FILE META>META_FILE
 demo.journal_file > demo.storage.journal_file: mark_of>encode_mark Mark>EndMark record>encode_record
   Contents>JournalContents new_head>encode_file_header
 demo.leading > demo.raft.replication: Leading>Replicator COMMIT_NOTICE_S>COMMIT_NOTICE_DELAY_S
-demo.lean_imports: leave_out>block_unused_imports
+demo.lean_imports > demo.node: leave_out>block_unused_imports
 demo.links > demo.raft.links: RETRY_S>RECONNECT_INTERVAL_S
 demo.log_entries > demo.storage.log_entries
 demo.log_matching > demo.raft.log_matching: Outcome>MatchResult heartbeat>as_heartbeat next_index>next_index_response
@@ -196,7 +198,7 @@ demo.pysyncobj_hacks > demo.raft.pysyncobj_hacks: use>install_storage
 demo.raft: RaftNode>demo.raft.node.RaftNode log>demo.raft.node.log HEARTBEAT_S>demo.raft.node.DEFAULT_HEARTBEAT_S
   MESSAGE_BYTES>demo.raft.node.BATCH_BYTES JOURNAL_BYTES>demo.raft.node.COMPACT_AT_JOURNAL_BYTES
   STALL_S>demo.raft.node.STALL_THRESHOLD_S
-demo.raft_model > demo.raft.values: GapError>LogGapError
+demo.raft_model > demo.raft.values: GapError>LogGapError RaftSettings>demo.node_contract.NodeOptions
 demo.reads > demo.raft.read_barrier
 demo.remover > demo.processes.remover: TRIES>MAX_ATTEMPTS EVERY_S>RETRY_INTERVAL_S
 demo.resource > demo.server.resource: Call>AsgiRequest BODY_LIMIT>MAX_BODY_BYTES KEYS>API_KEYS
@@ -208,9 +210,9 @@ demo.storage: Storage>demo.storage.startup.Storage open_storage>demo.storage.sta
   align_journal>demo.storage.startup.align_journal SNAPSHOT>demo.storage.startup.SNAPSHOT_FILE
 demo.store > demo.storage.store: Namespace>StoredNamespace Entry>StoredEntry
 demo.supervisor > demo.processes.supervisor
-demo.terms > demo.raft.terms: newer>newer_term_response hopeless_candidate>step_down_message
+demo.terms > demo.raft.log_matching: newer>newer_term_response hopeless_candidate>step_down_message
 demo.upgrade > demo.storage.upgrade
-faults.control: WithoutLinks>RefusesLinkFaults LINKS_ARE_OTHERS>LINK_FAULTS_DEMO_ONLY
+faults.control: LINKS_ARE_OTHERS>faults.external_nodes.LINK_FAULTS_DEMO_ONLY
 faults.fault_log: early_return>external_undo
 faults.guard: StillStands>UndoFailed SECRETS>SECRET_VARIABLES MODULE>GUARD_MODULE ENDS_WITHIN_S>EXIT_TIMEOUT_S
 faults.guard_process: LIMIT_S>COMMAND_TIMEOUT_S LAST_LIMIT_S>COMMAND_TIMEOUT_AT_EXIT_S LAST_TRIES>UNDO_ATTEMPTS_AT_EXIT
@@ -224,7 +226,7 @@ faults.report: failed_to_return>failed_to_recover no_return_text>no_recovery_tex
 faults.return_meter > faults.recovery_timer: ReturnMeter>RecoveryTimer AFTER_S>ATTRIBUTION_WINDOW_S
   LASTING_S>DIP_GRACE_S
 faults.shutdown: shutdown_of>track_shutdown EXIT_WITHIN_S>EXIT_TIMEOUT_S
-faults.throughput_dip: LEAST_DEVIATIONS>MIN_STANDARD_DEVIATIONS
+faults.throughput_dip > faults.recovery_timer: LEAST_DEVIATIONS>MIN_STANDARD_DEVIATIONS
 faults.users_nodes > faults.external_nodes: UsersNodes>ExternalNodes PREPARED_S>LOOKUP_VALID_S
 headless: PLAIN_EVERY_S>PLAIN_PROGRESS_INTERVAL_S TOPIC_WORDS>TOPIC_PREFIXES UNITS>PROGRESS_UNITS WARMING>WARMUP_LABEL
   Work>SessionTask JsonLines>JsonLinesPrinter WarningsOnly>WarningsOnlyPrinter
@@ -234,6 +236,7 @@ history.jepsen: lines_of>jepsen_lines MOST_LINES>MAX_LINES MOST_BYTES>MAX_BYTES 
 history.linearizability: MOST_STEPS>MAX_STEPS
 history.log: MOST_SAVED>MAX_SAVED_OPERATIONS
 history.register: history_of>register_history GARBAGE>INVALID_VALUE
+history.spill > history.log
 history.stream_records: announcement>client_count_marker is_announcement>is_client_count_marker
 load.calls > load.operations.mix: Asked>PreparedRequest call_makers>request_factories mixed>weighted_mix
   NextCall>RequestFactory
@@ -255,10 +258,10 @@ load.http_client > load.transport.http_client: AnswerTooLarge>ResponseTooLarge A
 load.key_calls > load.operations.key_requests: KeyCalls>KeyRequests
 load.locust_csv > load.locust_support.locust_csv
 load.locust_hacks > load.locust_support.locust_hacks: sockets>replaced_sockets
-load.locust_logs > load.locust_support.locust_logs
+load.locust_logs > load.locust_support.locust_setup
 load.locust_setup > load.locust_support.locust_setup: prepare>prepare_locust
 load.open_files: allow>raise_open_file_limit RESERVE>RESERVED_FILES
-load.payloads > load.operations.payloads: maker_of>payload_factory Make>PayloadFactory
+load.payloads > load.operations.reads_and_writes: maker_of>payload_factory Make>PayloadFactory
 load.recorder > load.metrics.recorder
 load.response > load.transport.locust_response: Response>LocustResponse
 load.routing: NO_RESPONSE>NO_RESPONSE_CAUSES
@@ -284,15 +287,15 @@ load.workers.intake > load.workers.master_side.intake
 load.workers.launcher > load.workers.master_side.launcher: MODULE>WORKER_MODULE CONNECT_S>CONNECT_TIMEOUT_S
   END_S>EXIT_TIMEOUT_S
 load.workers.listeners > load.workers.protocol.listeners: private_pair>private_socket_pair
-load.workers.locust_master > load.workers.master_side.locust_master: MessageTaker>MessageHandler
-  listen>start_master_runner in_order_of_users>in_dispatch_order
+load.workers.locust_master > load.workers.master_side.locust_master: listen>start_master_runner
+  in_order_of_users>in_dispatch_order MessageTaker>load.workers.master_side.intake.Intake
 load.workers.locust_worker: MASTER_SILENT_S>MASTER_TIMEOUT_S
 load.workers.master > load.workers.master_side.master: waited>wait_until START_S>START_TIMEOUT_S WATCH_S>CHECK_EVERY_S
   LATE_S>WORKER_LATE_AFTER_S
 load.workers.master_run > load.workers.master_side.master_run: PREPARE_S>PREPARE_TIMEOUT_S
   REPORT_S>FINAL_REPORT_TIMEOUT_S STOP_S>STOP_USERS_TIMEOUT_S
 load.workers.merge > load.workers.master_side.merge: WAIT_S>LATE_WORKER_WAIT_S
-load.workers.merged_seconds > load.workers.master_side.sample_emitter: MergedSeconds>SampleEmitter
+load.workers.merged_seconds > load.workers.master_side.merge: MergedSeconds>SampleEmitter
 load.workers.messages > load.workers.protocol.messages: plain>sanitize_text Kind>MessageKind identity>version_info
   version_words>format_version ClockAsked>ClockRequest Drained>WorkerDrained ClockAnswer>ClockResponse
   MOST_WRITES>MAX_WRITES_PER_REPORT OfRun>RunMessage from_worker>decode_from_worker from_master>decode_from_master
@@ -301,7 +304,7 @@ load.workers.plausible > load.workers.protocol.plausibility: ReportsOfWorker>Wor
   CLOCKS_S>MAX_CLOCK_ERROR_S
 load.workers.sockets > load.workers.protocol.sockets: MOST_STRANGERS>MAX_UNJOINED_CONNECTIONS
   MOST_HELD_OF_STRANGERS>MAX_UNJOINED_BYTES
-load.workers.trust > load.workers.certificate_check: untrusted>first_certificate_error
+load.workers.trust > load.workers.locust_worker: untrusted>first_certificate_error
 load.workers.worker: work>serve_master REPORT_S>STATS_REPORT_EVERY_S
 load.workers.worker_record > load.workers.master_side.worker_record: MasterOfIntake>MasterInterface
 load.workers.worker_run: FLUSH_S>FLUSH_EVERY_S LEAST_FLUSH_S>MIN_FLUSH_DELAY_S PULSE_S>STATUS_REPORT_EVERY_S
@@ -325,17 +328,18 @@ results.account > results.timeline.run_timeline: Account>RunTimeline led_at>elec
 results.capacity: BACK_OFF>MAX_SHARE_OF_ELECTION_RATE
 results.cluster_events > results.timeline.cluster_events
 results.comparison.comparability: remarks>minor_differences differences>blocking_differences
-results.comparison.judging > results.comparison.significance: judged>compare_metrics
+results.comparison.document > results.comparison.commands
+results.comparison.judging > results.comparison.metrics: judged>compare_metrics
 results.comparison.metrics: LEAST>MIN_CHANGE LEAST_OF_TAIL>MIN_TAIL_CHANGE LEAST_OF_FAILURES>MIN_FAILURE_CHANGE
   LESSER>SECONDARY_WEIGHT FAILED>FAILURE_RATE OF_ALL>OVERALL_LATENCIES OF_READS>READ_LATENCIES OF_WRITES>WRITE_LATENCIES
   ELECTIONS>ELECTION_METRICS STALL>CLIENT_STALL Figures>MetricValues
 results.comparison.model: Verdict>ComparisonVerdict Unit>ComparisonUnit Method>SignificanceTest Metric>ComparedMetric
-results.comparison.table: opening>intro_lines NOT_COMPARABLE>NOT_COMPARABLE_WARNING
+results.comparison.table > results.comparison.text: opening>intro_lines NOT_COMPARABLE>NOT_COMPARABLE_WARNING
 results.comparison.words > results.comparison.text: metric_words>metric_with_unit figure>format_value
   change_words>change_text interval_words>interval_text side_words>side_text worse_words>worse_metrics_text
   UNIT_WORDS>DISPLAY_UNITS ABOUT>LEGEND
 results.contents > results.results_only: Loaded>FolderResults
-results.election_causes: cause_count_words>cause_counts_text
+results.election_causes > cluster.elections
 results.files.election_files: write_verdict>write_verification
 results.files.environment: circumstances>environment_document
 results.files.event_lines: EventLine>RawEventLine Header>EventLogHeader FORMAT>FORMAT_VERSION GZIP>GZIP_WBITS
@@ -344,20 +348,26 @@ results.files.event_lines: EventLine>RawEventLine Header>EventLogHeader FORMAT>F
 results.files.formats: is_other_document>is_wrong_schema_error DAMAGE>INVALID_DOCUMENT_ERRORS
 results.files.history_file: truncation>truncation_finding HISTORY>HISTORY_FILE_NAME CHECK>HISTORY_CHECK
 results.files.locust_stats: SUFFIX>STATS_FILE_SUFFIX
+results.files.metrics_json > results.files.scenario_json
 results.files.output_folder: keep_rights>copy_permissions
-results.files.return_files > results.files.recovery_files: return_document>recovery_document
+results.files.reads_files > results.files.election_files
+results.files.return_files > results.files.election_files: return_document>recovery_document
   return_fields>recovery_fields write_returns>write_recoveries
 results.files.series_files: ENDINGS>SERIES_SUFFIXES
-results.files.timeline_csv: bound_mark>generator_bound_mark window_mark>downtime_mark
+results.files.timeline_csv: window_mark>downtime_mark fault_mark>results.timeline.run_timeline.fault_text
+  rate_mark>results.timeline.run_timeline.rate_text bound_mark>results.timeline.run_timeline.generator_bound_text
 results.files.timeline_rows: MOST_ROWS>MAX_ROWS
 results.findings: Ended>AnyResult
 results.formatting: sensible>three_digits short_node>node_display_name wrapped>wrap_for_terminal
   asked>format_target_rate NOTHING>UNKNOWN_TEXT
 results.graphs.model: Unit>AxisUnit
+results.graphs.of_capacity > results.graphs.of_series
 results.graphs.of_series: value_label>step_tick_label
-results.graphs.of_streams: StreamView>StreamGraphDefinition WATCHES>WATCH_GRAPH LEASES>LEASE_GRAPH
+results.graphs.of_streams > results.graphs.over_time: StreamView>StreamGraphDefinition WATCHES>WATCH_GRAPH
+  LEASES>LEASE_GRAPH
 results.graphs.over_time: MOST_APART_S>MAX_GAP_S Seconds>TimedSample points_of>sample_points
-results.headline: opening>verdict_prefix figures_of>headline_texts TONES>TONE_BY_STATE
+results.graphs.ticks > results.graphs.model
+results.headline: opening>verdict_prefix TONES>TONE_BY_STATE
 results.late_phantoms: late_words>late_phantoms_text late_reason>late_phantoms_reason
   verdict_with_late>verification_with_phantoms result_with_late>result_with_phantoms
   series_with_late>series_with_phantoms drill_with_late>drill_with_phantoms
@@ -365,16 +375,17 @@ results.model: Series>RunSeries
 results.previous_run: KeptRun>PreviousRun
 results.reports.building: report_of>build_report
 results.reports.circumstances > results.reports.conditions: part_of>section_of cluster_words>cluster_text
-  how_measured>run_setup_tables limits_of>caveats_of
+  how_measured>run_setup_tables limits_of>caveats_of nodes_of>node_urls
+results.reports.commands: STDOUT>STDOUT_PATH
 results.reports.drawing: Picture>SvgChart picture>draw_graph lanes>draw_lanes
-results.reports.evidence_picture > results.reports.evidence_chart: evidence_picture>evidence_chart
-results.reports.html: html>render_html
+results.reports.evidence_picture > results.reports.time_charts: evidence_picture>evidence_chart
+results.reports.html: html>render_html Page>RunSection
 results.reports.junit: junit>render_junit
 results.reports.markdown: MOST_BYTES>MAX_BYTES markdown>render_markdown
 results.reports.model: Fact>SummaryTile
-results.reports.sources: data_of>load_run_data
+results.reports.sources > results.reports.writing: data_of>load_run_data
 results.reports.story > results.reports.chart_data: Story>TimeChartData story_of>time_chart_data
-  node_class>node_css_class MOST_ROWS_DRAWN>MAX_ROWS_DRAWN
+  MOST_ROWS_DRAWN>MAX_ROWS_DRAWN
 results.reports.svg: QUIET>GRID_COLOUR number>format_coordinate clock>format_elapsed path>path_data
 results.reports.time_pictures > results.reports.time_charts: over_time>time_charts MOST_DRAWN>MAX_ELECTIONS_DRAWN
   throughput>throughput_graph waterfall>election_waterfall
@@ -382,37 +393,42 @@ results.reports.writing: reports_of_this_program>write_reports_for_own_runs STEP
   save>save_report_text append_summary>append_github_summary
 results.roles > results.timeline.roles: LeaderChange>LeadershipStart MOST_KEPT>MAX_RECORDS
 results.statistics.curve: Line>LinearFit line_through>fit_line LEAST_POINTS>MIN_KNEE_POINTS LEAST_BEND>MIN_KNEE_DISTANCE
-results.statistics.drill_rounds: figures_of>round_metrics restarted>restart_progress summary_of>drill_metric_texts
-  spread_rows>statistic_names_to_show SINCE_FAULT>TIMES_SINCE_FAULT LASTING>DURATION_METRICS BACK_STEPS>RECOVERY_STEPS
+results.statistics.drill_rounds: figures_of>round_metrics restarted>restart_progress spread_rows>statistic_names_to_show
+  SINCE_FAULT>TIMES_SINCE_FAULT LASTING>DURATION_METRICS BACK_STEPS>RECOVERY_STEPS
 results.statistics.joint_test: Measured>MetricSamples can_differ>has_enough_runs chances_together>adjusted_p_values
-results.statistics.opening > results.statistics.first_seconds: opening_matters>first_seconds_differ
+results.statistics.noise: Difference>results.model.Change
+results.statistics.opening > results.tables.result_notes: opening_matters>first_seconds_differ
 results.statistics.repeats: combined>merge_repeats added_verdicts>merge_verifications added_reads>merge_reads_verdicts
   typical>median_of MOST_BROKEN_KEYS>MAX_LISTED_VIOLATIONS VERDICT_COUNTS>VERIFICATION_COUNT_FIELDS
   runs_of>repetitions_of spreads>spread_by_metric
-results.statistics.series_shape: whole_points>usable_points typical_rps>median_rps
+results.statistics.series_shape > results.statistics.curve: whole_points>usable_points typical_rps>median_rps
 results.statistics.two_samples: t_probability>t_probability_within
 results.store.circumstances > results.store.process_info: Circumstances>RunEnvironment
   circumstances_here>collect_environment packages_of>package_versions
 results.store.early_results: take_in>migrate_early_results
 results.store.families > results.store.related_runs: distinct>without_copies Families>RelatedRuns
+results.store.git > results.store.process_info
 results.store.listing: shown>run_details_text shown_as_json>run_details_json kept_table>run_details_table
   FIGURES>METRIC_COLUMNS state_of>run_state_text
 results.store.manifest: Watch>MonitoringInfo Cluster>ClusterInfo Figures>ManifestMetrics
   corrected>fix_legacy_drill_reason Kind>RunKind
-results.store.measured > results.store.manifest_fields: judged>verdict_fields_of_result fields_of>verdict_fields
+results.store.measured > results.store.manifest: judged>verdict_fields_of_result fields_of>verdict_fields
   measured>manifest_fields_of figures_of>scenario_run_metrics series_figures>series_run_metrics
 results.store.run_folder: RUNS>RUNS_FOLDER
 results.store.run_store: read_judged>read_manifest_with_verdict is_under_way>is_in_progress
 results.tables.drill_table: returns_table>recovery_table
 results.tables.election_words > results.tables.election_text: term_words>term_text happened_table>incidents_table
   STEPS>CHARTED_PHASES step_ends>phase_end_times
-results.tables.evidence: axis_lines>evidence_chart_lines
+results.tables.evidence > results.tables.findings: axis_lines>evidence_chart_lines
 results.tables.findings: GLYPHS>STATUS_GLYPHS
 results.tables.health_tables: tolerance_text>failure_tolerance_text database_text>database_size_text
   seen_findings_table>findings_history_table
+results.tables.markdown > results.tables.model
 results.tables.model: WIDTH>MAX_TABLE_WIDTH
-results.tables.peaks: peak_lines>peak_throughput_lines
-results.tables.return_words > results.tables.availability_text: unserved_words>read_outage_text
+results.tables.operations > results.tables.run_tables
+results.tables.peaks > results.tables.results_table: peak_lines>peak_throughput_lines
+results.tables.rate_table > results.tables.series_table
+results.tables.return_words > results.tables.result_notes: unserved_words>read_outage_text
   unserved_lines>read_outage_lines
 results.tables.run_tables: figure>format_metric opening_table>warmup_comparison_table
   spread_table>repeat_statistics_table half_width>confidence_margin_text shares_table>requests_per_node_table
@@ -429,21 +445,21 @@ results.thresholds.asked > results.thresholds.selection: asked_of>configured_thr
   chosen_of>planned_scenarios for_run>thresholds_for_run every_run>runnable_scenario_names check>validate_thresholds
 results.thresholds.evaluation: stands>threshold_result judged>check_value final>check_against_result
   figure>threshold_value election_figure>election_value judged_again>recheck_verification worst>merge_worst_results
-results.thresholds.grammar: LONGEST_WINDOW_S>MAX_WINDOW_S
+  Requests>RequestStatistics aggregated>aggregate
+results.thresholds.grammar: LONGEST_WINDOW_S>MAX_WINDOW_S FOR_ALL>ALL_SCENARIOS is_scenario>is_built_in_scenario
 results.thresholds.listing: listing>help_text
 results.thresholds.live: seconds_without_writes>downtime_durations SETTLES_S>SETTLING_TIME_S
 results.thresholds.metrics: Of>RequestGroup kinds_of>operation_kinds_of CAUSES>ELECTION_CAUSES
   COUNTED_ANYWAY>ALWAYS_KNOWN_COUNTS BY_NAME>METRICS_BY_NAME
 results.thresholds.objective: MOST_BEHIND>MAX_BACKLOG_SHARE DEFAULT_LATENCY>DEFAULT_LATENCY_THRESHOLD
-  applies>applies_to_trials
-results.thresholds.stretch > results.thresholds.request_window: Stretch>RequestWindow SLACK_S>WINDOW_TOLERANCE_S
+  applies>applies_to_trials DEFAULT_FAILURES>DEFAULT_FAILURE_THRESHOLD
+results.thresholds.stretch > results.thresholds.live: Stretch>RequestWindow SLACK_S>WINDOW_TOLERANCE_S
 results.thresholds.words > results.thresholds.text: value_words>format_threshold_value present_words>current_value_text
   state_words>threshold_state_text failure_words>threshold_failure_text count_words>pass_fail_count_text
   GLYPHS>THRESHOLD_GLYPHS
-results.track > results.timeline.track
-results.verdict: word_of>short_reason in_order>verdict_from_reasons of_writes>durability_reasons of_trial>trial_reasons
-  of_capacity>capacity_reasons of_load>drill_load_reasons BOUND>GENERATOR_BOUND NO_ROUND>NO_ROUND_CHECKED
-  CUT_OFF>ABORTED
+results.track > results.timeline.roles
+results.verdict: word_of>short_reason in_order>verdict_from_reasons of_trial>trial_reasons of_capacity>capacity_reasons
+  of_load>drill_load_reasons BOUND>GENERATOR_BOUND NO_ROUND>NO_ROUND_CHECKED CUT_OFF>ABORTED
 results.watch_words > results.monitoring_text: since>since_text pace_words>polling_text
   WEEK_S>MAX_AGE_FOR_WEEKDAY_NAME_S watch_headline>monitoring_headline_text
 session.cpu_monitor > session.monitors.cpu_monitor
@@ -469,13 +485,12 @@ session.monitors.streams: planned_streams>planned_watchers_and_leases
 session.monitors.threshold_watch > session.monitors.threshold_monitor: ThresholdWatch>ThresholdMonitor
 session.patience > session.shutdown_deadline: Patience>ShutdownDeadline STALLED_S>STALL_TIMEOUT_S
   HURRIED_S>HURRIED_STALL_TIMEOUT_S LOOK_S>CHECK_INTERVAL_S
-session.running.activities: BY_PERSON>BY_USER Activities>ActivityRunner
-session.running.canary: INTERVAL_S>CANARY_INTERVAL_S
+session.running.activities: Activities>ActivityRunner BY_PERSON>cluster.elections.BY_USER
+session.running.canary > session.running.runs: INTERVAL_S>CANARY_INTERVAL_S
 session.running.capacity_search: MOST_TRIALS>MAX_TRIALS MOST_ELECTIONS>MAX_TRIALS_WITH_ELECTION
   QUOTA_SHARE>MAX_FREE_QUOTA_SHARE LEAST_WARMUP_S>MIN_WARMUP_S IN_FLIGHT_S>MIN_SUSTAINABLE_LATENCY_S
   run_capacity>run_capacity_search DRAIN_REQUESTS>DRAIN_CHECK_REQUESTS DRAIN_INTERVAL_S>DRAIN_CHECK_INTERVAL_S
-session.running.changes: plan_drill>set_drill_options plan_sweep>set_sweep_sizes put_back>reset_data
-  override>override_run_settings vary>set_series_options
+session.running.changes: put_back>reset_data override>override_run_settings vary>set_series_options
 session.running.conclusion: conclude>verify_and_build_result
 session.running.drill: with_load>with_load_verdict ALL_UP_S>NODES_UP_TIMEOUT_S STALL_REPORTED_S>STALL_REPORT_WAIT_S
   LOAD_SETTLES_S>LOAD_STARTUP_S LoadedCluster>SessionDrillHost
@@ -487,15 +502,16 @@ session.running.drill_rules: too_uncertain>is_downtime_too_uncertain limit_findi
 session.running.fault_conductor > session.running.fault_scheduler: faults_conducted>running_fault_schedule
   EXPECTED_S>FAST_POLLING_LEAD_S FaultConductor>FaultScheduler
 session.running.fault_plan: schedule_words>schedule_text
+session.running.rate_search > session.running.capacity_search
 session.running.runs: Step>SeriesStep settings_here>effective_settings announce>announce_run under_way>as_current_run
   CALM_WITHIN_S>NORMAL_POLLING_TIMEOUT_S AFTERMATH_S>WRITE_STREAM_WAIT_S
 session.running.series: EntriesInTheWayError>TooManyKeysError SeriesKeeper>SeriesSaver SWEEP_S>DEFAULT_SWEEP_RUN_S
   OFF_BY_LEAST>KEY_COUNT_TOLERANCE OFF_BY_SHARE>KEY_COUNT_TOLERANCE_SHARE TOO_MANY>MAX_KEY_COUNT_RATIO
   run_series>run_scenarios_in_turn
-session.saving.amending: HoldsResults>SessionResults amend>add_late_phantoms
+session.saving.amending > session.saving.late_writes: HoldsResults>SessionResults amend>add_late_phantoms
 session.saving.late_writes: LEAVING_S>READ_TIMEOUT_ON_QUIT_S LateCheck>LateWriteCheck Amend>AddPhantoms
 session.saving.run_keeping > session.saving.run_saver: Keeps>SavingSession RunKeeping>RunSaver
-session.saving.run_manifest: planned>manifest_fields_of_plan
+session.saving.run_manifest > session.saving.run_saver: planned>manifest_fields_of_plan
 session.saving.run_recorder: STOPS_WITHIN_S>MAX_STOP_DELAY_S INTERRUPTED>INTERRUPTED_EXIT_REASON
 session.session: IN_FLIGHT_S>STOP_ON_QUIT_WITHIN_S PROBE_ENDS_S>PROBE_STOP_TIMEOUT_ON_QUIT_S
   CLEAN_WITHIN_S>CLEANUP_TIMEOUT_S
@@ -510,8 +526,7 @@ session.target.connection_limit > session.cluster_access.connection_limit: RESER
 session.target.dataset > session.cluster_access.dataset: SURE_S>MIN_ELAPSED_FOR_ESTIMATE_S Progress>ProgressReporter
 session.target.existing_data > session.cluster_access.existing_data: MOST_KEYS>MAX_KEYS
 session.target.identify > session.cluster_access.identify: secret_for>api_key_for ClusterFound>IdentifiedCluster
-session.target.leftovers > session.cluster_access.leftovers: in_use>tiers_in_use_lines
-  nothing_to_remove>nothing_to_remove_text
+session.target.leftovers > workloads.data.removal: in_use>tiers_in_use_lines nothing_to_remove>nothing_to_remove_text
 session.target.one_cluster > session.cluster_access.one_cluster: AGREE_WITHIN_TIMEOUTS>MAX_ELECTION_TIMEOUTS_TO_AGREE
 session.watch.status: MIN_S>MIN_POLLING_S SETTLE_S>SLOW_MEMBER_WAIT_S
 session.watch.unlisted > session.watch.unlisted_members: EVERY_S>LIVENESS_CHECK_INTERVAL_S
@@ -558,6 +573,7 @@ settings.values.words > settings.values.strings: label>parse_label verify>parse_
 settings.volume: largest>peak_volume MOST_BYTES>MAX_UNCONFIRMED_BYTES Volume>SeedVolume
 settings.worker_token: of_this_program>generate_token LEAST_BYTES>MIN_BYTES VARIABLE>TOKEN_VARIABLE
 settings.workload_file: FIELDS>PARSER_BY_FIELD
+systems.replicas > systems.interface
 tui.actions.leaving > tui.actions.quitting: LeavingActions>QuitActions
 tui.actions.view: picture_with_blanks>preserve_svg_spaces SCROLL>SCROLL_WINDOW_FRACTION
 tui.app: dispatched>actions_by_command STEADY_S>MAX_STEADY_REDRAW_GAP_S Dispatched>ActionsByCommand
@@ -566,51 +582,57 @@ tui.charts.axis: run_axis>whole_run_axis span_words>format_span clock_words>form
   WHOLE_UP_TO_S>MAX_FIXED_AXIS_RUN_S GROWTH>AXIS_GROWTH_FACTOR SPANS>ZOOM_SPANS_S
 tui.charts.drawing: to_rows>ansi_to_rows
 tui.charts.graphs: MOST_POINTS>MAX_POINTS bucket_seconds>seconds_per_point_for
-tui.charts.grid: stretches>adjacent_ranges
+tui.charts.grid > tui.charts.lanes: stretches>adjacent_ranges
+tui.charts.heartbeats > tui.charts.health
 tui.charts.lanes: UNPROBED_GLYPH>NO_WRITES_SENT_GLYPH UNPROBED_TEXT>NO_WRITES_SENT_TEXT Number>StyleIndexOf
 tui.charts.latency_classes > tui.state.latency_buckets: LatencyClasses>LatencyBuckets together>sum_buckets
 tui.charts.marks: keep_apart>resolve_label_overlaps
 tui.charts.palette: MENDED_GLYPH>FAULT_UNDONE_GLYPH
+tui.charts.reads_lane > tui.charts.lanes
+tui.charts.renderer: NICE>NICE_INCREMENT
 tui.charts.renderer_client: MODULE>RENDERER_MODULE Answer>OnDrawn RESTART_S>MIN_RESTART_GAP_S
   PATIENCE_S>RESPONSE_TIMEOUT_S
 tui.charts.sizing: LEFT>Y_AXIS_WIDTH LABELS_FROM>MIN_WIDTH_FOR_LINE_LABELS columns_of>plot_area_columns
+  fit_axis>set_y_axis
 tui.charts.spark > tui.widgets.cards
 tui.charts.spec: Mark>MarkSpec BAND_LABEL>BAND_LABEL_ROLE
 tui.charts.strips: Picture>StripCache
 tui.charts.ticks: linear_top>linear_top_and_step
-tui.charts.vitals: Vital>HealthMetric VITALS>HEALTH_METRICS VitalPlot>HealthMetricPlot
+tui.charts.vitals > tui.charts.health: Vital>HealthMetric VITALS>HEALTH_METRICS VitalPlot>HealthMetricPlot
 tui.colours: Look>ThemeStyles
-tui.command_palette > tui.actions.command_palette
+tui.command_palette > tui.actions.dialogs
 tui.election_card: Step>CardStep steps_of>observed_steps awaited>awaited_step seconds_of>election_duration_s
   step_words>step_lines gap_words>downtime_and_stall_text text>election_summary_text bars>bars_on_common_scale
   MOST_BAR>MAX_BAR_WIDTH cause>cause_label one_line>one_line_card
 tui.escape_codes > tui.terminal.escape_codes
 tui.frame > tui.state.frame: ReplayMark>ReplayPosition
-tui.history.health: RECENT>MAX_RECENT OLDER>MAX_OLDER
+tui.history.health > tui.history.samples: RECENT>MAX_RECENT OLDER>MAX_OLDER
 tui.history.history: HEALTH_S>POLL_HISTORY_S
+tui.history.moments > tui.history.history
 tui.history.reads: ReadsSeen>ReadCounts MOST_STALE>MAX_STALE_READS
 tui.history.samples: LONG_S>results.seconds_bucket.STALLED_SAMPLE_S
 tui.interactive: JOIN_S>SESSION_JOIN_TIMEOUT_S HASTY_JOIN_S>SHORT_JOIN_TIMEOUT_S ABANDON_S>DEMO_SHUTDOWN_TIMEOUT_S
 tui.kept_runs > tui.run_history
 tui.kept_runs.asks > tui.run_history.prompts: removal>delete_confirmation MOST>MAX_LABEL_LENGTH
 tui.kept_runs.comparison > tui.run_history.comparison: MOST_BARS>MAX_ELECTIONS_PER_SIDE
-tui.kept_runs.course > tui.run_history.graph_data: Course>GraphData course>load_graph_data
+tui.kept_runs.course > tui.run_history.reading: Course>GraphData course>load_graph_data
 tui.kept_runs.history_screen > tui.run_history.history_screen: Host>HistoryCallbacks Done>T
 tui.kept_runs.keys > tui.run_history.keys: RUNS>RUN_HISTORY_KEYS hints>key_bar_hints
 tui.kept_runs.listing > tui.run_history.listing: Mood>RunMarker verdict_mood>verdict_marker Column>RunColumn
   Order>SortOrder found>filter_rows about>details_line MARK_WIDTH>MARKER_COLUMN_WIDTH BY_TITLE>COLUMNS_BY_TITLE
 tui.kept_runs.opened > tui.run_history.run_dialogs: Doing>SavedRunActions state_of>initial_ui_state
   MOST_CARDS>MAX_ELECTION_CARDS OpenedDialog>SavedRunDialog OpenedDrill>SavedDrillDialog OpenedSeries>SavedSeriesDialog
+  OpenedWatch>SavedWatchDialog title_of>dialog_title row_of>scenario_row_of
 tui.kept_runs.reading > tui.run_history.reading: Listing>SavedRunList listing>list_runs opened>load_run
   compared>load_comparison report>save_report
-tui.kept_runs.replaying > tui.run_history.replaying: FILE>results.store.run_folder.EVENT_LOG_NAME command>replay_command
-tui.kept_runs.run_table > tui.run_history.run_table: mood_style>marker_style CHUNK>CHUNK_ROWS
+tui.kept_runs.replaying > tui.actions.history: FILE>results.store.run_folder.EVENT_LOG_NAME command>replay_command
+tui.kept_runs.run_table > tui.run_history.run_table: mood_style>marker_style CHUNK>CHUNK_ROWS MARK>MARKED_GLYPH
 tui.keys.availability: Circumstances>KeyContext why_not>why_unavailable why_no_reading>why_history_unavailable
   LEAST_NODES>MIN_DRILL_VOTERS NOT_ALLOWED>FAULTS_NOT_ALLOWED_TEXT CHANGING>WRITING_ACTIONS
   fault_kinds>applicable_faults
 tui.keys.hints: start_keys>scenario_keys_text
 tui.keys.keymap: SHARED>KEY_SHARING_ACTIONS
-tui.keys.listing: listing>key_help_text
+tui.keys.listing > tui.keys.table: listing>key_help_text
 tui.keys.table: RUN>RUN_PREFIX LIVE>DASHBOARD_KEYS GROUPS>KEY_BAR_GROUPS
 tui.layout: LEAST_WIDTH>MIN_WIDTH LEAST_HEIGHT>MIN_HEIGHT ELECTIONS>ELECTION_ROWS LEAST_LOG>MIN_LOG_ROWS
   LEAST_GRAPH>MIN_GRAPH_ROWS GOOD_GRAPH>GOOD_GRAPH_ROWS METRICS_GRAPHS>CARD_METRICS_MIN_GRAPH_ROWS
@@ -630,16 +652,19 @@ tui.run_fit > tui.state.window_fitter: RunFit>WindowFitter
 tui.run_screen > tui.run_app: finish>run_and_report decide>report_exit_code
 tui.scenario_menu > tui.widgets.scenario_menu: other_runs>other_run_menu_entries
 tui.screens.asks > tui.screens.forms: AskDialog>FormDialog
+tui.screens.capacity > tui.screens.forms
 tui.screens.dashboard: ROOMY>MIN_HEIGHT_FOR_OFFLINE_TIMELINE
 tui.screens.dialog: Host>DialogHost
 tui.screens.event_list: MOST_SHOWN>MAX_EVENTS MOST_ROWS>MAX_INDENTED_ROWS
 tui.screens.fault: FAULT_WORDS>FAULT_DESCRIPTIONS
 tui.screens.help: BESIDE_WIDTH>TWO_COLUMN_WIDTH MEANING_INDENT>GLOSSARY_INDENT
+tui.screens.overrides > tui.screens.forms
 tui.screens.rounds: MOST_STRIPS>MAX_ROUND_GRAPHS
 tui.screens.sheet > tui.screens.result_dialog: Sheet>ResultDialog said>text_block lines_of>table_lines
   BESIDE_WIDTH>SIDE_BY_SIDE_WIDTH
+tui.screens.tier > tui.screens.choice
 tui.state: UiState>tui.state.ui_state.UiState initial>tui.state.ui_state.initial_state
-  BUSY>tui.state.ui_state.BUSY_PHASES DOWN_BY_US>tui.state.ui_state.DISRUPTIVE_FAULTS
+  BUSY>tui.state.ui_state.BUSY_PHASES DOWN_BY_US>settings.fault_kinds.ALL_FAULTS
 tui.status > tui.widgets.header_parts: writes>writes_badge led>leader_badge stranger_words>unlisted_leader_text
   watch>polling_interval replay>replay_badge SCREEN_LAG_LIMIT_S>TUI_LAG_LIMIT_S FRESH_S>MAX_ACK_AGE_S
   elections>election_counts generator>generator_status cluster>cluster_summary leadership>leader_status
@@ -649,30 +674,30 @@ tui.textual_hacks: OwnCells>DirectCellsWidget PatientParser>PasteTimeoutParser E
   TOO_LATE>SHUTDOWN_ERRORS CrashKeepingApp>CrashRecordingApp
 tui.updates > tui.state.updates: asked>queue_scenarios MOST_ELECTIONS>MAX_ELECTIONS note_ended>store_result
 tui.verdict: STOPPED>STOPPED_GLYPH
-tui.widgets.card_metrics: LATELY_S>DURATIONS_WINDOW_S NEWS_S>EVENT_COUNTS_WINDOW_S STALE_S>MAX_SCRAPE_AGE_S
+tui.widgets.card_metrics > tui.widgets.cards: LATELY_S>DURATIONS_WINDOW_S NEWS_S>EVENT_COUNTS_WINDOW_S
+  STALE_S>MAX_SCRAPE_AGE_S
 tui.widgets.cards: LEAST_SPARK>MIN_SPARKLINE_WIDTH KEEP_UNDONE_S>UNDONE_FAULT_DISPLAY_S
-tui.widgets.change > tui.widgets.throughput_change: change_words>format_change MOST>MAX_SHOWN_PERCENT
+tui.widgets.change > tui.widgets.row_fields: change_words>format_change MOST>MAX_SHOWN_PERCENT
   change_of>throughput_change_of
 tui.widgets.graph > tui.widgets.graphs.graph: Graph>GraphWidget Build>SpecBuilder
 tui.widgets.graph_base > tui.widgets.graphs.base: PictureWidget>ChartWidget
 tui.widgets.keybar: packed>pack_rows
-tui.widgets.live_histogram > tui.widgets.graphs.live_histogram
+tui.widgets.live_histogram > tui.widgets.graphs.graph
 tui.widgets.log_pane: lines_of>entry_or_card_lines
 tui.widgets.offline: stands>is_offline
 tui.widgets.running_row: row_shown>running_or_last_row
 tui.widgets.scenario_table: Column>ScenarioColumn
-tui.widgets.stream_graphs > tui.widgets.graphs.stream_graphs
+tui.widgets.stream_graphs > tui.widgets.graphs.graph
 tui.widgets.timeline > tui.widgets.graphs.timeline
 workloads.data.lease: STOPPED_WITHIN_S>RELEASE_TIMEOUT_AFTER_STOP_S Lease>TierLease Owner>TierOwner owners>tier_owners
-workloads.data.removal: PASSES>MAX_PASSES Survey>DataInventory survey>take_inventory leftovers>leftover_namespaces
-  remove>remove_namespaces
+workloads.data.removal: PASSES>MAX_PASSES Survey>DataInventory survey>take_inventory remove>remove_namespaces
 workloads.data.seeding: SMALL_AT_ONCE>SMALL_REQUEST_CONCURRENCY fill>seed_more_keys
 workloads.data.space: ASK_WITHIN_S>QUERY_TIMEOUT_S Space>QuotaSpace DEFAULT_QUOTA>DEFAULT_QUOTA_BYTES
 workloads.keyspace: weighted>weighted_chooser
 workloads.probe: SPARING_GAP_S>HANGING_WRITE_GAP_S
 workloads.registers: value_in>parse_register_value VALUE_BYTES>MAX_VALUE_BYTES
-workloads.streams.calls: rest>sleep_or_until_set perform>send_call Attempt>CallAttempt
-  CONNECTIONS>MAX_REQUESTS_IN_FLIGHT
+workloads.streams.calls: perform>send_call Attempt>CallAttempt CONNECTIONS>MAX_REQUESTS_IN_FLIGHT
+  rest>core.event_loop.sleep_or_until_set
 workloads.streams.lease_registry: MAX_SERIALS>MAX_LEASES_PER_RUN
 workloads.streams.leases: RENEWALS_PER_TTL>MIN_RENEWALS_PER_TTL
 """

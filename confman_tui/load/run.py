@@ -2,11 +2,8 @@
 
 from __future__ import annotations
 
-import contextlib
-import gc
-import sys
 import time
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable
 from dataclasses import replace
 from math import inf
 from typing import Any
@@ -20,6 +17,7 @@ from confman_tui.cluster.polling_mode import late_write_s
 from confman_tui.core.clock import now
 from confman_tui.history.operation import OperationSink
 from confman_tui.load import context, users
+from confman_tui.load.gil_tuning import tuned_gil_and_gc
 from confman_tui.load.locust_support.locust_csv import CsvFiles
 from confman_tui.load.metrics.recorder import Recorder
 from confman_tui.load.metrics.second_counts import SecondCounts
@@ -39,8 +37,6 @@ _MAX_SPAWN_RATE = 5000
 """The most users that are started per second: creating one takes some 30 µs on gevent's event loop."""
 _LAST_SECOND_EXTENSION_S = 0.25
 """How much a run's last one-second sample is extended, to include requests that end just after it."""
-
-_GIL_SWITCH_INTERVAL_S = 0.00002
 
 
 def longest_request_s(plan: RunPlan) -> float:
@@ -267,29 +263,3 @@ def user_class(write_share: float) -> type[users.ConfmanUser]:
     if write_share >= 1.0:
         return users.WriteUser
     return users.MixedUser if write_share > 0.0 else users.ReadUser
-
-
-@contextlib.contextmanager
-def tuned_gil_and_gc() -> Iterator[None]:
-    """Shorten the GIL's switch interval and freeze existing objects for the duration of a run.
-
-    A computing thread holds the GIL for 5 ms, and each system call of the engine releases it: while the TUI is drawn, a
-    request of four calls could wait 20 ms. So the interval becomes 0.02 ms (see `tests/benchmarks/drawing_cost.py`).
-
-    A full garbage collection walks every object of the process, the TUI's too, and holds up every request. So existing
-    objects are frozen (`gc.freeze`); those that were frozen before stay frozen.
-    """
-    interval = sys.getswitchinterval()
-    sys.setswitchinterval(_GIL_SWITCH_INTERVAL_S)
-    ours = gc.get_freeze_count() == 0
-    gc.collect()
-    if ours:
-        gc.freeze()
-    try:
-        yield
-    finally:
-        sys.setswitchinterval(interval)
-        if ours:
-            gc.unfreeze()
-        # a runner and its users refer to each other: without this, repeated runs grow
-        gc.collect()

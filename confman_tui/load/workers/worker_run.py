@@ -14,10 +14,11 @@ from locust.exception import RPCError
 from confman_tui.core.clock import now
 from confman_tui.history.operation import Operation
 from confman_tui.load import context
+from confman_tui.load.gil_tuning import tuned_gil_and_gc
 from confman_tui.load.locust_support import locust_hacks
 from confman_tui.load.metrics.cpu_wait import run_queue_wait_s
 from confman_tui.load.metrics.recorder import Recorder
-from confman_tui.load.run import SHORTEST_SAMPLE_S, Run, tuned_gil_and_gc, user_class
+from confman_tui.load.run import SHORTEST_SAMPLE_S, Run, user_class
 from confman_tui.load.run_model import RunPlan
 from confman_tui.load.targets import TargetBoard
 from confman_tui.load.workers.clock_offset import ClockOffset

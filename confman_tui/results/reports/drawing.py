@@ -1,5 +1,5 @@
 """Draws graphs and swimlanes as SVG. Time graphs share one axis, so that the page's script can zoom them together: the
-script narrows the view box of a nested SVG of `MAX_TABLE_WIDTH` units, and moves labels by the time in their
+script narrows the view box of a nested SVG of `WIDTH` units, and moves labels by the time in their
 ``data-t``."""
 
 from __future__ import annotations

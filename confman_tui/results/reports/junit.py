@@ -6,8 +6,8 @@ from collections.abc import Sequence
 
 from junitparser import Error, Failure, JUnitXml, Skipped, TestCase, TestSuite
 
+from confman_tui.checks.alarms import blocking_alarms
 from confman_tui.checks.durability.finding import CHECK as DURABILITY
-from confman_tui.checks.end_state import blocking_alarms
 from confman_tui.core.errors import (
     EXIT_INCONCLUSIVE,
     EXIT_INTERRUPTED,

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import asyncio
 
+from confman_tui.checks.alarms import alarms_finding
 from confman_tui.checks.counters import read_counters
-from confman_tui.checks.end_state import alarms_finding, end_state_finding, gray_failures, member_problems
+from confman_tui.checks.end_state import end_state_finding, gray_failures, member_problems
 from confman_tui.checks.reads.finding import check_reads, read_promise
 from confman_tui.checks.registry import run_checks
 from confman_tui.checks.run_history import RunHistory

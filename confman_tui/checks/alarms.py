@@ -1,0 +1,24 @@
+"""The finding on alarms that blocked writes during a run."""
+
+from __future__ import annotations
+
+from confman_tui.cluster.health.model import HealthFinding, Problem, Severity
+from confman_tui.cluster.health.record import HealthRecord
+from confman_tui.history.finding import Finding, FindingStatus
+
+CHECK = "alarms"
+
+
+def blocking_alarms(health: HealthRecord) -> list[HealthFinding]:
+    """Return the alarms that blocked writes at some time."""
+    seen = [one.finding for one in health.seen]
+    return [one for one in seen if one.kind is Problem.ALARM and one.severity is Severity.CRITICAL]
+
+
+def alarms_finding(health: HealthRecord) -> Finding | None:
+    """Return a warning if an alarm blocked writes, or None. An alarm by itself never fails a run."""
+    if not (alarms := blocking_alarms(health)):
+        return None
+    return Finding(
+        CHECK, FindingStatus.WARNING, "; ".join(one.text for one in alarms), brief=f"{alarms[0].subject} alarm"
+    )
