@@ -17,7 +17,7 @@ class TrialOutcome(StrEnum):
     OVERLOADED = "overloaded"
     """A threshold failed, requests failed, or a backlog of requests built up."""
     GENERATOR = "generator"
-    """The trial failed, but the load generator was at its limit."""
+    """The trial failed while the load generator was saturated, so the cluster may not be the bottleneck."""
     ELECTION = "election"
     VOID = "void"
     """The trial was stopped or a fault was injected, so it says nothing about the rate."""
@@ -34,14 +34,13 @@ class Trial:
 
 @dataclass(frozen=True, slots=True)
 class Capacity:
-    """The state or result of a search for the highest sustainable request rate."""
+    """The state or result of a search for the highest sustainable rate; ``trials`` are the finished runs, in order."""
 
     objective: str
-    """The requirement as text, such as ``p99 < 50 ms``."""
+    """The latency or other threshold that a rate must meet, such as ``p99 < 50 ms``."""
     unit: str
     """``writes/s``, ``reads/s`` or ``requests/s``."""
     trials: tuple[Trial, ...] = ()
-    """The finished trials, in the order in which they ran."""
     next_rate: int | None = None
     """The rate of the trial in progress; None when the search is over."""
     cut_short: str = ""
@@ -80,8 +79,7 @@ class Capacity:
 
     @property
     def rps(self) -> int | None:
-        """The sustainable rate: the highest one below the `lowest_failed_trial` trial's that passed more often than it
-        failed."""
+        """The sustainable rate: the highest rate below `lowest_failed_trial` with more passed than failed trials."""
         failing = self.lowest_failed_trial
         below = (one.rate for one in self.trials if failing is None or one.rate < failing.rate)
         return max(
@@ -95,6 +93,7 @@ class Capacity:
 
     @property
     def generator_bound(self) -> bool:
+        """Whether the load generator, not the cluster, was the bottleneck in `lowest_failed_trial`."""
         return (failing := self.lowest_failed_trial) is not None and failing.outcome is TrialOutcome.GENERATOR
 
     @property

@@ -114,5 +114,4 @@ def clock_time(at: float, pattern: str = "%H:%M:%S") -> str:
 
 
 def hundredths(value: float | None) -> str:
-    """Format a number with two decimals."""
     return UNKNOWN_TEXT if value is None else f"{value:.2f}"

@@ -49,7 +49,7 @@ def headline(result: AnyResult, name: str = "") -> str:
 
 
 def overall_headline(results: Sequence[ScenarioResult], other_reasons: Sequence[ExitReason] = ()) -> str:
-    """Return one headline with the worst verdict of the scenarios and of failures outside any scenario."""
+    """Return one headline with the worst verdict; ``other_reasons`` are failures outside any scenario."""
     verdict, names, metrics = overall_verdict(results, other_reasons)
     if len(results) == 1 and verdict.exit_code in (*(one.code for one in verdict_of(results[0]).reasons), EXIT_OK):
         return headline(results[0])

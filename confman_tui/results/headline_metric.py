@@ -13,6 +13,7 @@ class HeadlineTopic(IntEnum):
     CAPACITY = auto()
     LOST_WRITES = auto()
     RESTARTS = auto()
+    """The progress of a rolling restart."""
     THROUGHPUT = auto()
     P99 = auto()
     CLIENT_STALL = auto()
@@ -31,4 +32,5 @@ class HeadlineMetric(NamedTuple):
 
     @classmethod
     def with_detail(cls, topic: HeadlineTopic, short: str, detail: str) -> HeadlineMetric:
+        """Build a metric whose full text is ``short`` followed by ``detail``."""
         return cls(topic, short + detail, short)

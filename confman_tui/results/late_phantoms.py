@@ -1,4 +1,5 @@
-"""Adds late phantoms to results: writes that the cluster rejected, but that appeared after the run's final check."""
+"""Adds late phantoms to results: writes that the cluster rejected, but that appeared after the run's final check.
+In every function, ``keys`` are the keys of these writes."""
 
 from __future__ import annotations
 
@@ -48,6 +49,7 @@ def result_with_phantoms(result: ScenarioResult, keys: Sequence[BrokenKey]) -> S
 
 
 def series_with_phantoms(series: RunSeries, file_stem: str, keys: Sequence[BrokenKey]) -> RunSeries:
+    """Return the series with the phantoms added to the step whose `step_stem` is ``file_stem``."""
     # a capacity search repeats rates, and a phantom must count once
     last = {point.value: point for point in series.points}
     points = [

@@ -21,7 +21,7 @@ class Latencies:
     """The name of the style in which a graph draws these latencies, such as ``bar`` or ``uncorrected``."""
     name: str = ""
     short_name: str = ""
-    """The label at the end of their line in the TUI, if ``name`` is too long for that."""
+    """The label at the end of the plotted curve in the TUI, if ``name`` is too long to fit there."""
 
     @classmethod
     @lru_cache(maxsize=8)

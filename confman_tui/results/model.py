@@ -30,16 +30,15 @@ Measure = Literal["rps", "p50_us", "p95_us", "p99_us", "max_us"]
 
 @dataclass(frozen=True, slots=True)
 class RateChange:
-    """A change of the target rate (requests per second) during an open-loop run."""
+    """A change of an open loop's target rate (req/s), ``after_s`` seconds into the run (negative in the warm-up)."""
 
     after_s: float
-    """Seconds from the run's start; below 0 in its warm-up."""
     rate: float
 
 
 @dataclass(frozen=True, slots=True)
 class Spread:
-    """Summary statistics of one metric over repeated runs. ``stdev`` (of the sample) is None with one run."""
+    """Summary statistics of one metric over ``runs`` repeats. ``stdev`` (of the sample) is None with one run."""
 
     runs: int
     median: float
@@ -79,12 +78,11 @@ class Repetition:
 
 @dataclass(frozen=True, slots=True)
 class Change:
-    """The change of one metric since the previous run."""
+    """The change of one metric's mean over the repeats, from the previous run (``before``) to this run (``after``)."""
 
     measure: Measure
     before: float
     after: float
-    """The mean over the new run's repeats; ``before`` is the same for the previous run."""
     change: float
     """Relative to ``before``: 0.03 is 3 % more."""
     noise: float | None
@@ -150,7 +148,7 @@ class ThresholdResult:
 
 @dataclass(frozen=True, slots=True)
 class CommandRun:
-    """The user's command that caused or ended a fault. Times in seconds from the run's first request."""
+    """A run of the user's command that caused or ended a fault. Times in seconds from the run's first request."""
 
     line: str
     """The command line, with secrets redacted."""
@@ -164,7 +162,7 @@ class CommandRun:
 
 @dataclass(frozen=True, slots=True)
 class RunFault:
-    """A fault in a run, or a scheduled one that was not possible."""
+    """The injection or undoing of a fault in a run, or a scheduled fault that could not be injected."""
 
     kind: FaultKind
     node: str
@@ -185,9 +183,9 @@ class RunFault:
     effect_s: float | None = None
     """When the fault took effect; None if it never did, or if this record undoes a fault."""
     confirmed_by: str = ""
-    """What confirmed the fault's effect: ``polls`` or, where polls can't show it, ``command`` or ``program``."""
+    """What confirmed the effect: health ``polls`` or else the user's ``command`` or this ``program``."""
     returned_early_s: float | None = None
-    """When someone else restored the node before the fault was undone."""
+    """When the node came back, if that happened before this program undid the fault."""
     recovered_s: float | None = None
     """When the node had caught up and voted again."""
     peer: str = ""
@@ -215,7 +213,7 @@ class Outage:
 
 @dataclass(frozen=True, slots=True)
 class NodeMetrics:
-    """A node's activity during a run, from its server metrics."""
+    """A node's server metrics (such as heartbeat and WAL fsync latencies) over one run."""
 
     node: str
     activity: NodeActivity
@@ -223,7 +221,7 @@ class NodeMetrics:
 
 @dataclass(frozen=True, slots=True)
 class ScenarioResult:
-    """The result of one scenario, for the table, ``--json`` and ``_summary.json``."""
+    """The result of one scenario, for tables, ``--json`` and ``_summary.json``; ``files`` are its result files."""
 
     name: str
     """The scenario's name with its actual number of users (``read-50u``)."""
@@ -292,7 +290,7 @@ class ScenarioResult:
     strict_reads: bool = False
     """Whether non-linearizable reads fail the run (``--check-reads strict``)."""
     troubles: tuple[ExitReason, ...] = ()
-    """Further reasons for the verdict: the run was interrupted, or its files could not be written."""
+    """Failures unrelated to the metrics: the run was interrupted, or its files could not be written."""
     remarks: tuple[str, ...] = ()
     """Caveats about interpreting results of the system under test."""
     protocol: str = "http"
@@ -322,16 +320,14 @@ class ScenarioResult:
 
 @dataclass(frozen=True, slots=True)
 class DrillRound:
-    """One round of a drill: a fault is injected into a node, any election is measured, and the node recovers."""
+    """Round ``number`` of a drill's planned ``total``: a fault on one node, any election, and the node's recovery."""
 
     number: int
     total: int
-    """The number of rounds planned for the drill."""
     fault: Fault | None
     judged: bool
-    """Whether the round could be checked; false if it was inconclusive."""
+    """Whether the round could be checked. If not, it is inconclusive, and ``reason`` (otherwise empty) says why."""
     reason: str
-    """Why the round was inconclusive (``judged`` is false); otherwise empty."""
     election: Election | None
     ok_per_tenth: tuple[tuple[float, int], ...] = ()
     """(seconds since the fault, acknowledged writes) for each 100 ms, to draw the round's throughput graph."""
@@ -340,11 +336,10 @@ class DrillRound:
     no_return: str = ""
     """Why the node did not recover in time; empty if it did or was not waited for."""
     back: NodeRecovery | None = None
-    """The steps and cost of the node's recovery; None in drills of early versions."""
+    """The phases of the node's recovery and their effect on writes; None in drills of early versions."""
     began: float | None = None
-    """When the round's fault was requested, in epoch seconds."""
     ended: float | None = None
-    """When the round ended, after the recovery, in epoch seconds."""
+    """The round lasts from the request for its fault (``began``) to after the recovery; both are epoch seconds."""
     was_leader: bool = True
     votes_s: float | None = None
     """Seconds from the end of the fault until the node was a voter again; None for a learner."""
@@ -393,12 +388,11 @@ class DrillEnded:
 
 
 class SeriesKind(StrEnum):
-    """The setting that varies between the runs of a series: users, value size in bytes, key count or rate."""
+    """The setting that varies in a series: users, value size in bytes, key count (``ENTRIES``) or request rate."""
 
     USERS = "users"
     PAYLOAD = "payload"
     ENTRIES = "entries"
-    """The number of keys in the cluster."""
     RATE = "rate"
     """Requests per second of an open loop."""
     CAPACITY = "capacity"

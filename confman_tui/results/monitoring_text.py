@@ -12,6 +12,7 @@ MAX_AGE_FOR_WEEKDAY_NAME_S = 6 * 86_400.0
 
 
 def since_text(started_at: float, now: float) -> str:
+    """Return ``since 14:05``, ``since Friday`` or ``since 2026-11-24``, depending on how long ago the start was."""
     day, today = datetime.fromtimestamp(started_at), datetime.fromtimestamp(now)
     if day.date() == today.date():
         return f"since {day:%H:%M}"

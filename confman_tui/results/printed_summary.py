@@ -18,7 +18,7 @@ from confman_tui.results.verdict import verdict_from_reasons, verdict_of
 
 
 class CommandOutput(NamedTuple):
-    """A headless command's result. The JSON document and the summary are built on demand."""
+    """A headless command's result. ``document`` builds its JSON and ``summary`` its text, both on demand."""
 
     document: Callable[[], dict[str, Any]]
     summary: Callable[[], str]

@@ -20,13 +20,13 @@ class SecondsBucket:
     start: float
     end: float
     seconds: float
-    """The duration used to compute rates."""
+    """The duration used to compute rates; a normal sample counts as exactly 1 s."""
     ok: int
     ok_max: int
-    """Successful requests in the best second."""
+    """The highest number of successful requests in any one second."""
     failed: Mapping[Cause, int]
     failed_max: int
-    """Failures of all causes in the worst second."""
+    """The highest number of failed requests in any one second."""
     p50_us: int | None
     """The highest per-second value, as for the other percentiles; None if no request succeeded."""
     p95_us: int | None

@@ -47,9 +47,10 @@ THRESHOLD_FAILED = "threshold broken"
 NO_SUCCESS = "no request succeeded"
 STOPPED_EARLY = "stopped early"
 STOPPED_IN_WARMUP = "stopped in warm-up"
+NO_ROUND_CHECKED = "no round checked"
+"""This and the constants above are short reasons (see `short_reason`), spelled as in saved files."""
 OVERLOAD_CODES = (EXIT_THRESHOLD, EXIT_NO_SUCCESS, EXIT_GENERATOR_BOUND)
 """The exit codes of a run whose request rate was too high."""
-NO_ROUND_CHECKED = "no round checked"
 _DISPLAY_LABELS = {
     "marked": "passed with warnings",
     "not judged": "inconclusive",
@@ -103,8 +104,7 @@ ABORTED = Verdict((ExitReason(EXIT_INTERRUPTED, "the program was killed while it
 
 
 def short_reason(reason: ExitReason) -> str:
-    """Return the few words that name the reason in tables and headlines, such as ``stopped early``. A reason
-    without them, such as a command's error, is named by the start of its text."""
+    """Return the reason's label for tables, such as ``stopped early``, or the start of its text if it has no label."""
     return reason.word or one_line(text_without_drill_prefix(reason).partition(": ")[0], 40)
 
 

@@ -68,10 +68,10 @@ def _print_error(text: str) -> None:
 def compare_all(
     store: RunStore, old: Sequence[StoredRun], new: Sequence[StoredRun], *, anyway: bool = False
 ) -> tuple[list[RunComparison], list[str]]:
-    """Compare two sets of runs per scenario, with their repeats and steps; returns the comparisons and a sentence per
-    mismatch. Raises UsageError if nothing is comparable."""
-    families = cache(related_runs_in)
-    before, after = (_group_by_key(families, side) for side in (old, new))
+    """Compare two sets of runs per scenario, with their repeats and steps; with ``anyway``, even if their load differs.
+    Returns the comparisons and a message for each set of runs left out. Raises UsageError if nothing is comparable."""
+    related_runs_of = cache(related_runs_in)
+    before, after = (_group_by_pair_key(related_runs_of, side) for side in (old, new))
     if len(before) == 1 and len(after) == 1:
         # whatever they are: if they differ, the error says in what
         return [compare_runs(*before.values(), *after.values(), anyway=anyway)], []
@@ -95,8 +95,8 @@ def _key_text(key: _PairKey) -> str:
     return f"{scenario or kind}{of}{f' (step {number})' if number > 1 else ''}"
 
 
-def _group_by_key(
-    index_of: Callable[[Path], RelatedRuns], runs: Sequence[StoredRun]
+def _group_by_pair_key(
+    related_runs_of: Callable[[Path], RelatedRuns], runs: Sequence[StoredRun]
 ) -> dict[_PairKey, list[StoredRun]]:
     whole: dict[str, StoredRun] = {}
     # Two searches try different rates, so only their results are compared.
@@ -104,7 +104,8 @@ def _group_by_key(
     for run in runs:
         if run.id not in whole and run.manifest.parent not in searches:
             whole |= {
-                one.id: one for one in run.siblings(_repeats_and_steps(index_of(run.folder.parent), run.manifest))
+                one.id: one
+                for one in run.siblings(_repeats_and_steps(related_runs_of(run.folder.parent), run.manifest))
             }
     found: dict[_PairKey, list[StoredRun]] = {}
     numbers: dict[tuple[str, str, int | None], int] = {}
@@ -123,15 +124,15 @@ def _group_by_key(
     return found
 
 
-def _repeats_and_steps(families: RelatedRuns, run: Manifest) -> Iterator[Manifest]:
+def _repeats_and_steps(related_runs: RelatedRuns, run: Manifest) -> Iterator[Manifest]:
     if run.kind not in SERIES_KINDS or run.objective:
-        yield from families.repeats(run)
+        yield from related_runs.repeats(run)
         return
-    steps = families.steps(run)
+    steps = related_runs.steps(run)
     if not steps:
         raise UsageError(f"{run.id} is a {run.kind} with no saved step")
     for step in steps:
-        yield from families.repeats(step)
+        yield from related_runs.repeats(step)
 
 
 def sides_of(store: RunStore, args: Sequence[str]) -> tuple[tuple[StoredRun, ...], tuple[StoredRun, ...]]:

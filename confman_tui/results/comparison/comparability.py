@@ -11,7 +11,7 @@ from confman_tui.results.monitoring_text import polling_text
 from confman_tui.results.store.manifest import Manifest
 
 _KEY_COUNT_TOLERANCE = 0.2
-"""Relative tolerance; with more keys, each read takes longer."""
+"""The relative difference in key count up to which runs are comparable; more keys make reads slower."""
 _DURATION_TOLERANCE = 0.1
 _MEMORY_TOLERANCE = 0.05
 """Relative tolerance; kernels report slightly different sizes for the same memory."""

@@ -24,11 +24,11 @@ from confman_tui.results.statistics.two_samples import Shift, mann_whitney, welc
 from confman_tui.results.tables.election_text import PHASE_NAMES
 
 MIN_CHANGE = 0.01
-"""The smallest relative change of throughput or median that counts, however significant."""
+"""Throughput or median latency must change by at least this fraction to be reported as better or worse."""
 MIN_TAIL_CHANGE = 0.05
-"""The smallest relative change that counts for capacity, tail latencies and the durations of an election's phases."""
+"""Like `MIN_CHANGE`, for capacity, tail latencies and the durations of an election's phases."""
 MIN_FAILURE_CHANGE = 0.001
-"""The smallest change of failures that counts, as a share of all requests."""
+"""Like `MIN_CHANGE`, for the failure rate, as a share of all requests."""
 
 SECONDARY_WEIGHT = 0.8
 """The weight of secondary metrics in the significance test over all metrics; lower, so they don't mask main ones."""
@@ -102,7 +102,7 @@ MetricValues = Mapping[str, float | None]
 
 @dataclass(frozen=True, slots=True)
 class Sample:
-    """The values of all metrics in one run or drill round, which ``started`` at this time in epoch seconds."""
+    """The metrics of one run or drill round. ``started`` is in epoch seconds; ``completed`` means not stopped early."""
 
     values: MetricValues
     started: float

@@ -63,7 +63,7 @@ class MetricComparison:
     """One value per run or drill round that has the metric."""
     old: float | None
     new: float | None
-    """The mean (Welch's test) or median of the values; None without values."""
+    """``old`` and ``new`` are each side's mean (for Welch's test) or median; None without values."""
     shift: float | None
     """The difference of means or the Hodges-Lehmann shift, in the metric's unit; None if a side has no value."""
     shift_low: float | None
@@ -103,13 +103,12 @@ class Side:
     label: str
     """The label that all the runs share; empty if their labels differ or they have none."""
     runs: int
-    """The number of samples: one per repeat or checked drill round."""
+    """The number of samples: one per repeat or checked drill round, as ``sample_kind`` (``run``, ``round``) says."""
     started: float
     """When the oldest run began, in seconds since the epoch."""
     entries_before: float | None
     """The mean number of keys at the start of a run; None if unknown."""
     sample_kind: str = "run"
-    """``run``, or ``round`` for a drill."""
     manifests: tuple[Manifest, ...] = ()
     histograms: tuple[str, ...] = ()
     """The encoded latency histogram of each scenario run."""

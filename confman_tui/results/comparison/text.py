@@ -124,6 +124,7 @@ def _text_block(comparison: RunComparison) -> str:
 
 
 def intro_lines(comparison: RunComparison) -> list[str]:
+    """Return the lines above the table: the summary, a description of the old and new runs, and warnings."""
     return [summary(comparison), *side_lines(comparison), *warning_lines(comparison)]
 
 

@@ -108,13 +108,13 @@ def save_drill(
     cells = [{name: row[name] for name in _COLUMNS} for row in document["rounds"]]
     table = write_rows(directory / f"{tier}-drill_rounds.csv", _COLUMNS, cells)
     rounds = [
-        {**row, **_extra_fields_for_reloading(round_)}
+        {**row, **_round_fields_only_in_json(round_)}
         for row, round_ in zip(document["rounds"], drill.rounds, strict=True)
     ]
     return table, write_json(directory / f"{tier}-drill.json", {**document, "rounds": rounds})
 
 
-def _extra_fields_for_reloading(round_: DrillRound) -> dict[str, Any]:
+def _round_fields_only_in_json(round_: DrillRound) -> dict[str, Any]:
     fault, election = round_.fault, round_.election
     return {
         "total": round_.total,

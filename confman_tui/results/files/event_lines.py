@@ -33,10 +33,9 @@ class RawEventLine(NamedTuple):
 
 
 class EventLogHeader(msgspec.Struct):
-    """The event log's first line. ``started`` is in epoch seconds, and ``program`` is the writer's version."""
+    """The log's first line: format version (``confman_tui_events``), start in epoch seconds, and program version."""
 
     confman_tui_events: int
-    """The version of the file format."""
     started: float = 0.0
     program: str = ""
 
@@ -55,7 +54,7 @@ class LineDecoder:
     def __init__(self, event_classes: Iterable[type]) -> None:
         self._decode_envelope = msgspec.json.Decoder(tuple[float, str, msgspec.Raw]).decode
         self._decoders: dict[str, Callable[..., Any]] = {
-            kind.__name__: msgspec.json.Decoder(kind, dec_hook=_decode_path).decode for kind in event_classes
+            kind.__name__: msgspec.json.Decoder(kind, dec_hook=_path_decoding_hook).decode for kind in event_classes
         }
 
     def split(self, line: bytes) -> tuple[float, str, msgspec.Raw]:
@@ -76,7 +75,7 @@ class LineDecoder:
             raise EventLineError(str(error)) from error
 
 
-def _decode_path(kind: type, value: Any) -> Any:
+def _path_decoding_hook(kind: type, value: Any) -> Any:
     if kind is Path and isinstance(value, str):
         return Path(value)
     raise TypeError(f"no {kind.__name__} is made of a {type(value).__name__}")
@@ -93,6 +92,7 @@ class EventLines:
         self.damaged = 0
         self.unknown = 0
         self.over_read_limit = False
+        """Whether reading stopped at `MAX_UNPACKED_BYTES`."""
         self.truncated = False
         """Whether the file's end is missing; known only after reading."""
         self._compressed_data = self._read_file()

@@ -71,7 +71,7 @@ def write_rows(path: Path, columns: Sequence[str], rows: Iterable[Mapping[str, A
 
 
 def read_file(path: Path, file_kind: str, max_bytes: int) -> bytes:
-    """Read a file, which errors call ``file_kind``. Raises ResultsError if it is unreadable or too large."""
+    """Read a file; ``file_kind`` names its type in errors. Raises ResultsError if it is unreadable or too large."""
     try:
         if path.stat().st_size > max_bytes:
             raise ResultsError(f"{path} is larger than any {file_kind}")
@@ -100,7 +100,7 @@ def from_json(fields: object, model_class: type[_T]) -> _T:
 
 
 def with_corrected_reasons(loaded: Any) -> Any:
-    """Return a loaded result with the short reasons that releases up to 0.2.0 omitted or saved wrongly."""
+    """Fix the short labels of a loaded result's exit reasons, which releases up to 0.2.0 omitted or saved wrongly."""
     match loaded:
         case ExitReason(text=text, word=saved) if saved in ("", NO_SUCCESS, "unavailable too long"):
             word = next((word for part, word in _SHORT_REASONS_BY_OLD_TEXT.items() if part in text), saved)

@@ -38,7 +38,7 @@ class _Part(msgspec.Struct):
     namespace: str
     operations: int
     saved: Annotated[int, msgspec.Meta(ge=0)]
-    """How many of the operations are in the file, counted from the first."""
+    """How many of the section's ``operations`` (its total count) are in the file, counted from the first."""
 
 
 class _Header(_Version):
@@ -60,7 +60,7 @@ class _Header(_Version):
 class SavedHistory:
     history: RunHistory
     truncated: frozenset[str]
-    """The namespaces whose later operations are missing."""
+    """The key namespaces whose later operations were not saved, because of the file's size limit."""
 
 
 def truncation_finding(status: FindingStatus) -> Finding:

@@ -70,8 +70,8 @@ def scenario_document(result: ScenarioResult) -> dict[str, Any]:
         "payload_kind": to_json(result.payload_kind),
         "reads_ok": outcome.reads_ok,
         "writes_ok": outcome.writes_ok,
-        "read_rps": _per_second(outcome.reads_ok, result),
-        "write_rps": _per_second(outcome.writes_ok, result),
+        "read_rps": _requests_per_second(outcome.reads_ok, result),
+        "write_rps": _requests_per_second(outcome.writes_ok, result),
         "workload": result.workload,
         "operations": _operations_document(result, outcome.operations.items()),
         "named_requests": [
@@ -144,7 +144,7 @@ def _rate_and_latencies(outcome: RunOutcome) -> dict[str, Any]:
     }
 
 
-def _per_second(count: int, result: ScenarioResult) -> float | None:
+def _requests_per_second(count: int, result: ScenarioResult) -> float | None:
     seconds = result.outcome.ended - result.outcome.started
     return rounded(count / seconds, 3) if seconds > 0 else 0.0
 
@@ -155,7 +155,7 @@ def _operations_document(
     return {
         str(kind): {
             "requests": part.requests,
-            "rps": _per_second(part.ok, result),
+            "rps": _requests_per_second(part.ok, result),
             **{name: value for name, value in to_json(part).items() if name not in ("ok", "histogram")},
         }
         for kind, part in outcomes_by_name
@@ -171,7 +171,7 @@ def _node_document(node: NodeOutcome, result: ScenarioResult) -> dict[str, Any]:
         "writes": node.writes,
         "reads_failed": node.reads_failed,
         "writes_failed": node.writes_failed,
-        "rps": _per_second(node.ok, result),
+        "rps": _requests_per_second(node.ok, result),
         "p50_us": node.p50_us,
         "p99_us": node.p99_us,
     }

@@ -72,11 +72,10 @@ def merge_rows(rows: Sequence[TimelineRow]) -> TimelineRow:
 
 @dataclass(frozen=True, slots=True)
 class Timeline:
-    """The readable rows of a run's timeline file."""
+    """The readable rows of a run's timeline file; ``skipped`` counts the invalid and out-of-order rows."""
 
     rows: tuple[TimelineRow, ...] = ()
     skipped: int = 0
-    """The number of rows that were invalid or out of order."""
 
 
 def read_timeline(path: Path, end: float | None = None) -> Timeline:

@@ -90,7 +90,7 @@ def export_history(settings: Settings) -> tuple[str, int]:
         raise UsageError(f"{run.id} has no history of its own: name a step that `confman-tui runs show` lists for it")
     saved = read_history(run.folder)
     # a register with some of its writes missing would not be linearizable
-    operations = [one for one in _as_registers(saved.history.log) if one.namespace not in saved.truncated]
+    operations = [one for one in _as_register_operations(saved.history.log) if one.namespace not in saved.truncated]
     if not operations:
         why = "its history was truncated" if saved.truncated else "it wrote no keys, and --check-reads was off"
         raise UsageError(f"{run.id} has no register operations to export: {why}")
@@ -104,8 +104,8 @@ def export_history(settings: Settings) -> tuple[str, int]:
     return f"history: {settings.output}", EXIT_OK
 
 
-def _as_registers(log: OperationLog) -> Iterator[Operation]:
-    """Yield the log as reads and writes of registers: one per key or counter, with its final value as a last read."""
+def _as_register_operations(log: OperationLog) -> Iterator[Operation]:
+    """Yield the log as register operations: each key or counter is a register, whose final value is a last read."""
     yield from log.of_kinds(Kind.REGISTER_READ, Kind.REGISTER_WRITE)
     yield from log.of_kinds(Kind.CAS)
     for listing in log.of_kinds(Kind.LIST):

@@ -17,7 +17,7 @@ MIN_KNEE_DISTANCE = 0.15
 
 
 def knee_of_growth(users: Sequence[float], rates: Sequence[float]) -> int | None:
-    """Return the index beyond which more users add little throughput; None if it grows steadily.
+    """Return the index beyond which more users add little throughput; None if throughput grows steadily.
 
     This is offline Kneedle with S = 1 (Satopää et al., ICDCS Workshops 2011): the highest point of the normalized curve
     above the diagonal, if by at least 1 / (n - 1). Here the origin is a point too, so that the first step can be the

@@ -25,6 +25,7 @@ P95 = 95.0
 TIMES_SINCE_FAULT = ("detect_s", "elect_s", "agree_s", "first_write_s", "recover90_s")
 DURATION_METRICS = ("without_writes_s", "client_stall_s", "return_s")
 ROUND_MEASURES = (*TIMES_SINCE_FAULT, *DURATION_METRICS)
+"""The names of the metrics that are summarized over the rounds; `round_metrics` explains them."""
 RECOVERY_STEPS = ("answers_s", "follows_s", "caught_up_s")
 """The times until a restored node responds, follows the leader and has caught up, in seconds from the fault's end."""
 

@@ -47,10 +47,10 @@ class MetricSamples:
 
 @dataclass(frozen=True, slots=True)
 class _CentredMetric:
-    """A metric's centred values, as logarithms if all are positive."""
+    """A metric's values minus their mean (of logarithms if all are positive), summed per permutation group."""
 
     values: list[float]
-    """The sum for each group of runs; 0 where none has a value."""
+    """The sum for each group of runs (see `_permutation_groups`); 0 if no run of the group has a value."""
     runs_per_group: list[int] | None
     """How many runs of each group have a value; None if all runs have one."""
     value_count: int

@@ -28,6 +28,7 @@ _READ_CHECK_COUNT_FIELDS = (
 
 
 def repetition_of(result: ScenarioResult, number: int = 1) -> Repetition:
+    """Return the metrics of the result's latest run, as the repeat with this number."""
     outcome = result.outcome
     return Repetition(
         number=number,

@@ -122,11 +122,13 @@ def _series_manifest(series: RunSeries) -> Manifest:
     )
 
 
-def _migrate_drill(path: Path, load: ScenarioResult) -> DrillEnded:
+def _migrate_drill(path: Path, load_result: ScenarioResult) -> DrillEnded:
     document = read_json(path, "drill")
     for row in document["rounds"]:
-        found = [one for one in load.elections if one.fault is not None and one.term_before == row["term_before"]]
-        at = found[0].origin if found else load.outcome.started
+        found = [
+            one for one in load_result.elections if one.fault is not None and one.term_before == row["term_before"]
+        ]
+        at = found[0].origin if found else load_result.outcome.started
         row |= {"total": len(document["rounds"]), "fault_at": iso(at, "microseconds"), "fault_by": DRILL_NAME}
         row["election"] = election_document(found[0]) if found else None
     code = document["exit_code"]

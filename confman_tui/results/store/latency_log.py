@@ -1,4 +1,4 @@
-"""Writes a run's ``read.hlog`` and ``write.hlog``: a histogram per second, even idle ones, in HdrHistogram's log format
+"""Writes a run's ``read.hlog`` and ``write.hlog``: one histogram per second, even if idle, in HdrHistogram's log format
 1.2. Values are µs, each line's maximum is ms, and times are seconds from the run's start."""
 
 from __future__ import annotations

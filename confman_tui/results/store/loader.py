@@ -20,7 +20,7 @@ _T = TypeVar("_T")
 
 @dataclass(slots=True)
 class OpenedRun:
-    """A saved run with its results, as far as they can be read. The large files are read on demand."""
+    """A saved run with its readable results; ``problems`` has the read errors. Large files are read on demand."""
 
     stored: StoredRun
     result: ScenarioResult | None = None

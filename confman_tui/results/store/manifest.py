@@ -50,17 +50,14 @@ class ClusterInfo(msgspec.Struct, frozen=True, kw_only=True):
     fsync: bool | None = None
     """Whether the demo cluster's nodes used fsync; None for other clusters."""
     election_timeout_ms: tuple[int, int] | None = None
-    """The (min, max) election timeout of the demo cluster; None for other clusters."""
     heartbeat_ms: int | None = None
-    """The demo cluster's heartbeat interval; None for other clusters."""
+    """The demo cluster's heartbeat interval and, above, its (min, max) election timeout; None for other clusters."""
     rtt_ms: int = 0
     """The simulated round-trip time between the demo cluster's nodes."""
     relay: bool = False
     """Whether the demo etcd cluster's Raft traffic went through the proxy that injects network faults."""
     server_version: str = ""
-    """Version of the server; empty if it does not report one."""
     system: str = "Confman"
-    """The system under test; Confman for runs that don't name one."""
     consistency: str = ""
     """The requested read consistency; empty if the servers' own setting applies."""
     context: str = ""
@@ -87,7 +84,7 @@ class ManifestMetrics(msgspec.Struct, frozen=True, kw_only=True):
     lost: int | None = None
     """Acknowledged writes that were lost; None if nothing was read back."""
     verdict: str = ""
-    """The short form of the most important reason; ``ok`` if the run passed."""
+    """The short label of the main reason for a failure or warning; ``ok`` if the run passed."""
     state: str = ""
     """``passed``, ``failed``, ``marked`` (passed with warnings) or ``not judged`` (inconclusive); empty until the
     end."""
@@ -141,7 +138,7 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
     faults: str = ""
     """The fault schedule in the form of ``--faults``; empty if there was none."""
     objective: str = ""
-    """The requirement of a capacity search, as text; empty for any other run."""
+    """The threshold that a capacity search's rates must meet, such as ``p99 < 50 ms``; empty for any other run."""
     watch: MonitoringInfo | None = None
     """How the cluster was monitored during the run; None if it was not."""
     versions: dict[str, str] = {}
@@ -165,7 +162,7 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def origin(self) -> tuple[str, str, float, int | None]:
-        """An identity that the run shares only with copies of its folder."""
+        """(kind, scenario, start time, writer's PID), which the run shares only with copies of its folder."""
         return self.kind, self.scenario, self.started, self.writer_pid
 
     @property
@@ -231,6 +228,7 @@ def with_verdict_of(metrics: ManifestMetrics, result: ScenarioResult | DrillEnde
 
 
 def verdict_fields(verdict: Verdict) -> dict[str, Any]:
+    """Return the `ManifestMetrics` fields that store the verdict, by name."""
     return {
         "verdict": verdict.main_reason or "ok",
         "state": str(verdict.state),
@@ -240,6 +238,7 @@ def verdict_fields(verdict: Verdict) -> dict[str, Any]:
 
 
 def manifest_fields_of(result: ScenarioResult) -> dict[str, Any]:
+    """Return the `Manifest` fields that are updated when the run has ended, by name."""
     outcome = result.outcome
     found: dict[str, Any] = {
         "ended": outcome.ended,

@@ -1,4 +1,4 @@
-"""Collects machine, version, commit and process details for run manifests, once, since that takes about 10 ms."""
+"""Collects machine, version, commit and process details for run manifests. That takes about 10 ms: do it once."""
 
 from __future__ import annotations
 

@@ -48,7 +48,7 @@ class StoredRun:
         return tuple(StoredRun(one, self.folder.parent / one.id) for one in manifests)
 
     def path(self, suffix: str) -> Path:
-        """Find the file with a suffix such as ``timeline.csv``, even if partial. Raises ResultsError if missing."""
+        """Find the file ending in ``suffix`` (``timeline.csv``), or its unfinished ``.part``. Raises ResultsError."""
         names = _file_names(self.folder) or []
         for wanted in (suffix, f"{suffix}.part"):
             with contextlib.suppress(OSError):
@@ -123,7 +123,7 @@ def _is_capacity_trial(step: Manifest, folder: Path) -> bool:
 
 @dataclass(slots=True)
 class RunStore:
-    """The saved runs under ``output_dir``. Holds no files open, so any thread or other process may use them."""
+    """The saved runs under ``output_dir``. No file stays open, so other threads and processes can use the runs."""
 
     output_dir: Path
     problems: tuple[str, ...] = ()
@@ -214,7 +214,7 @@ class RunStore:
         return remove_runs(self.select_for_removal(ids))
 
     def select_for_removal(self, ids: Iterable[str]) -> tuple[StoredRun, ...]:
-        """Return the runs with their series steps. Raises UsageError for an unknown, ambiguous or running one."""
+        """Return the runs and their steps. Raises UsageError if an ID is unknown, ambiguous or still running."""
         found: dict[str, StoredRun] = {}
         runs = cache(self.runs)
         for text in ids:

@@ -19,7 +19,7 @@ from confman_tui.settings import Settings
 
 @dataclass(slots=True)
 class ResultWriter:
-    """Writes, and rewrites, the results of one run or series. An error in one folder does not stop the other."""
+    """Writes a run's or series' results to its run folder and to the output folder, even if either write fails."""
 
     settings: Settings
     cluster: Callable[[], Mapping[str, Any]]
@@ -30,7 +30,7 @@ class ResultWriter:
     """None if the folder could not be created: results are then only published."""
 
     def save_scenario(self, result: ScenarioResult) -> None:
-        """Save one repeat's result in its folder and mark the run complete, except for a drill (see `write_drill`)."""
+        """Save one repeat's result in its folder and mark the run complete (for a drill, `write_drill` does that)."""
         if folder := self._folder_unless_removed():
             with reporting_errors(self.report_error):
                 files = tuple(map(str, sorted(folder.path.glob("[!.]*"))))

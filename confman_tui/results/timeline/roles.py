@@ -17,7 +17,7 @@ MAX_RECORDS = 5_000
 
 
 class Track(Generic[V]):
-    """The changes of one value; all times are seconds since the epoch on the program's steady clock."""
+    """The history of a changing value; times are epoch seconds on the program's steady clock."""
 
     MAX_CHANGES = 20_000
 
@@ -56,7 +56,6 @@ class Track(Generic[V]):
 
     @property
     def last(self) -> V | None:
-        """The latest value; None if there is none yet."""
         return self._values[-1] if self._values else None
 
     def at(self, moment: float) -> V | None:

@@ -35,7 +35,7 @@ from confman_tui.settings.fault_kinds import ALL_FAULTS, format_fault
 NodeNamer = Callable[[str | None], str]
 """Maps a node's base URL (None for an unknown node) to its display name."""
 _DOWNTIME_END_CONFIRMATION_TIMEOUT_S = 1.0
-"""An outage whose end is not confirmed within this time is dropped."""
+"""A downtime that seems to have ended is dropped unless a `WindowClosed` event confirms it within this time."""
 _FAULT_TOLERANCE_S = 1.0
 """An outage is attributed to a fault if it began within this time of the fault: requests may be in flight or late."""
 
@@ -126,7 +126,7 @@ class RunTimeline:
             self._abandoned.append(replace(before, end=event.at))
 
     def _drop_cut_off_downtimes(self, window: WriteWindow) -> None:
-        """Drop downtimes that were cut off when write attempts seemed to cease, but that continued in this window."""
+        """Drop downtimes that were closed early, when no writes were attempted, and that ``window`` also covers."""
         while self._abandoned and self._abandoned[-1].start >= window.start - _FAULT_TOLERANCE_S:
             self._abandoned.pop()
 
@@ -177,7 +177,7 @@ class RunTimeline:
 
 
 def elected_at(election: Election) -> float:
-    """Return when the new leader was first seen or, without a winner, when the last election phase was (epoch s)."""
+    """Return the epoch time at which the new leader was first seen or, without a winner, of the last phase seen."""
     steps = (election.serving_s, election.claim_s, election.term_s, election.lost_s)
     return election.origin + next((after for after in steps if after is not None), 0.0)
 
@@ -214,7 +214,7 @@ class IncidentKind(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Incident:
-    """One entry in a run's timeline, such as a fault, an election or a recovery."""
+    """One entry in a run's timeline, such as a fault, an election or a recovery; ``at`` is in epoch seconds."""
 
     at: float
     kind: IncidentKind
