@@ -13,7 +13,7 @@ from confman_tui.results.graphs.of_latency import histogram_graph, percentile_gr
 from confman_tui.results.latencies import Latencies
 
 _BAR_GRAPH_METRICS = ("without_writes_s", CLIENT_STALL.name, "capacity_rps")
-"""The metrics that get a bar for each run or round, in order."""
+"""The metrics that get a bar graph, with a bar for each run or drill round, in display order."""
 _BAR_GRAPH_METRICS_IF_REPEATED = ("rps", "p99_us", "reads_p99_us", "writes_p99_us")
 
 
@@ -60,7 +60,7 @@ def _bar_graph(comparison: MetricComparison, sides: list[tuple[str, str, Side]])
 
 
 def _merged_histogram(side: Side) -> dict[int, int]:
-    """Return the request counts of all runs of one side, keyed by latency in µs."""
+    """Merge the histograms of all old or all new runs into request counts keyed by latency in µs."""
     return dict(
         sorted(sum((Counter(Latencies.read(text).buckets) for text in side.histograms), Counter[int]()).items())
     )

@@ -18,8 +18,7 @@ from confman_tui.results.tables.series_table import slope_text, step_value_text
 from confman_tui.results.thresholds.grammar import ThresholdError, parse_saved
 from confman_tui.results.thresholds.objective import requirement_name
 
-_AXIS_MARGIN = 0.04
-"""The share of the axis that is left free at each end."""
+_AXIS_END_MARGIN_FRACTION = 0.04
 _LATENCY_LABELS_AND_FIELDS = (("p50", "p50_us"), ("p99", "p99_us"), ("max", "max_us"))
 
 
@@ -89,13 +88,13 @@ def _x_axis(series: RunSeries) -> Axis:
     ticks = tuple((float(value), step_tick_label(series.kind, value)) for value in values)
     low, high = float(min(values)), float(max(values))
     if series.kind is SeriesKind.PAYLOAD:
-        by = max((high / max(low, 1.0)) ** _AXIS_MARGIN, 1.1)
+        by = max((high / max(low, 1.0)) ** _AXIS_END_MARGIN_FRACTION, 1.1)
         return Axis(max(low, 1.0) / by, high * by, log=True, fixed_ticks=ticks)
-    return Axis(-high * _AXIS_MARGIN, high * (1 + _AXIS_MARGIN) or 1.0, fixed_ticks=ticks)
+    return Axis(-high * _AXIS_END_MARGIN_FRACTION, high * (1 + _AXIS_END_MARGIN_FRACTION) or 1.0, fixed_ticks=ticks)
 
 
 def _y_limit(lines: Sequence[Line]) -> float:
-    """Return the top of the graph, cutting off the very wide confidence intervals of few runs."""
+    """Return the top of the y axis, which clips confidence intervals at 1.4 times the highest point of any line."""
     line, ranges = (
         max((point[1] for one in lines if one.kind == kind for point in one.points if point), default=0.0)
         for kind in ("line", "ranges")

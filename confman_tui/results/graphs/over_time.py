@@ -37,10 +37,10 @@ _S = TypeVar("_S", bound=TimedSample)
 def sample_points(
     samples: Sequence[_S], origin: float, value: Callable[[_S], float | None], *, edges: bool = False
 ) -> list[Point | None]:
-    """Return a point in the middle of each sample, in seconds from ``origin``. None interrupts the line at missing
-    values and between scenarios. With ``edges``, the line extends to the start and end of the samples at each
-    interruption, and jumps to or from zero there. A sample during which the load generator was blocked becomes a
-    separate horizontal segment, since a slope would show values that were not measured."""
+    """Return a line with a point (seconds from the epoch time ``origin``, ``value(sample)``) in each sample's middle.
+    None marks a gap: at missing values, between scenarios, and around a sample in which the load generator was blocked,
+    which is drawn flat, since a slope would show values that were not measured. With ``edges``, each segment extends to
+    the start of its first sample and the end of its last, and a change to or from zero starts a new segment."""
     points: list[Point | None] = []
     last: _S | None = None
     for one in samples:

@@ -112,13 +112,13 @@ def _series_and_drill_tables(data: RunData) -> list[Table]:
     ]
 
 
-def _metric_tables(result: ScenarioResult | None, name: NodeNamer) -> list[Table]:
+def _metric_tables(result: ScenarioResult | None, name_of: NodeNamer) -> list[Table]:
     if result is None:
         return []
     outcome = result.outcome
     failed = tables.failures_table(outcome.failures_by_cause, outcome.error_texts, outcome.requests)
     others = (
-        tables.nodes_table(result, name),
+        tables.nodes_table(result, name_of),
         tables.members_table(result),
         tables.repeats_table(result),
         tables.repeat_statistics_table(result),

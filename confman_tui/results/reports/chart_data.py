@@ -66,7 +66,8 @@ class TimeChartData:
 def time_chart_data(
     timeline: Timeline, events: RunTimeline, outages: Sequence[Outage], incidents: Sequence[Incident]
 ) -> TimeChartData | None:
-    """Build the chart data; None if no times are known. Without events, node states come from the per-second rows."""
+    """Build the chart data from the per-second samples (``timeline``) and the recorded ``events``; None if no times
+    are known. Without events, node states come from the samples."""
     rows = timeline.rows
     roles = events.roles if events.roles.nodes else _raft_roles_from_rows(rows)
     origin, end = (rows[0].at, rows[-1].end) if rows else (events.watched.started_at, roles.known_until)
@@ -122,6 +123,6 @@ def _leader_term_and_node_lanes(roles: Roles, origin: float, end: float, name_of
     yield from (lane(name, track, partial(was, name)) for name, track in zip(names, roles.nodes.values(), strict=True))
 
 
-def _downtime_span(outage: Outage, origin: float, end: float, name: NodeNamer) -> Span:
+def _downtime_span(outage: Outage, origin: float, end: float, name_of: NodeNamer) -> Span:
     start_s, end_s = max(outage.start - origin, 0.0), min(outage.end, end) - origin
-    return Span(start_s, end_s, "no-writes", f"{outage.seconds:.2f} s", one_line(outage_text(outage, name), 200))
+    return Span(start_s, end_s, "no-writes", f"{outage.seconds:.2f} s", one_line(outage_text(outage, name_of), 200))

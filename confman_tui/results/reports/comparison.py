@@ -1,4 +1,4 @@
-"""Builds the content of a comparison's report: the verdict, what differed, and each table with its graphs."""
+"""Builds the content of a report that compares runs: the verdict, differing settings, metric tables and graphs."""
 
 from __future__ import annotations
 
@@ -34,6 +34,7 @@ class ComparisonReport:
     """For each comparison: the table of differing settings (empty if the same as in the previous comparison), the table
     of metrics, and the data for the graphs."""
     runs: Table
+    """The table that lists the compared runs."""
 
 
 def comparison_report(comparisons: Sequence[RunComparison], problems: Sequence[str] = ()) -> ComparisonReport:

@@ -24,7 +24,7 @@ from confman_tui.results.tables.result_notes import (
 )
 from confman_tui.results.tables.run_tables import resource_usage_table, run_overview_table
 
-_LOOPBACK = {"127.0.0.1", "localhost", "::1"}
+_LOOPBACK_HOSTS = {"127.0.0.1", "localhost", "::1"}
 _MIN_DOWNTIME_FOR_CAVEAT_S = 0.5
 _CONFMAN = "Confman"
 
@@ -147,7 +147,7 @@ def caveats_of(data: RunData) -> list[str]:
     is_demo = section_of(data.environment, "settings").get("demo") is True
     if is_demo and data.system == _CONFMAN and (result is None or result.fsync is not None):
         found.append("The demo cluster shows how elections behave, not how fast Confman is.")
-    if nodes and not data.monitoring_headline and all(_hostname(node) in _LOOPBACK for node in nodes):
+    if nodes and not data.monitoring_headline and all(_hostname(node) in _LOOPBACK_HOSTS for node in nodes):
         found.append("Nodes and load shared one machine: they competed for CPU.")
     if result is None:
         return found

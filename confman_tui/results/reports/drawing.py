@@ -33,7 +33,7 @@ class SvgChart:
     title: str
     about: str
     legend: tuple[tuple[str, str], ...]
-    """(colour, label) of each series."""
+    """The (colour, label) of each legend entry."""
     svg: Markup
 
 
@@ -62,16 +62,16 @@ def _assemble_svg(
     aria_label: str,
     x: Axis,
     height: float,
-    zoomed: Sequence[Markup],
-    fixed: Sequence[Markup],
+    zoomable_elements: Sequence[Markup],
+    static_elements: Sequence[Markup],
     left_margin: float = LEFT,
     overlay: Sequence[Markup] = (),
 ) -> Markup:
-    """Assemble a chart from the elements that are ``zoomed``, the ``fixed`` ones, and an ``overlay`` of labels."""
+    """Assemble a chart. ``overlay`` holds the labels that are drawn on top of the plot."""
     over_time = x.unit is AxisUnit.SECONDS
     plot = tag(
         "svg",
-        *zoomed,
+        *zoomable_elements,
         class_="plot",
         x=left_margin,
         y=TOP,
@@ -95,7 +95,7 @@ def _assemble_svg(
     cross = tag("line", class_="cross", stroke="none", x1=-9, x2=-9, y1=TOP, y2=TOP + height)
     return tag(
         "svg",
-        *fixed,
+        *static_elements,
         plot,
         tag("path", stroke=GRID_COLOUR, d=f"M{left_margin} {TOP + height:g}h{WIDTH}"),
         tag("g", *ticks, class_="ticks", data_y=TOP + height),
@@ -199,7 +199,7 @@ def _span_rect(span: Span, x: Axis, y: float) -> Markup:
 
 
 def _draw_span_label(span: Span, next_start_s: float, x: Axis, left_margin: float, y: float) -> Markup:
-    """Draw a label inside its span or, for downtime, which may be short, beside it. Hidden until zoomed in to fit."""
+    """Draw a label inside its span or, for write downtime, beside it. A label is hidden until zooming makes it fit."""
     beside = span.kind == "no-writes"
     start, end = (span.end_s, next_start_s) if beside else (span.start_s, span.end_s)
     fits = (x.position(end) - x.position(start)) * WIDTH >= len(span.label) * 7 + 8

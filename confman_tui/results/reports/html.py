@@ -51,8 +51,8 @@ class RunSection:
     series: tuple[SvgChart, ...]
     """The charts of throughput and latency across the steps of a series of runs."""
     left: int = LEFT
-    """The left margin of the charts in SVG user units."""
     width: int = WIDTH
+    """``left`` is the charts' left margin and ``width`` the width of their plot area, in SVG user units."""
 
 
 def render_html(reports: Sequence[RunReport], comparison: ComparisonReport | None = None) -> str:

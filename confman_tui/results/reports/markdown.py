@@ -11,15 +11,15 @@ from confman_tui.results.tables.findings import evidence_table, findings_table
 from confman_tui.results.tables.model import Tone, as_markdown, escaped
 
 MAX_BYTES = 64 * 1024 - 512
-_ROW_LIMITS = (60, 20, 8, 3)
-"""Rows per table, tried in turn until the report is short enough."""
+_MAX_TABLE_ROWS_TO_TRY = (60, 20, 8, 3)
+"""Tried in turn until the report fits in `MAX_BYTES`."""
 _EMOJI: dict[Tone, str] = {"good": "✅ ", "bad": "❌ ", "warn": "⚠️ ", "plain": ""}
 
 
 def render_markdown(reports: Sequence[RunReport], comparison: ComparisonReport | None = None) -> str:
     """Render the runs' reports and their comparison within `MAX_BYTES`, cutting long tables."""
     text = ""
-    for rows in _ROW_LIMITS:
+    for rows in _MAX_TABLE_ROWS_TO_TRY:
         parts = [_comparison_section(comparison, rows)] if comparison else []
         parts += [_run_section(report, rows) for report in reports]
         parts.append(f"<sub>confman-tui {escaped(__version__)}</sub>")

@@ -80,7 +80,7 @@ class RunReport:
     id: str
     label: str
     about: tuple[str, ...]
-    """Time and cluster, as short phrases for the line below the title."""
+    """The start time, cluster and data tier, as short phrases for the line below the title."""
     verdict: str
     """The run's overall result, such as passed or failed, with the first reason for it."""
     tone: Tone

@@ -41,7 +41,7 @@ _LEADER_PALETTE = ("#00795c", "#0e7490", "#3b7d23", "#14532d", "#155e63")
 
 
 def colour(role: str) -> str:
-    """Return the colour of a role such as ``writes`` or ``node-1``, readable on light and dark backgrounds."""
+    """Return the colour for a colour key such as ``writes`` or ``node-1``, readable on light and dark backgrounds."""
     kind, _, number = role.rpartition("-")
     palette = _LEADER_PALETTE if kind == "node" else _NUMBERED_ROLE_PALETTE
     return _COLOUR_BY_ROLE.get(role) or (palette[int(number) % len(palette)] if number.isdecimal() else GREY)

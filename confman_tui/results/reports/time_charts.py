@@ -137,14 +137,14 @@ def _cluster_swimlanes(data: TimeChartData) -> SvgChart:
     return draw_lanes("Cluster", about, data.lanes, x, {**legend, **_DOWNTIME_LEGEND}, flags, shades)
 
 
-def election_waterfall(elections: Sequence[Election], name: NodeNamer = node_display_name) -> SvgChart | None:
+def election_waterfall(elections: Sequence[Election], name_of: NodeNamer = node_display_name) -> SvgChart | None:
     """Draw the phases and write downtime of the longest elections on one scale; None without elections."""
     drawn = [election for election in elections if _election_phase_spans(election)]
     if not drawn:
         return None
     longest = sorted(drawn, key=lambda one: one.without_writes_s or 0.0, reverse=True)[:MAX_ELECTIONS_DRAWN]
     shown = [election for election in drawn if election in longest]
-    rows = [lane for election in shown for lane in _phase_and_downtime_lanes(election, name)]
+    rows = [lane for election in shown for lane in _phase_and_downtime_lanes(election, name_of)]
     about = "Seconds until each step, from the fault or from the last moment at which the old leader was seen healthy."
     about += f" The {len(shown)} longest of {len(drawn)}." if len(drawn) > len(shown) else ""
     axis = Axis.up_to(max(span.end_s for lane in rows for span in lane.spans) * 1.1, 8)
@@ -160,15 +160,15 @@ def _election_phase_spans(election: Election) -> list[Span]:
     ]
 
 
-def _phase_and_downtime_lanes(election: Election, name: NodeNamer) -> tuple[Lane, Lane]:
-    leader = name(election.new_leader) if election.new_leader is not None else "no leader elected"
+def _phase_and_downtime_lanes(election: Election, name_of: NodeNamer) -> tuple[Lane, Lane]:
+    leader = name_of(election.new_leader) if election.new_leader is not None else "no leader elected"
     gap, end = election.without_writes_s, election.first_write_s
     spans = []
     if gap is not None:
         text, end = f"{gap:.2f} s ± {election.write_uncertainty_s:.2f} s write downtime", max(end or gap, gap)
         spans.append(Span(end - gap, end, "no-writes", text, "write downtime"))
     term = "" if election.term_after is None else f", term {term_text(election)}"
-    names = (one_line(short_cause(election, name), 34), one_line(f"→ {leader}{term}", 34))
+    names = (one_line(short_cause(election, name_of), 34), one_line(f"→ {leader}{term}", 34))
     return Lane(names[0], tuple(_election_phase_spans(election))), Lane(names[1], tuple(spans))
 
 

@@ -34,8 +34,8 @@ _SERIES_FILES = tuple(ending[1:] for ending in SERIES_SUFFIXES)
 
 
 def report_text(store: RunStore, runs: Sequence[StoredRun], format: str, *, anyway: bool = False) -> str:
-    """Render a report on the runs; several runs are also compared, with ``anyway`` even if their settings differ.
-    Raises ResultsError if a compared run is unreadable."""
+    """Render a report on the runs, with a comparison if there are several. ``anyway`` (the ``--anyway`` flag) allows
+    comparing runs whose settings differ. Raises ResultsError if a compared run is unreadable."""
     data = [
         load_run_data(run, [one for one in store.repeats(run) if one.manifest.repeat < run.manifest.repeat])
         for run in runs
@@ -65,7 +65,7 @@ def _render_html_or_markdown(reports: Sequence[RunReport], comparison: Compariso
 
 def comparison_of(store: RunStore, runs: Sequence[StoredRun], *, anyway: bool = False) -> ComparisonReport | None:
     """Group the runs by label (if labels differ) or else by ``--repeat`` invocation, and compare the first group with
-    each other group, with ``anyway`` even if their settings differ. Return None if there is only one group."""
+    each other group; None with only one group. ``anyway`` allows comparing runs whose settings differ."""
     by_label = len({run.manifest.label for run in runs}) > 1
     sides: dict[str, list[StoredRun]] = {}
     for run in runs:
@@ -83,7 +83,7 @@ def comparison_of(store: RunStore, runs: Sequence[StoredRun], *, anyway: bool = 
 
 
 def write_report(store: RunStore, runs: Sequence[StoredRun], format: str) -> Path:
-    """Write a report to the only run's folder, else to the output folder. Raises ResultsError."""
+    """Write a report to the run's folder or, for several runs, to the output folder. Raises ResultsError."""
     return save_report_text(report_text(store, runs, format), store, runs, format, None)
 
 
@@ -117,7 +117,7 @@ def append_github_summary(text: str, environ: Mapping[str, str]) -> Path | None:
 def write_reports_for_own_runs(
     output_dir: Path, formats: Sequence[str], began: float, environ: Mapping[str, str]
 ) -> Iterator[str]:
-    """Report on this process's runs since ``began`` (epoch time), yielding messages. Raises ResultsError."""
+    """Write reports on this process's runs since the epoch time ``began``; yield status lines. Raises ResultsError."""
     store = RunStore(output_dir)
     for manifest in _runs_of_this_process(store.runs(since=began)):
         run = StoredRun(manifest, store.folder / manifest.id)

@@ -64,10 +64,10 @@ def drill_table(drill: DrillEnded) -> str:
     return "\n\n".join([*(tables or ["no round was run"]), "\n".join(map(wrap_for_terminal, lines))]).rstrip()
 
 
-def rounds_table(rounds: Sequence[DrillRound], name: NodeNamer = node_display_name) -> Table:
+def rounds_table(rounds: Sequence[DrillRound], name_of: NodeNamer = node_display_name) -> Table:
     """Tabulate the timings of a drill's rounds, with statistics or, for a rolling restart, the total downtime."""
-    table = (_rolling_restart_table if any(one.rolling for one in rounds) else _election_table)(rounds, name)
-    notes = [*(note for one in rounds for note in _round_notes(one, name)), *table.notes]
+    table = (_rolling_restart_table if any(one.rolling for one in rounds) else _election_table)(rounds, name_of)
+    notes = [*(note for one in rounds for note in _round_notes(one, name_of)), *table.notes]
     if errors := [round_metrics(one)["uncertainty_s"] or 0.0 for one in rounds if one.judged]:
         precision = f"± {max(errors):.2f} s; " * any(downtimes(rounds)) + f"gaps under {MIN_WINDOW_S:g} s count as 0"
         notes.append(f"downtime: seconds in which the cluster accepted no write ({precision})")
@@ -78,13 +78,13 @@ def rounds_table(rounds: Sequence[DrillRound], name: NodeNamer = node_display_na
     return replace(table, notes=notes, tones=tones)
 
 
-def _election_table(rounds: Sequence[DrillRound], name: NodeNamer) -> Table:
+def _election_table(rounds: Sequence[DrillRound], name_of: NodeNamer) -> Table:
     measures = (*TIMES_SINCE_FAULT, *_CLIENT_IMPACT_COLUMNS.values())
     rows = [
         (
             _round_label(one),
             str(one.fault.kind) if one.fault else UNKNOWN_TEXT,
-            _faulted_node_name(one, name),
+            _faulted_node_name(one, name_of),
             *_metric_cells(one, measures),
             _term_change(one),
         )
@@ -101,7 +101,7 @@ def _election_table(rounds: Sequence[DrillRound], name: NodeNamer) -> Table:
     )
 
 
-def _rolling_restart_table(rounds: Sequence[DrillRound], name: NodeNamer) -> Table:
+def _rolling_restart_table(rounds: Sequence[DrillRound], name_of: NodeNamer) -> Table:
     rows = []
     for one in rounds:
         learner = one.return_s is not None and one.votes_s is None
@@ -115,7 +115,7 @@ def _rolling_restart_table(rounds: Sequence[DrillRound], name: NodeNamer) -> Tab
         rows.append(
             (
                 _round_label(one),
-                _faulted_node_name(one, name),
+                _faulted_node_name(one, name_of),
                 role,
                 change,
                 *_metric_cells(one, _CLIENT_IMPACT_COLUMNS.values()),
@@ -139,8 +139,8 @@ def _round_label(round_: DrillRound) -> str:
     return f"{round_.number}{' ?' * (not round_.judged)}"
 
 
-def _faulted_node_name(round_: DrillRound, name: NodeNamer) -> str:
-    return one_line(name(round_.fault.node), 21) if round_.fault else UNKNOWN_TEXT
+def _faulted_node_name(round_: DrillRound, name_of: NodeNamer) -> str:
+    return one_line(name_of(round_.fault.node), 21) if round_.fault else UNKNOWN_TEXT
 
 
 def _metric_cells(round_: DrillRound, fields: Iterable[str]) -> list[str]:
@@ -153,21 +153,21 @@ def _term_change(round_: DrillRound) -> str:
     return term_text(election, "→") if election else UNKNOWN_TEXT
 
 
-def _round_notes(round_: DrillRound, name: NodeNamer) -> Iterator[str]:
+def _round_notes(round_: DrillRound, name_of: NodeNamer) -> Iterator[str]:
     head, election = f"round {round_.number}", round_.election
     if not round_.judged:
         yield f"{head} inconclusive: {round_.reason}"
     if round_.no_return:
-        yield f"{head}: {_faulted_node_name(round_, name)} {round_.no_return}"
+        yield f"{head}: {_faulted_node_name(round_, name_of)} {round_.no_return}"
     if election is not None and election.transfer and not round_.rolling:
         yield f"{head}: the leader handed over (leadership transfer), so no election timeout had to pass"
     if election is not None and election.stuck_writes:
-        yield f"{head}: {stalled_writes_text(election, name)}"
+        yield f"{head}: {stalled_writes_text(election, name_of)}"
     if round_.back is not None and round_.back.election_s is not None:
         yield f"{head}: the leader was lost again {round_.back.election_s:.2f} s after the node was brought back"
 
 
-def recovery_table(rounds: Sequence[DrillRound], name: NodeNamer = node_display_name) -> Table:
+def recovery_table(rounds: Sequence[DrillRound], name_of: NodeNamer = node_display_name) -> Table:
     rows = []
     for one in rounds:
         if one.back is not None or one.return_s is not None:
@@ -179,7 +179,7 @@ def recovery_table(rounds: Sequence[DrillRound], name: NodeNamer = node_display_
             rows.append(
                 (
                     str(one.number),
-                    _faulted_node_name(one, name),
+                    _faulted_node_name(one, name_of),
                     *steps,
                     dip,
                     count(back.writes_failed) if back else UNKNOWN_TEXT,

@@ -45,18 +45,17 @@ def phase_end_times(election: Election) -> dict[int, float]:
     return {place: end if CHARTED_PHASES[place] is CHARTED_PHASES[-1] else min(end, first) for place, end in seen}
 
 
-def short_cause(election: Election, name: NodeNamer = node_display_name) -> str:
-    """Return a label such as ``kill :6100``, ``:6100 gone`` or ``spurious, :6100``."""
+def short_cause(election: Election, name_of: NodeNamer = node_display_name) -> str:
+    """Return a short label for what caused the election and on which node, such as ``kill :6100``."""
     if election.fault is not None:
-        return f"{election.fault.kind} {name(election.fault.node)}"
+        return f"{election.fault.kind} {name_of(election.fault.node)}"
     if election.cause in (ElectionCause.SPURIOUS, ElectionCause.TRANSFER, ElectionCause.PARTITION):
-        return f"{election.cause}, {name(election.old_leader)}"
-    return f"{name(election.old_leader)} {'gone' if election.cause is ElectionCause.NODE_GONE else 'lost'}"
+        return f"{election.cause}, {name_of(election.old_leader)}"
+    return f"{name_of(election.old_leader)} {'gone' if election.cause is ElectionCause.NODE_GONE else 'lost'}"
 
 
 def election_lines(results: Sequence[ScenarioResult], *, show_empty: bool = True) -> list[str]:
-    """Return lines with the election counts and each scenario's incidents; with ``show_empty``, even if there are
-    none."""
+    """Return lines with the election counts and incidents; without any, no lines unless ``show_empty`` is set."""
     real = [one for result in results for one in result.elections if not one.stalled]
     # Results of stock Locust (recognized by their unknown key count) have no elections.
     watched = any(result.entries_before >= 0 for result in results)
@@ -72,12 +71,12 @@ def incidents_table(incidents: Sequence[Incident], run_start: float) -> Table:
     return Table.of_pairs("What happened", *((f"{one.at - run_start:.2f} s", one.text) for one in incidents))
 
 
-def elections_table(elections: Sequence[Election], name: NodeNamer = node_display_name) -> Table:
+def elections_table(elections: Sequence[Election], name_of: NodeNamer = node_display_name) -> Table:
     fields = {label: field for field, label in PHASE_NAMES.items() if field != "detected_s"}
     rows = [
         (
-            *(clock_time(one.origin, "%a %H:%M:%S"), short_cause(one, name)),
-            *(name(one.new_leader) + " again" * one.stalled, term_text(one, " → ")),
+            *(clock_time(one.origin, "%a %H:%M:%S"), short_cause(one, name_of)),
+            *(name_of(one.new_leader) + " again" * one.stalled, term_text(one, " → ")),
             *(hundredths(getattr(one, field)) for field in fields.values()),
             UNKNOWN_TEXT if (gap := one.without_writes_s) is None else f"{gap:.2f} ± {one.write_uncertainty_s:.2f}",
             hundredths(one.client_stall_s),

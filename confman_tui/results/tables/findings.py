@@ -18,7 +18,7 @@ STATUS_GLYPHS = {
     FindingStatus.FAILED: "✗",
 }
 _MAX_EVIDENCE_LINES, _TRACEBACK_LINES = 2, 33
-_TONES: dict[FindingStatus, Tone] = {FindingStatus.PASSED: "good", FindingStatus.FAILED: "bad"}
+_STATUS_TONES: dict[FindingStatus, Tone] = {FindingStatus.PASSED: "good", FindingStatus.FAILED: "bad"}
 _MIN_AXIS_WIDTH = 12
 
 
@@ -27,7 +27,7 @@ def finding_line(finding: Finding, scenario: str = "") -> str:
 
 
 def finding_lines(results: Sequence[AnyResult]) -> list[str]:
-    """Return a line per check, with evidence for violations. With several scenarios, failing ones are named."""
+    """Return a line per check, with evidence for violations. Of several scenarios, those that failed are named."""
     named = [one for one in results if isinstance(one, ScenarioResult) and len(results) > 1]
     bad = [(finding, one.name) for one in named for finding in findings_of(one) if finding.exit_code]
     lines = []
@@ -42,11 +42,11 @@ def finding_lines(results: Sequence[AnyResult]) -> list[str]:
 
 def findings_table(findings: Sequence[Finding]) -> Table:
     rows = [(f"{STATUS_GLYPHS[one.status]} {one.check}", f"{one.status}: {one.summary}") for one in findings]
-    return Table("Checks", (), rows, texts=2, tones=[_TONES.get(one.status, "warn") for one in findings])
+    return Table("Checks", (), rows, texts=2, tones=[_STATUS_TONES.get(one.status, "warn") for one in findings])
 
 
 def lane_name(bar: Bar) -> str:
-    """Return the label of an event's row in the chart: the node or client that the event belongs to."""
+    """Return the label of an event's row in the evidence chart: the node or client that the event belongs to."""
     return one_line(node_display_name(bar.lane) if bar.lane.startswith(("http://", "https://")) else bar.lane, 24)
 
 

@@ -1,4 +1,4 @@
-"""A table of plain texts, which the terminal, the TUI and HTML render, and its plain text and Markdown forms."""
+"""The `Table` of strings that the terminal, the TUI and HTML reports share, and its rendering as text or Markdown."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ _SAFE_CHARACTERS = frozenset(" ,.;:/%()=+'\"?±µ·→–…✓✔✖◀-")
 
 @dataclass(slots=True)
 class Table:
-    """A table with heading and notes; false if it has no rows or notes. Control characters are replaced."""
+    """A table with heading and notes; falsy if it has no rows or notes. Control characters are replaced."""
 
     title: str
     heading: Sequence[str]
@@ -79,7 +79,7 @@ NO_TABLE = Table("", (), ())
 
 
 def escaped(text: str) -> str:
-    """Escape a text: every character that could be markup becomes a character reference (CommonMark, 2.5)."""
+    """Escape text for Markdown: each character that could be markup becomes a character reference (CommonMark, 2.5)."""
     found = "".join(c if c.isalnum() or c in _SAFE_CHARACTERS else f"&#{ord(c)};" for c in text)
     found = found.replace("://", "&#58;//").replace("www.", "www&#46;")
     # these make lists and headings at the beginning of a line

@@ -116,7 +116,7 @@ def generator_bound_line(scenario: str, bound: GeneratorBound) -> str:
 
 
 def first_seconds_line(result: ScenarioResult) -> str:
-    """Describe the first seconds if they were a warm-up or differ much from the steady state."""
+    """Compare a run's first seconds with the rest; empty unless they were a warm-up or `first_seconds_differ`."""
     first = result.outcome.opening
     if first is None:
         return ""
@@ -146,7 +146,7 @@ def change_text(change: Change) -> str:
 
 
 def comparison_line(result: ScenarioResult, *, short: bool = False) -> str:
-    """Describe the change since the previous run; ``short`` gives only throughput, and only if the noise is known."""
+    """Describe the change since the previous run; ``short`` gives only throughput, if its run-to-run noise is known."""
     comparison = result.comparison
     if comparison is None:
         return ""

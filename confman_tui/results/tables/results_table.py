@@ -33,7 +33,7 @@ from confman_tui.results.tables.run_tables import operations_table, repeat_stati
 from confman_tui.results.thresholds.text import threshold_lines
 from confman_tui.settings.scenarios import Scenario, builtin_names, by_name
 
-_HEADING = ("scenario", "requests", "failed", "req/s", "p50 ms", "p95 ms", "p99 ms", "max ms", "keys")
+_COLUMN_TITLES = ("scenario", "requests", "failed", "req/s", "p50 ms", "p95 ms", "p99 ms", "max ms", "keys")
 _COLUMN_LEGEND = "req/s and latency: successful requests only; keys: in the cluster when the scenario started"
 _OPEN_LOOP_LEGEND = "at a fixed rate, latency counts from the scheduled time; uncorrected: from the time of sending"
 
@@ -48,13 +48,13 @@ def results_table(results: Sequence[ScenarioResult], *, verbose: bool = True) ->
             *threshold_lines(of_tier),
             *election_lines(of_tier, show_empty=verbose),
             *read_outage_lines(of_tier),
-            *_warnings(of_tier),
+            *_warning_lines(of_tier),
             *_generator_bound_lines(of_tier, line_per_scenario=verbose or len(of_tier) == 1),
             *system_caveat_lines(of_tier, verbose=verbose),
             *(_measurement_notes(of_tier) if verbose else ()),
         ]
         title = [f"tier {one_line(tier, 20)}"] * verbose
-        table = [Table("", _HEADING, _rows(of_tier)).text(), *_repeat_statistics_lines(of_tier)]
+        table = [Table("", _COLUMN_TITLES, _table_rows(of_tier)).text(), *_repeat_statistics_lines(of_tier)]
         blocks.append(
             "\n".join(
                 [*title, *table, *[""] * bool(lines), *(wrap_for_terminal(line, MAX_TABLE_WIDTH) for line in lines)]
@@ -66,7 +66,7 @@ def results_table(results: Sequence[ScenarioResult], *, verbose: bool = True) ->
     return "\n".join(["\n\n".join(blocks), *legends])
 
 
-def _rows(results: Sequence[ScenarioResult]) -> list[tuple[str, ...]]:
+def _table_rows(results: Sequence[ScenarioResult]) -> list[tuple[str, ...]]:
     rows = []
     for result in results:
         outcome = result.outcome
@@ -94,7 +94,7 @@ def _failure_count_text(count: int, requests: int) -> str:
     return f"{count:,} ({per_cent(count, requests)})" if count else "0"
 
 
-def _warnings(results: Sequence[ScenarioResult]) -> list[str]:
+def _warning_lines(results: Sequence[ScenarioResult]) -> list[str]:
     return [
         f"▲ {one_line(result.name, 40)}: {text}"
         for result in results

@@ -51,7 +51,7 @@ _PERCENT_GAUGES = ("engine_cpu", "engine_wait", "program_cpu", "machine_cpu")
 _UNKNOWN_MEMBER = "(unknown)"
 _MAX_DETAIL_LINES = 20
 _HEADING = ("operation", "requests", "failed", "req/s", "p50 ms", "p95 ms", "p99 ms", "max ms")
-_PLAIN_OPERATION_KINDS = {OperationKind.GET, OperationKind.PUT}
+_GET_AND_PUT = {OperationKind.GET, OperationKind.PUT}
 
 
 def format_metric(metric: str, value: float | None) -> str:
@@ -156,21 +156,21 @@ def confidence_margin_text(result: ScenarioResult, metric: str) -> str:
     return f"{(one.ci95_high / one.mean - 1) * 100:.1f} %" if one and one.ci95_high and one.mean else UNKNOWN_TEXT
 
 
-def failures_table(failed: Mapping[Cause, int], errors: Mapping[str, int], requests: int) -> Table:
-    found = dict(failure_rows(failed, errors))
-    rows = [(cause, count(many), per_cent(many, requests)) for cause, many in found.items()]
-    notes = [f"{errors[text]:,} × {text}" for text in sorted(errors, key=lambda one: -errors[one]) if text not in found]
+def failures_table(cause_counts: Mapping[Cause, int], error_counts: Mapping[str, int], total_requests: int) -> Table:
+    found = dict(failure_rows(cause_counts, error_counts))
+    rows = [(cause, count(many), per_cent(many, total_requests)) for cause, many in found.items()]
+    notes = [f"{n:,} × {text}" for text, n in sorted(error_counts.items(), key=lambda e: -e[1]) if text not in found]
     heading = ("cause", "requests", "of all")
     return Table("Failures by cause", heading, rows, notes[:_MAX_DETAIL_LINES], tones=["bad"] * len(rows))
 
 
-def nodes_table(result: ScenarioResult, name: NodeNamer = node_display_name) -> Table:
+def nodes_table(result: ScenarioResult, name_of: NodeNamer = node_display_name) -> Table:
     outcome = result.outcome
     if not outcome.by_node:
-        return requests_per_node_table(outcome.per_node, name)
-    notes = [f"{name(one.node)} {label}" for one in result.availability if (label := read_outage_text(one))]
+        return requests_per_node_table(outcome.per_node, name_of)
+    notes = [f"{name_of(one.node)} {label}" for one in result.availability if (label := read_outage_text(one))]
     notes += ["A request that was redirected counts for the node that it was sent to first."] * bool(outcome.redirected)
-    return _request_metrics_table("node", [(name(one.node), one) for one in outcome.by_node], outcome, notes)
+    return _request_metrics_table("node", [(name_of(one.node), one) for one in outcome.by_node], outcome, notes)
 
 
 def members_table(result: ScenarioResult) -> Table:
@@ -181,22 +181,22 @@ def members_table(result: ScenarioResult) -> Table:
 
 
 def _request_metrics_table(
-    subject: str, named: Sequence[tuple[str, NodeOutcome]], run: RunOutcome, notes: list[str]
+    row_noun: str, outcomes_by_name: Sequence[tuple[str, NodeOutcome]], run: RunOutcome, notes: list[str]
 ) -> Table:
     lasted = max(run.ended - run.started, 1e-9)
     rows = [
         (name, *map(count, (one.reads, one.writes, one.failed)), rate(one.ok / lasted), *latencies)
-        for name, one in named
+        for name, one in outcomes_by_name
         for latencies in [map(milliseconds, (one.p50_us, one.p99_us))]
     ]
-    heading = (subject, "reads", "writes", "failed", "req/s", "p50 ms", "p99 ms")
-    return Table(f"Requests per {subject}", heading, rows, notes, optional_columns=("p50 ms", "req/s"))
+    heading = (row_noun, "reads", "writes", "failed", "req/s", "p50 ms", "p99 ms")
+    return Table(f"Requests per {row_noun}", heading, rows, notes, optional_columns=("p50 ms", "req/s"))
 
 
-def requests_per_node_table(per_node: Mapping[str, int], name: NodeNamer, subject: str = "node") -> Table:
+def requests_per_node_table(per_node: Mapping[str, int], name_of: NodeNamer, row_noun: str = "node") -> Table:
     sent = sum(per_node.values())
-    rows = [(name(node), count(many), per_cent(many, sent)) for node, many in sorted(per_node.items())]
-    return Table(f"Requests per {subject}", (subject, "requests", "of all"), rows)
+    rows = [(name_of(node), count(many), per_cent(many, sent)) for node, many in sorted(per_node.items())]
+    return Table(f"Requests per {row_noun}", (row_noun, "requests", "of all"), rows)
 
 
 def requests_per_member_table(per_member: Mapping[str, int]) -> Table:
@@ -214,12 +214,12 @@ def thresholds_table(thresholds: Sequence[tuple[str, ThresholdResult]]) -> Table
     return Table("Thresholds", (), rows, texts=2, tones=[tones.get(one.state, "bad") for _, one in ordered])
 
 
-def verification_table(v: Verification | None, name: NodeNamer = node_display_name) -> Table:
+def verification_table(v: Verification | None, name_of: NodeNamer = node_display_name) -> Table:
     """Tabulate the durability check ``v``, which read the acknowledged writes back after the run."""
     if v is None:
         return NO_TABLE
     broken: list[Pair] = [
-        (str(one.breach), "; ".join([one.key, *(f"{name(node)}: {what}" for node, what in one.holds.items())]), "bad")
+        (str(one.breach), "; ".join([one.key, *(f"{name_of(at)}: {what}" for at, what in one.holds.items())]), "bad")
         for one in v.broken[:_MAX_DETAIL_LINES]
     ]
     more = len(v.broken) - len(broken)
@@ -241,14 +241,14 @@ def verification_table(v: Verification | None, name: NodeNamer = node_display_na
         ("on too few nodes", v.unproven, "warn"),
         ("not caught up", v.not_caught_up, "warn"),
         ("not read back", v.unread, "warn"),
-        ("checked without", ", ".join(f"{name(one.node)} ({one.why})" for one in v.without), "warn"),
+        ("checked without", ", ".join(f"{name_of(one.node)} ({one.why})" for one in v.without), "warn"),
         *broken,
         notes=(v.note * v.conclusive, f"{more:,} more such writes are in the run's _lost.csv." * (more > 0)),
     )
 
 
 def resource_usage_table(
-    use: GeneratorUse | None, name: NodeNamer = node_display_name, title: str = "Generator and nodes"
+    use: GeneratorUse | None, name_of: NodeNamer = node_display_name, title: str = "Generator and nodes"
 ) -> Table:
     if use is None:
         return NO_TABLE
@@ -256,7 +256,7 @@ def resource_usage_table(
         label: (use.gauges[key], key in _PERCENT_GAUGES) for key, label in _GAUGE_LABELS.items() if key in use.gauges
     }
     found |= {f"cpu {worker[:40]}, %": (used, True) for worker, used in sorted(use.worker_cpu.items())}
-    found |= {f"cpu {name(node)}, %": (used, True) for node, used in sorted(use.node_cpu.items())}
+    found |= {f"cpu {name_of(node)}, %": (used, True) for node, used in sorted(use.node_cpu.items())}
     rows = [
         (label, *(f"{value * 100:.0f}" if is_share else three_digits(value) for value in (used.mean, used.max)))
         for label, (used, is_share) in found.items()
@@ -267,7 +267,7 @@ def resource_usage_table(
 def operations_table(result: ScenarioResult) -> Table:
     """Tabulate each operation or locustfile request name; empty for built-in scenarios that only get and put."""
     outcome = result.outcome
-    if not result.workload and (len(outcome.operations) == 1 or outcome.operations.keys() <= _PLAIN_OPERATION_KINDS):
+    if not result.workload and (len(outcome.operations) == 1 or outcome.operations.keys() <= _GET_AND_PUT):
         return NO_TABLE
     seconds = max(outcome.ended - outcome.started, 1e-9)
     rows = [

@@ -125,10 +125,10 @@ def check_against_result(threshold: Threshold, result: ScenarioResult) -> Thresh
     outages = [one.seconds for one in result.outages if one.start + one.seconds > outcome.started]
     requests = _FinishedRunStatistics(result, threshold.definition.selection)
     value = threshold_value(threshold, requests, outages, result.elections, outcome.not_started, outcome.schedule_lag_s)
-    return check_value(threshold, value, _why_unknown(threshold, requests))
+    return check_value(threshold, value, _missing_value_reason(threshold, requests))
 
 
-def _why_unknown(threshold: Threshold, requests: RequestStatistics) -> str:
+def _missing_value_reason(threshold: Threshold, requests: RequestStatistics) -> str:
     if threshold.definition.family is Family.ELECTIONS:
         by_cause = threshold.aggregation in ELECTION_CAUSES
         return "the causes of its elections were not checked" if by_cause else "no election showed this step"

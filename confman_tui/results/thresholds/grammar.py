@@ -52,14 +52,13 @@ _UNIT_RE = re.compile(r"%|[^\W\d_]+")
 
 
 class ThresholdError(ValueError):
-    """An invalid threshold ``text``, with the problem ``why`` at index ``at``. The message says what is allowed."""
+    """An invalid threshold ``text``: ``why`` is the error, ``at`` its index, and ``column`` its position from 1."""
 
     def __init__(self, text: str, at: int, why: str) -> None:
         found = text[at : at + 12].strip()
         where = f"column {at + 1}" + (f" ({quote_input(found)})" if found else " (its end)")
         super().__init__(f"{quote_input(text)}, {where}: {why}")
         self.column = at + 1
-        """Counted from 1."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -126,9 +125,9 @@ class Threshold:
         return OPERATORS[self.operator](value, self.limit)
 
 
-def parse(text: str, workload: str = "", *more: str) -> Threshold:
-    """Parse a threshold; ``workload`` and ``more`` name the user-defined scenarios. Raises ThresholdError."""
-    return _Parser(text, (workload, *more)).parse_threshold()
+def parse(text: str, workload: str = "", *more_workloads: str) -> Threshold:
+    """Parse a threshold, which may name a built-in scenario or one of the given workloads. Raises ThresholdError."""
+    return _Parser(text, (workload, *more_workloads)).parse_threshold()
 
 
 def parse_saved(expression: str) -> Threshold:

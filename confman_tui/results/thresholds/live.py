@@ -47,7 +47,7 @@ class RequestWindow:
         self._window_s = window_s
         self._wanted_percentiles = sorted({one.as_percentile for one in thresholds if one.as_percentile is not None})
         self._needs_mean = any(one.aggregation == "avg" for one in thresholds)
-        self._whole_run_latencies, self._window_latencies = LatencyCounts(), _WindowCounts()
+        self._whole_run_latencies, self._window_latencies = LatencyCounts(), _SlidingLatencyCounts()
         self._samples: deque[SecondSample] = deque()
         self._latency_sum_us = 0
         self._percentiles: dict[float, int] = {}
@@ -100,7 +100,7 @@ class RequestWindow:
         return self._percentiles.get(percent)
 
 
-class _WindowCounts:
+class _SlidingLatencyCounts:
     """Latency counts that support removal and exact percentiles. Coarse buckets narrow each percentile's search."""
 
     def __init__(self) -> None:
@@ -120,6 +120,7 @@ class _WindowCounts:
                 del counts[took]
 
     def nearest_ranks(self, percents: Sequence[float]) -> list[int]:
+        """Return the latency in µs at each percentile, by the nearest-rank method."""
         buckets = sorted(self._buckets)
         not_greater = list(accumulate(map(self._buckets.__getitem__, buckets)))
         found = []
@@ -295,11 +296,11 @@ class LiveThresholds:
         )
         if threshold.definition.family is Family.CLIENT_STALL:
             value = self._longest_client_stall_s
-        if value is None or not self._can_check_yet(threshold, value):
+        if value is None or not self._is_result_meaningful_yet(threshold, value):
             return threshold_result(threshold, ThresholdState.PENDING, value)
         return check_value(threshold, value)
 
-    def _can_check_yet(self, threshold: Threshold, value: float) -> bool:
+    def _is_result_meaningful_yet(self, threshold: Threshold, value: float) -> bool:
         if threshold.aggregation in _MONOTONIC_AGGREGATIONS:
             may_come = threshold.operator in (">", ">=", "!=")
             may_come = may_come or (threshold.operator == "==" and value < threshold.limit)
@@ -315,7 +316,8 @@ class LiveThresholds:
 def downtime_durations(
     closed: Sequence[WriteWindow], open_window: WriteWindow | None, began: float, ended: float, now: float
 ) -> list[float]:
-    """Return the seconds of each write downtime that overlaps [began, ended]; an ongoing one counts until ``now``."""
+    """Return the length in seconds of each write downtime that overlaps the run, which lasted from ``began`` to
+    ``ended``. ``closed`` are the finished downtimes; ``open_window`` is an ongoing downtime, counted until ``now``."""
     lengths = [
         one.seconds
         for one in closed

@@ -12,7 +12,7 @@ from confman_tui.results.model import Unit
 from confman_tui.settings.workload import READ_KINDS, WRITE_KINDS, OperationKind
 
 PERCENTILE = "p"
-"""The aggregation that has an argument: ``p(99)``."""
+"""The name of the percentile aggregation, as in ``p(99)``."""
 ELECTION_CAUSES = tuple(cause.value for cause in ElectionCause)
 """The aggregations that count the elections of one cause."""
 _Row = TypeVar("_Row")
@@ -67,7 +67,7 @@ class Family(Enum):
     """The longest time that one user went without a successful request."""
     ELECTIONS = "elections"
     WRITE_VERIFICATION = "verdict"
-    """Known only after the run."""
+    """The read-back of acknowledged writes; known only after the run."""
     STALE_READS = "stale reads"
     """The check of reads (``--check-reads``); known after the run."""
     SCHEDULE = "schedule"

@@ -45,7 +45,7 @@ def validate_thresholds(resolved: ResolvedSettings) -> None:
         scenario = threshold.scenario
         if scenario is None:
             continue
-        named = [name for name in runnable_scenario_names(settings) if _can_run_as(scenario, name)]
+        named = [name for name in runnable_scenario_names(settings) if _is_run_name_of(scenario, name)]
         if not any(_produces_metric(threshold, workload_of(settings, name)) for name in named):
             of = threshold.definition.selection
             does = _NO_DATA_REASON_BY_SELECTION.get(of, f"sends no {of} request")
@@ -81,9 +81,9 @@ def planned_scenarios(settings: Settings) -> tuple[str, ...]:
 
 
 def thresholds_for_run(
-    configured: Iterable[Threshold], scenario: str, users: int, workload: Workload, chosen: Sequence[Workload]
+    configured: Iterable[Threshold], scenario: str, users: int, workload: Workload, planned: Sequence[Workload]
 ) -> tuple[Threshold, ...]:
-    """Return the thresholds that apply to one run; ``chosen`` are the workloads of all planned scenarios. A threshold
+    """Return the thresholds that apply to one run; ``planned`` are the workloads of all planned scenarios. A threshold
     that names no scenario is skipped if the workload does not produce its metric, unless no planned scenario does: then
     each run reports the threshold as unknown."""
     own = {scenario, scenario if scenario == DRILL_NAME else name_with_users(scenario, users)}
@@ -94,7 +94,7 @@ def thresholds_for_run(
             threshold.scenario in own
             if threshold.scenario is not None
             else _produces_metric(threshold, workload)
-            or not any(_produces_metric(threshold, other) for other in chosen)
+            or not any(_produces_metric(threshold, other) for other in planned)
         )
     )
 
@@ -103,7 +103,7 @@ def runnable_scenario_names(settings: Settings) -> tuple[str, ...]:
     return (*builtin_names(), *(one.name for one in (*PRESETS, *settings.custom_scenarios)), DRILL_NAME)
 
 
-def _can_run_as(run_name: str, scenario: str) -> bool:
+def _is_run_name_of(run_name: str, scenario: str) -> bool:
     """Return whether ``run_name`` is the scenario's name, possibly with another user count."""
     if scenario == DRILL_NAME:
         return run_name == scenario

@@ -28,8 +28,8 @@ def format_threshold_value(value: float, unit: Unit, limit: float | None = None)
         return f"{value:,.0f}" if value == int(value) else f"{value:,g}"
     factor, after = _divisor_and_suffix(value, unit)
     for digits in range(3, _MAX_SIGNIFICANT_DIGITS + 1):
-        text = _significant_digits(value / factor, digits)
-        if limit is None or value == limit or _significant_digits(limit / factor, digits) != text:
+        text = _significant_digits_text(value / factor, digits)
+        if limit is None or value == limit or _significant_digits_text(limit / factor, digits) != text:
             break
     return text + after
 
@@ -45,7 +45,7 @@ def _divisor_and_suffix(value: float, unit: Unit) -> tuple[float, str]:
     return (1e3 * in_us, " ms") if value >= 1e3 * in_us else (in_us, " us")
 
 
-def _significant_digits(value: float, digits: int) -> str:
+def _significant_digits_text(value: float, digits: int) -> str:
     if value == 0:
         return "0"
     before = len(str(int(abs(value)))) if abs(value) >= 1 else 0

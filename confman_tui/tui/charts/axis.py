@@ -9,7 +9,7 @@ from dataclasses import dataclass, replace
 ZOOM_SPANS_S: tuple[float, ...] = (15.0, 30.0, 60.0, 120.0, 300.0, 600.0)
 
 _AXIS_STEP_S_BY_SPAN = {15.0: 0.5, 30.0: 1.0, 60.0: 2.0, 120.0: 4.0, 300.0: 10.0, 600.0: 20.0}
-"""Seconds by which a live axis advances, by window length; large, since each shift rewrites the graph."""
+"""Seconds by which a live axis advances, by window length. Steps are large, since each one redraws the graph."""
 
 
 MARGIN = 0.02

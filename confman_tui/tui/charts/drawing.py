@@ -1,4 +1,4 @@
-"""Draws one graph with plotext, in the renderer process. Uses few points, since drawing time grows with them."""
+"""Draws one graph with plotext, in the renderer process. Uses few points, since each point adds drawing time."""
 
 from __future__ import annotations
 
@@ -32,14 +32,14 @@ def draw(spec: GraphSpec) -> Rows:
     for stretches, role, glyph in ((bands, "band", _BAND_GLYPH), (spec.excluded_ranges, "dim", "·")):
         marker = plotext.marker(glyph, _plotext_pixel_for_style(styles[role]))
         for start, end in stretches:
-            _fill_columns(figure, spec, range(*band_cells(start, end, spec.x_end, columns)), marker, columns)
+            _fill_whole_columns(figure, spec, range(*band_cells(start, end, spec.x_end, columns)), marker, columns)
     # A mark is drawn over filled areas, which would hide it, but under lines and points, which it must not hide.
     _draw_layers(figure, spec, styles, columns, areas=True)
     for mark in spec.marks:
         if mark.has_line:
             # As a signal, since plotext draws its own lines below all signals.
             marker = plotext.line("v", _plotext_pixel_for_style(styles[mark.role]))
-            _fill_columns(figure, spec, [_column_of(spec, mark.x, columns)], marker, columns)
+            _fill_whole_columns(figure, spec, [_column_of(spec, mark.x, columns)], marker, columns)
     _draw_layers(figure, spec, styles, columns, areas=False)
     for band in spec.bands:
         if band.label:
@@ -88,14 +88,13 @@ def _draw_axes(figure: Any, spec: GraphSpec, styles: dict[str, int]) -> None:
         upward.ticks([_y_position(spec, y) for y, _, _ in ticks], labels).pixel(text)
 
 
-def _fill_columns(figure: Any, spec: GraphSpec, filled: Sequence[int], marker: Any, columns: int) -> None:
-    """Fill these columns, of ``columns`` in all, from bottom to top."""
-    if not filled:
+def _fill_whole_columns(figure: Any, spec: GraphSpec, indexes: Sequence[int], marker: Any, column_count: int) -> None:
+    if not indexes:
         return
     low, high = _y_limits(spec)
     inner = (high - low) * 1e-6
-    xs = [(cell + 0.5) * spec.x_end / columns for cell in filled for _ in (0, 1)]
-    _draw_bars(figure, xs, [low + inner, high - inner] * len(filled), marker)
+    xs = [(cell + 0.5) * spec.x_end / column_count for cell in indexes for _ in (0, 1)]
+    _draw_bars(figure, xs, [low + inner, high - inner] * len(indexes), marker)
 
 
 def _draw_band_label(figure: Any, spec: GraphSpec, band: Band, style: int, columns: int) -> None:

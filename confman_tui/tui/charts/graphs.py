@@ -192,6 +192,7 @@ class LatencyPlot(TimePlot):
     """Plots successful requests' latency in ms on a log axis. A point that covers several seconds shows their max."""
 
     all_percentiles = False
+    """Whether p95 and the maximum are drawn in addition to p50 and p99."""
 
     def spec(self, axis: TimeAxis, history: History, width: int, height: int) -> GraphSpec | None:
         lines = latency_lines(self._merged_samples(axis, history), axis.start)

@@ -89,7 +89,8 @@ class Lanes:
         *,
         reads: bool = True,
     ) -> list[Row]:
-        """Draw all lanes. ``names`` maps endpoints to display names; ``reads`` allows the lane of checked reads."""
+        """Draw all lanes. ``names`` maps endpoints to display names, ``cursor`` is the index of the cell to highlight,
+        and ``reads`` enables the lane of checked reads."""
         labels = label_width(names, width)
         grid = Grid.of(axis, max(width - labels, 1))
         lines = [(fit_label(names.get(node, node), labels), *_node_lane(grid, history, node)) for node in history.nodes]
@@ -216,8 +217,8 @@ def _mark_cells_without_writes(cells: list[str], roles: list[str], grid: Grid, s
 
 
 def _label_cells(cells: list[str], roles: list[str], first: int, after: int, texts: Sequence[str], role: str) -> None:
-    """Centre the first of ``texts`` that fits in the cells from ``first`` to before ``after``: a label must not cover
-    other cells. It is reversed, so that the range looks like one solid block, blanks included."""
+    """Centre the first of ``texts`` that fits in ``cells[first:after]``, so that no other cell is covered. The label
+    is drawn in reverse video, so that the range looks like one solid block, blanks included."""
     text = next((text for text in texts if len(text) <= after - first), "")
     for cell, character in enumerate(text.replace(" ", "\u00a0"), first + (after - first - len(text)) // 2):
         cells[cell], roles[cell] = character, f"{role} bold reverse"
@@ -243,7 +244,7 @@ def _term_lane(grid: Grid, history: History, names: Mapping[str, str]) -> tuple[
 
 
 def reads_lane(grid: Grid, reads: ReadStore) -> tuple[list[str], list[str]]:
-    """Return the cells' (glyphs, colour roles). A cell is stale if any read was, refused only if all reads were."""
+    """Return the cells' (glyphs, colour roles). A cell shows stale if any read was stale, refused only if all were."""
     cells, roles = [" "] * grid.cells, ["dim"] * grid.cells
     stale: list[int] = []
     for cell, seen in enumerate(reads.per_cell(grid.start, grid.cell_s, grid.cells)):

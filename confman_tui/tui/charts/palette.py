@@ -1,6 +1,6 @@
-"""Colours and glyphs of Raft terms, node states and failure causes; a role names a colour's purpose. Green is success,
-amber a warning, red a failure or write downtime, blue and violet percentiles. Neighbouring colours also differ with
-deuteranopia or protanopia, and nothing is shown by colour alone."""
+"""Colours and glyphs of Raft terms, node states and failure causes; a role is a colour's key, such as ``p99``. Green
+is success, amber a warning, red a failure or write downtime, blue and violet percentiles. Neighbouring colours also
+differ with deuteranopia or protanopia, and nothing is shown by colour alone."""
 
 from __future__ import annotations
 

@@ -23,7 +23,7 @@ RESPONSE_TIMEOUT_S = 30.0
 
 
 @dataclass(slots=True)
-class _Request:
+class _DrawRequest:
     key: str
     spec: GraphSpec
     on_drawn: OnDrawn
@@ -37,12 +37,12 @@ class _RendererProcess:
 
 
 @dataclass(slots=True)
-class _Batch:
+class _DrawnGraphBatch:
     """Drawn graphs that are buffered until all of them have arrived."""
 
     on_delivered: Callable[[], None]
     timer: asyncio.TimerHandle
-    drawn: list[tuple[_Request, Rows]] = field(default_factory=list)
+    drawn: list[tuple[_DrawRequest, Rows]] = field(default_factory=list)
 
 
 class ChartRenderer:
@@ -61,12 +61,12 @@ class ChartRenderer:
         self._child: _RendererProcess | None = None
         self._loop: asyncio.AbstractEventLoop | None = None
         self._last_id = 0
-        self._in_flight_by_id: dict[int, _Request] = {}
-        self._waiting: dict[str, _Request] = {}
+        self._in_flight_by_id: dict[int, _DrawRequest] = {}
+        self._waiting: dict[str, _DrawRequest] = {}
         self._last_start = -1e9
         self._restart_timer: asyncio.TimerHandle | None = None
         self._watchdog: asyncio.TimerHandle | None = None
-        self._batch: _Batch | None = None
+        self._batch: _DrawnGraphBatch | None = None
         self._closed = False
         self._consecutive_crashes = 0
         self.start_count = 0
@@ -84,7 +84,7 @@ class ChartRenderer:
         the number of renderer processes that have already died while drawing this graph."""
         if self._closed:
             return
-        request = self._waiting[key] = _Request(key, spec, on_drawn, crash_count)
+        request = self._waiting[key] = _DrawRequest(key, spec, on_drawn, crash_count)
         if any(sent.key == key for sent in self._in_flight_by_id.values()):
             return
         if self._child is None:
@@ -107,7 +107,7 @@ class ChartRenderer:
             on_delivered()
             return
         timer = asyncio.get_running_loop().call_later(within_s, self._deliver_batch)
-        self._batch = _Batch(on_delivered, timer)
+        self._batch = _DrawnGraphBatch(on_delivered, timer)
 
     def _deliver_batch(self) -> None:
         if (batch := self._take_batch()) is not None:
@@ -115,7 +115,7 @@ class ChartRenderer:
                 request.on_drawn(rows)
             batch.on_delivered()
 
-    def _take_batch(self) -> _Batch | None:
+    def _take_batch(self) -> _DrawnGraphBatch | None:
         batch, self._batch = self._batch, None
         if batch is not None:
             batch.timer.cancel()
@@ -200,7 +200,7 @@ class ChartRenderer:
             self._watchdog = self._loop.call_later(RESPONSE_TIMEOUT_S, self._on_child_lost)
 
     def _on_child_lost(self) -> None:
-        """Resend the requests in progress to a new child, dropping any request that has now seen two crashes."""
+        """Resend the requests in progress to a new renderer process, except those during which two renderers died."""
         self._terminate_child()
         for number in sorted(self._in_flight_by_id):
             request = self._in_flight_by_id[number]

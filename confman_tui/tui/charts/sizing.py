@@ -34,7 +34,7 @@ def spec_of(graph: Graph, width: int, height: int) -> GraphSpec:
         if middle + len(label) / 2 <= free:
             spec.x_ticks.insert(0, (round(x.position(value) * spec.x_end, 4), label))
             free = middle - len(label) / 2 - 1
-    spec.layers = [layer for line in graph.lines for layer in _layers(line, x, spec)]
+    spec.layers = [layer for line in graph.lines for layer in _layers_of_line(line, x, spec)]
     spec.marks = [
         MarkSpec(x.position(mark.x) * spec.x_end, mark.text, mark.role, short_labels=mark.short_labels)
         for mark in graph.marks
@@ -64,7 +64,7 @@ def set_y_axis(spec: GraphSpec, y: Axis) -> None:
     spec.y_high = y.low * (y.high / y.low) ** headroom(rows) if y.log else y.high * headroom(rows)
 
 
-def _layers(line: Line, x: Axis, spec: GraphSpec) -> Iterator[Layer]:
+def _layers_of_line(line: Line, x: Axis, spec: GraphSpec) -> Iterator[Layer]:
     stretches = [list(filter(None, points)) for known, points in groupby(line.points, bool) if known]
     runs = [
         (

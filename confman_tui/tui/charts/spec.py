@@ -16,7 +16,7 @@ class Layer(msgspec.Struct, array_like=True):
     """One series of a graph's points, and how it is drawn."""
 
     kind: LayerKind
-    """``area``: filled; ``has_line``: connected; ``points``: a glyph each; ``columns``: a bar per pair of points."""
+    """``area``: filled; ``line``: connected; ``points``: a glyph each; ``columns``: a bar per pair of points."""
     role: str
     """The name under which the widget looks up the series' colour, such as ``p99``."""
     segments: list[tuple[list[float], list[float]]]

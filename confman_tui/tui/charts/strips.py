@@ -14,8 +14,8 @@ Row = Sequence[str | int]
 
 _MAX_JOINED_GAP = 6
 """Up to this many unchanged cells between two changes are rewritten, since moving the cursor costs as many bytes."""
-_COMPARE_CELLS = 8
-"""Number of cells that are compared at once: most rows change in only a few cells."""
+_CELLS_PER_COMPARISON = 8
+"""Rows are compared in chunks of this many cells, since most rows change in only a few cells."""
 
 
 def to_strip(row: Row, styles: Sequence[Style], width: int) -> Strip:
@@ -24,7 +24,8 @@ def to_strip(row: Row, styles: Sequence[Style], width: int) -> Strip:
 
 
 def row_of(cells: Sequence[str], styles: Sequence[int], background_style: int | None = None) -> list[str | int]:
-    """Merge cells into a `Row`. A space takes the preceding style, unless that is the visible ``background_style``."""
+    """Merge cells into a `Row`. A space takes the preceding cell's style, to save style changes, unless that style is
+    ``background_style``, whose background colour would show."""
     row: list[str | int] = []
     begin = 0
     current: int | None = None
@@ -49,11 +50,11 @@ def changed_spans(old: Row, new: Row) -> Iterator[tuple[int, int]]:
         return
     begin: int | None = None
     last = 0
-    for block in range(0, len(after), _COMPARE_CELLS):
-        part = slice(block, block + _COMPARE_CELLS)
+    for block in range(0, len(after), _CELLS_PER_COMPARISON):
+        part = slice(block, block + _CELLS_PER_COMPARISON)
         if before[part] == after[part] and styles_before[part] == styles[part]:
             continue
-        for index in range(block, min(block + _COMPARE_CELLS, len(after))):
+        for index in range(block, min(block + _CELLS_PER_COMPARISON, len(after))):
             # a blank looks the same in every style
             if before[index] == after[index] and (after[index] == " " or styles_before[index] == styles[index]):
                 continue

@@ -1,4 +1,4 @@
-"""Two runs side by side: the verdict on each metric, their percentiles, histograms and elections on common scales."""
+"""The dialog that compares two runs: a verdict per metric, then latency graphs and elections on common scales."""
 
 from __future__ import annotations
 

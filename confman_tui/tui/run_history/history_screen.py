@@ -125,8 +125,8 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
         if shown and self.focused is None:  # a table that was hidden has lost the focus
             self.table.focus()
         empty.update(Content(self._empty_table_text()))
-        self._update_border()
-        self._update_details()
+        self._update_border_titles()
+        self._update_details_line()
         self._update_key_bar()
 
     def _empty_table_text(self) -> str:
@@ -136,7 +136,7 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
             return f"no run with {clean(self._filter, 60)!r}; esc shows all {len(self._rows):,}"
         return f"no saved runs in {clean(str(self._store.output_dir), 200)} yet"
 
-    def _update_border(self) -> None:
+    def _update_border_titles(self) -> None:
         box, whole, seen = self.query_one("#runs-box"), len(self._rows), len(filter_rows(self._rows, self._filter))
         if whole == seen:
             whole = seen = sum(row.series is None for row in self.table.listed_rows)
@@ -145,7 +145,7 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
         box.border_title = Content(f"runs · {count}{marked}")
         box.border_subtitle = Content(self._order.description)
 
-    def _update_details(self) -> None:
+    def _update_details_line(self) -> None:
         row = self.table.run_at_cursor
         self.query_one("#runs-about", Static).update(Content("" if row is None else details_line(row)))
 
@@ -156,7 +156,7 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
             )
 
     def on_data_table_row_highlighted(self, event: DataTable.RowHighlighted) -> None:
-        self._update_details()
+        self._update_details_line()
 
     def on_data_table_row_selected(self, event: DataTable.RowSelected) -> None:
         event.stop()
@@ -230,7 +230,7 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
             self._marked.append(row.id)
         self.table.set_marked(tuple(self._marked))
         self.table.action_cursor_down()
-        self._update_border()
+        self._update_border_titles()
 
     def action_compare(self) -> None:
         chosen = [row for row in self._rows if row.id in self._marked]

@@ -32,7 +32,6 @@ class RunMarker(StrEnum):
     INCOMPLETE = "◌"
     """The run is still in progress, or the program was killed."""
     DAMAGED = "!"
-    """The run's folder can't be read."""
     NEWER_VERSION = "?"
 
 
@@ -44,9 +43,8 @@ _WARNING_VERDICTS = ("generator-bound", "not judged")
 class RunRow:
     id: str
     manifest: Manifest | None
-    """None if the run's folder is damaged."""
     damage: str = ""
-    """Why the run's folder can't be read; empty if it can."""
+    """Why the run's folder can't be read, in which case ``manifest`` is None; empty for a readable run."""
     in_progress: bool = False
     step_count: int = 0
     """For a series, the number of steps that the row expands into."""
@@ -104,7 +102,7 @@ def verdict_marker(manifest: Manifest) -> RunMarker:
 
 @dataclass(frozen=True, slots=True)
 class RunColumn:
-    """One column of the table. The column with the highest ``rank`` is dropped first if the table does not fit."""
+    """A table column. If the table does not fit, the column with the highest ``rank`` is dropped first."""
 
     title: str
     width: int
@@ -157,7 +155,7 @@ def _verdict_cell(row: RunRow, width: int) -> str:
     return fit("over limit" if row.marker is RunMarker.OVER_LIMIT and width < len(row.verdict) else row.verdict, width)
 
 
-def _metric_column(title: str, width: int, rank: int) -> RunColumn:
+def _metric_column(title: str, width: int, drop_priority: int) -> RunColumn:
     field, written = METRIC_COLUMNS[title]
 
     def order(row: RunRow) -> float:
@@ -167,7 +165,7 @@ def _metric_column(title: str, width: int, rank: int) -> RunColumn:
     def text(row: RunRow, _: int) -> str:
         return written(getattr(row.manifest.figures, field)) if row.manifest is not None else ""
 
-    return RunColumn(title, width, rank, text, order)
+    return RunColumn(title, width, drop_priority, text, order)
 
 
 _text_column = partial(RunColumn, left_aligned=True, sorts_ascending_first=True)

@@ -21,7 +21,6 @@ class LabelDialog(FormDialog[str]):
     """Prompts for a run's label; an empty result removes the label."""
 
     SUBMIT_LABEL = "label it"
-    """The text of the confirm button."""
 
     def __init__(self, run_id: str, current_label: str) -> None:
         super().__init__()

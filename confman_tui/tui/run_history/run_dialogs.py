@@ -43,7 +43,7 @@ from confman_tui.tui.widgets.graphs.graph import LatencyGraph, LeaseGraph, Throu
 from confman_tui.tui.widgets.graphs.timeline import ClusterTimeline
 
 MAX_ELECTION_CARDS = 20
-"""The dialog of a `watch` session shows only this many of the latest elections; the report has all."""
+"""The dialog of a ``confman-tui watch`` session shows only this many of the latest elections; the report has all."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -87,7 +87,6 @@ class OpenedScenario(DetailsDialog, SavedRunDialog):
         self.saved_run, self.run_actions = run, actions
         self._window = TimeWindow()
         self.graph_data: GraphData | None = None
-        """None until loaded."""
         self._stop = Stop()
         self._timeline = ClusterTimeline(self._window, show_writes=manifest.kind != "watch", id="kept-timeline")
         self._graphs = (
@@ -172,7 +171,7 @@ class OpenedScenario(DetailsDialog, SavedRunDialog):
 
 
 class SavedWatchDialog(OpenedScenario):
-    """The dialog of a saved `watch` session: its timeline, its elections, and the members' health."""
+    """The dialog of a saved ``confman-tui watch`` session: its timeline, its elections, and the members' health."""
 
     def on_mount(self) -> None:
         for graph in self._graphs:
