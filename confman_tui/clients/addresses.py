@@ -127,8 +127,8 @@ def parse_nodes(text: str) -> tuple[str, ...]:
 
 
 def default_nodes(endpoint: str) -> tuple[str, ...]:
-    """Return a URL on the endpoint's host for each default port of the system that uses the endpoint's port by default.
-    Raise UsageError if there is no such system."""
+    """Guess a cluster's node URLs from one endpoint: the same host, with each default port of the system to which the
+    endpoint's port belongs. Raise UsageError if that port is no system's default."""
     endpoint = parse_node(endpoint)
     base = endpoint.rpartition(":")[0]
     for system in SYSTEMS.values():

@@ -148,17 +148,17 @@ class ClusterClient:
 
     async def list_namespaces(self, node: str) -> list[Namespace]:
         """List all namespaces; on a system without namespaces, this program's non-empty key prefixes."""
-        return await self._list_namespaces_among(node, BENCHMARK_NAMESPACES)
+        return await self._list_existing_namespaces(node, BENCHMARK_NAMESPACES)
 
-    async def _list_namespaces_among(self, node: str, candidates: Sequence[str]) -> list[Namespace]:
+    async def _list_existing_namespaces(self, node: str, candidates: Sequence[str]) -> list[Namespace]:
         try:
             return await self._collect_list(node, self.system.namespaces(candidates))
         except RejectedError:  # as etcd does with a lowered --max-txn-ops
             if not (half := len(candidates) // 2) or not isinstance(self.system, LimitsValues):
                 raise
         return [
-            *await self._list_namespaces_among(node, candidates[:half]),
-            *await self._list_namespaces_among(node, candidates[half:]),
+            *await self._list_existing_namespaces(node, candidates[:half]),
+            *await self._list_existing_namespaces(node, candidates[half:]),
         ]
 
     async def put_namespace(
@@ -167,14 +167,14 @@ class ClusterClient:
         """Create or change a namespace; does nothing where the system has none."""
         request = self.system.create(namespace, description, owner)
         if request is not None:
-            await self._namespace_request(node, request)
+            await self._send_namespace_change(node, request)
 
     async def delete_namespace(self, node: str, namespace: str) -> bool:
-        """Delete a namespace with its entries; False when the system says that there was none."""
-        response = await self._namespace_request(node, self.system.delete(namespace))
+        """Delete a namespace with its keys; return False if the system reports that the namespace did not exist."""
+        response = await self._send_namespace_change(node, self.system.delete(namespace))
         return response.outcome.meaning is not Meaning.MISSING
 
-    async def _namespace_request(self, node: str, request: Request) -> NodeResponse:
+    async def _send_namespace_change(self, node: str, request: Request) -> NodeResponse:
         response = await self.invoke(node, request)
         if response.outcome.meaning in (Meaning.DONE, Meaning.MISSING):
             return response
@@ -183,7 +183,7 @@ class ClusterClient:
                 f"{response.status} from {self._short_name(response.node)}: this key may not create or delete "
                 "namespaces, which requires an admin key"
             )
-        raise self._error_of(response)
+        raise self._error_from_response(response)
 
     # Entries
 
@@ -194,7 +194,7 @@ class ClusterClient:
     async def each_entry(
         self, node: str, namespace: str, *, values: bool = True, local: bool = False
     ) -> AsyncGenerator[Entry, None]:
-        """Stream the entries of a namespace of any size, using one ``concurrency`` slot until closed.
+        """Stream a namespace's key-value pairs (only keys without ``values``), holding one ``concurrency`` slot.
 
         With ``local``, a follower must serve its own data, however stale.
         """
@@ -225,11 +225,11 @@ class ClusterClient:
         return None if value is None else Entry(namespace, key, value)
 
     async def put_entry(self, node: str, namespace: str, key: str, value: str) -> None:
-        """Write an entry. If it raises one of `RETRYABLE`, the write may still have happened."""
+        """Write a key. After a `RETRYABLE` error, the write may still have happened."""
         await self._request(node, self._prepare_put(namespace, key, value)[0])
 
     async def put_entries(self, node: str, entries: Sequence[Entry]) -> None:
-        """Write up to `batch_size` entries, outside the ``concurrency`` limit; a rejected batch is split."""
+        """Write up to `batch_size` key-value pairs, outside the ``concurrency`` limit; a rejected batch is split."""
         while entries:
             some = entries[: self._max_batch]
             together = self.system.batch(some) if len(some) > 1 else None
@@ -242,7 +242,7 @@ class ClusterClient:
                 self._max_batch = min(self._max_batch, len(some) // 2)
 
     def batch_size(self, value_bytes: int) -> int:
-        """Return how many entries with values of this size fit into one write request."""
+        """Return how many keys with values of this size fit into one write request."""
         return max(1, min(BATCH_ENTRIES, BATCH_BYTES // value_bytes)) if self.system.batch(()) else 1
 
     def _prepare_put(self, namespace: str, key: str, value: str) -> tuple[Request, Callable[[bytes], bool]]:
@@ -252,7 +252,7 @@ class ClusterClient:
         return Request(writer.method, path, body, writer.headers), lambda response: writer.is_done(response, proof)
 
     async def delete_entry(self, node: str, namespace: str, key: str) -> bool:
-        """Delete an entry; False when the system says that there was none."""
+        """Delete a key; return False if the system reports that the key did not exist."""
         response = await self._request(node, self.system.delete(namespace, key), missing_ok=True)
         return response.outcome.meaning is not Meaning.MISSING
 
@@ -307,7 +307,7 @@ class ClusterClient:
                 return await self.members(node)
             raise KeyReadOnlyError(f"{response.outcome.text}: it needs {self.system.members_permission}")
         if response.outcome.meaning is not Meaning.DONE:
-            raise self._error_of(response)
+            raise self._error_from_response(response)
         with _translate_parse_errors(node, self.system):
             listed = parse_list(response.body)
         if len(listed.members) > MAX_MEMBERS or not any(member.voter for member in listed.members):
@@ -355,7 +355,7 @@ class ClusterClient:
         detail = f"{response.status} {response.outcome.text}".strip()
         return WriteAttempt(outcome, detail, response.node, response.status, response.redirected)
 
-    # How a request goes
+    # Sending requests
 
     async def invoke(
         self, node: str, request: Request, limit: int | None = None, *, bulk: bool = False
@@ -397,7 +397,7 @@ class ClusterClient:
         try:
             async with self._sender.stream_lines(node, request, max_line_bytes) as (opened, lines):
                 if opened.response.status_code != 200:
-                    raise self._error_of(await self._sender.read_error_response(opened))
+                    raise self._error_from_response(await self._sender.read_error_response(opened))
                 async for line in lines:
                     yield line
         except (httpx.HTTPError, TimeoutError) as error:
@@ -409,19 +409,19 @@ class ClusterClient:
         response = await self.invoke(node, request, limit, bulk=bulk)
         if response.outcome.meaning is Meaning.DONE or (missing_ok and response.outcome.meaning is Meaning.MISSING):
             return response
-        raise self._error_of(response)
+        raise self._error_from_response(response)
 
     @asynccontextmanager
     async def _stream(
         self, node: str, request: Request, max_bytes: int
     ) -> AsyncGenerator[tuple[OpenResponse, AsyncGenerator[bytes, None] | None], None]:
-        """Open a response and its body's blocks (None if not found), using one ``concurrency`` slot."""
+        """Yield (response, iterator over its body's blocks or None if not found), holding one ``concurrency`` slot."""
         try:
             async with self._sender.stream(node, request, max_bytes) as (opened, blocks):
                 if opened.response.status_code != 200:
                     response = await self._sender.read_error_response(opened)
                     if response.outcome.meaning is not Meaning.MISSING:
-                        raise self._error_of(response)
+                        raise self._error_from_response(response)
                     yield opened, None
                 else:
                     yield opened, blocks
@@ -469,7 +469,7 @@ class ClusterClient:
     def _short_name(self, node: str) -> str:
         return self._short_names.get(node, node)
 
-    def _error_of(self, response: NodeResponse) -> ClusterError:
+    def _error_from_response(self, response: NodeResponse) -> ClusterError:
         return error_of(response, self._short_name(response.node), self.system)
 
     def _transport_error(self, node: str, error: httpx.HTTPError | TimeoutError) -> ClusterError:

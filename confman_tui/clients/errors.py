@@ -64,9 +64,10 @@ RETRYABLE: Final = (NoLeaderError, NotReplicatedError, UnreachableError)
 
 @dataclass(frozen=True, slots=True)
 class WriteAttempt:
+    """The result of one write: ``detail`` is the error text, ``status`` the last HTTP status or None."""
+
     outcome: WriteOutcome
     detail: str
     node: str
     status: int | None
-    """The last response's HTTP status; None without a response."""
     redirected: bool = False

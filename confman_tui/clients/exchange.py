@@ -37,7 +37,7 @@ class OpenResponse:
     body: bytes | None = None
     """The body if it was already read, which is the case unless the status is 200."""
     outcome: Outcome | None = None
-    """The outcome of the failed login, if this response is the login's and not the request's; otherwise None."""
+    """Set only if a login failed: the login's outcome. ``response`` and ``body`` then belong to that login."""
 
 
 def compression_of(headers: Mapping[str, str]) -> str:

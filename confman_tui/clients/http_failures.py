@@ -13,14 +13,14 @@ from confman_tui.core.local_limits import error_chain, local_limit_of
 
 PROXY_ERROR_STATUSES = (502, 503, 504)
 """Statuses of a proxy that can't reach the node behind it."""
-_MAX_TEXT = 120
+_MAX_LINE_CHARS = 120
 
 
 class ClosedEarlyError(httpx.RemoteProtocolError):
     """The server closed the connection before its response was complete."""
 
 
-def printable_line(text: str, limit: int = _MAX_TEXT) -> str:
+def printable_line(text: str, limit: int = _MAX_LINE_CHARS) -> str:
     """Shorten untrusted text to one line without control characters."""
     head = text[: 4 * limit]
     clean = " ".join("".join(char if char.isprintable() else " " for char in head).split())

@@ -1,4 +1,4 @@
-"""Sends many requests to the leader, a bounded number at a time, through elections and until the user stops them."""
+"""Sends many requests to the leader with bounded concurrency, retrying across elections until the user stops."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ T = TypeVar("T")
 
 LeaderGetter = Callable[[], str | None]
 Progress = Callable[[int, int], None]
-"""Called with the number of finished pieces of work and their total."""
+"""A progress callback, called with (finished items, total items)."""
 
 STALL_TIMEOUT_S = 30.0
 _FIRST_BACKOFF_S = 0.05
@@ -49,7 +49,7 @@ class LeaderRequests:
         stall_timeout_s: float = STALL_TIMEOUT_S,
         finish_s: float = 0.0,
     ) -> None:
-        """``get_leader`` returns the leader's URL. ``finish_s`` after ``stop`` is set, work raises `StoppedError`."""
+        """``get_leader`` returns the leader's URL. Once ``stop`` is set, requests continue for ``finish_s`` seconds."""
         self._leader_of = get_leader
         self._stop = stop
         self._stall_timeout_s = stall_timeout_s
@@ -160,7 +160,7 @@ class LeaderRequests:
 
 
 async def unless_stopped(work: Awaitable[T], stop: asyncio.Event, grace_s: float = GRACE_S) -> T:
-    """Return the work's result. ``grace_s`` after ``stop`` is set, cancel the work and raise StoppedError."""
+    """Await ``work``; if it still runs ``grace_s`` seconds after ``stop`` is set, cancel it and raise StoppedError."""
     task = asyncio.ensure_future(work)
     stopped = asyncio.ensure_future(stop.wait())
     try:

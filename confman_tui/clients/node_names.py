@@ -26,8 +26,8 @@ class NodeNames:
     """Maps the names that nodes use for each other (container names, tunnelled ports, IDs) to configured nodes.
 
     Polls fill the table, and redirects read it, so that no request or API key goes to an address that the user did not
-    name. A name means the node that called itself so, else the node with that address, else (a guess) the only node
-    with that port.
+    name. A name resolves to the node that reported it as its own, else to the node with that address, else (a guess)
+    to the only node with that port.
     """
 
     def __init__(self, nodes: Iterable[str]) -> None:

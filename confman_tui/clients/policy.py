@@ -51,8 +51,7 @@ class LoginRefusal(NamedTuple):
 
 
 class Login(NamedTuple):
-    """A login to send, with `Credentials.anonymous_headers` headers: some etcd versions refuse one with an expired
-    token."""
+    """A login request to send after ``delay_s`` and without a token: some etcd versions reject an expired token."""
 
     request: Request
     delay_s: float
@@ -82,7 +81,7 @@ class Credentials:
         )
 
     def plan_login(self, sent_headers: Mapping[str, str]) -> Login | LoginRefusal | None:
-        """Return the login to send, the last refusal during its backoff, or None if the token was already replaced."""
+        """Return a login to send, or the last refusal while backing off, or None if ``sent_headers`` are outdated."""
         request = self.system.login(self.account) if self.account is not None and sent_headers == self.headers else None
         if request is None:
             return None

@@ -13,7 +13,7 @@ class PollKind(StrEnum):
     """The connection was closed or reset before the response was complete, or a proxy can't reach the node."""
     TIMEOUT = "timeout"
     NOT_CONFMAN = "not_confman"
-    """A response that does not come from the expected system, whichever that is."""
+    """The response does not come from the expected system (Confman, etcd or any other)."""
     WRONG = "wrong"
     """The response has the system's format, but impossible values (a negative term, an unknown role)."""
     UNTRUSTED = "untrusted"

@@ -25,7 +25,7 @@ _MAX_LOCATION_CHARS = 2048
 _MAX_DISPLAY_CHARS = 80
 _SCHEME = re.compile(r"[A-Za-z][A-Za-z0-9+.-]*:")
 _CONTROL_CHARACTER = re.compile(r"[\x00-\x1f\x7f]")
-_LOOPBACKS: Final = ("localhost", "127.0.0.1", "[::1]")
+_LOOPBACK_HOSTS: Final = ("localhost", "127.0.0.1", "[::1]")
 """Host names of the loopback interface. A node and the user may use different ones for the same address."""
 
 
@@ -87,9 +87,9 @@ def _has_unambiguous_host(url: str) -> bool:
 def _match_loopback_alias(node: str, nodes_by_url: dict[str, str]) -> str | None:
     scheme, _, rest = node.partition("://")
     host, _, port = rest.rpartition(":")
-    if host not in _LOOPBACKS:
+    if host not in _LOOPBACK_HOSTS:
         return None
-    found = [nodes_by_url[url] for name in _LOOPBACKS if (url := f"{scheme}://{name}:{port}") in nodes_by_url]
+    found = [nodes_by_url[url] for name in _LOOPBACK_HOSTS if (url := f"{scheme}://{name}:{port}") in nodes_by_url]
     return found[0] if len(found) == 1 else None
 
 

@@ -44,7 +44,7 @@ class LaggingNode:
     responds: bool
 
     def describe(self, now: float, waiting_since: float | None = None) -> str:
-        """Return text such as ``not ready for 30 s``, plus the length of our wait if that was longer."""
+        """Return text such as ``not ready for 30 s``, plus the time since ``waiting_since`` if that is longer."""
         behind_s = max(0.0, now - self.since)
         text = f"{self.why} for {behind_s:.0f} s"
         if waiting_since is not None and now - waiting_since > behind_s + 1.0:

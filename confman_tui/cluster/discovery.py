@@ -26,6 +26,8 @@ class MixedClustersError(UsageError):
 
 @dataclass(slots=True)
 class _EndpointReport:
+    """The status and member list read from one endpoint, or the error that prevented reading them."""
+
     endpoint: str
     status: Status | None = None
     member_list: MemberList | None = None
@@ -117,7 +119,7 @@ async def _query_endpoint(client: ClusterClient, endpoint: str, timeout_s: float
 
 
 async def _is_balancer(client: ClusterClient, report: _EndpointReport) -> bool:
-    """Probe whether several members respond at an endpoint, unless only the responding member advertises it."""
+    """Return whether several members respond at the endpoint. A member's own advertised URL is not probed."""
     members = report.member_list.members if report.member_list else ()
     advertisers = [one.raft_id for one in members if report.endpoint in map(normalise, one.client_urls)]
     if report.status is None or report.status.proxy or advertisers == [report.raft_id]:

@@ -24,7 +24,7 @@ class Fault:
     by: str = BY_USER
     """Who requested the fault: ``you`` (the TUI's user), ``drill``, ``schedule`` (``--faults``) or ``exit``."""
     amount: float | None = None
-    """Seconds that messages are late (`FaultKind.SLOW`), or the share of them that is lost (`FaultKind.LOSE`)."""
+    """The message delay in seconds (`FaultKind.SLOW`), or the fraction of messages lost (`FaultKind.LOSE`)."""
     command: FaultCommand | None = field(default=None, compare=False)
     """None if this program caused the fault directly, without a user's command."""
     peer: str = ""
@@ -46,7 +46,7 @@ class WriteWindow:
     uncertainty_s: float
     """The margin of error (±) of `seconds`."""
     intended: int = 0
-    """Writes started within the window."""
+    """The number of writes started within the window."""
     longest_wait_s: float = 0.0
     """The longest wait of a write that finally succeeded."""
     likely_s: float | None = None
@@ -84,7 +84,7 @@ class ElectionCause(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Election:
-    """One election or leader stall. Its steps, `lost_s` to `first_write_s`, count from `origin`; None: not seen."""
+    """One election or leader stall. The times of its steps are measured from `origin`, and None if not observed."""
 
     origin: float
     """The injected fault's time or, without one, the last moment at which the old leader was seen to work."""
@@ -98,22 +98,22 @@ class Election:
     lost_s: float | None
     """Seconds until the first poll was sent that showed the old leader to be lost."""
     term_s: float | None
-    """Until the first higher term was seen."""
+    """Seconds until the first higher term was seen."""
     claim_s: float | None
-    """Until a node named itself or was named as the new leader."""
+    """Seconds until any node reported a new leader."""
     serving_s: float | None
-    """Until a node said that it leads."""
+    """Seconds until the new leader reported the leader role, and so served requests."""
     agree_s: float | None
-    """Until all live nodes named the new leader."""
+    """Seconds until all live nodes reported the new leader."""
     first_write_s: float | None
-    """Until the first acknowledged write."""
+    """Seconds until the first acknowledged write."""
     without_writes_s: float | None
     """The write downtime, ± ``write_uncertainty_s``; None if too short to count."""
     uncertainty_s: float
     """The uncertainty of the steps that were seen by polling."""
     write_uncertainty_s: float
     detected_s: float | None = None
-    """Until this program learned of the loss, from the response or timeout of the poll in `lost_s`."""
+    """Seconds until this program learned of the loss, from the response or timeout of the poll in `lost_s`."""
     intended_writes: int = 0
     """The number of writes started during the write downtime."""
     longest_wait_s: float = 0.0
@@ -121,7 +121,7 @@ class Election:
     """Reads served between origin and the first acknowledged write."""
     reads_failed: int = 0
     recover90_s: float | None = None
-    """Until throughput was back at 90 % of what it was before, in seconds from the origin."""
+    """Seconds until throughput was back at 90 % of the rate before the election."""
     writes_missed: float | None = None
     """How many fewer writes succeeded until `recover90_s` than at the rate before the election."""
     writes_from_poll: bool = False
@@ -136,7 +136,7 @@ class Election:
     evidence: str = ""
     """The evidence for the cause, as text."""
     transfer: bool = False
-    """Whether the old leader handed over, whoever caused that."""
+    """Whether this was a leadership transfer, requested by this program or by anyone else."""
     client_stall_s: float | None = None
     stalled_users: int = 0
     """The number of load users whose requests stalled, for up to ``client_stall_s`` seconds."""

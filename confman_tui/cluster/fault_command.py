@@ -14,7 +14,7 @@ class FaultCommand:
     returned: float | None = None
     """When the command exited; None while it runs."""
     seen: float | None = None
-    """When its effect was first seen."""
+    """When the command's effect on the node was first observed."""
     problem: str = ""
     """What went wrong, worded to complete the sentence "the command …"; empty if nothing has."""
 

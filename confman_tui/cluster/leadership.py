@@ -1,15 +1,12 @@
-"""Tells the leader from stale leaders by the responses of all nodes. No I/O.
+"""Determines the current leader from all nodes' poll responses, and recognises stale leaders. No I/O.
 
-A response counts for the time when its poll was sent. Followers name a dead leader for seconds, and the next leader
-before it serves, so a node leads only once it says so itself.
-
-A resumed or cut-off leader still claims to lead, even in its successor's term; it does not if too many nodes, polled
-later, don't follow it. A cut-off node raises its term alone, so a leader counts while a majority names it in its term,
-until a higher term has a claim, a named leader or a majority. A leader that we can't reach still leads while
-linearizable reads through its followers succeed.
-
-A node's term never falls: if a majority reports lower terms than a past leader's, the cluster was restored or
-recreated, and earlier terms are void.
+A response is dated by its poll's send time. The rules:
+- A node leads only once it reports so itself: followers report a dead leader for seconds, and a new leader too early.
+- A resumed or partitioned leader still claims to lead. The claim is rejected if later polls rule out a majority.
+- A partitioned node raises its term alone, so a leader that a majority follows stays valid until a higher term has a
+  leader (claimed or reported) or a majority.
+- An unreachable leader still leads while linearizable reads through its followers succeed.
+- If a majority reports lower terms than a past leader's, the cluster was restored or recreated: old terms are ignored.
 """
 
 from __future__ import annotations
@@ -30,7 +27,7 @@ _TERM_RESET_AFTER_S = 1.0
 MAX_ELECTION_TO_SERVING_S = 3.0
 """An elected node starts serving within this time; a node that still reports being a follower was not elected."""
 _MAX_STALE_CLAIM_S = 0.5
-"""The longest that a resumed old leader may report its successor as leader while still claiming to lead."""
+"""How long a resumed old leader may keep the leader role while it reports its successor as the leader."""
 _TERM_LAG_S = 0.5
 """How long a node may report an old term with a new leader."""
 _CLOCK_STEP_POLLS = 3
@@ -264,7 +261,7 @@ class ClusterRecord:
     def claims_to_lead(self, node: NodeRecord) -> bool:
         return node.responding and node.claims_leadership and node.ready and node.named_leader == node.url
 
-    def _leads(self, node: NodeRecord) -> bool:
+    def _is_valid_leader(self, node: NodeRecord) -> bool:
         if not self.claims_to_lead(node) or node.term < self.proven_term or self.lacks_majority(node):
             return False
         if node.term < (self.term or 0) and 1 + self.follower_count(node) + self._unlisted_votes < self._quorum:
@@ -277,7 +274,7 @@ class ClusterRecord:
 
     def update_leader(self, polled_node: NodeRecord, poll: Poll) -> bool:
         """Decide again who leads, after `record_poll`; True if the leader or its term changed."""
-        able = [node for node in self.nodes.values() if self._leads(node)]
+        able = [node for node in self.nodes.values() if self._is_valid_leader(node)]
         present = self.nodes.get(self.leader or "")
         chosen: NodeRecord | None = None
         if able:
@@ -288,7 +285,7 @@ class ClusterRecord:
                 if not node.claim_jumped_term and self.follower_count(node) > self.follower_count(chosen):
                     chosen = node
         if chosen is None:
-            return self._update_from_followers(polled_node, poll)
+            return self._infer_leader_from_followers(polled_node, poll)
         changed = self._set_leader(chosen.url, chosen.raft_id or chosen.url, chosen.term, poll.sent)
         chosen.claim_jumped_term = False
         chosen.led_term = chosen.term
@@ -296,7 +293,7 @@ class ClusterRecord:
             self.last_led_at = chosen.poll.sent if chosen.poll is not None else None
         return changed
 
-    def _update_from_followers(self, polled_node: NodeRecord, poll: Poll) -> bool:
+    def _infer_leader_from_followers(self, polled_node: NodeRecord, poll: Poll) -> bool:
         known = (self._leader_id if self.leader is not None else None, self.leader_term)
         follower = follower_of_unlisted_leader(self.nodes.values(), self.proven_term, known) or serving_follower(
             self.nodes, self.proven_term

@@ -45,8 +45,8 @@ class Membership:
         self, node_list: MemberList, raft_ids: Mapping[str, str], *, rejoin: bool = False, foreign: Collection[str] = ()
     ) -> Membership:
         """Return the membership according to a node's member list. Endpoints are matched by the ID that they last
-        reported (``raft_ids``), or else by advertised URL. ``foreign`` endpoints belong to another cluster. ``rejoin``
-        is whether a removed member comes back by itself when its process does."""
+        reported (``raft_ids``), or else by advertised URL. ``foreign`` endpoints belong to another cluster.
+        ``rejoin``: whether removed members rejoin automatically on restart."""
         unlisted = {member.raft_id: replace(member, endpoint=None) for member in node_list.members}
         matched = {url: unlisted.pop(raft_ids[url]) for url in self.endpoints if raft_ids.get(url) in unlisted}
         for url in self.endpoints:

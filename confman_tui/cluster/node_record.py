@@ -15,7 +15,7 @@ class NodeRecord:
     poll: Poll | None = None
     """The latest poll, ignoring polls that arrived out of order. `consecutive_drops` counts those."""
     named_leader: str | None = None
-    """The leader that the node reports: its URL, or its `Member.label` if it has no endpoint."""
+    """The leader according to this node: the leader's URL, or its `Member.label` if it has no endpoint."""
     named_leader_and_term: tuple[str | None, int] = (None, -1)
     named_since: float = 0.0
     """When the first poll was sent that showed its current leader and term."""
@@ -32,7 +32,7 @@ class NodeRecord:
     led_term: int | None = None
     """The latest term in which it was accepted as the leader."""
     void_term: int | None = None
-    """Its obsolete term, if it kept that term when the cluster was restored or recreated."""
+    """The node's obsolete term, if it still reported that term after the cluster was restored or recreated."""
     raft_id: str | None = None
     """The ID that the node last reported for itself, on systems whose nodes do."""
     premature_since: float | None = None

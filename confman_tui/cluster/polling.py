@@ -109,7 +109,7 @@ class _NodePoller:
         self._system = system
         self._clock = clock
         self._deadline_s = deadline_s
-        self._identify = identify
+        self._log_in = identify
         self._last_login_at = float("-inf")
         self._set_auth_headers(system.headers(""))
         self._transport = transport_for(protocol, tls if tls is not None else plain_context())
@@ -171,10 +171,10 @@ class _NodePoller:
             return Poll(self._node, sent, self._clock(), kind, detail=detail, requests=requests)
         # only a node that is this system, and requires a login, gets the key or a token
         wanted = poll.kind is PollKind.WRONG and self._system.outcome(status, body).meaning in UNKNOWN_CLIENT
-        if wanted and self._identify is not None and sent >= self._last_login_at + MIN_LOGIN_INTERVAL_S:
+        if wanted and self._log_in is not None and sent >= self._last_login_at + MIN_LOGIN_INTERVAL_S:
             with contextlib.suppress(httpx.HTTPError, TimeoutError, ClusterError):
                 meaning = self._system.outcome(status, body).meaning
-                self._set_auth_headers(await self._identify(self._auth_headers, self._node, meaning))
+                self._set_auth_headers(await self._log_in(self._auth_headers, self._node, meaning))
             self._last_login_at = self._clock()
             return await self.poll()
         return poll if requests == 1 else replace(poll, requests=requests)
@@ -241,7 +241,6 @@ class Poller:
                 self._tasks.append(asyncio.create_task(self._poll_forever(node, place), name=f"poll {node}"))
 
     def skip(self, node: str) -> None:
-        """Skip this node's next scheduled poll."""
         self._skipped.add(node)
 
     def set_interval(self, poll_s: float) -> None:

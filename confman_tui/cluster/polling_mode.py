@@ -20,16 +20,16 @@ PROBE_IDLE_S = 1.0
 FAST_PROBE_INTERVAL_S = 0.05
 HEALTHY_BEFORE_NORMAL_MODE_S = 3.0
 LATE_POLL_S = 0.2
-"""A poll that takes longer is a sign of trouble."""
+"""A poll that takes longer than this starts fast mode."""
 LATE_WRITE_S = 0.2
-"""A write is a sign of trouble if it takes longer than both this and `LATE_WRITE_P99_FACTOR` times the p99."""
+"""A write starts fast mode if it takes longer than both this and `LATE_WRITE_P99_FACTOR` times the p99."""
 LATE_WRITE_P99_FACTOR = 4.0
 LATE_FIRST_WRITE_S = 1.0
 """Replaces `LATE_WRITE_S` while the cluster's write latency is not known yet."""
 
 
 def late_write_s(p99_s: float | None) -> float:
-    """Return how long a write may be in flight before that is a sign of trouble. A fixed limit would keep a slow
+    """Return how long a write may be in flight before fast mode starts. A fixed limit would keep a slow
     cluster in fast mode, whose probe writes slow down all writes."""
     return LATE_FIRST_WRITE_S if p99_s is None else max(LATE_WRITE_S, LATE_WRITE_P99_FACTOR * p99_s)
 
@@ -103,7 +103,7 @@ class PollingMode:
         self._last_poll_succeeded: dict[str, bool] = {}
 
     def report_trouble(self, at: float, reason: str) -> bool:
-        """Record a sign of trouble, present or expected; return whether this started fast mode."""
+        """Record an actual or expected cluster problem; return whether this started fast mode."""
         self._last_trouble_at = max(self._last_trouble_at, at)
         self._healthy_since = None
         self._starting = False
@@ -113,7 +113,7 @@ class PollingMode:
         return True
 
     def record_poll(self, poll: Poll, changed: bool) -> bool:
-        """Record a poll; return whether it started fast mode. ``changed``: it changed a leader, term or state."""
+        """Record a poll; return whether fast mode began. ``changed``: whether a leader, term or state changed."""
         responded = poll.kind is PollKind.ANSWER
         before, self._last_poll_succeeded[poll.node] = self._last_poll_succeeded.get(poll.node, True), responded
         if changed and not (self._starting and responded):
@@ -129,7 +129,7 @@ class PollingMode:
         return self._last_poll_succeeded.get(node, True) and self.report_trouble(at, f"{node}: no answer yet")
 
     def tick(self, at: float, view: ClusterView, last_write_start: float, last_acked_write_start: float) -> bool:
-        """End fast mode if the trouble is over, and return whether it ended. A start time is 0 without such a write."""
+        """End fast mode if the trouble is over; return whether it ended. Write start times are 0 before any write."""
         if not self.fast:
             return False
         # Without any writes (the probe is off, the run only reads), there is none to wait for.

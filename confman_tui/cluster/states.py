@@ -46,19 +46,19 @@ class Poll:
 
     node: str
     sent: float
-    """When it was sent. A response counts for this time, not for the time of its arrival."""
+    """When the poll was sent. The reported state is dated to this time, not to the response's arrival."""
     answered: float
-    """When the response came, or when the poll was given up."""
+    """When the response arrived, or when the poll failed."""
     kind: PollKind
     ready: bool = False
     """Whether the node knows a leader, which does not mean that writes succeed."""
     role: str = ""
     """``leader`` or ``follower``, as the node reports; empty without a response."""
     leader: str | None = None
-    """The leader that the node names, normalised to a base URL."""
+    """The leader that the node reports, normalised to a base URL."""
     term: int | None = None
     detail: str = ""
-    """What went wrong, as plain text (may hold a node's text: never show it as markup)."""
+    """The error message. It may include untrusted text from the node, so never render it as markup."""
     own_name: str | None = None
     """The node's own address or ID, if it reports one, in the same form as ``leader``."""
     requests: int = 1
@@ -84,7 +84,7 @@ class NodeState(StrEnum):
 
     UNKNOWN = "unknown"
     LEADER = "leader"
-    """Says that it leads in the highest term seen, so it serves writes."""
+    """Claims to lead in the highest term seen, so it serves writes."""
     ELECTED = "elected"
     """Reports its own address as the leader's, but not yet the leader role, so it does not serve yet."""
     FORMER_LEADER = "former_leader"
@@ -97,9 +97,9 @@ class NodeState(StrEnum):
     REMOVED = "removed"
     """Its member was removed from the cluster, so nothing is expected of it."""
     FOLLOWER_OF_DEAD = "follower_of_dead"
-    """Ready, and names a leader that does not respond or no longer leads."""
+    """Ready, but reports a leader that does not respond or no longer leads."""
     STALE_LEADER = "stale_leader"
-    """Says that it leads, in a term lower than the highest seen."""
+    """Claims to lead, but in a term lower than the highest seen."""
     NOT_READY = "not_ready"
     REFUSED = "refused"
     SILENT = "silent"
@@ -132,7 +132,7 @@ UNREACHABLE_STATES = frozenset({NodeState.REFUSED, NodeState.SILENT})
 """Nothing at all responds at the node's address."""
 ALARMING_STATES = FAILED_STATES | {NodeState.STALE_LEADER}
 """States shown as an alarm: the node failed, or claims to lead but does not."""
-_NOT_SERVING = frozenset({NodeState.LEARNER, NodeState.REMOVED})
+_NON_SERVING_STATES = frozenset({NodeState.LEARNER, NodeState.REMOVED})
 
 STATE_TEXT: dict[NodeState, str] = {
     NodeState.UNKNOWN: "unknown",
@@ -220,7 +220,7 @@ class ClusterView:
 
     @property
     def unconfigured_leader(self) -> str | None:
-        """The leader that all nodes name, if the user did not list it. This program never writes to it."""
+        """The leader that all nodes report, if it is not a configured node. This program never writes to it."""
         named = {view.names_leader for view in self.nodes if view.ready and view.state not in SILENT_STATES}
         only = next(iter(named)) if len(named) == 1 else None
         if self.leader is not None or only is None or any(view.node == only for view in self.nodes):
@@ -243,7 +243,7 @@ class ClusterView:
     @property
     def ready(self) -> tuple[str, ...]:
         """The nodes that can serve reads now."""
-        return tuple(view.node for view in self.nodes if view.ready and view.state not in _NOT_SERVING)
+        return tuple(view.node for view in self.nodes if view.ready and view.state not in _NON_SERVING_STATES)
 
     @property
     def present(self) -> tuple[NodeView, ...]:
@@ -253,7 +253,7 @@ class ClusterView:
     @property
     def readable(self) -> tuple[str, ...]:
         """The endpoints that should serve reads, whether or not they are up."""
-        return tuple(view.node for view in self.nodes if view.state not in _NOT_SERVING)
+        return tuple(view.node for view in self.nodes if view.state not in _NON_SERVING_STATES)
 
 
 class FactKind(StrEnum):
@@ -265,7 +265,7 @@ class FactKind(StrEnum):
     ALL_AGREE = "all_agree"
     FOLLOWS_DEAD_LEADER = "follows_dead_leader"
     FORMER_LEADER = "former_leader"
-    """A leader that came back or stepped down still names itself: it neither leads nor follows yet."""
+    """An old leader that resumed or stepped down still reports itself as leader, but neither leads nor follows."""
     STALE_LEADER = "stale_leader"
     SPLIT_CLAIM = "split_claim"
     """Two nodes claim to lead the same term."""

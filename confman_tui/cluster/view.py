@@ -98,26 +98,28 @@ class ViewMachine:
             self._reported_split_claims.clear()
             for one in () if self._has_terms else known.nodes.values():
                 one.void_term = None
-        self._note_response(node, poll, uncertainty_s)
+        self._apply_poll_to_node(node, poll, uncertainty_s)
         if known.term is not None and term is not None and known.term > term:
-            self._emit(FactKind.TERM_ADVANCED, poll, uncertainty_s, node.url, known.term, f"after {term}")
+            self._emit_fact(FactKind.TERM_ADVANCED, poll, uncertainty_s, node.url, known.term, f"after {term}")
         if known.update_leader(node, poll):
             if leader is not None:
                 since_good = poll.sent - last_good if last_good is not None else 0.0
-                why = self._loss_reason(known.nodes[leader]) if leader in known.nodes else "no endpoint follows it"
-                self._emit(FactKind.LEADER_LOST, poll, max(0.0, since_good), leader, leader_term, why)
+                why = (
+                    self._leader_loss_reason(known.nodes[leader]) if leader in known.nodes else "no endpoint follows it"
+                )
+                self._emit_fact(FactKind.LEADER_LOST, poll, max(0.0, since_good), leader, leader_term, why)
             if known.leader is not None:
-                self._emit(FactKind.LEADER_SERVING, poll, uncertainty_s, known.leader, known.leader_term)
+                self._emit_fact(FactKind.LEADER_SERVING, poll, uncertainty_s, known.leader, known.leader_term)
         self._update_states(node, poll, uncertainty_s)
-        self._note_elected(node, poll, uncertainty_s)
-        self._note_conflicting_claims(node, poll, uncertainty_s)
+        self._emit_if_elected(node, poll, uncertainty_s)
+        self._emit_conflicting_claims(node, poll, uncertainty_s)
         self._note_agreement(poll, uncertainty_s)
-        self._note_unconfigured_leader(poll)
+        self._emit_unconfigured_leader(poll)
         before, self._last_visible_state = self._last_visible_state, self._change_detection_key()
         self.changed = self._last_visible_state != before
         return tuple(self._facts)
 
-    def _emit(
+    def _emit_fact(
         self, kind: FactKind, poll: Poll, uncertainty_s: float, node: str | None, term: int | None, detail: str = ""
     ) -> None:
         term = None if term == -1 or not self._has_terms else term  # a client agent reports none
@@ -126,7 +128,7 @@ class ViewMachine:
     def _display_name(self, node: str | None) -> str:
         return "nobody" if node is None else self._short_names.get(node, node)
 
-    def _note_response(self, node: NodeRecord, poll: Poll, uncertainty_s: float) -> None:
+    def _apply_poll_to_node(self, node: NodeRecord, poll: Poll, uncertainty_s: float) -> None:
         before = node.view.state
         if poll.kind is PollKind.ANSWER:
             node.view = replace(
@@ -140,14 +142,14 @@ class ViewMachine:
                 other_cluster=False,
             )
             if before in FAILED_STATES:
-                self._emit(FactKind.NODE_BACK, poll, uncertainty_s, node.url, poll.term)
+                self._emit_fact(FactKind.NODE_BACK, poll, uncertainty_s, node.url, poll.term)
             return
         node.view = replace(node.view, ready=False, detail=poll.detail, other_cluster=poll.other_cluster)
         fact = _FAILURE_FACTS.get(self._record.state(node))
         if fact is not None and fact is not _FAILURE_FACTS.get(before):
-            self._emit(fact, poll, uncertainty_s, node.url, node.view.term, poll.detail)
+            self._emit_fact(fact, poll, uncertainty_s, node.url, node.view.term, poll.detail)
 
-    def _loss_reason(self, node: NodeRecord) -> str:
+    def _leader_loss_reason(self, node: NodeRecord) -> str:
         poll, known = node.poll, self._record
         if poll is None or poll.kind is not PollKind.ANSWER:
             return poll.detail if poll is not None else ""
@@ -179,12 +181,12 @@ class ViewMachine:
             own = uncertainty_s if node is polled_node else 0.0
             if state is NodeState.FOLLOWER_OF_DEAD:
                 names = f"still names {self._display_name(node.named_leader)}"
-                self._emit(FactKind.FOLLOWS_DEAD_LEADER, poll, own, node.url, node.term, names)
+                self._emit_fact(FactKind.FOLLOWS_DEAD_LEADER, poll, own, node.url, node.term, names)
             elif state is NodeState.FORMER_LEADER and before is not NodeState.LEADER:
                 # a node that led until now was already reported as lost
-                self._emit(FactKind.FORMER_LEADER, poll, own, node.url, node.term, "names itself")
+                self._emit_fact(FactKind.FORMER_LEADER, poll, own, node.url, node.term, "names itself")
 
-    def _note_elected(self, node: NodeRecord, poll: Poll, uncertainty_s: float) -> None:
+    def _emit_if_elected(self, node: NodeRecord, poll: Poll, uncertainty_s: float) -> None:
         known, term = self._record, node.term
         named = known.nodes.get(node.named_leader or "")
         if named is None or not node.responding or term != known.term or (named.url, term) in self._reported_elections:
@@ -203,9 +205,9 @@ class ViewMachine:
                 return
             how = f"named by {self._display_name(node.url)}"
         self._reported_elections.add((named.url, term))
-        self._emit(FactKind.ELECTED, poll, uncertainty_s, named.url, term, how)
+        self._emit_fact(FactKind.ELECTED, poll, uncertainty_s, named.url, term, how)
 
-    def _note_conflicting_claims(self, polled_node: NodeRecord, poll: Poll, uncertainty_s: float) -> None:
+    def _emit_conflicting_claims(self, polled_node: NodeRecord, poll: Poll, uncertainty_s: float) -> None:
         """Emit a fact for each node that falsely claims to lead, in the leader's term or in an older term."""
         known = self._record
         for node in known.nodes.values():
@@ -217,7 +219,7 @@ class ViewMachine:
                 if (node.url, node.term) not in self._reported_split_claims:
                     self._reported_split_claims.add((node.url, node.term))
                     other = f"{self._display_name(known.leader)} leads this term"
-                    self._emit(FactKind.SPLIT_CLAIM, poll, own, node.url, node.term, other)
+                    self._emit_fact(FactKind.SPLIT_CLAIM, poll, own, node.url, node.term, other)
                 self._reported_stale_leaders.add(node.url)
             elif node.url not in self._reported_stale_leaders:
                 superseded = node.term < known.proven_term
@@ -228,9 +230,9 @@ class ViewMachine:
                 against = f"term {known.proven_term} has begun" if superseded else "others name another leader"
                 if not superseded and known.lacks_majority(node):
                     against = "no majority follows it"
-                self._emit(FactKind.STALE_LEADER, poll, own, node.url, node.term, against)
+                self._emit_fact(FactKind.STALE_LEADER, poll, own, node.url, node.term, against)
 
-    def _note_unconfigured_leader(self, poll: Poll) -> None:
+    def _emit_unconfigured_leader(self, poll: Poll) -> None:
         """Emit a fact for a leader at an unconfigured address, after a wait: a newly elected node can look the same."""
         if self._record.leader is not None:
             self._unconfigured_leader, self._reported_unconfigured = (None, 0.0), None
@@ -243,7 +245,7 @@ class ViewMachine:
             and poll.sent - self._unconfigured_leader[1] > MAX_ELECTION_TO_SERVING_S
         ):
             self._reported_unconfigured = named
-            self._emit(FactKind.LEADER_ELSEWHERE, poll, 0.0, None, self._record.term, named or "")
+            self._emit_fact(FactKind.LEADER_ELSEWHERE, poll, 0.0, None, self._record.term, named or "")
 
     def _note_agreement(self, poll: Poll, uncertainty_s: float) -> None:
         known = self._record

@@ -66,12 +66,12 @@ class Observer:
     run_probe_s = 0.0
     """Seconds between probe writes during the next run, if that run reports no writes itself; 0 for no probe."""
     _probing = _logging_writes = _closed = _began = False
-    _fast_since = _fast_total_s = _logging_since = _spawned_at = 0.0
+    _fast_polling_since = _fast_total_s = _logging_since = _spawned_at = 0.0
     _crash_error = _registers_run_id = ""
     _process: ChildProcess | None = None
     _pipe: MessagePipe | None = None
-    _ended: asyncio.Event | None = None
-    _restarting: asyncio.Task[None] | None = None
+    _process_ended: asyncio.Event | None = None
+    _restart_task: asyncio.Task[None] | None = None
 
     def __init__(
         self,
@@ -113,8 +113,8 @@ class Observer:
     async def start(self) -> None:
         """Start polling, but not the probe. Raises ClusterError if the process does not start in time."""
         self._spawn()
-        assert self._ended is not None
-        waits = [asyncio.create_task(event.wait()) for event in (self._polling_started, self._ended)]
+        assert self._process_ended is not None
+        waits = [asyncio.create_task(event.wait()) for event in (self._polling_started, self._process_ended)]
         try:
             await asyncio.wait(waits, timeout=START_TIMEOUT_S, return_when=asyncio.FIRST_COMPLETED)
         finally:
@@ -122,7 +122,7 @@ class Observer:
                 wait.cancel()
         if not self._polling_started.is_set():
             why = self._crash_error or f"not within {START_TIMEOUT_S:g} s"
-            if self._ended.is_set() and not self._crash_error and self._process is not None:
+            if self._process_ended.is_set() and not self._crash_error and self._process is not None:
                 why = self._process.exit_status_text()
             await self.stop()
             raise ClusterError(f"the polling process did not begin: {why}")
@@ -142,7 +142,7 @@ class Observer:
             raise ClusterError(f"the polling process can't be started: {error.strerror}") from None
         assert process.stdin is not None
         assert process.stdout is not None
-        ended = self._ended = asyncio.Event()
+        ended = self._process_ended = asyncio.Event()
         self._process = process
         self._pipe = MessagePipe(
             asyncio.get_running_loop(),
@@ -161,7 +161,7 @@ class Observer:
         if process is self._process and self._began and not self._closed:
             why = self._crash_error or process.exit_status_text()
             self._on_trouble(f"the polling process ended ({why}) and is being restarted")
-            self._restarting = asyncio.get_running_loop().create_task(self._restart(), name="observer restarts")
+            self._restart_task = asyncio.get_running_loop().create_task(self._restart(), name="observer restarts")
 
     async def _restart(self) -> None:
         self._release_process()
@@ -181,8 +181,8 @@ class Observer:
     async def stop(self) -> None:
         """End the process; no callback is called afterwards."""
         self._closed = True
-        await cancel_and_wait([self._restarting])
-        process, pipe, ended = self._process, self._pipe, self._ended
+        await cancel_and_wait([self._restart_task])
+        process, pipe, ended = self._process, self._pipe, self._process_ended
         if process is not None and pipe is not None and ended is not None:
             pipe.stop_sending()
             process.close_input()
@@ -207,13 +207,13 @@ class Observer:
         self._send(PollFaster(reason))
 
     def fast_polling_seconds(self) -> float:
-        return self._fast_total_s + (self._clock() - self._fast_since if self.polling_fast else 0.0)
+        return self._fast_total_s + (self._clock() - self._fast_polling_since if self.polling_fast else 0.0)
 
     def _on_mode_changed(self, fast: bool, at: float, reason: str) -> None:
         if fast and not self.polling_fast:
-            self._fast_since = at
+            self._fast_polling_since = at
         elif self.polling_fast and not fast:
-            self._fast_total_s += max(0.0, at - self._fast_since)
+            self._fast_total_s += max(0.0, at - self._fast_polling_since)
         self.polling_fast = fast
         self._on_mode(fast, at, reason)
 
@@ -242,7 +242,7 @@ class Observer:
         await sleep_or_until_set(PROBE_STOP_TIMEOUT_S if within_s is None else within_s, self._probe_stopped)
 
     def is_retired_probe_key(self, key: str) -> bool:
-        """Return whether the key is one of this session's probe keys, other than the key written between runs."""
+        """Return whether this session's probe wrote the key, except for the key that it keeps writing between runs."""
         present = self._run_ids[-1] if self._run_ids else ""
         return any(key.startswith(key_prefix(run_id)) for run_id in self._run_ids) and key != idle_key(present)
 

@@ -24,7 +24,7 @@ from confman_tui.systems.signs import Sign, Signs
 
 HEALTHY_INTERVAL_S: Final = 5.0
 TROUBLE_INTERVAL_S: Final = 1.0
-"""The time between checks while polling is fast, the check fails, or the leader is unreachable."""
+"""The time between checks during fast polling, after a failed check, or while the leader is unreachable."""
 AFTER_CHANGE_INTERVAL_S: Final = 0.1
 """The minimum time between checks after the leader or a node's state has changed."""
 TIMEOUT_S: Final = 2.0
@@ -44,7 +44,6 @@ class _EndpointChecks:
     """The number of check requests sent since the last poll."""
     task: asyncio.Task[None] | None = None
     count: int = 0
-    """How many checks were started."""
 
 
 class MemberChecker:
@@ -58,7 +57,7 @@ class MemberChecker:
         poll_timeout_s: float,
         client: ClusterClient | None = None,
     ) -> None:
-        """``new_transport`` is called once, and again for each check of a load balancer, so that it chooses anew."""
+        """Each check of a load balancer uses a ``new_transport``, so that it may be routed to another member."""
         self._new_transport = new_transport
         self._client = client
         self._health_check_requests = health_checks
@@ -120,8 +119,7 @@ class MemberChecker:
                 await transport.aclose()
 
     async def _send_check(self, node: str, check: Sign, transport: LightTransport) -> tuple[bool | None, bytes]:
-        """Return whether the check passes, and the response's body. The first is None if the connection broke, or this
-        process was paused at the timeout."""
+        """Return (passed, response body); passed is None after a broken connection or a pause of this process."""
         check_request, began = check.request, self._clock()
         self._checks[node].requests += 1
         request = httpx.Request(

@@ -71,7 +71,7 @@ class MemberTracker:
         self._responding.discard(poll.node)
         if self._system is None or poll.own_name is None:
             return poll
-        if self._is_foreign(poll):
+        if self._is_from_other_cluster(poll):
             self._other_cluster_endpoints.add(poll.node)
             if len(self._other_cluster_endpoints & self._raft_ids.keys()) < quorum_of(len(self._raft_ids)):
                 return Poll(
@@ -93,7 +93,7 @@ class MemberTracker:
             return replace(poll, ready=False, learner=False)
         return poll
 
-    def _is_foreign(self, poll: Poll) -> bool:
+    def _is_from_other_cluster(self, poll: Poll) -> bool:
         if poll.identity and self._cluster_identity and self._cluster_identity.isdisjoint(poll.identity):
             return True
         return any(self._raft_ids[url] == poll.own_name for url in self._responding)
@@ -146,7 +146,6 @@ class BalancerDetector:
 
     def __init__(self, membership: Membership) -> None:
         self.endpoints = set(membership.balancers)
-        """The endpoints that are known to be load balancers."""
         self._responder: dict[str, str] = {}
         self._member_switches = Counter[str]()
         self._recent_polls: dict[tuple[str, str], Poll] = {}

@@ -146,7 +146,7 @@ class ProbeWriteStarted(msgspec.Struct, frozen=True, tag=True):
 
 
 class OperationEnded(msgspec.Struct, frozen=True, tag=True):
-    """An operation of the probe or on a register has ended."""
+    """A probe write, or a read or write of the register workload, has ended."""
 
     operation: Operation
 
@@ -160,7 +160,7 @@ class RegistersStopped(msgspec.Struct, frozen=True, tag=True):
 
 
 class ObserverCrashed(msgspec.Struct, frozen=True, tag=True):
-    """The observer's last message: it ends because of a defect."""
+    """The observer's last message: its process exits because of an unexpected exception."""
 
     error: str
 

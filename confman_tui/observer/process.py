@@ -119,7 +119,7 @@ class ObserverService:
         if self._scraper is not None:
             self._scraper.balancers = self._balancers.endpoints
         self._members = MemberTracker(
-            self._view_machine.membership, self._client, self._on_members, self._clock, discover=options.discover
+            self._view_machine.membership, self._client, self._on_members_read, self._clock, discover=options.discover
         )
         self._voter_lists = MemberLists(self._client)
         signs, new_transport = signs_of(system), partial(transport_for, options.access.protocol, tls)
@@ -144,7 +144,7 @@ class ObserverService:
 
     def start(self) -> None:
         self._outbox.put(PollingStarted(), at_once=True)
-        self._report_mode()
+        self._report_polling_mode()
         self._poller.start()
 
     async def handle_message(self, message: ToObserver) -> None:
@@ -201,7 +201,7 @@ class ObserverService:
         serving = membership.serving or membership.removed or membership.endpoints
         return [url for url in serving if url in responding] or serving
 
-    def _on_members(self, read: MembersRead) -> None:
+    def _on_members_read(self, read: MembersRead) -> None:
         self._outbox.put(read, at_once=read.membership is not None)
         if read.membership is not None:
             self._view_machine.membership = read.membership
@@ -210,7 +210,7 @@ class ObserverService:
             if self._scraper is not None:
                 self._scraper.add(read.membership.endpoints)
 
-    def _read_members(self, poll: Poll, view: ClusterView) -> None:
+    def _read_member_list_if_due(self, poll: Poll, view: ClusterView) -> None:
         if self._members.read_if_due(poll, view, self._poller.poll_s) and not self._polling_mode.fast:
             # The request replaces one poll, of a follower if there is one, so that a healthy cluster gets no more.
             followers = [url for url in view.ready if url != view.leader] or [poll.node]
@@ -228,18 +228,18 @@ class ObserverService:
 
     def _poll_faster(self, reason: str) -> None:
         if self._polling_mode.report_trouble(self._clock(), reason):
-            self._mode_changed()
+            self._on_polling_mode_changed()
 
     def _on_late_poll(self, node: str) -> None:
         if self._polling_mode.on_late_poll(node, self._clock()):
-            self._mode_changed()
+            self._on_polling_mode_changed()
 
-    def _mode_changed(self) -> None:
-        self._report_mode()
+    def _on_polling_mode_changed(self) -> None:
+        self._report_polling_mode()
         self._registers.set_fast_polling(self._polling_mode.fast)
         self._update_intervals()
 
-    def _report_mode(self) -> None:
+    def _report_polling_mode(self) -> None:
         self._outbox.put(ModeChanged(self._polling_mode.fast, self._clock(), self._polling_mode.reason), at_once=True)
 
     def _update_intervals(self) -> None:
@@ -271,11 +271,11 @@ class ObserverService:
         )
         changed = self._polling_mode.record_poll(poll, self._view_machine.changed)
         if changed or (not self._recovering_nodes and self._polling_mode.tick(now, view, started, acknowledged)):
-            self._mode_changed()
+            self._on_polling_mode_changed()
         for fact in facts:
             if fact.kind is FactKind.LEADER_SERVING and view.write_endpoint is not None:
                 self._probe.write_now(view.write_endpoint)
-        self._read_members(poll, view)
+        self._read_member_list_if_due(poll, view)
         if self._checker is not None:
             self._checker.start_if_due(poll, view, fast=self._polling_mode.fast)
         if self._scraper is not None and poll.kind is PollKind.ANSWER:

@@ -56,6 +56,7 @@ class RegisterWorkloads:
         await self._start_workload(node, (node,), run_id, pace)
 
     async def stop(self, name: str = _RUN_WORKLOAD_NAME) -> None:
+        """Stop the run's workload or, if ``name`` is a node's URL, the workload that tracks that node's recovery."""
         if name in self._running:
             workload, client = self._running.pop(name)
             await workload.stop()

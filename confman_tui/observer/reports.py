@@ -22,10 +22,9 @@ REPORT_WITHIN_S = 0.04
 QUIET_REPORT_WITHIN_S = 0.5
 """Replaces `REPORT_WITHIN_S` while polling is slow during a run without probe writes."""
 MAX_ACKNOWLEDGEMENT_AGE_S = 0.2
-"""The load's writes count as no longer succeeding when their latest acknowledgement is older than this.
-Acknowledgements are recorded every 50 ms."""
+"""The load's writes count as failing if their last acknowledgement (recorded every 50 ms) is older than this."""
 RECENT_WRITES = 10
-"""The stall threshold follows the latency of this many recent acknowledged probe writes."""
+"""How many recent probe write latencies `ProbeWriteReporter.stall_threshold_s` is computed from."""
 
 
 class Outbox:

@@ -75,7 +75,7 @@ async def _detect_without_status(
 
 
 async def _probe_version(client: ClusterClient, node: str) -> tuple[str, str | None, str]:
-    """Return (node, version, error if another kind of server responded). The version is None if unrecognised."""
+    """Return (node, version or None if unrecognised, error text if another kind of server responded)."""
     try:
         return node, (await client.status(node)).version, ""
     except UnreachableError:

@@ -21,7 +21,7 @@ from confman_tui.systems import ETCD, SYSTEMS
 from confman_tui.systems.interface import Request, StatusError, System
 
 TIMEOUT_S = 1.0
-_HTTP2_SETTINGS = re.compile(rb"\x00\x00.\x04\x00{5}", re.DOTALL)
+_HTTP2_SETTINGS_FRAME = re.compile(rb"\x00\x00.\x04\x00{5}", re.DOTALL)
 _CONSUL_PORTS = {8300: "server RPC", 8301: "LAN gossip", 8302: "WAN gossip", 8600: "DNS"}
 _CONNECTION_LIMIT_MESSAGE = "this address has used up Consul's limit of connections (http_max_conns_per_client)"
 
@@ -40,7 +40,7 @@ class _Response(NamedTuple):
 
 
 async def diagnose(node: str, tls: ssl.SSLContext, expected: System | None = None) -> Diagnosis | None:
-    """Explain why an endpoint's status request failed; None if the original error already says it all."""
+    """Explain why an endpoint's status request failed; None if there is nothing to add to its error."""
     context = tls if node.startswith("https:") else None
     address = node.partition("://")[2]
     try:
@@ -49,7 +49,7 @@ async def diagnose(node: str, tls: ssl.SSLContext, expected: System | None = Non
             return Diagnosis(f"{node} expects TLS: use https://{address}, with --cacert FILE if it has its own CA")
         if version.status:
             return await _diagnose_http(node, context, version, expected)
-        if _HTTP2_SETTINGS.match(version.body):
+        if _HTTP2_SETTINGS_FRAME.match(version.body):
             return Diagnosis(
                 f"{node} serves only gRPC, without a JSON gateway: for etcd, use --protocol grpc or the address in "
                 "its --listen-client-http-urls; for Consul, its HTTP port (8500 by default)"
@@ -58,7 +58,7 @@ async def diagnose(node: str, tls: ssl.SSLContext, expected: System | None = Non
             return None
         if context is not None:
             status, body = await _send(node, None, Request("GET", "/version"))
-            if status in (200, 404) or _HTTP2_SETTINGS.match(body):
+            if status in (200, 404) or _HTTP2_SETTINGS_FRAME.match(body):
                 return Diagnosis(f"{node} serves plain HTTP, not TLS: use http://{address}")
     except TimeoutError:
         return _diagnose_consul_port(node)

@@ -29,7 +29,7 @@ class EtcdProtocolSupport:
     version: str | None = None
     """None if no endpoint responded as etcd; empty if the version needs a login."""
     lacking: dict[str, str] = field(default_factory=dict)
-    """Maps each protocol that some endpoint does not serve to such an endpoint."""
+    """The unsupported protocols, each mapped to the URL of one endpoint that does not serve the protocol."""
 
 
 class _NotServedError(Exception):
@@ -50,7 +50,7 @@ async def etcd_protocols(nodes: Sequence[str], tls: ssl.SSLContext | None) -> Et
 
 
 async def _record_endpoint_protocols(node: str, tls: ssl.SSLContext | None, support: EtcdProtocolSupport) -> None:
-    async with _client(HTTP, tls) as http, _client(GRPC, tls) as grpc:
+    async with _client_for_protocol(HTTP, tls) as http, _client_for_protocol(GRPC, tls) as grpc:
         version, lacking = None, {}
         for protocol, client in ((HTTP, http), (GRPC, grpc)):
             try:
@@ -66,7 +66,7 @@ async def _record_endpoint_protocols(node: str, tls: ssl.SSLContext | None, supp
             support.lacking |= lacking
 
 
-def _client(protocol: str, tls: ssl.SSLContext | None) -> ClusterClient:
+def _client_for_protocol(protocol: str, tls: ssl.SSLContext | None) -> ClusterClient:
     return ClusterClient(
         "", tls=tls, timeout_s=PROBE_TIMEOUT_S, light=True, access=Access(ETCD.facts.name, protocol=protocol)
     )

@@ -44,8 +44,6 @@ acknowledgement spreads the cost over many calls. Other pings are acknowledged a
 
 
 class GrpcStatus(NamedTuple):
-    """How the server ended a call."""
-
     code: int
     message: str = ""
     http_status: int = 200

@@ -37,7 +37,7 @@ class Route:
         self.headers = request_headers(secure, authority, f"/{PACKAGE}.{method.name}", metadata)
         self.streaming = method.streaming
         self.one_reply = method.streaming and method.messages == "Lease"
-        """Whether it is a streaming call that is done with its first response message."""
+        """Whether the call is a streaming call that ends after its first response message."""
         self.is_range = method.messages == "Range"
         self.encode = CODECS[f"{method.messages}Request"].encode
         self.decode = CODECS[f"{method.messages}Response"].decode

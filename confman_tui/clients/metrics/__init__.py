@@ -1,1 +1,1 @@
-"""Parses the metrics that a node serves. Pure."""
+"""Parses the metrics that a node serves. No I/O."""

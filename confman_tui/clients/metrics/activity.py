@@ -11,21 +11,19 @@ from functools import reduce
 class Durations:
     """The count, total and slowest of a node's timings of one kind of operation, in ms.
 
-    The slowest is bounded by the highest histogram bucket that grew, and by the mean and the sum.
+    The slowest lies between ``slowest_over_ms`` and ``slowest_at_most_ms``, derived from the buckets, mean and sum.
     """
 
     count: int = 0
     total_ms: float = 0.0
     slowest_over_ms: float = 0.0
-    """Lower bound of the slowest duration."""
     slowest_at_most_ms: float = 0.0
-    """Upper bound of the slowest duration."""
     p99_ms: float | None = None
-    """The highest p99 that the node reported itself, where it has no buckets to bound the slowest."""
+    """The highest p99 that the node reported; set only for nodes that publish quantiles instead of buckets."""
 
     @property
     def peak_ms(self) -> float:
-        """The p99 if there is one, and otherwise the upper bound of the slowest."""
+        """`p99_ms` if known, otherwise `slowest_at_most_ms`."""
         return self.slowest_at_most_ms if self.p99_ms is None else self.p99_ms
 
     @property
@@ -117,14 +115,14 @@ class NodeScrape:
     node: str
     at: float
     detail: str = ""
-    """Why it failed, as plain text (may hold a node's text); empty if it succeeded."""
+    """The scrape's error message, which may include untrusted text from the node; empty on success."""
     activity: NodeActivity | None = None
     """The node's activity since the previous scrape; None if this scrape failed or was the first."""
     health: HealthMetrics | None = None
     hint: str = ""
-    """How to get metrics, if the node refused them."""
+    """Advice for the user on enabling metrics, if the node refused the request."""
     member_id: str = ""
-    """The member whose metrics these are; empty if they don't say."""
+    """The ID of the member that served the metrics; empty if the metrics have no ID."""
 
 
 def sum_of(activities: Iterable[NodeActivity]) -> NodeActivity | None:

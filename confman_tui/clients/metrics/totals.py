@@ -60,7 +60,7 @@ class NodeTotals:
     pending: int = 0
     """The number of writes that are pending now. Unlike the other fields, it is not cumulative."""
     process_start: float | None = field(default=None, compare=False)
-    """When the node's process was started, in seconds since the epoch; None if it does not say."""
+    """When the node's process was started, in seconds since the epoch; None if not reported."""
     series: Mapping[tuple[str, str], Histogram] = field(default_factory=dict, compare=False)
     """Each Prometheus series' count and sum, keyed by (field name, series name with labels)."""
 

@@ -32,7 +32,6 @@ class Gap:
         return 0.0 if self.end is None else self.end - self.start
 
     def window(self) -> WriteWindow:
-        """Return this gap as an immutable `WriteWindow`."""
         bounds = self.bounds
         return WriteWindow(
             self.start,

@@ -27,7 +27,7 @@ LATE_REPORT_WAIT_S = 0.15
 _MAX_RECENT_STARTS = 256
 _MIN_GAP_S = 0.02
 _MIN_ACKS_PER_BATCH = 16
-_ON_START_INTERVAL_S = 0.005
+_START_CALLBACK_INTERVAL_S = 0.005
 _MAX_WINDOWS = 256
 
 
@@ -51,13 +51,13 @@ class WriteActivity:
 class WriteStream:
     """Takes starts and acknowledgements of writes, and finds the windows of write downtime.
 
-    A gap between acknowledgements is a window if it exceeds 300 ms and 3 usual gaps (`UsualGap`), and its lower bound
-    (`outage_bounds`) is above zero. Usual gaps of 20 ms or more count from their first attempt: otherwise, with one
-    probe a second, an outage of two seconds would look usual.
+    A gap between acknowledgements is a downtime window if it exceeds both 300 ms and 3 times the median gap
+    (`UsualGap`), and its lower bound (`outage_bounds`) is above zero. For the median, gaps of 20 ms or more are timed
+    from their first write attempt: otherwise, with one probe a second, an outage of two seconds would look normal.
 
-    Only time with write attempts counts. If the first attempt came later than the threshold or after 5 s without any,
-    or nothing was acknowledged yet, the window begins at that attempt, unless a write was in flight all the time.
-    Without earlier attempts, it begins at the last poll of a leader that was gone at the next poll, if any.
+    Idle time is not downtime. A window normally begins at the last acknowledgement. It begins at the next attempt if
+    the load was idle (for longer than the threshold, or 5 s) or nothing was acknowledged yet, unless a write was in
+    flight throughout. If the leader was lost while idle, the window begins at the last poll that showed that leader.
 
     Memory is bounded: 180 s of history in bins of 100 ms, 256 windows, and the reports since the last `drain`.
     """
@@ -94,7 +94,7 @@ class WriteStream:
 
     def started(self, at: float) -> None:
         """Report the start of a write, from any thread."""
-        if self._start_callback is not None and at - (self.last_started or 0.0) >= _ON_START_INTERVAL_S:
+        if self._start_callback is not None and at - (self.last_started or 0.0) >= _START_CALLBACK_INTERVAL_S:
             self._start_callback(at)
         self.last_started = at
         self._report_start(at)
@@ -111,7 +111,6 @@ class WriteStream:
         self._report_ack((at, started, started if intended is None else intended, node))
 
     def acknowledged_all(self, acks: Sequence[_Ack]) -> None:
-        """Report several acknowledged writes, as `acknowledged` does."""
         if acks:
             self.last_ack = acks[-1][0]
             self._ack_queue.extend(acks)
@@ -243,7 +242,7 @@ class WriteStream:
         before = self.last_processed_ack
         if before is not None and acked_at <= before:
             self._bounds.usual_latency.add([(acked_at, acked_at - sent_at)])
-            self._record_wait(acked_at, scheduled_at)
+            self._update_longest_waits(acked_at, scheduled_at)
             return None
         self.last_processed_ack = acked_at
         worth = before is None or acked_at - before >= _MIN_GAP_S
@@ -256,7 +255,7 @@ class WriteStream:
             )
             self.usual_gap.add(acked_at, acked_at - tried)
         self._bounds.usual_latency.add([(acked_at, acked_at - sent_at)])
-        self._record_wait(acked_at, scheduled_at)
+        self._update_longest_waits(acked_at, scheduled_at)
         self._begin_gap(acked_at)
         return closed
 
@@ -289,8 +288,8 @@ class WriteStream:
         self._windows.append(gap)
         return gap
 
-    def _record_wait(self, at: float, scheduled_at: float) -> None:
-        """Add a successful write's wait to every window that ended after the write was due."""
+    def _update_longest_waits(self, at: float, scheduled_at: float) -> None:
+        """Raise ``longest_wait`` to this write's latency in each downtime window that ended after ``scheduled_at``."""
         for gap in reversed(self._windows):
             if gap.end is None:
                 continue

@@ -7,7 +7,7 @@ start of a failed write to that node, or a poll that showed that it does not lea
 more than 100 ms and twice the usual waits, the start of that wait. Attempts at other nodes prove nothing about this
 one, since users keep trying a dead leader.
 
-The shortest possible time lies between these two moments. The longest one is from A to B plus 10 ms at each edge, which
+The lower bound runs from the latest start to the earliest end. The upper bound is A to B plus 10 ms at each edge, which
 is the most that another client would see if it writes every 10 ms.
 """
 
@@ -30,7 +30,7 @@ SLOW_WRITE_S = 0.1
 SLOW_FIRST_WRITE_S = 1.0
 """Replaces `SLOW_WRITE_S` while the cluster's usual latency is not known yet."""
 
-_MAX_LATENCIES, _MAX_SAMPLES = 32, 15
+_MAX_RECENT_LATENCIES, _MAX_MEDIAN_SAMPLES = 32, 15
 _SAMPLE_EVERY_S = 0.1
 _MIN_SAMPLES = 4
 _OUTLIER_S, _OUTLIER_MEDIAN_FACTOR = 0.5, 4.0
@@ -67,21 +67,20 @@ class UsualWait:
     """Estimates the cluster's normal write latency from the last acknowledged writes."""
 
     def __init__(self) -> None:
-        self._waits: deque[float] = deque(maxlen=_MAX_LATENCIES)
-        self._samples: deque[float] = deque(maxlen=_MAX_SAMPLES)
+        self._waits: deque[float] = deque(maxlen=_MAX_RECENT_LATENCIES)
+        self._samples: deque[float] = deque(maxlen=_MAX_MEDIAN_SAMPLES)
         """One latency per 100 ms, so that a burst of delayed writes counts only once."""
         self._sampled_at = 0.0
 
     def add(self, acks: Sequence[tuple[float, float]]) -> None:
         """Add acknowledged writes as (time, latency), in order."""
-        self._waits.extend([wait for _, wait in acks[-_MAX_LATENCIES:]])
+        self._waits.extend([wait for _, wait in acks[-_MAX_RECENT_LATENCIES:]])
         while (index := bisect_left(acks, (self._sampled_at + _SAMPLE_EVERY_S,))) < len(acks):
             self._sampled_at, wait = acks[index]
             self._samples.append(wait)
 
     @property
     def known(self) -> bool:
-        """Whether enough writes were seen to know the usual latency."""
         return len(self._samples) >= _MIN_SAMPLES
 
     @property
@@ -116,7 +115,8 @@ class OutageBounds:
     ) -> GapStart:
         """Find the beginning of a gap that has just ended.
 
-        ``assumed_start`` is ``previous_ack``, the first attempt after an idle time, or None without attempts.
+        ``assumed_start`` is a first guess: the previous acknowledgement, or the first attempt after an idle time, or
+        None without attempts. ``last_write_sent`` is when the write that ended the gap was sent.
         ``attempt_spacing_s`` is the time between ``first_attempt`` and the attempt before it.
         """
         if assumed_start is None:
@@ -144,7 +144,8 @@ class OutageBounds:
     ) -> Bounds:
         """Return the bounds of the gap that ``node`` ended by an acknowledgement at ``at``.
 
-        If ``node`` is unknown (empty), ``attempt_before``, the last earlier attempt anywhere, counts as failed there.
+        ``last_write_sent`` is when the acknowledged write was sent, and ``attempt_before`` when the previous write was.
+        If ``node`` is unknown (empty), that previous write is assumed to have failed on the same node.
         """
         latest = min(beginning.latest, at)
         denied = self.evidence.last_unwritable_at(node, latest, at) if node else attempt_before

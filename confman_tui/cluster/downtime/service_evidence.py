@@ -10,7 +10,7 @@ from itertools import pairwise
 
 _MAX_EVENTS_PER_NODE = 512
 _MIN_FAILURE_SPACING_S = 0.002
-"""Failed writes closer together than this are stored once, so that those stored cover at least a second."""
+"""Failed writes closer together than this are stored once, so that the buffer covers at least a second."""
 _MAX_RESPONSE_S = 0.1
 """A slower poll response is no evidence of leadership at its send time: a paused node responds on resuming."""
 _MAX_POLL_INTERVAL_S = 0.5
@@ -61,7 +61,7 @@ class ServiceEvidence:
         return max(found, default=None)
 
     def leader_lost_at(self, since: float, until: float) -> float | None:
-        """Return when a poll first showed a leader loss that lasted to ``until``, ignoring one late response."""
+        """Return when polls first showed a leader loss that lasted to ``until``. A single late poll is no loss."""
         found = []
         for polls in self._polls_by_node.values():
             led = max((at for at, leads in polls if leads and at <= until), default=until)

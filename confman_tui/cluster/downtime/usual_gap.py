@@ -24,9 +24,9 @@ class UsualGap:
         """(end, length) of each gap."""
         self._cached_median: float | None = None
 
-    def add(self, end: float, seconds: float) -> None:
-        self._gaps.append((end, seconds))
-        self._drop_old_gaps(end)
+    def add(self, ended_at: float, gap_s: float) -> None:
+        self._gaps.append((ended_at, gap_s))
+        self._drop_old_gaps(ended_at)
 
     def add_between(self, times: Iterable[float]) -> None:
         """Add the gaps between these times, which must be increasing."""

@@ -30,20 +30,20 @@ LOOK_BACK_S = 3.0
 PARTITIONED_AFTER_S = 1.0
 """An old leader that takes longer than this to follow its successor counts as partitioned."""
 RESPONSE_HISTORY_S = 15.0
-_MAX_POLLS = 4_000
-_MAX_WRITES = 200
+_MAX_STORED_POLLS = 4_000
+_MAX_STORED_WRITES = 200
 
 MAX_TRANSFER_S = 0.7
 """A faster leader change is a transfer: etcd's and Consul's election timeouts, less a heartbeat, are longer."""
 _HANDOVER_S = 0.3
 """How long followers may still name a leader that has closed its port and is handing over."""
 _LEADERLESS_S = 0.2
-"""Nodes that were without a working leader for longer were waiting for a timeout."""
+"""A longer time without a working leader means an election timeout, not a leadership transfer."""
 
 
 @dataclass(frozen=True, slots=True)
 class RecentResponses:
-    """The nodes' polls and a sample of acknowledged writes over some seconds."""
+    """A snapshot of `ResponseLog`: the recent polls of all nodes, and a sample of acknowledged writes."""
 
     polls: Sequence[Poll] = ()
     """Includes each node's last successful poll before the period."""
@@ -57,10 +57,10 @@ class ResponseLog:
     def __init__(self, timeout_s: float = LOOK_BACK_S) -> None:
         """``timeout_s`` is the system's longest election timeout."""
         self.look_back_s = max(LOOK_BACK_S, timeout_s)
-        self._polls: deque[Poll] = deque(maxlen=_MAX_POLLS)
+        self._polls: deque[Poll] = deque(maxlen=_MAX_STORED_POLLS)
         self._last_expired_success: dict[str, Poll] = {}
         """By node, the last successful poll that was dropped from the log."""
-        self._writes: deque[tuple[str, float, float]] = deque(maxlen=_MAX_WRITES)
+        self._writes: deque[tuple[str, float, float]] = deque(maxlen=_MAX_STORED_WRITES)
 
     def add_poll(self, poll: Poll) -> None:
         polls = self._polls
@@ -136,7 +136,6 @@ class _Silence:
 
     @property
     def gone(self) -> bool:
-        """Whether the node had died or stopped responding."""
         return self.refused or (self.seconds >= GONE_AFTER_SILENCE_S and self.confirmed_by_polls)
 
 
@@ -144,12 +143,12 @@ def diagnose_cause(evidence: ElectionEvidence) -> CauseDiagnosis:
     silences = {node: _worst_silence(evidence, node) for node in {poll.node for poll in evidence.responses.polls}}
     own = silences.get(evidence.old_leader)
     if own is None:
-        return _unknown_cause("the old leader was not polled before the election")
+        return _unknown_cause_diagnosis("the old leader was not polled before the election")
     if own.refused or _exited_before_new_term(evidence):
         return CauseDiagnosis(ElectionCause.NODE_GONE, "the old leader refused connections: its process had ended")
     if own.gone and not _others_responded_during(evidence, own):
         silent = f"the old leader {_format_silence(evidence, own)}"
-        return _unknown_cause(f"no node answered the polls, which may have been held up themselves: {silent}")
+        return _unknown_cause_diagnosis(f"no node answered the polls, which may have been held up themselves: {silent}")
     if own.gone:
         return CauseDiagnosis(ElectionCause.NODE_GONE, f"the old leader {_format_silence(evidence, own)}")
     if evidence.old_leader_left:
@@ -160,8 +159,10 @@ def diagnose_cause(evidence: ElectionEvidence) -> CauseDiagnosis:
         text = f"{away} of {evidence.voter_count} nodes did not answer: the old leader had no majority"
         return CauseDiagnosis(ElectionCause.NODE_GONE, text)
     if own.seconds >= GONE_AFTER_SILENCE_S:
-        return _unknown_cause(f"the old leader's state is unknown: it was not polled for {own.seconds:.1f} s")
-    return _cause_of_live_leader(evidence, _format_responses(evidence, own), len(gone), len(silences) - len(gone))
+        return _unknown_cause_diagnosis(f"the old leader's state is unknown: it was not polled for {own.seconds:.1f} s")
+    return _cause_of_live_leader(
+        evidence, _describe_leader_responses(evidence, own), len(gone), len(silences) - len(gone)
+    )
 
 
 def _cause_of_live_leader(
@@ -169,12 +170,12 @@ def _cause_of_live_leader(
 ) -> CauseDiagnosis:
     """Determine why a leader that kept responding was replaced. ``responses_text`` describes its responses."""
     if evidence.suspected_action:
-        return _unknown_cause(f"{responses_text}, but {evidence.suspected_action}")
+        return _unknown_cause_diagnosis(f"{responses_text}, but {evidence.suspected_action}")
     if evidence.old_leader_rejoined_at is None and any(
         poll.node == evidence.old_leader and poll.kind is not PollKind.ANSWER and poll.answered >= evidence.lost_at
         for poll in evidence.responses.polls
     ):
-        return _unknown_cause(f"{responses_text}, but stopped responding as it was replaced")
+        return _unknown_cause_diagnosis(f"{responses_text}, but stopped responding as it was replaced")
     if evidence.old_leader_rejoined_at is None:
         return CauseDiagnosis(ElectionCause.PARTITION, f"{responses_text}, but did not follow its successor")
     if (late_s := evidence.old_leader_rejoined_at - evidence.successor_served_at) > PARTITIONED_AFTER_S:
@@ -201,7 +202,7 @@ def _exited_before_new_term(evidence: ElectionEvidence) -> bool:
     )
 
 
-def _unknown_cause(evidence: str) -> CauseDiagnosis:
+def _unknown_cause_diagnosis(evidence: str) -> CauseDiagnosis:
     return CauseDiagnosis(ElectionCause.UNKNOWN, evidence)
 
 
@@ -269,7 +270,7 @@ def _format_silence(evidence: ElectionEvidence, silence: _Silence) -> str:
     return f"had not answered for {evidence.campaigned_at - silence.since:.1f} s when another node campaigned"
 
 
-def _format_responses(evidence: ElectionEvidence, leader_silence: _Silence) -> str:
+def _describe_leader_responses(evidence: ElectionEvidence, leader_silence: _Silence) -> str:
     since, until = evidence.campaigned_at - evidence.look_back_s, evidence.campaigned_at
     polled = [one for one in evidence.responses.polls if one.node == evidence.old_leader and since <= one.sent < until]
     replies = [poll.answered - poll.sent for poll in polled if poll.kind is PollKind.ANSWER]

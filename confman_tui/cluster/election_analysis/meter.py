@@ -31,10 +31,10 @@ class InjectedFaults(Protocol):
 
     @property
     def isolated(self) -> frozenset[str]:
-        """Nodes that get no Raft messages: they respond, but can't agree on a leader."""
+        """The nodes that an injected fault cuts off from Raft traffic. They respond, but can't agree on a leader."""
 
     def blame(self, old_leader: str, lost: float) -> Fault | None:
-        """Return the injected fault that explains losing ``old_leader`` at time ``lost``; each fault only once."""
+        """Return the injected fault that explains losing ``old_leader`` at time ``lost``; no fault is used twice."""
 
     def suspect(self, lost: float) -> str:
         """Describe any other action of this program that may have deposed a leader at time ``lost``, or return ""."""

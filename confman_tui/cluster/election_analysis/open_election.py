@@ -23,11 +23,10 @@ LEFT_WITHIN_S = 3.0
 
 @dataclass(frozen=True, slots=True)
 class ElectionStep:
-    """When a step of an election was seen: the time at which the poll was sent."""
+    """An election step, seen by a poll sent at ``at``. It may have happened up to ``uncertainty`` seconds earlier."""
 
     at: float
     uncertainty: float
-    """How much earlier it may have happened, in seconds."""
 
 
 @dataclass(slots=True)
@@ -52,7 +51,7 @@ class OpenElection:
     ended: Election | None = None
     """The measured election, set when it is over and only the throughput recovery is still unknown."""
     steady_load_since: float = 0.0
-    """Since when the load had been constant when the leader was lost."""
+    """The start of the period of constant load that preceded the leader's loss."""
     last_lost_at: float = 0.0
     """When the old leader was last lost: it may lead again for a moment without serving a write."""
     old_leader_since: float = 0.0
@@ -87,7 +86,7 @@ class OpenElection:
 
     @property
     def campaign(self) -> ElectionStep | None:
-        """The first sign of a successor: a higher term or, on a system without terms, its claim."""
+        """The step that first showed a successor: `term` or, on a system without terms, `claim`."""
         return self.term or (self.claim if self.term_before is None else None)
 
     def on_old_leader_removed(self, at: float) -> None:

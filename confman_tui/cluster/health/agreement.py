@@ -12,6 +12,7 @@ from confman_tui.cluster.membership import Membership
 from confman_tui.core.quorum import quorum_of
 
 Conflict = tuple[Problem, str]
+"""The kind and the description of a contradiction between members."""
 
 
 class ListComparison:
@@ -19,7 +20,7 @@ class ListComparison:
 
     def __init__(self) -> None:
         self.pending = False
-        """Whether a list is awaited, or a contradiction is not confirmed yet."""
+        """Whether a node's member list has not arrived yet, or a contradiction is not confirmed yet."""
         self._contradicting_since: dict[tuple[str, str], float] = {}
         self._voters: set[str] = set()
         self._departed_voters: set[str] = set()
@@ -34,7 +35,7 @@ class ListComparison:
             for one, other in permutations(listing, 2)
             if one.listed_voters.raft_ids
             and other.listed_voters.raft_ids
-            and (text := self._contradiction(one, other, now))
+            and (text := self._describe_contradiction(one, other, now))
         }
         self._contradicting_since = {pair: self._contradicting_since.get(pair, now) for pair in found}
         lasting = {
@@ -51,7 +52,7 @@ class ListComparison:
         self._departed_voters -= voters
         self._voters = voters
 
-    def _contradiction(self, one: EndpointReports, other: EndpointReports, now: float) -> str:
+    def _describe_contradiction(self, one: EndpointReports, other: EndpointReports, now: float) -> str:
         """Describe how serving member ``one`` contradicts ``other``; empty if ``other`` may just be lagging."""
         assert one.poll is not None
         assert other.poll is not None

@@ -23,9 +23,9 @@ from confman_tui.cluster.membership import Member, Membership
 from confman_tui.cluster.states import ClusterView, MemberCheck, Poll
 
 RECENT_S: Final = 5.0
-"""A member that the balancer has not chosen for this long is unknown again."""
+"""A member's health becomes unknown if the load balancer has routed no request to it for this long."""
 FIRST_ROUND_S: Final = 2.0
-"""How long it may take until a balancer has chosen each member once."""
+"""The time allowed at the start for a load balancer to route a request to every member."""
 
 
 class BalancedMembers:

@@ -19,7 +19,7 @@ class Health(StrEnum):
 
 
 class Role(StrEnum):
-    """What a member or endpoint is to the cluster."""
+    """The role or state of a member or other endpoint."""
 
     LEADER = "leader"
     FOLLOWER = "follower"
@@ -109,9 +109,9 @@ class MemberEvidence:
     unconfirmed_links: tuple[str, ...] = ()
     """The names of the voters whose link to it is not reported yet."""
     conflict: tuple[Problem, str] | None = None
-    """The kind and the text of the contradiction in which it takes part."""
+    """The kind and description of the member's disagreement with other members, such as a split brain."""
     unobservable: tuple[str, ...] = HEALTH_SIGNALS
-    """The `HEALTH_SIGNALS` that can't be observed on this member. Its role decides instead."""
+    """The `HEALTH_SIGNALS` that can't be observed on this member, whose health then follows from its role."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -154,7 +154,7 @@ class MemberHealth:
 
     @property
     def shortfall(self) -> str:
-        """Why the member is not known to work, as text that follows "is"; empty if it works."""
+        """The member's problem as text, such as "down" or "not serving"; empty if `works` is true."""
         evidence = self.evidence
         labels = {"serves": "serving", "progresses": "applying the log", "agrees": "in agreement with the others"}
         if self.role in (Role.DOWN, Role.NOT_READY, Role.REMOVED) and not evidence.conflict:
@@ -206,7 +206,7 @@ class ClusterHealth:
 
     @property
     def not_checked(self) -> tuple[str, ...]:
-        """Names of skipped checks and unknown `HEALTH_SIGNALS`, with the voters affected unless all are."""
+        """Labels of skipped checks and unknown signals, such as "serves (node2)", or "serves" if for all voters."""
         observed = [member for member in self.members if member.endpoint or member.evidence.responds]
         voters = [member for member in observed if member.voter and member.works is not False]
         unknown = {sign: [one.name for one in voters if getattr(one.evidence, sign) is None] for sign in HEALTH_SIGNALS}

@@ -18,7 +18,7 @@ class SeenFinding:
     seconds: float = 0.0
     active: bool = False
     cleared: bool = False
-    """Whether it was seen to end. Neither active nor cleared: its member is down, or another finding replaced it."""
+    """Whether the problem was seen to end. False if it was only hidden by another finding or its member going down."""
 
 
 def _shows_end_of(finding: HealthFinding, health: ClusterHealth) -> bool:
@@ -30,6 +30,8 @@ def _shows_end_of(finding: HealthFinding, health: ClusterHealth) -> bool:
 
 
 class HealthRecord:
+    """The ``latest`` health assessment, and every finding ``seen`` so far, oldest first."""
+
     def __init__(self) -> None:
         self.latest: ClusterHealth | None = None
         self._seen: dict[tuple[Problem, Severity, str], SeenFinding] = {}

@@ -21,14 +21,14 @@ STALLED_S: Final = 4.0
 MIN_RATE_PERIOD_S: Final = 0.9
 SAME_ROUND_S: Final = 0.015
 """Polls this close together count as simultaneous."""
-_MAX_READINGS: Final = 256
+_MAX_COMMIT_READINGS: Final = 256
 
 
 class CommitCounter:
     """Commit rate and replication lag, from counts that the members report at different moments."""
 
     def __init__(self) -> None:
-        self._readings: deque[tuple[float, int]] = deque(maxlen=_MAX_READINGS)
+        self._readings: deque[tuple[float, int]] = deque(maxlen=_MAX_COMMIT_READINGS)
 
     def add(self, at: float, count: int) -> None:
         """Add the member's commit count at time ``at``. A lower count than before means that the member restarted."""
@@ -66,16 +66,16 @@ class EndpointReports:
     leader_reported_since: float = inf
     poll_failed_at: float = -inf
     failing_since: float = -inf
-    """When the first poll of the latest series of failed ones ended."""
+    """When the latest streak of failed polls began: the end of its first poll."""
     check: MemberCheck = field(default_factory=MemberCheck)
     served_at: float = -inf
-    """When the latest successful linearizable request (a check, or one of the load) was sent to the endpoint."""
+    """When the latest successful linearizable request (health check or load request) was sent to the endpoint."""
     failed_checks: tuple[float, ...] = ()
     """When the last two failed checks were sent."""
     vitals: Vitals = field(default_factory=Vitals)
     vitals_at: float = -inf
     applied_unchanged_since: float = inf
-    """Since when it has reported its present applied index and revision."""
+    """When the node first reported its current applied index and revision."""
     has_advanced: bool = False
     """Whether its applied index or revision was seen to change."""
     metrics: HealthMetrics = field(default_factory=HealthMetrics)
@@ -89,7 +89,7 @@ class EndpointReports:
     live_peers_at: float = -inf
     listed_voters: ListedVoters = field(default_factory=ListedVoters)
     voters_commit_index: int | None = None
-    """The first commit index that it reported together with its present list of voters."""
+    """The first commit index that the node reported together with its current list of voters."""
     commits: CommitCounter = field(default_factory=CommitCounter)
 
     def record_poll(self, poll: Poll) -> None:

@@ -63,7 +63,7 @@ class HealthTracker:
     def __init__(self, limits: HealthLimits, *, checks: bool = False, links: bool = False) -> None:
         """``checks``: whether polls carry a `MemberCheck`. ``links``: whether scrapes list the connected peers."""
         self.cut_links: Callable[[], Iterable[tuple[str, str]]] = tuple
-        """Returns the pairs of endpoints whose link our own fault has cut, whatever the members report."""
+        """A callback that lists the endpoint pairs partitioned by an injected fault; overrides the members' reports."""
         self.agreement = ContradictionFinder()
         self.hash_comparison_text = ""
         self.certificate_expiries: Sequence[Expiry] = ()
@@ -197,7 +197,7 @@ class HealthTracker:
 
     def _assess_endpoint(self, node: NodeView, view: ClusterView, commits: CommitCounter) -> MemberHealth:
         reports, member = self._reports[node.node], view.membership.member(node.node)
-        role, error, responds = self._state(node, view)
+        role, error, responds = self._role_error_and_responds(node, view)
         voter, member_id = (member.voter, member.id) if member is not None else (False, "")
         vitals, applied = reports.vitals, reports.vitals.applied_index
         has_status = node.state not in NO_RESPONSE_STATES
@@ -227,8 +227,8 @@ class HealthTracker:
             alarms=None if vitals.alarms is None else self._alarms_of(member),
         )
 
-    def _state(self, node: NodeView, view: ClusterView) -> tuple[Role, str, bool | None]:
-        """Return a node's role, what is wrong with its status, and whether it responds."""
+    def _role_error_and_responds(self, node: NodeView, view: ClusterView) -> tuple[Role, str, bool | None]:
+        """Return (the node's role, its error text or "", whether it responds or None if unknown)."""
         role = _ROLE_BY_STATE.get(node.state, Role.NOT_READY)
         if role is Role.NOT_READY:
             return role, _error_text(node), True
