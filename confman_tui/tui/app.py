@@ -59,7 +59,7 @@ from confman_tui.tui.widgets.keybar import KeyBar
 from confman_tui.tui.widgets.scenario_table import ScenarioTable
 
 TICK_S = 0.25
-"""Minimum time between two redraws of gauges and counters."""
+"""Seconds between ticks of the app's timer, which redraws gauges and counters."""
 MAX_STEADY_REDRAW_GAP_S = 1.2
 """Longest time between redraws under steady load, when the TUI draws once per sample so as not to delay requests."""
 TIMELINE_TICKS, SECOND_TICKS, IDLE_TICKS = 2, 4, 8
@@ -155,16 +155,16 @@ class ConfmanApp(
     # -- events and time --------------------------------------------------------------------------------------------
 
     def on_events_arrived(self, message: EventsArrived) -> None:
-        news = sampled = False
+        urgent = sampled = False
         for at, event in self.take_events():
             self.history.apply(event)
-            news = updates.apply(self.state, event, at) or news
+            urgent = updates.apply(self.state, event, at) or urgent
             sampled = sampled or isinstance(event, SampleRecorded)
             self.window_fitter.apply(event, self.state)
             self.announce(event)
         if self.session_ended:
             self.close_app()
-        elif news:
+        elif urgent:
             self.draw_soon()
         elif sampled:
             # All at once: with text and graphs apart, Textual would compose and write the screen three times, and
@@ -216,10 +216,10 @@ class ConfmanApp(
 
     def _sweep_refusal_text(self, event: SweepRefused) -> str:
         again = self.shown_key("sweep")
-        way = f"{again} takes larger sizes"
+        hint = f"{again} takes larger sizes"
         if event.seeded < event.held:
-            way = f"{self.shown_key('put_back')} resets the data, {way}"
-        return f"{clean(event_text.sweep_refusal_text(event)).capitalize()}: {way}."
+            hint = f"{self.shown_key('put_back')} resets the data, {hint}"
+        return f"{clean(event_text.sweep_refusal_text(event)).capitalize()}: {hint}."
 
     def _tick(self) -> None:
         self._ticks += 1
@@ -227,13 +227,13 @@ class ConfmanApp(
         moving = not steady and (
             self.state.busy or self.state.open_downtime is not None or self.quit_started_at is not None
         )
-        whole = self._ticks % SECOND_TICKS == 0
+        full_second = self._ticks % SECOND_TICKS == 0
         # during a steady run, each new second is drawn when it comes
-        due = whole and not (steady and self.event_loop_time() - self._text_drawn_at < MAX_STEADY_REDRAW_GAP_S)
+        due = full_second and not (steady and self.event_loop_time() - self._text_drawn_at < MAX_STEADY_REDRAW_GAP_S)
         if moving or due:
             self.on_events_arrived(EventsArrived(draw_gauges=True))
         self.enforce_quit_timeout()
-        if whole:
+        if full_second:
             self.session.report_tui_lag(self._lag.worst())
         if self.frozen_frame is None and not self.session_ended:
             if due and (self.state.busy or self._ticks % IDLE_TICKS == 0):

@@ -36,7 +36,7 @@ from confman_tui.tui.textual_hacks import CrashRecordingApp, write_only_changes
 
 MIN_REDRAW_GAP_S = 0.05
 GRAPH_WAIT_S = 0.1
-"""How long a sample's text waits for its graphs, so that both appear together."""
+"""Longest delay of the text panes' redraw after a new sample, so that they update together with the graphs."""
 
 STYLES = Path(__file__).parent / "styles"
 
@@ -52,7 +52,7 @@ class Panes(Flag):
 
 
 class BaseApp(CrashRecordingApp):
-    """Holds the state, the history and the dashboard that shows them. Raises `UsageError` for a bad keymap."""
+    """Holds the UI state, the chart history and the dashboard showing both. Raises `UsageError` for a bad keymap."""
 
     TITLE = "confman-tui"
     CSS_PATH: ClassVar[CSSPathType | None] = [STYLES / "dashboard.tcss", STYLES / "dialogs.tcss"]
@@ -128,17 +128,17 @@ class BaseApp(CrashRecordingApp):
         self.refresh(layout=True)
 
     def key_context(self) -> KeyContext:
-        board = self.dashboard
+        dashboard = self.dashboard
         return KeyContext(
             self.state,
             frozen=self.frozen_frame is not None,
-            has_hidden_graph=board.has_hidden_graph,
-            table_is_a_page=board.table_is_a_page,
-            graphs_shown=board.graphs_shown,
-            log_shown=board.plan is None or board.plan.log > 0,
+            has_hidden_graph=dashboard.has_hidden_graph,
+            table_is_a_page=dashboard.table_is_a_page,
+            graphs_shown=dashboard.graphs_shown,
+            log_shown=dashboard.plan is None or dashboard.plan.log > 0,
             live=self.window.live,
             quitting=self.quit_started_at is not None,
-            selected_row=board.selected_row(self.state),
+            selected_row=dashboard.selected_row(self.state),
         )
 
     def current_frame(self) -> Frame:
@@ -158,8 +158,8 @@ class BaseApp(CrashRecordingApp):
         """Draw these panes, even below a dialog, so that the cluster's state stays current."""
         if Panes.TEXT in panes:
             self._draw_scheduled = False
-        board = self.dashboard
-        if not (self.is_running and board.is_attached):
+        dashboard = self.dashboard
+        if not (self.is_running and dashboard.is_attached):
             return
         live = self.current_frame()
         shown = self.frozen_frame or live
@@ -167,13 +167,13 @@ class BaseApp(CrashRecordingApp):
         with self.batch_update():
             if Panes.TEXT in panes:
                 self._text_drawn_at = self.event_loop_time()
-                board.show(shown, live, self.key_hints())
+                dashboard.show(shown, live, self.key_hints())
             if Panes.LANES in panes:
-                board.show_timeline(shown, axis)
+                dashboard.show_timeline(shown, axis)
             if Panes.GRAPHS in panes:
-                for graph in board.visible_graphs():
+                for graph in dashboard.visible_graphs():
                     graph.show(graph.builder_for(axis, shown.history, shown.state.names))
-                board.show_histogram(shown)
+                dashboard.show_histogram(shown)
 
     @staticmethod
     def event_loop_time() -> float:

@@ -1,4 +1,4 @@
-"""Colours of states and messages for the panes of the dashboard; the graphs' own are in `charts.palette`."""
+"""Colours of states and messages for the panes of the dashboard; graph colours are in `charts.palette`."""
 
 from __future__ import annotations
 
@@ -71,7 +71,7 @@ def state_color(state: NodeState, dark: bool) -> str:
 
 
 class ThemeStyles:
-    """The text styles of the dark or the light theme. Each attribute and method gives a Textual style string."""
+    """A theme's Textual style strings: fixed ones, and by Raft term, node state, log level or table row tone."""
 
     def __init__(self, dark: bool) -> None:
         roles = role_colors(dark)

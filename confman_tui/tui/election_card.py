@@ -1,4 +1,4 @@
-"""Renders an election as a card of text lines: a bar of its steps, and the seconds to each step."""
+"""Renders an election as a card of text lines: a bar of its steps (phases), and the seconds to each step."""
 
 from __future__ import annotations
 
@@ -58,7 +58,7 @@ def _step_color(glyph: str, look: ThemeStyles) -> str:
 def bar(
     election: Election, width: int, look: ThemeStyles, *, full_bar_s: float = 0.0, now: float | None = None
 ) -> Content:
-    """Draw the steps as a bar, up to ``now`` if ongoing. ``width`` spans ``full_bar_s`` (0: the whole election)."""
+    """Draw the steps as a bar, until ``now`` if ongoing. ``width`` spans ``full_bar_s`` (default: the election)."""
     ends = [(STEPS[place][1], end) for place, end in election_text.phase_end_times(election).items()]
     if now is not None:
         ends.append((awaited_step(election)[1], max([now - election.origin, *(after for _, after in ends)])))
@@ -177,7 +177,7 @@ def one_line_card(
     full_bar_s: float = 0.0,
     now: float | None = None,
 ) -> Content:
-    """Return a one-line card for a list: time, cause, bar and steps. The list's lines share ``full_bar_s``."""
+    """Return time, cause, bar and steps in one line. A full-width bar stands for ``full_bar_s`` seconds."""
     ongoing = now is not None
     clock = numbers.time_of_day(election.origin, 0)
     head = clean(f"{cause_label(election, names)} {outcome(election, names, ongoing=ongoing)}").ljust(36)

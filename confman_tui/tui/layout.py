@@ -16,7 +16,7 @@ FULL_CARD_WIDTH = 26
 LINE_CARD_WIDTH = 52
 CHIP_CARD_WIDTH = 19
 ROOMY_WIDTH, ROOMY_HEIGHT = 160, 46
-"""From this size on, the latency histogram and the last elections have panes of their own."""
+"""From this terminal size on, the latency histogram and the recent elections get panes of their own."""
 ELECTION_ROWS = 5
 """Height of the pane of the last elections, border included."""
 MIN_LOG_ROWS = 4
@@ -31,12 +31,11 @@ CARD_METRICS_MIN_GRAPH_ROWS = 12
 
 
 class CardStyle(StrEnum):
-    """How much detail a node's card shows."""
+    """A node card's form: a box, one line, a chip (only glyph, name and state, for many nodes), or no card."""
 
     FULL = "full"
     LINE = "line"
     CHIP = "chip"
-    """Only glyph, name and state: for many nodes in a small terminal."""
     NONE = "none"
 
 
@@ -86,11 +85,11 @@ def plan(width: int, height: int, node_count: int, scenario_count: int) -> Plan:
     keys = 1 if height < 32 or beside else 2
     header = 2
     fixed = header + cards + timeline + keys
-    least_graph = MIN_GRAPH_ROWS + (2 if framed else 0)
+    min_graph = MIN_GRAPH_ROWS + (2 if framed else 0)
     table = min(scenario_count, TABLE_ROWS) + 4
-    least_log = 0 if beside else 5
-    if height - fixed - table - least_log >= least_graph + 1:
-        left = height - fixed - table - least_log
+    min_log = 0 if beside else 5
+    if height - fixed - table - min_log >= min_graph + 1:
+        left = height - fixed - table - min_log
         roomy = width >= ROOMY_WIDTH and height >= ROOMY_HEIGHT and left - ELECTION_ROWS >= 2 * MIN_GRAPH_ROWS
         elections = ELECTION_ROWS if roomy else 0
         left -= elections
@@ -99,15 +98,15 @@ def plan(width: int, height: int, node_count: int, scenario_count: int) -> Plan:
             extra = max(0, min(grown, scenario_count - TABLE_ROWS))
             table, left, grown = table + extra, left - extra, grown - extra
         graphs = left - grown
-        log = table + grown if beside else least_log + grown
-        count = 2 if beside or graphs >= 2 * (least_graph + 2) else 1
+        log = table + grown if beside else min_log + grown
+        count = 2 if beside or graphs >= 2 * (min_graph + 2) else 1
         return Plan(
             header, cards, style, columns, card_lines, timeline, framed, graphs, count, beside,
             table + grown if beside else table, 0, log, beside, 0, keys, elections, roomy,
         )  # fmt: skip
     running = 2
     left = height - fixed - running - 1
-    if left >= least_graph:
+    if left >= min_graph:
         return Plan(
             header, cards, style, columns, card_lines, timeline, framed, left, 2 if beside else 1, beside,
             0, running, 0, False, 1, keys,
@@ -121,7 +120,7 @@ def plan(width: int, height: int, node_count: int, scenario_count: int) -> Plan:
 
 
 def watch_plan(width: int, height: int, nodes: int, members: int = 0) -> Plan:
-    """Return the ``watch`` command's layout. With 0 ``members`` (health unknown), node cards replace their table."""
+    """Return the ``watch`` command's layout. If ``members`` is 0 (unknown), node cards replace the member table."""
     base = plan(width, height, nodes, 0)
     if not base.cards:
         return replace(base, running_row=0, last_event=min(base.running_row, 1))
@@ -167,14 +166,14 @@ def with_reads(base: Plan) -> Plan:
 
 
 def with_metrics(base: Plan, width: int) -> Plan:
-    """Return the layout with a metrics line on the cards, if it is wide and all cards are in one row."""
+    """Return the layout with a metrics line on the node cards, if ``width`` allows and they are in one row."""
     if width < CARD_METRICS_MIN_WIDTH or base.cards != base.card_lines or base.graphs < CARD_METRICS_MIN_GRAPH_ROWS:
         return base
     return replace(base, cards=base.cards + 1, card_lines=base.card_lines + 1, graphs=base.graphs - 1)
 
 
 def with_thresholds(base: Plan) -> Plan:
-    """Return the layout with a thresholds row, if the graphs, the log or the last event can give one up."""
+    """Return the layout with a row for thresholds, taken from the graphs, the log or the last-event line."""
     if base.graph_count:
         return replace(base, graphs=base.graphs - 1, thresholds=1)
     if base.log > MIN_LOG_ROWS:
@@ -185,7 +184,7 @@ def with_thresholds(base: Plan) -> Plan:
 
 
 def with_readable_graphs(base: Plan, taken_rows: int) -> Plan:
-    """Return the layout with spare table rows moved to short graphs, which lose ``taken_rows`` to other panes."""
+    """Move spare table rows to graphs that are too low; ``taken_rows`` of the graphs' rows go to other panes."""
     spare = base.table - (TABLE_ROWS + 4) if base.log_beside else 0
     moved = max(0, min(spare, GOOD_GRAPH_ROWS - 1 + taken_rows - base.graphs))
     return replace(base, graphs=base.graphs + moved, table=base.table - moved, log=base.log - moved)
@@ -216,7 +215,4 @@ def _tiny_plan(height: int, nodes: int) -> Plan:
     left = height - header - timeline
     running = min(2, left)
     keys = 1 if left - running >= 1 else 0
-    return Plan(
-        header, 0, CardStyle.NONE, 1, 0, timeline, False, 0, 0, False, 0, running, 0, False, 0,
-        keys,
-    )  # fmt: skip
+    return Plan(header, 0, CardStyle.NONE, 1, 0, timeline, False, 0, 0, False, 0, running, 0, False, 0, keys)

@@ -41,7 +41,7 @@ def log_time(at: float, now: float, decimals: int = 2) -> str:
 
 
 def counted(number: int, noun: str) -> str:
-    """Return ``1 node`` or ``3 nodes``."""
+    """Return the number with its noun in singular or plural, such as ``1 node`` or ``3 nodes``."""
     return f"{number} {noun}" + "s" * (number != 1)
 
 

@@ -36,7 +36,7 @@ def run_and_report(app: ConfmanApp) -> None:
 
 
 def report_exit_code(state: UiState, session_reasons: ExitReasons) -> int:
-    """Print each exit reason and return the exit code. The session's reasons count too: the TUI may miss some."""
+    """Print the exit reasons of TUI and session (whose last events the TUI may miss); return the exit code."""
     state.exit_reasons.merge(session_reasons)
     for line in state.exit_reasons.lines():
         sys.stderr.write(f"confman-tui: {clean(line, 2500)}\n")

@@ -30,8 +30,9 @@ class UiOptions:
     thresholds: tuple[str, ...] = ()
     max_rate: float | None = None
     trial_s: float = TRIAL_S
-    """Seconds per trial that the capacity dialog suggests, along with ``thresholds`` and ``max_rate`` (requests/s)."""
+    """``thresholds``, ``max_rate`` (req/s) and ``trial_s`` (seconds per trial): the capacity form's defaults."""
     read_only: bool = False
+    """Whether the TUI only monitors the cluster, as in ``confman-tui watch``."""
     ends_after_s: float | None = None
     """The TUI quits by itself after this many seconds; None for no limit."""
     quit_limit_s: float = 5.0

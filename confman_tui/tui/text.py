@@ -127,7 +127,7 @@ class Part:
     text: str
     style: str = ""
     rank: int = 0
-    """Pieces of the highest rank are dropped first when the line is too narrow."""
+    """When the line is too narrow, the piece with the highest rank number is dropped first."""
     short: str | None = None
     """A shorter text that is tried before the piece is dropped."""
     short_rank: int | None = None

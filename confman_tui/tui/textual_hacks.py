@@ -216,6 +216,7 @@ class _VisibleWidget:
         return self._widget.get_line_filters(), self._widget.visual_style.background or BLACK
 
     def cells(self, y: int, left: int, right: int) -> list[Segment]:
+        """Render columns ``left`` to ``right`` (exclusive) of screen row ``y``."""
         own = self._render_line_region
         if not (own.y <= y < own.bottom and own.x <= left and right <= own.right):
             x, top = self._region.offset

@@ -34,7 +34,7 @@ def style(verdict: Verdict, look: ThemeStyles) -> str:
 
 
 def parts(result: ScenarioResult | DrillEnded | RunSeries, name: str, look: ThemeStyles) -> list[Part]:
-    """Return verdict and headline metrics as line pieces. A narrow line drops the verdict and lost writes last."""
+    """Return verdict and headline metrics as line pieces. If narrow, verdict and lost-write count are dropped last."""
     verdict = verdict_of(result)
     head = " ".join(filter(None, (mark(verdict), clean(name), verdict_prefix(verdict))))
     hit = not isinstance(result, RunSeries) and result.stall is not None and result.stall.users > 0

@@ -1,4 +1,4 @@
-"""Actions that open a dialog: settings of the next runs, results, help, the palette."""
+"""Actions that open a dialog: settings of the next runs, results, help, the command palette."""
 
 from __future__ import annotations
 
@@ -21,30 +21,32 @@ from confman_tui.tui.screens.series_curves import SeriesDialog
 
 class DialogActions(BaseApp):
     def action_tier(self) -> None:
+        """Let the user choose the tier: how much data is seeded before a run."""
         config = self.state.config
-        present = config.tier if config is not None else ""
+        current = config.tier if config is not None else ""
 
         def on_chosen(tier: str | None) -> None:
-            if tier is not None and tier != present:
+            if tier is not None and tier != current:
                 self.session.choose_tier(tier)
 
-        self.push_screen(TierDialog(present), on_chosen)
+        self.push_screen(TierDialog(current), on_chosen)
 
     def action_overrides(self) -> None:
         """Open the form for the next runs' settings (users, rate, duration and others)."""
         assert self.state.config is not None
 
-        def on_chosen(wanted: Settings | None) -> None:
-            if wanted is not None:
-                self.session.override(wanted.users, wanted.duration_s, wanted.payload_bytes, wanted.rate)
+        def on_chosen(chosen: Settings | None) -> None:
+            if chosen is not None:
+                self.session.override(chosen.users, chosen.duration_s, chosen.payload_bytes, chosen.rate)
                 self.session.vary(
-                    wanted.user_steps, wanted.payload_steps, wanted.warmup_s, wanted.repeat, wanted.rate_steps
+                    chosen.user_steps, chosen.payload_steps, chosen.warmup_s, chosen.repeat, chosen.rate_steps
                 )
-                self.session.set_routing(wanted.routing, wanted.keepalive_s)
+                self.session.set_routing(chosen.routing, chosen.keepalive_s)
 
         self.push_screen(OverridesDialog(self.state.config), on_chosen)
 
     def action_series(self) -> None:
+        """Open the results of the current or last series of runs (such as a sweep or a capacity search)."""
         if self.screen is self.dashboard and self.state.series is not None:
             self.push_screen(SeriesDialog(self.state, self.renderer))
 
@@ -74,7 +76,7 @@ class DialogActions(BaseApp):
         self.push_screen(HelpDialog(self.shown_key, self.KEY_TABLE))
 
     def action_manual(self) -> None:
-        """Replace the help by the manual, unless laying out its pages would take CPU time from the load."""
+        """Replace the help dialog by the manual; refused while this process generates load, to save CPU."""
         if self.state.loads_in_process and not self.state.replayed:
             self.toast("Not during a run: it would slow the load. Use confman-tui docs in another terminal.", "warning")
             return
@@ -92,18 +94,17 @@ class ActionProvider(Provider):
         return f"key {cast(BaseApp, self.app).shown_key(action)}"
 
     @property
-    def _actions(self) -> tuple[Action, ...]:
+    def _palette_actions(self) -> tuple[Action, ...]:
         return tuple(action for action in cast(BaseApp, self.app).KEY_TABLE.actions if action.id != "palette")
 
     async def discover(self) -> Hits:
-        for action in self._actions:
-            yield DiscoveryHit(
-                action.help, partial(self.app.run_action, action.command), help=self._key_text(action.id)
-            )
+        for action in self._palette_actions:
+            run = partial(self.app.run_action, action.command)
+            yield DiscoveryHit(action.help, run, help=self._key_text(action.id))
 
     async def search(self, query: str) -> Hits:
         matcher = self.matcher(query)
-        for action in self._actions:
+        for action in self._palette_actions:
             if (score := matcher.match(action.help)) > 0:
-                do = partial(self.app.run_action, action.command)
-                yield Hit(score, matcher.highlight(action.help), do, help=self._key_text(action.id))
+                run = partial(self.app.run_action, action.command)
+                yield Hit(score, matcher.highlight(action.help), run, help=self._key_text(action.id))

@@ -19,7 +19,7 @@ from confman_tui.tui.screens.forms import DrillDialog
 
 
 class FaultActions(BaseApp):
-    """Faults and the drill. Each is previewed first, and confirmed by the user where that is required."""
+    """Actions for faults, which are previewed and, if required, confirmed. Kill, isolate and pause hit the leader."""
 
     def action_kill(self) -> None:
         self._inject_on_leader(FaultKind.KILL)
@@ -70,9 +70,7 @@ class FaultActions(BaseApp):
         self.push_screen(DrillDialog(tuple(kinds), *self.drill_plan), on_chosen)
 
     def _begin_drill(self, kind: str, rounds: int) -> None:
-        def begin() -> None:
-            self.session.drill(kind, rounds)
-
+        begin = partial(self.session.drill, kind, rounds)
         times = "1 round" if rounds == 1 else f"{rounds} rounds"
         what = f"{times} under write load: {kind} the leader, wait for the next, bring the node back"
         if kind == ROLLING_RESTART:
@@ -87,21 +85,18 @@ class FaultActions(BaseApp):
 
     def _inject_fault(self, kind: FaultKind, *nodes: str) -> None:
         what = f"{kind.value} {' from '.join(name_of(node, self.state.names) for node in nodes)}"
-
-        def cause() -> None:
-            self.session.cause_fault(kind, *nodes)
-
+        cause = partial(self.session.cause_fault, kind, *nodes)
         preview = partial(self.session.preview_fault, kind, *nodes)
         self._preview_and_confirm(preview, cause, f"{what}?", "The fault, and its undo for later:", f"{kind.value} it")
 
     def _preview_and_confirm(
-        self, plan: Callable[[], FaultPlan], inject: Callable[[], None], title: str, description: str, yes_label: str
+        self, dry_run: Callable[[], FaultPlan], inject: Callable[[], None], title: str, description: str, yes_label: str
     ) -> None:
-        """Preview the fault on a thread (finding a process is slow), confirm it if required, and call ``inject``."""
+        """Call ``dry_run`` on a thread (finding a process is slow), confirm its plan if required, then ``inject``."""
 
         async def work() -> None:
             try:
-                preview = await on_thread(plan, "fault preview")
+                preview = await on_thread(dry_run, "fault preview")
             except FaultRefusedError as refusal:
                 self.toast(str(refusal), "warning")
                 return

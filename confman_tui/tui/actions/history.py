@@ -29,10 +29,10 @@ class HistoryActions(BaseApp):
         from confman_tui.tui.run_history.history_screen import HistoryCallbacks, HistoryScreen
 
         self.clear_notifications()  # toasts would cover its first rows
-        host = HistoryCallbacks(self.toast, lambda: why_history_unavailable(self.state), self._replay)
+        host = HistoryCallbacks(self.toast, lambda: why_history_unavailable(self.state), self._start_replay)
         self.push_screen(HistoryScreen(RunStore(self.options.output_dir), self.renderer, host))
 
-    def _replay(self, run: StoredRun) -> None:
+    def _start_replay(self, run: StoredRun) -> None:
         reason = why_history_unavailable(self.state)
         if reason is not None:
             self.toast(reason, "warning")
@@ -44,9 +44,9 @@ class HistoryActions(BaseApp):
             return
 
         async def work() -> None:
-            trouble = await replay(self, replay_command(run.id, self.options.output_dir))
-            if trouble:
-                self.toast(trouble, "error")
+            error_text = await replay(self, replay_command(run.id, self.options.output_dir))
+            if error_text:
+                self.toast(error_text, "error")
 
         self.run_worker(work(), group="replay", exclusive=True, exit_on_error=False)
 

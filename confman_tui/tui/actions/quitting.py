@@ -23,7 +23,7 @@ class QuitActions(BaseApp):
     skipped_cleanup = ""
     """Describes the cleanup that `quit_now` left undone; empty if there is none."""
     signal_exit_code: int | None = None
-    _seen_progress: ProgressMade | None = None
+    _last_progress_event: ProgressMade | None = None
     _last_cleanup_progress_at = float("-inf")
 
     def __init__(self, session: SessionCommands, options: UiOptions, *, lag: LagMeter | None = None) -> None:
@@ -87,8 +87,8 @@ class QuitActions(BaseApp):
         if self.quit_started_at is None:
             return
         now = self.options.clock()
-        if self.state.progress is not self._seen_progress:
-            self._seen_progress = self.state.progress
+        if self.state.progress is not self._last_progress_event:
+            self._last_progress_event = self.state.progress
             if self.state.phase is Phase.CLEANING and self.signal_exit_code is None:
                 self._last_cleanup_progress_at = now
         if now - max(self.quit_started_at, self._last_cleanup_progress_at) >= self.options.quit_limit_s:

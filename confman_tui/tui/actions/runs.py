@@ -1,4 +1,4 @@
-"""Actions that start, change and stop load, reset the seeded data, and find or start a cluster."""
+"""Actions that start, change and stop load, reset the seeded data, and find a cluster or start the demo cluster."""
 
 from __future__ import annotations
 
@@ -22,25 +22,28 @@ RATE_STEP = 1.1
 class RunActions(BaseApp):
     _last_capacity_choice: CapacityChoice | None = None
 
-    def action_run(self, *names: str) -> None:
+    def action_run(self, *scenario_names: str) -> None:
         if self.state.phase is Phase.IDLE:
-            updates.queue_scenarios(self.state, names)
-        self.session.run_scenarios(names)
+            updates.queue_scenarios(self.state, scenario_names)
+        self.session.run_scenarios(scenario_names)
         self.window.go_live()
         self.draw()
 
     def action_suite(self) -> None:
+        """Run the default scenarios, one after another."""
         self.action_run(*(scenario.name for scenario in scenarios.default_scenarios()))
 
     def action_workload(self) -> None:
+        """Run the ``--workload`` scenario or, without one, let the user choose a preset."""
         if self.options.workload is not None:
             self.action_run(self.options.workload.name)
             return
         presets = [one for one in scenarios.PRESETS if one.name not in self.state.unsupported]
         choices = tuple((f"{preset.name:<12}{preset.workload.mix_text}", preset.name) for preset in presets)
-        self.push_screen(ChoiceDialog("run a preset", "--workload FILE runs your own mix.", choices), self._run_chosen)
+        dialog = ChoiceDialog("run a preset", "--workload FILE runs your own mix.", choices)
+        self.push_screen(dialog, self._run_scenario)
 
-    def _run_chosen(self, name: str | None) -> None:
+    def _run_scenario(self, name: str | None) -> None:
         if name is not None:
             self.action_run(name)
 
@@ -54,6 +57,8 @@ class RunActions(BaseApp):
         self.session.change_rate(1 / RATE_STEP)
 
     def action_capacity(self) -> None:
+        """Open the form that starts a search for the highest request rate that meets the thresholds."""
+
         def on_chosen(choice: CapacityChoice | None) -> None:
             if choice is not None:
                 self._last_capacity_choice = choice
@@ -104,7 +109,7 @@ class RunActions(BaseApp):
         runs = [action for action in self.KEY_TABLE.actions if action.id.startswith(RUN_PREFIX)]
         runs = [run for run in runs if run.id.removeprefix(RUN_PREFIX) not in self.state.unsupported]
         choices = [(f"{self.shown_key(run.id)}  {run.help}", run.id.removeprefix(RUN_PREFIX)) for run in runs]
-        self.push_screen(ChoiceDialog("run", "", tuple(choices)), self._run_chosen)
+        self.push_screen(ChoiceDialog("run", "", tuple(choices)), self._run_scenario)
 
     def action_leftovers(self) -> None:
         """Remove the data that an earlier run did not clean up."""

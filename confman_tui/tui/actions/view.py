@@ -1,4 +1,4 @@
-"""Actions that change the view: time window, graphs, event log and screenshots."""
+"""Actions that change the view: time window, graphs, event log and screenshots. Data collection is unaffected."""
 
 from __future__ import annotations
 
@@ -12,13 +12,11 @@ SCROLL_WINDOW_FRACTION = 0.25
 
 
 def preserve_svg_spaces(svg: str) -> str:
-    """Return the SVG, marked so that viewers such as librsvg keep leading spaces."""
+    """Add ``xml:space`` to the SVG, so that viewers such as librsvg keep leading spaces."""
     return svg.replace("<svg ", '<svg xml:space="preserve" ', 1)
 
 
 class ViewActions(BaseApp):
-    """The app's actions for the view. None of them changes what is collected."""
-
     def action_hold(self) -> None:
         """Freeze or unfreeze the view."""
         if self.frozen_frame is None:
@@ -31,18 +29,20 @@ class ViewActions(BaseApp):
         self.draw(Panes.ALL)
 
     def action_graphs(self) -> None:
+        """Show the next page of graphs."""
         self.dashboard.switch_graph()
 
     def action_percentiles(self) -> None:
+        """Show or hide p95 and the maximum in the latency graph."""
         self.dashboard.toggle_percentiles()
 
     def action_zoom_in(self) -> None:
-        self._after_zoom(self.window.zoom_in(), "15 s is the shortest time shown.")
+        self._redraw_or_report_zoom_limit(self.window.zoom_in(), "15 s is the shortest time shown.")
 
     def action_zoom_out(self) -> None:
-        self._after_zoom(self.window.zoom_out(), "10 min is the longest time shown.")
+        self._redraw_or_report_zoom_limit(self.window.zoom_out(), "10 min is the longest time shown.")
 
-    def _after_zoom(self, changed: bool, limit_message: str) -> None:
+    def _redraw_or_report_zoom_limit(self, changed: bool, limit_message: str) -> None:
         if changed:
             self.draw(Panes.CHARTS)
         else:
@@ -51,11 +51,8 @@ class ViewActions(BaseApp):
     def action_earlier(self) -> None:
         """Scroll back in time, or jump to the event that is selected in the log."""
         pane = self.dashboard.log_pane
-        if (
-            pane.has_focus
-            and pane.selected_line is not None
-            and self.window.centre_on(pane.selected_line.at, self.options.clock())
-        ):
+        line = pane.selected_line if pane.has_focus else None
+        if line is not None and self.window.centre_on(line.at, self.options.clock()):
             self.draw(Panes.ALL)
         else:
             self._scroll(-SCROLL_WINDOW_FRACTION)
@@ -66,15 +63,14 @@ class ViewActions(BaseApp):
     def _scroll(self, window_fraction: float) -> None:
         now = self.options.clock()
         before = self.window.axis(now).view_key
-        self.window.scroll(
-            window_fraction, now, now if self.history.earliest_time is None else self.history.earliest_time
-        )
+        earliest = self.history.earliest_time
+        self.window.scroll(window_fraction, now, now if earliest is None else earliest)
         if window_fraction < 0 and self.window.axis(now).view_key == before:
             self.toast("Nothing earlier is known.")
         self.draw(Panes.ALL)
 
     def action_present(self) -> None:
-        """Return the view to live."""
+        """Undo scrolling and zooming, so that the time window follows the clock again."""
         if not self.window.live or self.window.zoomed:
             self.window.go_live()
             self.draw(Panes.ALL)
@@ -90,6 +86,7 @@ class ViewActions(BaseApp):
         pane.show(self.frozen_frame or self.current_frame())
 
     def action_copy(self) -> None:
+        """Copy the event log's selected line to the clipboard."""
         chosen = self.dashboard.log_pane.selected_line
         if chosen is None:
             self.toast("No line is selected.", "warning")

@@ -48,12 +48,12 @@ class Moment:
 
 @dataclass(slots=True)
 class _PollLatencies:
-    """One node's slowest poll per second, in seconds. `worst` and `unanswered` are of the current epoch `second`."""
+    """One node's slowest poll per second, in seconds. The other fields describe the second still being recorded."""
 
-    worst_by_second: deque[tuple[int, float | None]]
-    second: int = 0
-    worst: float | None = None
-    unanswered: bool = False
+    max_by_second: deque[tuple[int, float | None]]
+    epoch_second: int = 0
+    max_latency_s: float | None = None
+    had_no_response: bool = False
 
 
 class History:
@@ -98,20 +98,18 @@ class History:
                 self.has_watchers_and_leases = (second.silence_s is not None, second.alive is not None)
             case events.ScenarioStarted():
                 self.has_watchers_and_leases = (False, False)
-                self._scenario_started(event)
+                self._record_scenario_start(event)
             case events.ScenarioEnded():
-                self._scenario_ended(event)
+                self._record_scenario_end(event)
 
     def copy(self) -> History:
         clone = copy(self)
         for name in ("account", "_samples", "_acks", "reads", "metrics", "health_store", "_scenarios"):
             setattr(clone, name, getattr(self, name).copy())
         clone._polls = {
-            node: replace(health, worst_by_second=health.worst_by_second.copy()) for node, health in self._polls.items()
+            node: replace(polls, max_by_second=polls.max_by_second.copy()) for node, polls in self._polls.items()
         }
         return clone
-
-    # Recording
 
     def _update_earliest_time(self, at: float) -> None:
         if self.earliest_time is None or at < self.earliest_time:
@@ -123,27 +121,26 @@ class History:
             self.nodes = tuple(node.node for node in view.nodes)
         for node in view.nodes:
             if node.state is not NodeState.UNKNOWN:
-                self._record_poll_latency(
-                    node.node, view.at, None if node.state in NO_RESPONSE_STATES else node.latency_s
-                )
+                latency_s = None if node.state in NO_RESPONSE_STATES else node.latency_s
+                self._record_poll_latency(node.node, view.at, latency_s)
 
-    def _record_poll_latency(self, node: str, at: float, latency: float | None) -> None:
-        health = self._polls.setdefault(node, _PollLatencies(deque(maxlen=POLL_HISTORY_S), second=int(at)))
-        if int(at) > health.second:
-            health.worst_by_second.append((health.second, None if health.unanswered else health.worst))
-            health.second, health.worst, health.unanswered = int(at), None, False
-        if latency is None:
-            health.unanswered = True
+    def _record_poll_latency(self, node: str, at: float, latency_s: float | None) -> None:
+        polls = self._polls.setdefault(node, _PollLatencies(deque(maxlen=POLL_HISTORY_S), epoch_second=int(at)))
+        if int(at) > polls.epoch_second:
+            polls.max_by_second.append((polls.epoch_second, None if polls.had_no_response else polls.max_latency_s))
+            polls.epoch_second, polls.max_latency_s, polls.had_no_response = int(at), None, False
+        if latency_s is None:
+            polls.had_no_response = True
         else:
-            health.worst = latency if health.worst is None else max(health.worst, latency)
+            polls.max_latency_s = latency_s if polls.max_latency_s is None else max(polls.max_latency_s, latency_s)
 
-    def _scenario_started(self, event: events.ScenarioStarted) -> None:
+    def _record_scenario_start(self, event: events.ScenarioStarted) -> None:
         begins = event.at + event.warmup_s
         if event.warmup_s:
             self._scenarios.append(ScenarioSpan(WARMUP, event.at, begins))
         self._scenarios.append(ScenarioSpan(event.name, begins, None))
 
-    def _scenario_ended(self, event: events.ScenarioEnded) -> None:
+    def _record_scenario_end(self, event: events.ScenarioEnded) -> None:
         if self._scenarios and self._scenarios[-1].end is None:
             span = self._scenarios.pop()
             ended = event.result.outcome.ended
@@ -151,19 +148,17 @@ class History:
             if ended > span.start:
                 self._scenarios.append(ScenarioSpan(span.name, span.start, ended))
 
-    # Queries
-
     def last_minute_polls(self, node: str) -> tuple[float | None, ...]:
         """Return the slowest poll, in seconds, of each of the last 60 seconds; None where a poll got no response."""
-        health = self._polls.get(node)
-        return tuple(worst for _, worst in list(health.worst_by_second)[-60:]) if health is not None else ()
+        polls = self._polls.get(node)
+        return tuple(worst for _, worst in list(polls.max_by_second)[-60:]) if polls is not None else ()
 
     def slowest_polls(self, node: str, start: float, end: float) -> list[tuple[float, float]]:
         """Return (second, slowest poll in seconds) for each second of this period in which the node responded."""
-        health = self._polls.get(node)
-        if health is None:
+        polls = self._polls.get(node)
+        if polls is None:
             return []
-        return [(float(at), worst) for at, worst in health.worst_by_second if worst is not None and start <= at < end]
+        return [(float(at), worst) for at, worst in polls.max_by_second if worst is not None and start <= at < end]
 
     def samples(self, start: float, end: float, bucket_s: float = 1.0) -> list[SecondsBucket]:
         found = self._samples.between(start, end)
@@ -177,6 +172,7 @@ class History:
         return tuple(span for span in self._scenarios if span.start < end and (span.end is None or span.end > start))
 
     def warmup_periods(self, start: float, end: float, now: float) -> list[tuple[float, float]]:
+        """Return (start, end) of each warm-up in this period, cut off at ``now``."""
         return [
             (span.start, min(now, span.end))
             for span in self.scenarios(start, end)

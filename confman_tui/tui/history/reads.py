@@ -14,7 +14,7 @@ MAX_STALE_READS = 2_000
 
 @dataclass(frozen=True, slots=True)
 class ReadCounts:
-    """The numbers of reads in one period. ``refused``: without a response, or sent to a node that does not serve."""
+    """Read counts of one period. ``refused`` reads got no response, or went to a node that was not serving."""
 
     fresh: float = 0.0
     stale: float = 0.0

@@ -13,7 +13,7 @@ from confman_tui.results.seconds_bucket import SecondsBucket
 MAX_RECENT = 900
 """Number of recent assessments that are retained without thinning: about 15 minutes."""
 MAX_OLDER, OLDER_EVERY_S = 2880, 30.0
-"""Before the recent assessments, one is retained every 30 s, for a day."""
+"""Older assessments are thinned to one per `OLDER_EVERY_S`, and `MAX_OLDER` of them (a day) are retained."""
 
 
 def merge_buckets(buckets: list[SecondsBucket], seconds: float) -> list[SecondsBucket]:

@@ -38,7 +38,7 @@ class KeyContext:
     graphs_shown: bool = True
     log_shown: bool = True
     live: bool = True
-    """Whether the view follows the present instead of being scrolled back or frozen."""
+    """Whether the view follows the clock instead of being scrolled back or frozen."""
     quitting: bool = False
     selected_row: Row | None = None
 

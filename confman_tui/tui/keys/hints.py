@@ -14,7 +14,7 @@ from confman_tui.tui.node_names import name_of
 WhyNot = Callable[[str, KeyContext], str | None]
 """Takes an action's ID and the context; returns why the action is unavailable, or None if it is available."""
 CHOOSE_RUN = "choose_run"
-"""The action of the key bar's entry for all scenarios: it lets the user choose which to run."""
+"""The ID of the action that lists the scenarios to run; triggered by a click on the key bar's "run" entry."""
 
 
 def label(action: Action, context: KeyContext) -> str:

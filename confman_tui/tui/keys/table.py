@@ -1,4 +1,4 @@
-"""The table of all keys, from which bindings, palette, key bar and help are made. A replay has its own."""
+"""The table of all keys, from which bindings, command palette, key bar and help are made."""
 
 from __future__ import annotations
 

@@ -29,7 +29,7 @@ FEED_INTERVAL_S = 0.1
 JUMP_LEAD_S = 2.0
 """A jump to an election stops this long before it, so that the election's beginning can be seen."""
 JUMP_SLACK_S = 1.0
-"""A jump to the previous election skips an election whose jump target is less than this many seconds ago."""
+"""For this many seconds after a jump to an election, "previous" skips that election and goes to the one before."""
 MAX_TOAST_SPEED = 4.0
 """The highest playback speed at which toasts are shown; nobody could read them at higher speeds."""
 _TOAST_EVENTS = (NoticeGiven, VerificationEnded, LateWritesFound, GeneratorLimitReached)
@@ -174,11 +174,13 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
         self.draw()
 
     def action_replay_speed(self, direction: int) -> None:
+        """Play one step faster (``direction`` 1) or slower (-1)."""
         if not self.clock.change_speed(direction):
             self.toast("64 × is the fastest." if direction > 0 else "0.25 × is the slowest.")
         self.draw()
 
     def action_replay_by(self, offset_s: float) -> None:
+        """Seek forward by ``offset_s`` seconds, or back if negative."""
         self.seek(self.clock() + offset_s)
 
     def action_replay_tenth(self, tenth: int) -> None:
@@ -186,6 +188,7 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
         self.seek(self.recording.start + self.recording.duration_s * tenth / 10)
 
     def action_replay_election(self, direction: int) -> None:
+        """Jump to the next (``direction`` 1) or previous (-1) election."""
         mark = self._adjacent_election(direction)
         if mark is not None:
             self._last_jump_target = mark.at

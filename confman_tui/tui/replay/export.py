@@ -28,11 +28,11 @@ DEFAULT_NAME = "replay.cast"
 MAX_FRAMES = 1_200
 """Drawing this many frames takes about two minutes."""
 MAX_BYTES = 64 << 20
-"""A larger recording ends early."""
+"""The asciicast is cut off once it exceeds this size."""
 STEP_S, NEAR_MARK_STEP_S = 1.0, 0.25
 """Seconds between frames: normally, and near a fault or an election."""
 NEAR_MARK_BEFORE_S, NEAR_MARK_AFTER_S = 1.0, 6.0
-"""Seconds around a fault or an election that count as near."""
+"""The period before and after a fault or an election in which frames are `NEAR_MARK_STEP_S` apart."""
 GRAPH_TIMEOUT_S = 5.0
 _FRAMES_PER_LOG_LINE = 50
 _GRAPH_POLL_INTERVAL_S = 0.004
@@ -69,13 +69,8 @@ def frame_times(start: float, end: float, marks: Sequence[Bookmark], max_frames:
     """Return frame times: one a second, four near a bookmark, and fewer if that would exceed ``max_frames``."""
     scale = 1.0
     while True:
-        found = sorted(
-            {
-                *_regular_times(start, end, STEP_S * scale),
-                *_times_near_marks(start, end, marks, NEAR_MARK_STEP_S * scale),
-                end,
-            }
-        )
+        near_marks = _times_near_marks(start, end, marks, NEAR_MARK_STEP_S * scale)
+        found = sorted({*_regular_times(start, end, STEP_S * scale), *near_marks, end})
         if len(found) <= max_frames:
             return found
         scale *= max(1.1, len(found) / max_frames)

@@ -1,4 +1,4 @@
-"""The dialog that offers a short list to choose from, and the one that chooses the tier."""
+"""Dialogs for choosing from a short list: a generic dialog, and one for the tier (the size of the seeded data)."""
 
 from __future__ import annotations
 

@@ -73,7 +73,7 @@ class Dashboard(ScreenUnderDialogs[None]):
     ]
 
     class LayoutChanged(Message):
-        """The plan changed, or a dialog closed: panes need the current frame."""
+        """Posted when the layout changed or a dialog closed, so that the app redraws all panes."""
 
     def __init__(self, window: TimeWindow, renderer: ChartRenderer, state: UiState, scenario_keys: str) -> None:
         super().__init__()
@@ -106,7 +106,7 @@ class Dashboard(ScreenUnderDialogs[None]):
         self.histogram = LiveHistogram(renderer, empty_text="no request yet", id="histogram")
         self.elections = ElectionsPane(id="elections")
         self.health_graphs = tuple(VitalGraph(renderer, vital) for vital in HEALTH_METRICS) if self._read_only else ()
-        self._reported_vitals: tuple[VitalGraph, ...] = ()
+        self._reported_health_graphs: tuple[VitalGraph, ...] = ()
         self._member_rows = 0
         self._time_graphs = (*self.health_graphs, self.throughput, self.latency, self.heartbeats, *self._stream_graphs)
         self._graphs = Container(*self._time_graphs, self.histogram, id="graphs")
@@ -158,11 +158,11 @@ class Dashboard(ScreenUnderDialogs[None]):
 
     @property
     def _graph_pages(self) -> tuple[tuple[TimeGraph, ...], ...]:
-        """The pages of graphs. If graphs and scenario table don't both fit, an empty last page means the table."""
+        """The groups of graphs that the user cycles through. In a small terminal, an empty group shows the table."""
         count = self.plan.graph_count if self.plan is not None else 0
         others = (self.latency, self.heartbeats) if self._has_node_metrics else (self.latency,)
         if self._read_only:
-            graphs, size = (*self._reported_vitals, *others), max(count, 1)
+            graphs, size = (*self._reported_health_graphs, *others), max(count, 1)
             return tuple(graphs[first : first + size] for first in range(0, len(graphs), size))
         streams = tuple(compress(self._stream_graphs, self._has_watchers_and_leases))
         pages: list[tuple[TimeGraph, ...]] = [(self.throughput, graph) for graph in (*streams, *others)]
@@ -172,7 +172,7 @@ class Dashboard(ScreenUnderDialogs[None]):
 
     @property
     def _current_page(self) -> tuple[TimeGraph, ...]:
-        """The graphs to show: the page with the last graph of the user's chosen page, else the first page."""
+        """The graphs to show: the page that the user chose (found by its last graph after a resize), else the first."""
         pages, wanted = self._graph_pages, self._chosen_page
         if wanted is None:
             return pages[0]
@@ -295,22 +295,24 @@ class Dashboard(ScreenUnderDialogs[None]):
             graph.set_class(layout.framed or self._read_only, "framed")
 
     def show(self, frame: Frame, live: Frame, key_hints: tuple[KeyHint, ...]) -> None:
-        """Pass ``frame`` to the visible text panes; header and offline panel get ``live``, the never-frozen frame."""
+        """Update the text panes from ``frame``, which may be frozen; header and offline panel use the ``live`` one."""
         nodes, away = live.history.nodes, offline.is_offline(frame.state)
         drills, run_is_over = frame.state.drill_row.start_event is not None, frame.state.last_result is not None
         thresholds = bool(frame.state.thresholds)
         reads, metrics = live.history.reads.has_reads, live.history.metrics.has_activity
         if self._read_only and (health := frame.state.health) is not None:
             self._member_rows = len(health.members)
-            self._reported_vitals = tuple(
-                one for one in self.health_graphs if one in self._reported_vitals or one.vital.is_reported(health)
+            self._reported_health_graphs = tuple(
+                one
+                for one in self.health_graphs
+                if one in self._reported_health_graphs or one.vital.is_reported(health)
             )
         self._scenario_count = len(frame.state.supported_rows)
         if frame.state.unsupported != self._unsupported and not frame.state.replayed:
             self._unsupported = frame.state.unsupported
             keys = self.running_row.scenario_keys = hints.scenario_keys_text(frame.state.keymap, self._unsupported)
             self.throughput.idle_texts = short_menu(frame.state, keys), long_menu(frame.state)
-        contents = (self._member_rows, self._reported_vitals, self._scenario_count)
+        contents = (self._member_rows, self._reported_health_graphs, self._scenario_count)
         shape = (nodes, away, drills, run_is_over, thresholds, reads, metrics, *contents)
         if (streams := frame.history.has_watchers_and_leases) != self._has_watchers_and_leases:
             self._has_watchers_and_leases = streams
@@ -326,14 +328,8 @@ class Dashboard(ScreenUnderDialogs[None]):
         self.key_bar.show(key_hints)
         if self.cards.display:
             self.cards.show(frame, nodes, self.plan.card_style)
-        for pane in (
-            self.members,
-            self.elections,
-            self.threshold_row,
-            self.last_run,
-            self.running_row,
-            self.last_event,
-        ):
+        panes = (self.members, self.elections, self.threshold_row, self.last_run, self.running_row, self.last_event)
+        for pane in panes:
             if pane.display:
                 pane.show(frame)
         for inner_pane in (self.table, self.log_pane):

@@ -12,11 +12,7 @@ from textual.widgets import Static
 
 from confman_tui.load.metrics.generator_use import GeneratorUseTotals
 from confman_tui.results.findings import findings_of
-from confman_tui.results.formatting import (
-    count,
-    format_target_rate,
-    milliseconds,
-)
+from confman_tui.results.formatting import count, format_target_rate, milliseconds
 from confman_tui.results.graphs.of_latency import histogram_graph
 from confman_tui.results.latencies import Latencies
 from confman_tui.results.tables import run_tables as tables
@@ -71,7 +67,7 @@ class DetailsDialog(ResultDialog):
         self.draw([histogram_graph([Latencies.read(result.outcome.histogram, "bar")])] if result else [])
 
     def columns(self) -> tuple[list[Block], list[Block]]:
-        """Return the blocks of the left and the right column."""
+        """Return the tables and text blocks of the dialog's (left, right) columns."""
         row, result, name = self._row, self._row.result, partial(name_of, names=self._names)
         thresholds = tables.thresholds_table([("", one) for one in row.thresholds])
         if result is None:

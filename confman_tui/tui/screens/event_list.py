@@ -42,20 +42,20 @@ class EventsDialog(Dialog[None]):
 
     def on_mount(self) -> None:
         self.query_one(Box).focus()
-        self.call_after_refresh(self._show)
-        self.set_interval(0.5, self._show)
+        self.call_after_refresh(self._render_events)
+        self.set_interval(0.5, self._render_events)
 
     def on_resize(self, event: Resize) -> None:
-        self.call_after_refresh(self._show)
+        self.call_after_refresh(self._render_events)
 
     def action_next_topic(self) -> None:
         self._topic = next_topic(self._topic)
         box = self.query_one(Box)
         box.border_title = "events" if self._topic is None else f"events · {self._topic.value} only"
         box.scroll_home(animate=False)
-        self._show()
+        self._render_events()
 
-    def _show(self) -> None:
+    def _render_events(self) -> None:
         box, text = self.query_one(Box), self.query_one("#events", Static)
         width = text.content_size.width
         stamp = (self._state.log.revision, self._topic, width)

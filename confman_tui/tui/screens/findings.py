@@ -1,4 +1,4 @@
-"""Renders check findings with their evidence; includes the dialog for a saved run's repeated check."""
+"""Renders the findings of consistency checks with their evidence, and a dialog for rechecking saved runs."""
 
 from __future__ import annotations
 

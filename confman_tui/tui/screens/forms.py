@@ -112,7 +112,7 @@ class DrillDialog(FormDialog[tuple[str, int]]):
 
 
 class SweepDialog(FormDialog[tuple[int, ...]]):
-    """The form for the key counts at which a sweep measures."""
+    """The form that starts a sweep, which benchmarks at several numbers of stored keys; returns these numbers."""
 
     SUBMIT_LABEL = "start the sweep"
 
@@ -155,23 +155,21 @@ class OverridesDialog(FormDialog[Settings]):
         self._current_config = config
 
     def compose(self) -> ComposeResult:
-        present = self._current_config
-        users = ", ".join(map(str, present.user_steps)) or _number_text(present.users)
-        rate = ", ".join(map(str, present.rate_steps)) or _number_text(present.rate)
-        payload = ", ".join(map(_exact_size_text, present.payload_steps)) or _exact_size_text(present.payload_bytes)
+        config = self._current_config
+        users = ", ".join(map(str, config.user_steps)) or _number_text(config.users)
+        rate = ", ".join(map(str, config.rate_steps)) or _number_text(config.rate)
+        payload = ", ".join(map(_exact_size_text, config.payload_steps)) or _exact_size_text(config.payload_bytes)
         with Box("settings of the next runs", "tab · enter · esc"):
             yield from self.compose_field("users", users, "1, 10, 50: a series", "per scenario")
             yield from self.compose_field("rate", rate, "req/s; 100, 200: a series", "closed loop")
             yield from self.compose_field(
-                "duration", _number_text(present.duration_s), "such as 30 or 2m", "per scenario"
+                "duration", _number_text(config.duration_s), "such as 30 or 2m", "per scenario"
             )
             yield from self.compose_field("payload", payload, "10, 1KB, 1MB: a series", "1KB")
-            yield from self.compose_field("warmup", _number_text(present.warmup_s), "seconds, not measured", "0")
-            yield from self.compose_field("repeat", str(present.repeat), "runs of each scenario", "1")
-            yield from self.compose_field("routing", present.routing or "", "round-robin, pinned", "healthy")
-            yield from self.compose_field(
-                "keepalive", _number_text(present.keepalive_s), "round-robin timeout, s", "40"
-            )
+            yield from self.compose_field("warmup", _number_text(config.warmup_s), "seconds, not measured", "0")
+            yield from self.compose_field("repeat", str(config.repeat), "runs of each scenario", "1")
+            yield from self.compose_field("routing", config.routing or "", "round-robin, pinned", "healthy")
+            yield from self.compose_field("keepalive", _number_text(config.keepalive_s), "round-robin timeout, s", "40")
             yield from self.compose_buttons()
 
     def read_form(self) -> Settings:
@@ -187,12 +185,12 @@ class CapacityChoice(NamedTuple):
 
 
 class CapacityDialog(FormDialog[CapacityChoice]):
-    """The form for the scenario, the thresholds, the length of a trial and the highest rate."""
+    """The form that starts a capacity search: scenario, thresholds, seconds per trial and maximum rate."""
 
     SUBMIT_LABEL = "start the search"
 
     def __init__(self, scenarios: Sequence[Scenario], last: CapacityChoice, flag_rate: float | None = None) -> None:
-        """Prefill from ``last`` and ``flag_rate`` (``--max-rate``). A ``--workload`` must be the last scenario."""
+        """``flag_rate`` is the value of ``--max-rate``. A ``--workload`` scenario must come last in ``scenarios``."""
         super().__init__()
         self._scenarios = scenarios
         self._last = last

@@ -85,15 +85,15 @@ class HelpDialog(Dialog[None]):
 
     def on_resize(self, event: Resize) -> None:
         self.query_one("#help-columns").set_class(event.size.width >= TWO_COLUMN_WIDTH, "beside")
-        self.call_after_refresh(self._show)
+        self.call_after_refresh(self._render_help)
 
-    def _show(self) -> None:
+    def _render_help(self) -> None:
         for name, build in (("keys", self._key_lines), ("meanings", self._glossary_lines)):
             pane = self.query_one(f"#help-{name}", Static)
             pane.update(Content("\n").join(build(pane.content_size.width or 60)))
 
     def _key_lines(self, width: int) -> list[Content]:
-        columns = _Columns(self.look, width, KEY_INDENT)
+        columns = _DefinitionList(self.look, width, KEY_INDENT)
         section = ""
         for action in self._table.actions:
             if action.section != section:
@@ -103,7 +103,7 @@ class HelpDialog(Dialog[None]):
         return columns.lines
 
     def _glossary_lines(self, width: int) -> list[Content]:
-        columns = _Columns(self.look, width, GLOSSARY_INDENT if width >= 56 else 16)
+        columns = _DefinitionList(self.look, width, GLOSSARY_INDENT if width >= 56 else 16)
         columns.add_heading("Metrics")
         for name, meaning in _METRIC_HELP:
             columns.add_entry(name, meaning, self.look.strong)
@@ -117,8 +117,8 @@ class HelpDialog(Dialog[None]):
         return columns.lines
 
 
-class _Columns:
-    """Headings, and entries whose right part wraps within its own column."""
+class _DefinitionList:
+    """Builds help lines: headings, and entries with a key or term on the left and its wrapped text on the right."""
 
     def __init__(self, look: ThemeStyles, width: int, indent: int) -> None:
         self._look = look

@@ -33,7 +33,7 @@ def compact_tables(page: str) -> str:
 
 
 class PageViewer(MarkdownViewer):
-    """Follows links between the manual's pages, and remembers the way back."""
+    """Shows the manual's pages, follows links between them, and keeps a history for `back`."""
 
     def __init__(self) -> None:
         super().__init__(open_links=False)
@@ -48,14 +48,14 @@ class PageViewer(MarkdownViewer):
             return
         if self.topic:
             self._back_stack.append((self.topic, self.scroll_y))
-        await self._show(topic, 0)
+        await self._open_page(topic, 0)
         self.call_after_refresh(self.document.goto_anchor, anchor)
 
     async def back(self) -> None:
         if self._back_stack:
-            await self._show(*self._back_stack.pop())
+            await self._open_page(*self._back_stack.pop())
 
-    async def _show(self, topic: str, scroll_y: float) -> None:
+    async def _open_page(self, topic: str, scroll_y: float) -> None:
         if topic != self.topic:
             self.topic = topic
             await self.document.update(compact_tables(docs.read_page(topic)))
@@ -86,6 +86,8 @@ class ManualScreen(ScreenUnderDialogs[None], ModalScreen[None]):
         await self.viewer.go(self._first_topic)
 
     def action_topics(self) -> None:
+        """Let the user choose a page of the manual."""
+
         async def on_chosen(topic: str | None) -> None:
             if topic is not None:
                 await self.viewer.go(topic)
@@ -95,6 +97,7 @@ class ManualScreen(ScreenUnderDialogs[None], ModalScreen[None]):
         self.app.push_screen(ChoiceDialog("topics", "", choices, topics.index(self.viewer.topic)), on_chosen)
 
     def action_sections(self) -> None:
+        """Show or hide the page's table of contents."""
         self.viewer.show_table_of_contents ^= True
         self.query_one("Tree" if self.viewer.show_table_of_contents else "Markdown").focus()
 

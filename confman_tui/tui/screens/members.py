@@ -1,4 +1,4 @@
-"""The dialog with the cluster's health as `status` prints it, updated live."""
+"""The dialog with the cluster's health as the ``status`` command prints it, updated live."""
 
 from __future__ import annotations
 

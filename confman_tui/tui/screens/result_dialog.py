@@ -28,7 +28,7 @@ Block = Table | Callable[[int, ThemeStyles], list[Content]]
 
 
 class ResultDialog(Dialog[None]):
-    """Shows a result and updates as it grows. Subclasses compose a `Box` of texts and a ``graphs`` container."""
+    """Base of dialogs that show a live-updating result. Subclasses compose `Static`s and a ``#graphs`` container."""
 
     BINDINGS: ClassVar[list[BindingType]] = [Binding("q,enter", "dismiss_dialog", "Close", show=False)]
 

@@ -1,4 +1,4 @@
-"""The drill's dialog: its rounds as a table and as small graphs, and the verdict."""
+"""The result dialog of an election drill: its rounds as a table and as small graphs, and the verdict."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The dialog of a series: graphs, verdict, and a table of metrics."""
+"""The result dialog of a series (runs at rising users, rates or sizes, or a capacity search)."""
 
 from __future__ import annotations
 
@@ -48,13 +48,13 @@ class SeriesDialog(ResultDialog):
             yield Static(id="rest", markup=False)
 
     def content_version(self) -> object:
-        return self._state.series, self._trial_text()
+        return self._state.series, self._capacity_trial_status()
 
     async def action_stop_search(self) -> None:
         if self._state.searching_capacity:
             await self.app.run_action("stop")
 
-    def _trial_text(self) -> str:
+    def _capacity_trial_status(self) -> str:
         state, series = self._state, self._state.series
         if series is None or (found := series.capacity) is None or found.next_rate is None:
             return ""
@@ -72,7 +72,10 @@ class SeriesDialog(ResultDialog):
         done, wanted = len(series.points), len(series.wanted)
         if (found := series.capacity) is not None and self._state.searching_capacity:
             so_far = f"{found.rps:,} {found.unit} sustained so far" if found.rps else "looking for the highest rate"
-            self.write("verdict", text_block((f"{so_far} at {found.objective}", "plain"), (self._trial_text(), "warn")))
+            self.write(
+                "verdict",
+                text_block((f"{so_far} at {found.objective}", "plain"), (self._capacity_trial_status(), "warn")),
+            )
         elif found is not None:
             self.write("verdict", text_block(sentence(series) if series.points else (found.cut_short, "warn")))
         elif done < wanted and not series.stopped_early:

@@ -1,4 +1,4 @@
-"""The TUI's event log: a bounded list of lines by time, worded by `confman_tui.session.event_text`."""
+"""The TUI's event log: a bounded list of lines by time, with texts from `confman_tui.session.event_text`."""
 
 from __future__ import annotations
 
@@ -38,10 +38,9 @@ MAX_LINES = 2_000
 class LogLine(EventLine):
     election: Election | None = None
     ongoing: bool = False
-    """Whether `election` is still in progress."""
+    """Whether `election`, which this line summarises, is still in progress."""
     step_of: str | None = None
-    """Set if the line is a step that an election's summary card also shows: the base URL of the lost node, or an empty
-    string if the step is not about one node. None for all other lines."""
+    """For a line about an election step: the failed node's base URL, or "" if it names no node. Otherwise None."""
     source_event: FactObserved | None = None
     """The source event of a line about a node, to reword the line once the member's name is known."""
 
@@ -98,8 +97,7 @@ class EventLog:
         return clone
 
     def newest_first(self, topic: Topic | None) -> tuple[LogLine, ...]:
-        """Return a topic's lines; the problems topic includes all warnings. With None, return all lines except election
-        steps that the election's summary card already shows."""
+        """Return a topic's lines (`PROBLEMS` includes all warnings), or with None all but redundant election steps."""
         if topic is None:
             return tuple(reversed(self._without_election_steps()))
         problems = topic is Topic.PROBLEMS
@@ -140,7 +138,7 @@ _BEFORE_ELECTION_S, _AFTER_ELECTION_S = 0.1, 1.0
 
 
 def _election_step_node(event: Event) -> str | None:
-    """Return the event's value for `LogLine.step_of`."""
+    """Return the failed node's base URL for an election step, "" for a step without a node, None for other events."""
     match event:
         case FactObserved(fact) if fact.kind in _ELECTION_STEP_FACTS:
             return ""

@@ -1,4 +1,4 @@
-"""The inputs of one drawing of the panes: state, history, time and the user's choices."""
+"""The inputs of one redraw of the dashboard's panes: state, history, time and the user's choices."""
 
 from __future__ import annotations
 

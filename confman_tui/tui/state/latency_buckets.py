@@ -10,7 +10,7 @@ _PRECISION_BITS = 6
 
 
 class LatencyBuckets:
-    """One second's latencies, bucketed on first use, because most terminals have no room for the histogram."""
+    """One second's latencies, bucketed on first use, because most terminals are too small for the histogram."""
 
     __slots__ = ("_buckets", "_counts_by_us")
 

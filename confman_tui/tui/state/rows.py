@@ -17,8 +17,6 @@ from confman_tui.tui.text import clean
 
 DRILL = Scenario("e", "drill", 10, 0.0, Target.LEADER, 1.0, (0.05, 0.1))
 """The load of an election drill, shown as a row while the drill is running."""
-
-
 LIVE_HISTOGRAM_S = 15
 
 
@@ -47,7 +45,7 @@ class Row:
     result: ScenarioResult | None = None
     verdict: Verdict | None = None
     rate: float | None = None
-    """Open loop: the target requests per second, now or at the last run's end. None: closed loop."""
+    """The target requests per second of an open-loop run (its final value once ended); None for a closed loop."""
     thresholds: tuple[ThresholdResult, ...] = ()
     limit: GeneratorBound | None = None
     """Why the load generator was the bottleneck of the current or last run; None if it was not."""
@@ -105,7 +103,7 @@ class Row:
 
 
 def workload_row(started: ScenarioStarted, key: str) -> Row:
-    """Return a row, started by hotkey ``key``, for a preset or, in a replay, a workload file known only by name."""
+    """Return a row with hotkey ``key`` for a started workload: a preset or, in a replay, a workload file."""
     named = scenario_from_workload(
         replace(DRILL.workload, name=clean(started.name, 40)), started.users, started.duration_s or 0.0
     )

@@ -1,4 +1,4 @@
-"""The state that the TUI shows, as a plain model without Textual, clock or threads. `updates` changes it."""
+"""The TUI's state, as a plain model without Textual, clock or threads. The `updates` module changes it."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ BUSY_PHASES = frozenset(
 
 @dataclass(frozen=True, slots=True)
 class Batch:
-    """Scenarios that were started together, and their results. Immutable, so a frozen view keeps its own."""
+    """Scenarios that were started together, and their results. Immutable, so that snapshots can share it."""
 
     names: tuple[str, ...] = ()
     results: tuple[ScenarioResult, ...] = ()
@@ -82,7 +82,7 @@ class UiState:
     progress: ProgressMade | None = None
     running_scenario: str | None = None
     rate: float | None = None
-    """The present run's target rate in requests per second; None: closed loop, or no run."""
+    """The current run's target rate in requests per second; None: closed loop, or no run."""
     queued_scenarios: list[str] = field(default_factory=list)
     deferred: RunDeferred | None = None
     """A requested run that waits until the session is idle."""
@@ -183,13 +183,13 @@ class UiState:
         if self.last_result is None:
             return None
         row = self.row(self.last_result.catalogue_name)
-        began = (
-            row.start_event.at if row is not None and row.start_event is not None else self.last_result.outcome.started
-        )
-        return began, self.last_result.outcome.ended
+        outcome = self.last_result.outcome
+        began = row.start_event.at if row is not None and row.start_event is not None else outcome.started
+        return began, outcome.ended
 
     @property
     def last_drill(self) -> DrillEnded | None:
+        """The drill's result if the most recent run was a drill, else None."""
         return self.drill_ended if self.last_result is not None and self.last_result.name == DRILL.name else None
 
     @property

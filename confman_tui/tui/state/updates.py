@@ -62,10 +62,9 @@ def _mark_queued(state: UiState, names: Sequence[str]) -> None:
             row.status = RowStatus.QUEUED
 
 
-def store_result(state: UiState, name: str, ended: ScenarioResult | DrillEnded | RunSeries) -> None:
-    """Store a run's result, replacing an earlier result of the same name."""
+def store_result(state: UiState, name: str, result: ScenarioResult | DrillEnded | RunSeries) -> None:
     state.results_by_name.pop(name, None)
-    state.results_by_name[name] = ended
+    state.results_by_name[name] = result
 
 
 def _unmark_queued(state: UiState, names: Sequence[str]) -> None:

@@ -11,7 +11,7 @@ from rich.segment import Segment
 from rich.style import Style
 
 _SgrCodes = tuple[str, str, str]
-"""SGR codes of the attributes, the foreground and the background; empty for the terminal's own."""
+"""SGR codes of the attributes, the foreground and the background; empty for the terminal's default."""
 
 _PLAIN: _SgrCodes = ("", "", "")
 

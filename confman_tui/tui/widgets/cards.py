@@ -38,7 +38,7 @@ DURATIONS_WINDOW_S = 4.0
 """Heartbeat and fsync times are taken from the metrics scrapes of this many seconds up to the latest one."""
 EVENT_COUNTS_WINDOW_S = 60.0
 MAX_SCRAPE_AGE_S = 15.0
-"""After this long without a successful scrape nothing is shown."""
+"""A card's metrics line is hidden after this long without a successful metrics scrape."""
 
 
 def sparkline(values: Sequence[float | None], width: int) -> str:
@@ -277,14 +277,14 @@ def metrics_line(history: MetricsHistory, node: str, now: float, width: int, loo
     if until is None or now - until > MAX_SCRAPE_AGE_S:
         return None
     parts = []
-    lately = history.activity(node, until - DURATIONS_WINDOW_S, until)
+    recent = history.activity(node, until - DURATIONS_WINDOW_S, until)
     minute = history.activity(node, now - EVENT_COUNTS_WINDOW_S, now)
-    if lately is not None:
+    if recent is not None:
         parts += [
-            _durations_part("heartbeat", lately.heartbeats, 0, look),
-            _durations_part("fsync", lately.flushes, 2, look),
+            _durations_part("heartbeat", recent.heartbeats, 0, look),
+            _durations_part("fsync", recent.flushes, 2, look),
         ]
-        parts.append(Part(f"{lately.pending} pending" if lately.pending else "", look.text, 5))
+        parts.append(Part(f"{recent.pending} pending" if recent.pending else "", look.text, 5))
     if minute is not None:
         parts.append(Part(_count_text(minute.to_candidate, "campaign", "campaigns"), look.warn, 1))
         parts.append(Part(_count_text(minute.pre_votes, "pre-vote", "pre-votes"), look.text, 4))

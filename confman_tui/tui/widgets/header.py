@@ -1,4 +1,4 @@
-"""The two header lines: program, cluster and data; then write status, leader and present activity."""
+"""The two header lines: program, cluster and data; then write status, leader and current activity."""
 
 from __future__ import annotations
 
@@ -18,8 +18,6 @@ from confman_tui.tui.widgets.lines import FrameLines
 
 
 class Header(FrameLines):
-    """The header; its second line starts with the most important fact."""
-
     def lines_of(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         state = frame.state
         name = Part("confman-tui", f"bold {look.accent}", 1)

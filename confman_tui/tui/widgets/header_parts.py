@@ -98,11 +98,11 @@ def leader_badge(watched: WatchSummary, frame: Frame, look: ThemeStyles) -> Part
 def election_counts(watched: WatchSummary, look: ThemeStyles) -> Part:
     """Return the number of elections by cause, and the longest time without a leader."""
     counts = {cause: count for cause, count in watched.election_counts.items() if count}
-    many = sum(counts.values())
+    total = sum(counts.values())
     causes = ", ".join(f"{count} {cause.text}" for cause, count in counts.items())
-    if not many:
+    if not total:
         return Part("no election seen", look.dim, 1)
-    text = numbers.counted(many, "election")
+    text = numbers.counted(total, "election")
     full_text = f"{text}: {causes} · longest without a leader {numbers.short_seconds(watched.longest_leaderless_s)}"
     return Part(full_text, look.warn, 1, text)
 
@@ -141,18 +141,18 @@ def no_leader_reason(view: ClusterView, state: UiState) -> str:
 
 
 def activity(frame: Frame, look: ThemeStyles, width: int) -> list[Part]:
-    """Return the present activity, with a progress bar if its end is known, and the key that stops it."""
+    """Return pieces that show what the session is doing, its progress if known, and the key that stops it."""
     state = frame.state
     if frame.quit_started_at is not None:
         word = _PHASE_LABELS[state.phase] if state.phase is not Phase.IDLE else "stopping"
-        gone = numbers.short_seconds(frame.now - frame.quit_started_at)
+        elapsed = numbers.short_seconds(frame.now - frame.quit_started_at)
         return [
-            Part(f"quitting: {word} · {gone}", f"bold {look.warn}", 1, "quitting"),
+            Part(f"quitting: {word} · {elapsed}", f"bold {look.warn}", 1, "quitting"),
             Part(f"{shown_key('quit', state.keymap)} quits at once", look.dim, 4),
         ]
     row = state.rows.get(state.running_scenario or "")
     if row is not None and row.start_event is not None and state.phase in (Phase.RUNNING, Phase.STOPPING):
-        return _run_progress(frame, row, look, width)
+        return _run_progress_parts(frame, row, look, width)
     word = _PHASE_LABELS[state.phase]
     if state.phase is Phase.DRILL and state.drill_rounds:
         last = state.drill_rounds[-1]
@@ -178,14 +178,14 @@ def activity(frame: Frame, look: ThemeStyles, width: int) -> list[Part]:
         parts.append(Part(numbers.minutes_and_seconds(frame.now - state.phase_since), look.text, 6))
         if state.phase_detail:
             parts.append(Part(clean(state.phase_detail, 120), look.dim, 9))
-    parts += _next_scenario(state, look)
+    parts += _next_scenario_parts(state, look)
     if not state.replayed:
         does = "cancels" if state.deferred is not None and not state.deferred.after else "stops"
         parts.append(Part(f"{shown_key('stop', state.keymap)} {does} it", look.dim, 8))
     return parts
 
 
-def _next_scenario(state: UiState, look: ThemeStyles) -> list[Part]:
+def _next_scenario_parts(state: UiState, look: ThemeStyles) -> list[Part]:
     if not state.pending_scenarios:
         return []
     following = f"next: {clean(state.pending_scenarios[0], 40)}"
@@ -193,7 +193,7 @@ def _next_scenario(state: UiState, look: ThemeStyles) -> list[Part]:
     return [Part(following + more, look.text, 4, following)]
 
 
-def _run_progress(frame: Frame, row: Row, look: ThemeStyles, width: int) -> list[Part]:
+def _run_progress_parts(frame: Frame, row: Row, look: ThemeStyles, width: int) -> list[Part]:
     state = frame.state
     assert row.start_event is not None
     elapsed, planned = max(0.0, frame.now - row.start_event.at), row.start_event.duration_s
@@ -220,7 +220,7 @@ def _run_progress(frame: Frame, row: Row, look: ThemeStyles, width: int) -> list
     if state.phase is Phase.STOPPING:
         flight = f", {state.sample.in_flight} in flight" if state.sample and state.sample.in_flight else ""
         parts.append(Part(f"stopping{flight}", f"bold {look.warn}", 2, "stopping"))
-    parts += _next_scenario(state, look)
+    parts += _next_scenario_parts(state, look)
     if row.start_event.step:
         parts.append(Part(clean(row.start_event.step, 60), look.dim, 6))
     if text := read_routing_text(row.start_event.reads):
@@ -288,7 +288,7 @@ def replay_badge(position: ReplayPosition, look: ThemeStyles) -> Part:
 
 
 def cluster_summary(state: UiState, look: ThemeStyles) -> list[Part]:
-    """Return the cluster, its data, and the settings of the next runs."""
+    """Return pieces that describe the cluster, its seeded data, and the settings of the next runs."""
     config = state.config
     if config is None:
         return []

@@ -40,7 +40,7 @@ def batch_parts(state: UiState, look: ThemeStyles) -> list[Part]:
 
 
 class LastRun(FrameLines):
-    """The last run's verdict in one line, shown until something new runs."""
+    """The last run's verdict in one line, shown until the next run starts."""
 
     def lines_of(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         state = frame.state

@@ -1,4 +1,4 @@
-"""The event log's pane, newest line first, and the one-line form for small terminals."""
+"""The event log's pane, newest line first, and a one-line replacement for small terminals."""
 
 from __future__ import annotations
 
@@ -227,8 +227,7 @@ def entry_lines(
     max_rows: int = _MAX_ROWS,
     now: float | None = None,
 ) -> list[Content]:
-    """Wrap an entry to ``max_rows`` rows or, if ``pane_height`` is set, in full, with less indent if it exceeds
-    that."""
+    """Wrap an entry to ``max_rows`` rows. With ``pane_height``, show it all, indented less if it would not fit."""
     clock = numbers.log_time(entry.at, entry.at if now is None else now, 2 if width >= 34 else 0)
     indent = len(clock) + 3
     texts = wrap(entry.text, width - indent, _UNLIMITED_ROWS if pane_height else max_rows) or [""]

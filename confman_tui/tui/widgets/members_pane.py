@@ -1,4 +1,4 @@
-"""The member table of `watch`: the same one that `status` prints."""
+"""The table of cluster members in ``confman-tui watch``; ``confman-tui status`` prints the same table."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from confman_tui.tui.widgets.lines import FrameLines
 
 
 class MembersPane(FrameLines):
-    """A row per member, with the worst finding in the lower border."""
+    """A row per member, with the worst health problem in the lower border."""
 
     def __init__(self, *, id: str | None = None) -> None:
         super().__init__(id=id)

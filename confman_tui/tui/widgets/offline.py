@@ -1,4 +1,4 @@
-"""The panel shown while there is no cluster: the attempts, their errors, and what the user can do."""
+"""The panel shown while there is no cluster: connection attempts, their errors, and what the user can do."""
 
 from __future__ import annotations
 

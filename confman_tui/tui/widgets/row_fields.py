@@ -14,7 +14,7 @@ MAX_SHOWN_PERCENT = 999
 
 
 def shown_users(row: Row) -> int:
-    """Return the users of the row's current or last run, or the scenario's own if the row shows no run."""
+    """Return the number of users of the row's current or last run, or else the scenario's default number."""
     if row.status is RowStatus.RUNNING and row.start_event is not None:
         return row.start_event.users
     return row.scenario.users if row.result is None or row.status is RowStatus.QUEUED else row.result.users

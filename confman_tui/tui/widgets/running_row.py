@@ -25,7 +25,7 @@ def running_or_last_row(state: UiState) -> Row | None:
 
 
 class RunningRow(FrameLines):
-    """Two lines with the present or last run's metrics; before the first run, how to start one."""
+    """Two lines with the current or last run's metrics; before the first run, how to start one."""
 
     def __init__(self, scenario_keys: str, *, id: str | None = None) -> None:
         super().__init__(id=id)

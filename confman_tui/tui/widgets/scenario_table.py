@@ -26,7 +26,7 @@ from confman_tui.tui.widgets.row_fields import change_style, row_fields, through
 
 @dataclass(frozen=True, slots=True)
 class ScenarioColumn:
-    """One column of the table. The highest rank is dropped first when the table is too narrow."""
+    """One column of the table. When the table is too narrow, the column with the highest ``rank`` is dropped first."""
 
     title: str
     width: int
@@ -84,7 +84,7 @@ class ScenarioTable(FrameLines, can_focus=True):
 
     @dataclass
     class RowStarted(Message):
-        """The user clicked on a row's key to run its scenario; ``scenario`` is None for all default scenarios."""
+        """The user clicked on a row's hotkey to run its scenario; ``scenario`` is None for all default scenarios."""
 
         scenario: str | None
 

@@ -1,4 +1,4 @@
-"""The row of thresholds with their states and present values; shown only if the run has any."""
+"""The row of thresholds with their states and current values; shown only if the run has any."""
 
 from __future__ import annotations
 
@@ -21,13 +21,13 @@ _STATES_BY_PRIORITY = (ThresholdState.FAILED, ThresholdState.UNKNOWN, ThresholdS
 
 
 class ThresholdRow(FrameLines):
-    """The thresholds in one line, shown from a run's start until something new runs."""
+    """The thresholds in one line, shown from a run's start until the next run starts."""
 
     def lines_of(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         thresholds = frame.state.thresholds
         if not thresholds:
             return ()
-        pieces = [(_threshold_text(one), _style(one, look)) for one in thresholds]
+        pieces = [(_threshold_text(one), _threshold_style(one, look)) for one in thresholds]
         if cell_len(_GAP.join(text for text, _ in pieces)) > width:
             pieces = _styled_texts_that_fit(thresholds, width, look)
         return (Content(_GAP).join(map(Content.assemble, pieces)),)
@@ -42,7 +42,7 @@ def _threshold_text(threshold: ThresholdResult) -> str:
     return f"{THRESHOLD_GLYPHS[threshold.state]} {clean(condition, 200)}: {current_value_text(threshold)}"
 
 
-def _style(threshold: ThresholdResult, look: ThemeStyles) -> str:
+def _threshold_style(threshold: ThresholdResult, look: ThemeStyles) -> str:
     if threshold.failed:
         return f"bold {look.alarm}"
     return look.good if threshold.state is ThresholdState.PASSED else look.dim
@@ -53,7 +53,7 @@ def _styled_texts_that_fit(
 ) -> list[tuple[str, str]]:
     ordered = sorted(thresholds, key=lambda one: _STATES_BY_PRIORITY.index(one.state))
     for shown in range(len(ordered), 0, -1):
-        pieces = [(_threshold_text(one), _style(one, look)) for one in ordered[:shown]]
+        pieces = [(_threshold_text(one), _threshold_style(one, look)) for one in ordered[:shown]]
         rest = ordered[shown:]
         counts = {state: sum(one.state is state for one in rest) for state in _STATES_BY_PRIORITY}
         more = [f"{count} {THRESHOLD_GLYPHS[state]} {STATE_LABELS[state]}" for state, count in counts.items() if count]
@@ -61,4 +61,4 @@ def _styled_texts_that_fit(
             pieces.append((f"and {', '.join(more)}", look.dim))
         if cell_len(_GAP.join(text for text, _ in pieces)) <= width:
             return pieces
-    return [(fit(_threshold_text(ordered[0]), width), _style(ordered[0], look))]
+    return [(fit(_threshold_text(ordered[0]), width), _threshold_style(ordered[0], look))]

@@ -68,7 +68,7 @@ class ChartWidget(DirectCellsWidget):
             self.on_painted()
 
     def on_painted(self) -> None:
-        """Do nothing; a subclass's hook for when the renderer's drawing is shown."""
+        """Hook for subclasses, called after `paint` has shown a drawing from the renderer process."""
 
     def render_line(self, y: int) -> Strip:
         self.forget_dirty_regions()
@@ -94,11 +94,11 @@ class ChartWidget(DirectCellsWidget):
         return (self.app.theme, self.visual_style.rich_style, len(self._role_numbers))
 
     def _current_styles(self) -> list[Style]:
-        look = self._style_inputs()
-        if look != self._last_style_inputs:
+        inputs = self._style_inputs()
+        if inputs != self._last_style_inputs:
             base = self.visual_style.rich_style
             self._styles = [base + self._role_style(role) for role in self._role_numbers]
-            self._last_style_inputs = look
+            self._last_style_inputs = inputs
         return self._styles
 
     def _role_style(self, role: str) -> Style:

@@ -229,7 +229,7 @@ class VitalGraph(TimeGraph):
 
 
 class ResultGraph(GraphWidget):
-    """Shows a graph from the reports' graph model."""
+    """Shows a `model.Graph` of a run's results, the same graph that reports draw."""
 
     _graph: model.Graph | None = None
 
@@ -265,7 +265,7 @@ class LiveHistogram(ResultGraph):
         self.show_graph(histogram_graph(runs))
 
 
-class _WatchPlot(TimePlot):
+class _WatchDelayPlot(TimePlot):
     VIEW: ClassVar[StreamGraphDefinition] = WATCH_GRAPH
     status = ""
     """The title's status text, as of the end of the visible period."""
@@ -277,15 +277,15 @@ class _WatchPlot(TimePlot):
         return self._log_ms_spec(lines, axis, history, width, height)
 
 
-class _LeasePlot(_WatchPlot):
+class _LeaseRenewalPlot(_WatchDelayPlot):
     VIEW = LEASE_GRAPH
 
 
 class WatchGraph(TimeGraph):
     """The delay from a write to its watch event, per member. The title shows the longest time without an event."""
 
-    PLOT = _WatchPlot
-    plot: _WatchPlot
+    PLOT = _WatchDelayPlot
+    plot: _WatchDelayPlot
 
     @property
     def title(self) -> str:
@@ -293,6 +293,6 @@ class WatchGraph(TimeGraph):
 
 
 class LeaseGraph(WatchGraph):
-    """Renewal latency per member, with the numbers of live and lost leases in the title."""
+    """Graphs lease renewal latency per member, with the numbers of live and lost leases in the title."""
 
-    PLOT = _LeasePlot
+    PLOT = _LeaseRenewalPlot

@@ -42,7 +42,7 @@ class ClusterTimeline(ChartWidget, can_focus=True):
     ]
 
     class ViewChanged(Message):
-        """The window was zoomed or scrolled here: everything on its axis must be drawn again."""
+        """Posted when the user zooms or scrolls the timeline, so that the app redraws all graphs on that time axis."""
 
     def __init__(self, window: TimeWindow, *, show_writes: bool = True, id: str | None = None) -> None:
         super().__init__(id=id)
@@ -106,6 +106,7 @@ class ClusterTimeline(ChartWidget, can_focus=True):
         return self._cursor_time is not None or self._hovered_column is not None if action == "drop_cursor" else True
 
     def action_move(self, cells: int) -> None:
+        """Move the time cursor by this many columns; negative is back in time."""
         grid = self._grid()
         if grid is None or self._axis_and_history is None:
             return
@@ -120,10 +121,10 @@ class ClusterTimeline(ChartWidget, can_focus=True):
         self._cursor_time = self._hovered_column = None
         self._draw()
 
-    def action_scroll_time(self, fraction: float) -> None:
+    def action_scroll_time(self, window_fraction: float) -> None:
         if self._axis_and_history is not None:
             axis, history = self._axis_and_history
-            self._window.scroll(fraction, axis.now, history.earliest_time)
+            self._window.scroll(window_fraction, axis.now, history.earliest_time)
             self.post_message(self.ViewChanged())
 
     def action_zoom(self, zoom_in: bool) -> None:
