@@ -10,7 +10,7 @@ CHECK = "alarms"
 
 
 def blocking_alarms(health: HealthRecord) -> list[HealthFinding]:
-    """Return the alarms that blocked writes at some time."""
+    """Return the cluster's alarms (such as etcd's NOSPACE) that blocked writes at some time."""
     seen = [one.finding for one in health.seen]
     return [one for one in seen if one.kind is Problem.ALARM and one.severity is Severity.CRITICAL]
 

@@ -29,11 +29,11 @@ class ClientStall(NamedTuple):
 
 
 class HasStall(Protocol):
-    """A result that has a client stall: a run's outcome, a repetition, a round or an election."""
+    """A result with a client stall: a run, a repeat, a drill round or an election."""
 
     @property
     def client_stall_s(self) -> float | None:
-        """None if no stall was measured."""
+        """The longest stall in seconds; None if no stall was measured."""
 
     @property
     def stalled_users(self) -> int: ...

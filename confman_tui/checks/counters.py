@@ -3,7 +3,7 @@
 A swap writes the count that it expects, plus one. So every count from 1 to a counter's final value was written by
 exactly one swap, which was acknowledged or is indeterminate. An update is *lost* if two acknowledged swaps wrote the
 same count, or if the final value is below an acknowledged one. It is *doubled* if a count has no swap that may have
-written it: one was applied twice, or although it was reported as a conflict or a failure and therefore repeated.
+written it: a swap was applied twice, or was applied although the client saw a conflict or a failure and retried.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ from confman_tui.workloads.keyspace import KeySpace
 
 CHECK = "counters"
 _COUNT_DIGITS = 10
-_MAX_BARS = 8
+_MAX_SWAPS_IN_EVIDENCE = 8
 _OUTCOME_TEXT = {
     WriteOutcome.ACKNOWLEDGED: "ok",
     WriteOutcome.CONFLICT: "conflict",
@@ -64,7 +64,7 @@ async def read_counters(client: ClusterClient, requests: LeaderRequests, keys: K
 
 
 class _CountSet:
-    """A set of (counter, count) as bit masks: a long run has millions, nearly all consecutive."""
+    """A set of (counter key, count) pairs, stored as bit masks: a long run has millions, nearly all consecutive."""
 
     def __init__(self) -> None:
         self._blocks = defaultdict[tuple[str, int], int](int)
@@ -139,7 +139,9 @@ def check_counters(history: RunHistory) -> Finding | None:
 def _evidence(history: RunHistory, key: str, value: int, why: str) -> Evidence:
     """Return the swaps that wrote the count ``value`` or a neighbouring count, and the faults from then on."""
     near = (swap for swap in history.log.of_kinds(Kind.CAS) if swap.key == key and abs(swap.value - value) <= 1)
-    swaps = nsmallest(_MAX_BARS, near, key=lambda swap: (not (swap.ok and swap.value == value), swap.value != value))
+    swaps = nsmallest(
+        _MAX_SWAPS_IN_EVIDENCE, near, key=lambda swap: (not (swap.ok and swap.value == value), swap.value != value)
+    )
     notes = [f"{key}: the swap from {value - 1:,} to {value:,} {why}."]
     bars = []
     for swap in sorted(swaps, key=lambda swap: swap.start):

@@ -23,11 +23,9 @@ def member_problems(
     disturbed: bool = False,
 ) -> Iterator[tuple[str, str]]:
     """Yield (short reason, sentence) for each disagreement between members, and each member known to be unhealthy.
-
-    ``load_start`` is the load's start, and ``faulted`` are the endpoints that the finding on faults covers.
-    ``disturbed`` says that our faults may have kept other members from serving; those then count only if they are down,
-    or have failed since before the load.
-    """
+    ``load_start`` is when the load began. The endpoints in ``faulted`` are skipped, as the fault check reports them.
+    ``disturbed`` says that injected faults may have kept other members from serving; such members then count only if
+    they are down, or have been failing since before the load."""
     yield from (("members contradict each other", finding.text) for finding in health.contradictions)
     nodes = {node.node: node for node in view.nodes}
     for member in health.members:
@@ -58,11 +56,9 @@ def gray_failures(record: HealthRecord) -> Iterator[tuple[str, str]]:
 def end_state_finding(
     down: Sequence[str], open_outage_s: float, problems_of_members: Sequence[tuple[str, str]] = ()
 ) -> Finding | None:
-    """Return a warning, or None if the run ended well. ``down`` omits the nodes named by the finding on faults.
-
-    ``open_outage_s`` is the write downtime still lasting at the load's end; ``problems_of_members`` comes from
-    `member_problems`.
-    """
+    """Return a warning, or None if the run ended well. ``down`` lists the nodes that are down, unless the fault check
+    reports them. ``open_outage_s`` is the write downtime still lasting at the load's end. ``problems_of_members`` comes
+    from `member_problems`."""
     problems = list(dict.fromkeys([*(("node down", f"{node} is down") for node in down), *problems_of_members]))
     if open_outage_s >= MIN_FINAL_OUTAGE_S:
         problems.insert(0, ("writes did not resume", f"no write was accepted in the last {open_outage_s:.1f} s"))

@@ -1,8 +1,5 @@
-"""Checks that no lease ends while an acknowledged renewal covers it.
-
-A renewal covers its TTL from the moment it was sent, and a lease is gone once a response says so. Delays on
-either side can therefore hide a violation, but never invent one.
-"""
+"""Checks that no lease ends while an acknowledged renewal covers it. A renewal covers its TTL from the moment it was
+sent, and a lease is gone once a response says so. Delays can therefore hide a violation, but never invent one."""
 
 from __future__ import annotations
 
@@ -24,7 +21,8 @@ _MAX_EXAMPLES = 4
 
 class LeaseLoss(StrEnum):
     """How a lease was lost, worst first; the values are the JSON names. `REVOKED`: before its TTL ran out.
-    `UNEXPLAINED`: also early, but perhaps with its node. `NODE_REMOVED`: together with its node."""
+    `UNEXPLAINED`: also early, but perhaps because Consul removed the lease's node. `NODE_REMOVED`: certainly for that
+    reason."""
 
     REVOKED = "revoked_early"
     UNEXPLAINED = "unexplained"
@@ -59,7 +57,8 @@ class _Lease:
 
 
 class LeaseAudit:
-    """Tracks the grants, renewals and losses of a run's leases, during the run or from its saved history."""
+    """Tracks the grants, renewals and losses of a run's leases, during the run or from its saved history. A holder is a
+    client that keeps one lease alive; its lease's final state is requested after the run."""
 
     def __init__(self) -> None:
         self.expected_holders = self.granted = self.failed_renewals = self.ttl_s = 0
@@ -140,10 +139,7 @@ def check_leases(history: RunHistory) -> Finding | None:
         )
     else:
         status, brief = FindingStatus.PASSED, ""
-        parts = [
-            "all kept alive",
-            f"longest renewal gap {audit.longest_gap_s:.2f} s",
-        ]
+        parts = ["all kept alive", f"longest renewal gap {audit.longest_gap_s:.2f} s"]
     ranks = (
         [rank / BUCKETS_PER_MS for rank in histogram_percentiles(audit.latencies, (50, 99))]
         if audit.latencies

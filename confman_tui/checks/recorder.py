@@ -1,4 +1,4 @@
-"""Records all operations: those of users, workers, the probe and the registers."""
+"""Records the operations of all clients: load users, workers, the write probe and the stale-read check."""
 
 from __future__ import annotations
 
@@ -25,10 +25,10 @@ class HistoryRecorder:
     def __init__(
         self, times: SharedWriteTimes | None = None, on_trouble: Callable[[str], None] = lambda reason: None
     ) -> None:
-        """``times`` tells the probe's process when writes were last started and acknowledged."""
+        """``times`` is shared with the write probe's process, which reads when writes last started and succeeded."""
         self.stream = WriteStream(times.set_started if times is not None else None)
         self.trouble = on_trouble
-        """Called on the load's thread when a request failed or is late, at most some twenty times a second."""
+        """Call this with a reason when a request failed or is late; the load does so at most some 20 times a second."""
         self.slow_writes: deque[SlowWrite] = deque(maxlen=_MAX_SLOW_WRITES)
         """The load's latest writes that took longer than `STALL_THRESHOLD_S`."""
         self.on_writes: Callable[[list[Operation]], None] = lambda writes: None
@@ -65,7 +65,8 @@ class HistoryRecorder:
         return self.stream.drain(now)
 
     def settle(self, *, wait: bool = False) -> None:
-        """Log the queued operations. The load's thread calls this, since another thread would contend for the GIL."""
+        """Move the queued operations to the log; without ``wait``, do nothing if another thread holds the lock. The
+        load's thread calls this, since another thread would contend for the GIL."""
         if self._lock.acquire(blocking=wait):
             try:
                 take, probe = self._queue.popleft, Kind.PROBE

@@ -22,7 +22,7 @@ class RunHistory:
     system: str = ""
     """The system under test (``confman``, ``etcd`` or ``consul``), which decides what guarantees are checked."""
     leaders_lost: Sequence[tuple[float, str]] = ()
-    """When each election began, and the old leader."""
+    """(start time, old leader) for each election."""
 
 
 def without_scheme(node: str) -> str:

@@ -1,5 +1,5 @@
-"""Finds the writes that an election left stalled long after other writes succeeded again. Pure. A follower keeps
-forwarded writes waiting for the dead leader: 7 s on etcd, while the new leader serves after 1 or 2 s."""
+"""Finds the writes that an election left stalled long after other writes succeeded again. A follower keeps forwarded
+writes waiting for the dead leader: 7 s on etcd, while the new leader serves after 1 or 2 s. No I/O."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from dataclasses import replace
 from confman_tui.cluster.elections import Election
 
 STALL_THRESHOLD_S = 1.0
-"""A write is stalled if it still has no response this long after the first acknowledged write."""
+"""A write is stalled if it still has no response this long after other writes have resumed following an election."""
 _REPORT_DELAY_S = 1.0
 """Stalled writes end one after another; they are reported once none has ended for this long."""
 _MAX_REQUEST_S = 130.0

@@ -37,7 +37,7 @@ class WatchTimes:
         self._last_event_by_watcher: dict[int, Operation] = {}
 
     def add(self, operation: Operation) -> float | None:
-        """Add an operation. For an event, return its latency in seconds unless the member did not cause the delay."""
+        """Add an operation. For an event, return its latency in seconds, but None if the delay is not the member's."""
         if operation.kind is Kind.WATCH_OPEN:
             self._opened_at_by_watcher[operation.client] = operation.start
         elif operation.kind is Kind.WATCH_PUT and not operation.ok:

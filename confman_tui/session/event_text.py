@@ -80,8 +80,6 @@ class Topic(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class EventLine:
-    """One line of the event log."""
-
     at: float
     glyph: str
     text: str
@@ -92,8 +90,8 @@ class EventLine:
 def log_line_of(
     event: Event, node_name: NodeNamer, logged_election_starts: Collection[float], now: float
 ) -> EventLine | None:
-    """Return the event's log line; None for samples, progress and periodic readings. ``now`` is the timestamp for
-    events that have none."""
+    """Return the event's log line; None for samples, progress and periodic readings. ``logged_election_starts`` has the
+    start times of the elections already logged. ``now`` is the timestamp for events that have none."""
     match event:
         case FactObserved(fact):
             return _cluster_change_line(fact, node_name)

@@ -77,7 +77,7 @@ class WatchModeChanged:
     alert: bool
     at: float
     reason: str
-    """Why fast polling began: the first sign of trouble."""
+    """Why fast polling began, such as a failed poll or a late write."""
     pace: WatchPace
     """The configured intervals of polls and probe writes."""
 
@@ -209,7 +209,7 @@ class ScenarioEnded:
 
 @dataclass(frozen=True, slots=True)
 class ElectionAdvanced:
-    """Another step of an election in progress was seen."""
+    """An election in progress has reached its next stage."""
 
     election: Election
 
@@ -229,7 +229,6 @@ class LateWritesFound:
     scenario: str
     at: float
     keys: tuple[BrokenKey, ...]
-    """The keys of these writes; there is at least one."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -329,7 +328,7 @@ class ConfigurationChanged:
     user_steps: tuple[int, ...] = ()
     """The user count of each step of a series; empty: ``users`` applies."""
     payload_steps: tuple[int, ...] = ()
-    """The payloads of each step of a series; empty: ``payload_bytes`` applies."""
+    """The payload size in bytes of each step of a series; empty: ``payload_bytes`` applies."""
     warmup_s: float = 0.0
     repeat: int = 1
     reads: ReadRouting = ReadRouting.ALL

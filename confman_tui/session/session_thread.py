@@ -112,8 +112,7 @@ class SessionThread:
         return not self._thread.is_alive()
 
     def _post(self, command: Callable[[ActivityRunner, *_Arguments], object], *arguments: *_Arguments) -> None:
-        """Schedule ``command``, a method of `ActivityRunner`, on the session's loop; do nothing if that is not
-        running."""
+        """Schedule ``command``, an `ActivityRunner` method, on the session's loop if that loop is running."""
         loop, activities = self._loop, self._activities
         if loop is None or activities is None:
             return
@@ -126,6 +125,8 @@ class SessionThread:
         self._post(ActivityRunner.run_or_queue_scenarios, tuple(names))
 
     def drill(self, kind: str, rounds: int) -> None:
+        """Start an election drill: inject a fault of this ``kind`` ``rounds`` times under load."""
+
         def work(session: Session) -> Coroutine[Any, Any, object]:
             session.settings = replace(session.settings, fault=str(kind), rounds=rounds)
             return run_drill(session)
@@ -133,6 +134,7 @@ class SessionThread:
         self._post(ActivityRunner.begin, Activity("the drill", work))
 
     def sweep(self, sizes: tuple[int, ...]) -> None:
+        """Measure reads and writes at each of these key counts."""
 
         def work(session: Session) -> Coroutine[Any, Any, object]:
             session.settings = replace(session.settings, entries=sizes)
@@ -166,6 +168,7 @@ class SessionThread:
         self._post(ActivityRunner.begin, comparison)
 
     def retry(self) -> None:
+        """Try again to connect to the cluster."""
         self._post(ActivityRunner.begin, _FIND_CLUSTER_ACTIVITY)
 
     def start_demo(self) -> None:
@@ -182,6 +185,7 @@ class SessionThread:
     def override(
         self, users: int | None, duration_s: float | None, payload_bytes: int | None = None, rate: float | None = None
     ) -> None:
+        """Override these settings for the next runs."""
         self._run_short_command(
             lambda session: changes.override_run_settings(session, users, duration_s, payload_bytes, rate)
         )
@@ -194,6 +198,7 @@ class SessionThread:
         repeat: int,
         rate_steps: tuple[int, ...] = (),
     ) -> None:
+        """Set the steps, warm-up and repeats of the next series of runs."""
         self._run_short_command(
             lambda session: changes.set_series_options(session, user_steps, payload_steps, warmup_s, repeat, rate_steps)
         )
@@ -210,6 +215,7 @@ class SessionThread:
         self._post(ActivityRunner.cause_fault, kind, node, not warned, peer)
 
     def revive(self) -> None:
+        """Undo all injected faults."""
         self._run_short_command(lambda session: session.cluster.incidents.fault_tracker.undo_all(by=BY_USER))
 
     # -- commands: on the caller's thread

@@ -36,7 +36,7 @@ class Violations:
         second.start, second.end, second.count = min(second.start, at), max(second.end, at), second.count + 1
 
     def evidence(self, history: RunHistory) -> Evidence:
-        """Return a sentence and a bar for each of the first periods, and a bar for the fault nearest to each."""
+        """Return a sentence and a timeline bar for each of the first violation periods, and the faults near them."""
         periods, notes, bars = self._periods(), list[str](), list[Bar]()
         for one in periods[:_MAX_PERIODS]:
             what = f"{one.count:,} {one.breach}"

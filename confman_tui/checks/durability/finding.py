@@ -1,4 +1,4 @@
-"""The finding of the durability check."""
+"""Turns the result of reading a run's writes back into the durability check's `Finding`."""
 
 from __future__ import annotations
 
@@ -10,8 +10,8 @@ from confman_tui.history.write_verdict import Verification
 CHECK = "durability"
 
 
-def durability_finding(v: Verification) -> Finding:
-    """Return the finding for the verification result ``v``."""
+def durability_finding(verification: Verification) -> Finding:
+    v = verification
     nodes = f" from {v.nodes_read} of {v.nodes} node{'s' * (v.nodes != 1)}" * bool(v.nodes)
     rejected = f", {v.refused:,} rejected" * (v.refused > 0 and v.checked > v.acknowledged)
     keys = " keys" * (v.conclusive and 1 < v.checked < v.acknowledged)  # overwrites share a key
@@ -43,6 +43,6 @@ def violations_text(result: Verification) -> str:
     found = [
         (result.lost, "acknowledged write", " lost"),
         (result.diverged, "acknowledged write", " different on a node for good"),
+        (result.phantom, "refused write", " present"),
     ]
-    found += [(result.phantom, "refused write", " present")]
     return ", ".join(f"{count:,} {what}{'s' * (count != 1)}{how}" for count, what, how in found if count)

@@ -1,8 +1,6 @@
-"""Finds late phantoms: refused writes that appear on the cluster after their run was verified.
-
-Verification checks at the end of a run that no refused write was applied. Such a write may still arrive later, so it is
-read again before its data is removed, at the latest when the program ends.
-"""
+"""Finds late phantoms: refused writes that appear on the cluster after their run was verified. Verification checks at
+the end of a run that no refused write was applied. Such a write may still arrive later, so it is read again before its
+data is removed, at the latest when the program ends."""
 
 from __future__ import annotations
 
@@ -24,7 +22,7 @@ from confman_tui.history.write_verdict import Breach, BrokenKey
 
 @dataclass(slots=True)
 class LatePhantomResult:
-    """The result of reading the refused writes once more."""
+    """The result of rereading ``write_count`` refused writes, of which ``read_count`` could be read."""
 
     write_count: int = 0
     read_count: int = 0
@@ -40,7 +38,6 @@ class RefusedWrites:
         """The phantoms that were already reported, as ``namespace/key``."""
         self._payload_bytes = self._max_cluster_keys = 1
         self.unread = 0
-        """The number of writes that have not been read again yet."""
         self.last_ended = 0.0
         """When the last refused write ended, on the program's clock."""
 
@@ -50,11 +47,9 @@ class RefusedWrites:
     async def add_run(
         self, run: str, log: OperationLog, payload_bytes: int, entries_before: int, phantoms: Collection[str]
     ) -> None:
-        """Add a run's refused writes, whose values must all differ.
-
-        The name ``run`` must be unique among runs with separate results. ``entries_before`` is the cluster's key count
-        before the run. ``phantoms`` has the ``namespace/key`` of the phantoms that are already known.
-        """
+        """Add a run's refused writes, whose values must all differ. ``run`` is the name under which its phantoms are
+        reported. ``entries_before`` is the cluster's key count before the run. ``phantoms`` has the ``namespace/key``
+        of the phantoms that are already known."""
         self._known_phantoms |= set(phantoms)
         self._payload_bytes = max(self._payload_bytes, payload_bytes)
         self._max_cluster_keys = max(self._max_cluster_keys, entries_before + log.count())
@@ -80,9 +75,9 @@ class RefusedWrites:
         reader = NodeReader(client, nodes, self._payload_bytes, stop)
         others = self._max_cluster_keys // max(1, len(self._log.namespaces))
         for namespace in self._log.namespaces:
-            async with aclosing(slices_of(self._log, namespace, None, others)) as works:
-                async for work in works:
-                    await self._read_slice(reader, work, all_nodes, result)
+            async with aclosing(slices_of(self._log, namespace, None, others)) as key_slices:
+                async for key_slice in key_slices:
+                    await self._read_slice(reader, key_slice, all_nodes, result)
         if result.read_count == result.write_count:
             self.unread = 0
 

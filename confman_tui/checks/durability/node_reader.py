@@ -1,5 +1,5 @@
-"""Reads the digests of written keys from the nodes, by listing or key by key, whichever is cheaper. A node that stays
-unreadable is dropped, and the stop event ends all reading promptly."""
+"""Reads the value digests (hashes) of written keys from the nodes, by listing a namespace or key by key, whichever is
+cheaper. A node that stays unreadable is dropped, and the stop event ends all reading promptly."""
 
 from __future__ import annotations
 
@@ -129,6 +129,5 @@ class NodeReader:
         raise _ReadAbortedError
 
     async def pause(self, seconds: float) -> None:
-        """Sleep for ``seconds``, or until the stop event is set."""
         with suppress(TimeoutError):
             await asyncio.wait_for(self._stop.wait(), seconds)

@@ -32,7 +32,7 @@ def read_back_operations(
 
 
 def read_back_keys(log: OperationLog) -> Iterator[tuple[KeyExpectation, list[Operation]]]:
-    """Yield the expectation and the reads of each key that was read back."""
+    """Yield (allowed values, `Kind.VERIFY` reads) for each key that the log shows as read back."""
     for namespace in log.namespaces:
         writes: dict[str, list[Operation]] = {}
         for write in log.writes(namespace):

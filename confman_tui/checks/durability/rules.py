@@ -1,4 +1,4 @@
-"""The rules of verification: what a recorded write requires, and what the nodes' responses prove about it. Pure.
+"""Durability rules, without I/O: what a recorded write requires, and what the nodes' responses prove about it.
 
 Raft acknowledges a write once it is stored on a majority of the *configured* nodes (Ongaro, Ousterhout: In Search of an
 Understandable Consensus Algorithm, 5.3 and 5.4), not of the nodes that could be read. Let m be that majority, g the
@@ -134,6 +134,7 @@ def broken_key(
     node_states: Mapping[str, KeyState],
     lagging_nodes: Collection[str] = (),
 ) -> BrokenKey:
+    """Build the record of a key that violates durability, with the key's state on each node."""
     holds = {}
     for node in all_nodes:
         text = _STATE_TEXT[node_states[node]] if node in node_states else "not read"
@@ -144,8 +145,8 @@ def broken_key(
 
 @dataclass(slots=True)
 class VerificationCounts:
-    """The running counts of a verification. ``configured`` lists all nodes, ``stale`` counts keys that were correct
-    only when read again, and ``recovered`` counts indeterminate writes that were applied."""
+    """The running key counts of a verification, mostly by `WriteFate`. ``stale`` counts keys that were correct only
+    when read again, and ``recovered`` counts indeterminate writes that were applied."""
 
     configured: Sequence[str]
     checked: int = 0
@@ -162,7 +163,8 @@ class VerificationCounts:
     violations: Violations = field(default_factory=Violations)
 
     def apply_to(self, verification: Verification, outcomes: tuple[int, int, int]) -> Verification:
-        """Return ``verification`` with these counts and the acknowledged, refused and indeterminate ``outcomes``."""
+        """Return ``verification`` with these counts. ``outcomes`` counts (acknowledged, refused, indeterminate)
+        writes."""
         names = ("checked", "lost", "diverged", "stale", "not_caught_up", "unproven", "recovered", "phantom")
         counts = {name: getattr(self, name) for name in names}
         counts.update(zip(("acknowledged", "refused", "unknown"), outcomes, strict=True))
@@ -178,11 +180,8 @@ class VerificationCounts:
         *,
         healed: bool = False,
     ) -> WriteFate | None:
-        """Count one key by its last state on each node that was read (at least one).
-
-        ``behind`` are the lagging nodes; ``healed`` says that the key was wrong on a node at first. Returns None unless
-        a write to the key was acknowledged.
-        """
+        """Count one key by its last state on each node that was read (at least one). ``behind`` are the lagging nodes;
+        ``healed``: the key was wrong on a node at first. Returns None unless a write to the key was acknowledged."""
         self.checked += 1
         states = node_states.values()
         fate = write_fate(len(self.configured), node_states, behind) if expected.must_exist else None

@@ -1,5 +1,5 @@
-"""Divides the recorded writes into slices of a namespace for verification, with the requirements of each key. Logs have
-millions of writes, so this yields to the event loop now and then."""
+"""Divides a namespace's recorded writes into slices (batches of keys, with their expected values) for verification.
+Logs have millions of writes, so the functions yield to the event loop now and then."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ class KeySlice:
     """An estimate for the whole namespace, not only this slice."""
     expectations: dict[str, KeyExpectation] = field(default_factory=dict)
     digests_by_node: dict[str, dict[str, int]] = field(default_factory=dict)
-    """The latest digests, by node and key."""
+    """The digests (hashes) of the values last read, by node and key."""
 
     def digests_of(self, key: str, nodes: Iterable[str]) -> dict[str, int]:
         return {node: self.digests_by_node[node][key] for node in nodes if key in self.digests_by_node.get(node, ())}
@@ -78,9 +78,10 @@ def sample_writes(log: OperationLog, sample: int) -> dict[str, set[int]]:
 async def slices_of(
     log: OperationLog, namespace: str, sampled_positions: Collection[int] | None, unlogged_key_count: int
 ) -> AsyncGenerator[KeySlice, None]:
-    """Yield a namespace's expectations in slices of at most `MAX_SLICE_KEYS` keys, which bounds memory use."""
+    """Yield a namespace's keys in slices of at most `MAX_SLICE_KEYS`, which bounds memory use. ``sampled_positions``
+    comes from `sample_writes` (None: all writes). ``unlogged_key_count`` estimates the keys that the log lacks."""
     several, repeats = await _rewritten_keys(log, namespace)
-    work = KeySlice(namespace, unlogged_key_count + log.count(namespace) - repeats)
+    key_slice = KeySlice(namespace, unlogged_key_count + log.count(namespace) - repeats)
     chosen = None
     if sampled_positions is not None:
         chosen = {
@@ -91,20 +92,18 @@ async def slices_of(
     once = ([] if write.key in several else [write] for write in log.writes(namespace))
     async for writes in cooperatively(chain(several.values(), once)):
         if writes and (chosen is None or writes[0].key in chosen):
-            work.expectations[writes[0].key] = expectation_of(writes)
-        if len(work.expectations) >= MAX_SLICE_KEYS:
-            yield work
-            work = KeySlice(namespace, work.namespace_key_count)
-    if work.expectations:
-        yield work
+            key_slice.expectations[writes[0].key] = expectation_of(writes)
+        if len(key_slice.expectations) >= MAX_SLICE_KEYS:
+            yield key_slice
+            key_slice = KeySlice(namespace, key_slice.namespace_key_count)
+    if key_slice.expectations:
+        yield key_slice
 
 
 async def _rewritten_keys(log: OperationLog, namespace: str) -> tuple[dict[str, list[Operation]], int]:
-    """Return the still relevant writes of each key that may have been written twice, and the number of repeats.
-
-    Runs usually write each key once, so a set of all keys would take hundreds of bytes per key to find nothing. A
-    bitmap of the keys' hashes, with 32 bits per write, finds the same keys, and some 3 % of the others by chance.
-    """
+    """Return (the still relevant writes of each key that may have been written twice, the number of overwrites). Runs
+    usually write each key once, so a set of all keys would take hundreds of bytes per key to find nothing. A bitmap of
+    the keys' hashes, with 32 bits per write, finds the same keys, and some 3 % of the others by chance."""
     bits = 1 << max(10, (32 * log.count(namespace)).bit_length())
     bitmap, again = bytearray(bits >> 3), set[str]()
     async for write in cooperatively(log.writes(namespace)):

@@ -1,9 +1,7 @@
-"""Verifies after a run that every acknowledged write is still on every node.
-
-All writes are read from all responding nodes. A missing or wrong key is read again until it is correct, its node has
-been caught up for 5 s and still differs, or the node is no longer waited for. `confman_tui.checks.durability.rules`
-decides what that proves. An indeterminate write that any node has counts as recovered, a refused write as a phantom.
-"""
+"""Verifies after a run that every acknowledged write is still on every node. All writes are read from all responding
+nodes. A missing or wrong key is read again until it is correct, its node has been caught up for 5 s and still differs,
+or the node is no longer waited for. `confman_tui.checks.durability.rules` decides what that proves. An indeterminate
+write that any node has counts as recovered, a refused write as a phantom."""
 
 from __future__ import annotations
 
@@ -257,7 +255,8 @@ class _ReadBack:
         )
 
     def result(self, outcomes: tuple[int, int, int], seconds: float) -> Verification:
-        """Build the result from the counts of acknowledged, refused and indeterminate writes, and the duration."""
+        """Build the result. ``outcomes`` counts (acknowledged, refused, indeterminate) writes; ``seconds``:
+        duration."""
         counts, nodes = self.counts, len(self.counts.configured)
         read = nodes - len(self.excluded_nodes) if counts.checked else 0
         found = Verification(

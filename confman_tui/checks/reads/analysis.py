@@ -1,4 +1,4 @@
-"""Checks register reads for three separate guarantees, because clusters differ in what they promise. Pure.
+"""Checks reads of registers (single test keys) for three separate guarantees, as clusters differ in what they promise.
 
 *Linearizability*: one order of all operations, true to their times, explains each read. Each register is checked by
 itself, which is equivalent to checking all together (Herlihy, Wing: locality).
@@ -46,7 +46,7 @@ class ReadGuarantee(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class StaleRead:
-    """A read that violated a guarantee."""
+    """A read that violated the guarantees listed in ``broke``."""
 
     key: str
     client: str
@@ -68,6 +68,8 @@ class StaleRead:
 
 @dataclass(frozen=True, slots=True)
 class ReadsVerdict:
+    """The result of checking the reads of all registers. The ``…_broken`` fields count violations of a guarantee."""
+
     reads: int = 0
     """Reads with a valid response."""
     refused: int = 0
@@ -151,7 +153,8 @@ def _build_verdict(
     few: int,
     min_reads: int,
 ) -> ReadsVerdict:
-    """Build the result. ``verdicts``: whether each register is linearizable. ``few``: registers with too few reads."""
+    """Build the result. ``verdicts``: whether each register is linearizable. ``few`` counts registers read too
+    rarely."""
     stale = [one for one in violations if ReadGuarantee.FRESH in one.broke]
     oldest = max(stale, key=lambda one: one.age_s or 0.0, default=None)
     refused = sum(not read.ok for read in reads)

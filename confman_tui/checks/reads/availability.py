@@ -1,8 +1,6 @@
-"""Measures how long each node did not serve reads while another node did. Pure: times are arguments.
-
-The evidence comes from register reads and polls. A node serves nothing if it refuses connections, or is silent for a
-reader's timeout. Only reads show whether a node that responds to polls serves reads too.
-"""
+"""Measures how long each node did not serve reads while another node did, from polls and reads of registers (test
+keys). A node serves nothing if it refuses connections, or is silent for a reader's timeout. Only reads show whether a
+node that responds to polls serves reads too. No I/O."""
 
 from __future__ import annotations
 
@@ -27,13 +25,12 @@ class Basis(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class NodeAvailability:
-    """How one node served reads in a run."""
+    """How one node served reads in a run. ``times`` is the number of separate periods in ``unserved_s``."""
 
     node: str
     unserved_s: float
     """How long the node refused or ignored reads while another node served them."""
     times: int
-    """The number of separate periods in `unserved_s`."""
     basis: Basis
     reads_failed: int = 0
     """The load's own reads that failed on this node, whatever the other nodes did."""

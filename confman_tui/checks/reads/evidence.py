@@ -10,7 +10,7 @@ from confman_tui.history.operation import NO_VALUE, Kind, Operation
 from confman_tui.history.register import INVALID_VALUE
 from confman_tui.history.write_outcome import WriteOutcome
 
-_MAX_CONCURRENT = 8
+_MAX_CONCURRENT_OPERATIONS_SHOWN = 8
 
 
 def _value_text(value: int) -> str:
@@ -20,7 +20,7 @@ def _value_text(value: int) -> str:
 def violation_evidence(
     culprit: Operation, operations: Sequence[Operation], value_text: Callable[[int], str] = _value_text
 ) -> Evidence:
-    """Return bars for the violating operation, the last write of its value, and preceding and concurrent operations."""
+    """Return a timeline of ``culprit``, the last write of its value, and the preceding and concurrent operations."""
 
     def label(one: Operation) -> str:
         expected = f"{value_text(one.revision)}→" if one.kind is Kind.CAS else ""
@@ -38,7 +38,7 @@ def violation_evidence(
         *source[-1:],
         *[one for one in writes if one.ok and one.end < culprit.start][-2:],
         *[one for one in others if one.ok and one.end < culprit.start][-2:],
-        *[one for one in effective if one.end >= culprit.start][:_MAX_CONCURRENT],
+        *[one for one in effective if one.end >= culprit.start][:_MAX_CONCURRENT_OPERATIONS_SHOWN],
     }
     bars = (Bar(one.node, one.start, one.end, label(one), one == culprit) for one in shown)
     register = f"key {culprit.key}" if culprit.key else "the register"

@@ -341,6 +341,7 @@ class ClusterConnection:
         return self.demo is not None and self._settings.demo_data is None
 
     def summary(self) -> dict[str, object]:
+        """Return the nodes, leader, term, system and members for a result's JSON file."""
         view = self.monitor.view
         summary: dict[str, object] = {"nodes": list(self.nodes), "leader": view.leader, "term": view.term}
         summary["system"] = self.found.title

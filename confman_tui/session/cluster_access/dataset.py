@@ -107,7 +107,7 @@ class Dataset:
         self.registry_files: tuple[str, ...] = ()
         """The path of the JSON file that lists the seeded keys; empty until it is written."""
         self.before_removing: Callable[[], Awaitable[None]] | None = None
-        """Called before keys that runs have written are removed."""
+        """A hook that is called before the keys written by runs are removed."""
 
     @property
     def namespaces(self) -> tuple[str, ...]:
@@ -181,7 +181,7 @@ class Dataset:
             raise UsageError(f"the folder {folder} can't hold a lock: {os_error_text(error)}") from error
 
     async def find_benchmark_data(self, *, claimed_elsewhere: bool = True) -> DataInventory:
-        """Find the benchmark's data on the cluster, for the tier given to ``clean`` or else for all tiers. With
+        """Find the benchmark's data, for the tier given to the ``clean`` command or else for all tiers. With
         ``claimed_elsewhere``, include tiers reserved from other machines, whose programs may or may not still run."""
         node = self._leader() or self._monitor.responding_or_all_nodes()[0]
         seen = await removal.take_inventory(
@@ -378,7 +378,7 @@ class Dataset:
             await self.before_removing()
 
     async def clean(self) -> None:
-        """Remove all of this program's data: the namespaces of the tier and of the probe, and the lease."""
+        """Remove all of this program's data: the tier's keys, the write probe's keys, and the tier's reservation."""
         await self._remove((*self.namespaces, *SHARED_NAMESPACES), asyncio.Event())
         await self.release_tier()
         self.dirty = False

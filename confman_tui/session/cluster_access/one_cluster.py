@@ -13,7 +13,7 @@ MAX_ELECTION_TIMEOUTS_TO_AGREE = 3
 
 
 async def require_one_cluster(monitor: Monitor, *, writing: bool) -> None:
-    """Raise UsageError for different clusters (by ID, or else by leader) or, if ``writing``, for only learners."""
+    """Raise UsageError if the endpoints differ in cluster ID or leader or, with ``writing``, are all Raft learners."""
     membership = monitor.membership
     for node in monitor.view.nodes:
         if node.other_cluster:

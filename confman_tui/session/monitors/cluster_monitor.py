@@ -83,10 +83,10 @@ class Monitor:
     ended_downtimes: list[WriteWindow]
     """Periods of write downtime that ended since the last run began."""
     register_listeners: list[Callable[[Operation], None]]
-    """Called with each finished read or write of a register (a key that tests for stale reads); must not block."""
+    """Callbacks for each finished read or write of a register (a key that tests for stale reads); must not block."""
     _max_loop_lag_s = 0.0
     _last_freeze = (0.0, 0.0)
-    """Start and end of the last noticeable freeze of this process."""
+    """(start, end) of the last time that this process's event loop was noticeably blocked."""
     _view_emitted_at = 0.0
     _why_polls_not_sent = ""
 
@@ -106,7 +106,6 @@ class Monitor:
         write_times = SharedWriteTimes()
         self.recorder = HistoryRecorder(write_times, threadsafe(self._poll_faster))
         self.pace = options.pace
-        """The configured intervals of polls and probe writes."""
         self.metrics = MetricsHistory()
         links = options.metrics and bool(system.metrics.health.peers)
         self.health = HealthMonitor(self.facts.limits, emit, checks=signs_of(system) is not None, links=links)
@@ -216,7 +215,7 @@ class Monitor:
         return f"{local_limit}{term}{', '.join(parts)}{stranger}{slow}"
 
     async def wait_for(self, condition: Callable[[ClusterView], bool], deadline_s: float) -> bool:
-        """Wait until the view fulfils a condition; return False if it does not within ``deadline_s`` seconds."""
+        """Wait until the cluster view meets the condition; return False on timeout."""
         try:
             async with asyncio.timeout(deadline_s):
                 while not condition(self.view):

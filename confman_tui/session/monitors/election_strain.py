@@ -23,7 +23,7 @@ class ElectionOverloadExplainer:
         self._awaiting_metrics_by_start_time: dict[float, Election] = {}
 
     def with_strain_evidence(self, election: Election) -> Election:
-        """Return the election, with the leaders' strain added if it is spurious and the metrics have arrived."""
+        """Return the election, with the leaders' signs of overload added if it is spurious and metrics have arrived."""
         if election.cause is not ElectionCause.SPURIOUS or election.old_leader is None:
             return election
         self._awaiting_metrics_by_start_time.pop(election.origin, None)
@@ -36,7 +36,7 @@ class ElectionOverloadExplainer:
         found = [
             text
             for node in dict.fromkeys((election.old_leader, election.new_leader))
-            if node is not None and (text := self._strain_text(node, names[node], _term_advanced_at(election)))
+            if node is not None and (text := self._overload_text(node, names[node], _term_advanced_at(election)))
         ]
         return replace(election, evidence="; ".join([election.evidence, *found]))
 
@@ -50,7 +50,7 @@ class ElectionOverloadExplainer:
                 ready.append(whole)
         return tuple(ready)
 
-    def _strain_text(self, node: str, node_label: str, term_advanced_at: float) -> str:
+    def _overload_text(self, node: str, node_label: str, term_advanced_at: float) -> str:
         strain = self._metrics.slowdown_causes(node, term_advanced_at - LOOK_BACK_S, term_advanced_at)
         span = self._metrics.activity(node, term_advanced_at - LOOK_BACK_S, term_advanced_at)
         if strain is None or span is None:

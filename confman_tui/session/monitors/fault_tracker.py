@@ -20,7 +20,7 @@ from confman_tui.session.monitors.cluster_monitor import Monitor
 from confman_tui.settings.fault_kinds import ALL_FAULTS, ENDS_PROCESS, UNDONE_BY
 
 COMMAND_LIMIT_S = 60.0
-"""An upper bound for a fault command and its effect."""
+"""The max time to wait for a fault or undo command to finish and take effect."""
 MAX_LEADERLESS_ELECTION_TIMEOUTS = 5
 """Faults are undone once the cluster has had no working leader for this many of its longest election timeouts."""
 _RENEW_FAST_POLLING_EVERY_S = 1.0
@@ -58,7 +58,8 @@ class FaultTracker:
         keep_quorum: bool = True,
         peer: str = "",
     ) -> Fault:
-        """Request a fault or an undo at once; `FaultInjector.inject` describes the arguments."""
+        """Request a fault or an undo. ``amount`` is a delay in seconds or a loss fraction, and ``peer`` the other end
+        of a partition. With ``keep_quorum``, a fault that would cost the quorum is refused."""
         request = self.injector.inject(kind, node, by, amount, keep_quorum=keep_quorum, peer=peer)
         self._on_fault_requested(request)
         return request

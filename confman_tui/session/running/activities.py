@@ -31,7 +31,8 @@ from confman_tui.settings.volume import SeedVolume, UnconfirmedVolumeError
 
 @dataclass(frozen=True, slots=True)
 class Activity:
-    """A long-running task of the session, such as seeding, a run or a drill. ``name`` is shown in messages."""
+    """A long-running task of the session, such as a run or a drill. ``name`` is shown in messages. ``prepares_data``
+    marks connecting, seeding and resetting, on which queued scenarios depend."""
 
     name: str
     coroutine_function: Callable[[Session], Coroutine[Any, Any, object]]
@@ -47,7 +48,6 @@ class ActivityRunner:
     unexpected exception is stored in `crash`."""
 
     def __init__(self, session: Session, sink: Sink, first: Activity) -> None:
-        """Begin with the activity ``first``."""
         self.crash: BaseException | None = None
         self._session = session
         self._sink = sink

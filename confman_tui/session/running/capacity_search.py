@@ -33,6 +33,7 @@ from confman_tui.workloads.data.seeded_values import seeded_value
 from confman_tui.workloads.data.space import stored_bytes
 
 START_RATE = 100
+"""The first trial's default rate, in requests per second."""
 RESOLUTION = 1.05
 """The search ends when the lowest failing rate is at most this many times the highest passing rate."""
 MAX_TRIALS, MAX_TRIALS_WITH_ELECTION = 40, 3
@@ -229,9 +230,9 @@ class _CapacitySearch:
 
 
 def next_rate(results_so_far: Capacity, start_rate: int, max_new_rate: int) -> int | None:
-    """Return the next rate to try in requests/s, or None when the search is complete. The rate is doubled until a trial
-    fails, then bisected; then the highest passing and the lowest failing rate are repeated to confirm them. If two
-    trials at one rate disagree, a third decides, so that one outlier does not change the result."""
+    """Return the next rate to try in requests/s, or None when the search is complete. The rate is doubled, up to
+    ``max_new_rate``, until a trial fails, then bisected; then the highest passing and the lowest failing rate are
+    repeated to confirm them. If two trials at one rate disagree, a third decides, so that one outlier has no effect."""
     low, failing = results_so_far.rps, results_so_far.lowest_failed_trial
     if (
         results_so_far.trials

@@ -127,7 +127,7 @@ async def _plan_drill(session: Session) -> DrillPlan:
 
 
 class SessionDrillHost:
-    """Gives a drill's rounds access to the session's cluster and to the load on it; implements `DrillHost`."""
+    """Gives a drill's rounds access to the session's cluster and load. `DrillHost` documents the methods."""
 
     def __init__(self, session: Session, run: ScenarioRun) -> None:
         self.load_result: ScenarioResult | None = None

@@ -43,6 +43,7 @@ RECOVERY_IMPACT_WAIT_S = 10.0
 ROLLING_RESTART_DOWN_S = 2.0
 """How long a rolling restart leaves a member down, to see that the others accept writes without it."""
 _GRAPH_BEFORE_FAULT_S, _GRAPH_AFTER_RECOVERY_S, _MAX_GRAPH_S = 2.0, 2.0, 30.0
+"""The time range of a round's throughput graph."""
 
 
 class DrillHost(Protocol):
@@ -206,8 +207,7 @@ class _RoundRunner:
         return True
 
     async def _undo(self, cycle: FaultCycle) -> None:
-        """Undo the fault once its command has finished, even after a stop: a restart that ran first would leave the
-        node down."""
+        """Undo the fault, even after a stop. Waits for its command: restarting before a kill leaves the node down."""
         deadline = self._host.now() + COMMAND_LIMIT_S
         while cycle.needs_undo and not cycle.can_undo and self._host.now() < deadline:
             await self._host.sleep(_CHECK_EVERY_S)

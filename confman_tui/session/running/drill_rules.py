@@ -36,8 +36,6 @@ WRITES_LAG_S = 0.3
 
 @dataclass(frozen=True, slots=True)
 class DrillPlan:
-    """The parameters of a drill. Times in seconds."""
-
     rounds: int
     kind: FaultKind
     max_unavailable_s: float | None = None

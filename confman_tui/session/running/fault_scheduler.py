@@ -235,7 +235,7 @@ def _missing_target_text(step: FaultStep) -> str:
 def target_nodes_of_step(log: FaultLog, step: FaultStep) -> list[str]:
     if step.peer:
         return _partition_node_pair(log, step)[:1]
-    return _candidate_nodes(log, step)[: 1 if step.target == FOLLOWER else None]
+    return _nodes_matching_target(log, step)[: 1 if step.target == FOLLOWER else None]
 
 
 def peer_of_step(log: FaultLog, step: FaultStep) -> str:
@@ -244,11 +244,11 @@ def peer_of_step(log: FaultLog, step: FaultStep) -> str:
 
 
 def _partition_node_pair(log: FaultLog, step: FaultStep) -> list[str]:
-    pairs = product(*(_candidate_nodes(log, end) for end in step.both_directions))
+    pairs = product(*(_nodes_matching_target(log, end) for end in step.both_directions))
     return next(([node, peer] for node, peer in pairs if node != peer), [])
 
 
-def _candidate_nodes(log: FaultLog, step: FaultStep) -> list[str]:
+def _nodes_matching_target(log: FaultLog, step: FaultStep) -> list[str]:
     view = log.view
     if step.node_number is not None:
         return [node.node for node in view.nodes[step.node_number - 1 : step.node_number]]

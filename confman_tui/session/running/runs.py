@@ -48,7 +48,7 @@ WRITE_STREAM_WAIT_S = 0.3
 """Writes are reported with a short delay; without this wait after a run, an election near its end would be missed."""
 CANARY_INTERVAL_S = 0.2
 _MAX_CANARIES_IN_FLIGHT = 4
-"""Limited because canaries share the session's client, whose other requests must not wait for them."""
+"""Limited because canary writes (see `write_canaries`) share the session's client and must not delay its requests."""
 
 
 @dataclass(frozen=True)
@@ -85,8 +85,7 @@ def effective_settings(session: Session) -> Settings:
 
 
 def _routing(settings: Settings, scenario: Scenario) -> Routing:
-    """Return the routing. ``--reads`` and ``--writes`` work only with ``healthy`` routing, so they override the
-    workload's own routing."""
+    """Return the routing; ``--reads`` and ``--writes`` need ``healthy`` routing and override the workload's own."""
     directed = {settings.reads, settings.writes} - {ReadRouting.ALL, None}
     return Routing(settings.routing or (None if directed else scenario.workload.routing) or Routing.HEALTHY)
 

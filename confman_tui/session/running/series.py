@@ -153,13 +153,13 @@ def _steps_by_value(session: Session, scenario: Scenario) -> dict[int, SeriesSte
             users=value if kind is SeriesKind.USERS else settings.users,
             rate=value if kind is SeriesKind.RATE else None,
             payload_bytes=value if of_payloads else None,
-            prepare=_make_reseed(session, scenario, value) if of_payloads else reset,
+            prepare=_make_reseed_callback(session, scenario, value) if of_payloads else reset,
         )
         for number, value in enumerate(wanted, start=1)
     }
 
 
-def _make_reseed(session: Session, scenario: Scenario, payload_bytes: int) -> Callable[[], Awaitable[None]]:
+def _make_reseed_callback(session: Session, scenario: Scenario, payload_bytes: int) -> Callable[[], Awaitable[None]]:
     # A scenario that only writes needs no seeded values of that size.
     size = payload_bytes if scenario.write_share < 1 else session.cluster.dataset.default_value_bytes
 

@@ -67,7 +67,6 @@ class ScenarioRun:
     own_result: ScenarioResult | None = None
     """The saved result of this run alone, not merged with earlier repeats; None until it is saved."""
     is_step: bool
-    """Whether the run is one step of a series."""
     name: str
     """The scenario's name, with its number of users."""
     stem: str
@@ -356,7 +355,8 @@ class ScenarioRun:
         self, result: ScenarioResult, single_run_result: ScenarioResult | None = None, *, already_saved: bool = False
     ) -> ScenarioResult:
         """Save the merged result of all repeats so far and return it with its file names; errors become notices.
-        ``single_run_result`` is the result of this run alone, if that differs."""
+        ``single_run_result`` is the result of this run alone, if that differs. With ``already_saved``, the notice about
+        invalid results is not repeated."""
         result = replace(result, run_id=self.folder.id if self.folder is not None else "")
         self.save_own_result(replace(single_run_result or result, run_id=result.run_id))
         reported = len(self._reported_errors)

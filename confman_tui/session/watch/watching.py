@@ -74,7 +74,7 @@ class WatchSession(Session):
         self.report_idle()
 
     def _start_engine(self) -> None:
-        """Do nothing: a watch generates no load."""
+        """Do nothing: read-only monitoring generates no load."""
 
     @property
     def verdict(self) -> Verdict:
