@@ -45,7 +45,7 @@ if TYPE_CHECKING:
     from confman_tui.demo.processes.supervisor import DemoCluster
 
 _THREADS_PER_SESSION, _THREADS_PER_CHILD_PROCESS = 16, 3
-"""How many threads and processes a session needs, and how many each worker or demo node adds."""
+"""Threads (a process counts as one) that a session needs, and that each worker or demo node adds."""
 
 
 def main(argv: Sequence[str] | None = None) -> int:
@@ -130,7 +130,7 @@ def check_settings(resolved: ResolvedSettings) -> None:
 
 
 def _run(resolved: ResolvedSettings) -> int:
-    """Run the front end for the command. Each one needs slow imports, so only the chosen one is imported."""
+    """Run the front end for the command. Front ends are slow to import, so only the chosen one is imported."""
     settings = resolved.settings
     check_settings(resolved)
     if settings.command == DEMO:

@@ -56,14 +56,11 @@ from confman_tui.settings import Settings
 from confman_tui.workloads.data.removal import nothing_to_remove_text, tiers_in_use_lines
 
 PLAIN_PROGRESS_INTERVAL_S = 5.0
-"""Seconds between two lines about the same activity when stderr is no terminal."""
-
+"""Seconds between two progress lines of the same phase or scenario when stderr is not a terminal."""
 QUIET_PHASES = {Phase.IDLE, Phase.RUNNING, Phase.CLOSED}
 """Phases whose start is not printed, since the surrounding lines are enough."""
-
 TOPIC_PREFIXES = {Topic.CLUSTER: "cluster: ", Topic.FAULTS: "fault: ", Topic.RUNS: ""}
 """Prefixes of log lines by topic; a problem is prefixed with its level instead."""
-
 PROGRESS_UNITS = {
     Phase.GATHERING: " workers",
     Phase.SEEDING: " keys",
@@ -176,14 +173,14 @@ class Printer:
         elif scenario.duration_s is not None:
             self._print_progress(scenario.name, since - warmup_s, scenario.duration_s, speed, sample.end)
 
-    def _print_progress(self, label: str, done: float, total: float, suffix: str, at: float) -> None:
+    def _print_progress(self, label: str, done: float, total: float, suffix: str, now_s: float) -> None:
         share = min(1.0, done / total) if total > 0 else 1.0
         if self._uses_progress_bar:
             filled = round(share * 24)
             self._write(f"\r\x1b[K{label:<18} {'━' * filled}{'─' * (24 - filled)} {share:4.0%}  {suffix}")
             self._bar_shown = True
-        elif at - self._printed_at.get(label, -PLAIN_PROGRESS_INTERVAL_S) >= PLAIN_PROGRESS_INTERVAL_S:
-            self._printed_at[label] = at
+        elif now_s - self._printed_at.get(label, -PLAIN_PROGRESS_INTERVAL_S) >= PLAIN_PROGRESS_INTERVAL_S:
+            self._printed_at[label] = now_s
             self.print_line(f"{label}: {share:.0%}, {suffix}")
 
 
@@ -211,7 +208,7 @@ SessionTask = Callable[[Session], Awaitable[None]]
 """An async function that runs a command on a session. An exit signal sets `Session.user_quit`."""
 
 
-def _run(settings: Settings, make_demo: MakeDemo, task: SessionTask, printer: Printer | None = None) -> int:
+def _run_task(settings: Settings, make_demo: MakeDemo, task: SessionTask, printer: Printer | None = None) -> int:
     return event_loop.run(_run_in_session(settings, make_demo, task, printer or Printer(sys.stderr)))
 
 
@@ -256,7 +253,9 @@ def _run_measurement(
     settings: Settings, make_demo: MakeDemo, measure: Callable[[Session], Awaitable[object]], printer: Printer | None
 ) -> int:
     output = printer or Printer(sys.stderr)
-    return _run(settings, make_demo, lambda session: _measure_and_print(session, settings, measure, output), output)
+    return _run_task(
+        settings, make_demo, lambda session: _measure_and_print(session, settings, measure, output), output
+    )
 
 
 async def _measure_and_print(
@@ -290,6 +289,7 @@ async def _measure_and_print(
 
 
 def run_headless(settings: Settings, make_demo: MakeDemo, printer: Printer | None = None) -> int:
+    """Run the selected scenarios in turn. Return the exit code, as all ``run_*`` functions here do."""
     return _run_measurement(
         settings, make_demo, lambda session: run_scenarios_in_turn(session, settings.scenario_names), printer
     )
@@ -322,7 +322,7 @@ def run_drill(settings: Settings, make_demo: MakeDemo, printer: Printer | None =
         )
         output.print_result(result, as_json=settings.json)
 
-    return _run(settings, make_demo, work, output)
+    return _run_task(settings, make_demo, work, output)
 
 
 class JsonLinesPrinter(Printer):
@@ -348,7 +348,7 @@ class JsonLinesPrinter(Printer):
 
 
 def run_watch(settings: Settings, make_demo: MakeDemo) -> int:
-    """Monitor the cluster until ``--for`` elapses, a signal arrives or stdout is closed. Return the exit code."""
+    """Monitor the cluster until ``--for`` elapses, a signal arrives or stdout is closed."""
     lines = JsonLinesPrinter() if settings.json else None
 
     async def work(session: Session) -> None:
@@ -367,7 +367,7 @@ def run_watch(settings: Settings, make_demo: MakeDemo) -> int:
         else:
             write_result(session.summary_line())
 
-    return _run(settings, make_demo, work, lines)
+    return _run_task(settings, make_demo, work, lines)
 
 
 class WarningsOnlyPrinter(Printer):
@@ -379,7 +379,7 @@ class WarningsOnlyPrinter(Printer):
 def run_status(settings: Settings, make_demo: MakeDemo, printer: Printer | None = None) -> int:
     output = printer or WarningsOnlyPrinter(sys.stderr)
     show = partial(output.print_result, as_json=settings.json)
-    return _run(settings, make_demo, lambda session: print_status(session, show), output)
+    return _run_task(settings, make_demo, lambda session: print_status(session, show), output)
 
 
 def run_clean(settings: Settings, make_demo: MakeDemo) -> int:
@@ -402,4 +402,4 @@ def run_clean(settings: Settings, make_demo: MakeDemo) -> int:
         if not session.user_quit.is_set():
             write_result(f"{len(namespaces)} namespaces {await cluster.dataset.removal_text(namespaces)}")
 
-    return _run(settings, make_demo, work)
+    return _run_task(settings, make_demo, work)

@@ -97,7 +97,9 @@ class Outcome(Enum):
     UNAUTHORIZED = auto()
     FORBIDDEN = auto()
     BUSY = auto()
+    """The node is overloaded or rate-limits the client (HTTP 429)."""
     REJECTED = auto()
+    """The request was refused for any other reason, such as being invalid."""
     UNAVAILABLE = auto()
     """No leader, or no quorum: a write may still be applied, and the request can be repeated."""
 
@@ -129,6 +131,7 @@ class Plugin(ABC):
     reads_need_leader = True
     """False if an isolated node still serves `get`, so that a successful read does not prove that it is healthy."""
     metrics_path = ""
+    """The URL path of the nodes' Prometheus metrics; empty if there are none."""
     metrics: Mapping[str, str] = {}
     """Prometheus series names, keyed by the metrics that the program shows, such as ``flushes`` (WAL fsyncs)."""
 

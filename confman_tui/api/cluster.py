@@ -30,7 +30,7 @@ _FORWARDED_VARIABLES = (
 """Prefixes of the variables that settings may come from. Other ``CONFMAN_BENCH_`` variables would make a test depend on
 the shell that runs it."""
 _ERROR_TYPE_BY_EXIT_CODE = {errors.EXIT_USAGE: errors.UsageError, errors.EXIT_NO_CLUSTER: errors.ClusterError}
-_INTERRUPT_WITHIN_S = 3.0
+_INTERRUPT_TIMEOUT_S = 3.0
 """How long the command process gets after a second ^C before it is killed."""
 
 
@@ -58,6 +58,7 @@ class Cluster:
     """
 
     def __init__(self, command: str, flags: Mapping[str, FlagValue]) -> None:
+        """Start the command process and open the cluster with ``command``: ``demo`` or ``connect``."""
         first_request = _build_request(command, flags)
         self._lock = threading.Lock()
         # Its own process group keeps the terminal's ^C away, so that it stops once and in order, when its input closes.
@@ -143,7 +144,7 @@ def _stop_command_process(process: ChildProcess, owner_pid: int) -> None:
         process.terminate()
         raise
     finally:
-        process.end(_INTERRUPT_WITHIN_S)
+        process.end(_INTERRUPT_TIMEOUT_S)
 
 
 def _build_request(command: str, flags: Mapping[str, FlagValue]) -> CommandRequest:

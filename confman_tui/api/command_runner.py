@@ -50,7 +50,7 @@ class CommandRunner:
         os.chdir(request.working_directory)
         if request.command in (CONNECT, DEMO):
             return self._open_cluster(request)
-        if fixed := [name for name in request.flags if _defines_cluster(name)]:
+        if fixed := [name for name in request.flags if _is_cluster_defining_flag(name)]:
             raise errors.UsageError(f"--{fixed[0]} describes the cluster: give it to api.demo() or api.connect()")
         settings = self._resolve_settings(request.command, request.flags, request.environment)
         return self._execute(settings)
@@ -65,7 +65,7 @@ class CommandRunner:
             raise errors.UsageError("api.connect() is for your own cluster; api.demo() starts a demo cluster")
         for name, value in flags.items():
             takers = _SETTING_BY_FLAG[name].commands if name in _SETTING_BY_FLAG else ()
-            _parse(next((command for command in _FRONT_ENDS if command in takers), BENCH), {name: value}, {})
+            _parse_flags(next((command for command in _FRONT_ENDS if command in takers), BENCH), {name: value}, {})
         self._defaults = flags
         settings = self._resolve_settings(STATUS, {}, request.environment)
         if request.command == CONNECT:
@@ -85,7 +85,7 @@ class CommandRunner:
         if command == BENCH:
             given["headless"] = True
         variables = {} if self._defaults.get("demo") else dict(environment)
-        resolved = resolve(command, _parse(command, given, variables), variables)
+        resolved = resolve(command, _parse_flags(command, given, variables), variables)
         cli.check_settings(resolved)
         # Any later command may cut a link, so etcd always gets its relay.
         settings = replace(resolved.settings, demo_relay=resolved.settings.demo and resolved.settings.system == "etcd")
@@ -93,18 +93,18 @@ class CommandRunner:
         return replace(settings, demo_data=self._demo.data_folder) if self._demo else settings
 
     def _execute(self, settings: Settings) -> CommandReply:
-        collector = _Collector()
-        _FRONT_ENDS[settings.command](settings, lambda _: cast(DemoControl, _RunningDemo(self._demo)), collector)
+        collector = _ReplyCollector()
+        _FRONT_ENDS[settings.command](settings, lambda _: cast(DemoControl, _PersistentDemo(self._demo)), collector)
         return collector.reply
 
 
-def _defines_cluster(flag: str) -> bool:
+def _is_cluster_defining_flag(flag: str) -> bool:
     name = _SETTING_BY_FLAG[flag].name if flag in _SETTING_BY_FLAG else ""
     return name in _CLUSTER_SELECTION_FLAGS or name.startswith(("demo-", "system", "etcd"))
 
 
-def _parse(command: str, flags: FlagValues, variables: dict[str, str]) -> Flags:
-    """Parse the flags as a command line; settings that have no flag, like the password, go into ``variables``."""
+def _parse_flags(command: str, flags: FlagValues, variables: dict[str, str]) -> Flags:
+    """Parse the flags as a command line; flagless settings (the password) are added to the env ``variables``."""
     words = [] if command == BENCH else [command]
     for name, value in flags.items():
         setting = _SETTING_BY_FLAG.get(name)
@@ -122,7 +122,7 @@ def _parse(command: str, flags: FlagValues, variables: dict[str, str]) -> Flags:
     return parse(words).flags
 
 
-class _RunningDemo:
+class _PersistentDemo:
     """The API's demo cluster as a session sees it: the end of the session does not stop it."""
 
     def __init__(self, demo: ProcessCluster | None) -> None:
@@ -139,7 +139,7 @@ class _RunningDemo:
         pass
 
 
-class _Collector(headless.Printer):
+class _ReplyCollector(headless.Printer):
     """Builds the reply from what a headless command would print."""
 
     def __init__(self) -> None:

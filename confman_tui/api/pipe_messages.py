@@ -33,4 +33,6 @@ class CommandReply(msgspec.Struct):
     runs: list[dict[str, Any]] = []
     """The JSON result of each run, including the load of a drill and each trial of a capacity search."""
     log: list[str] = []
+    """The lines that the command would print on standard error."""
     nodes: list[str] = []
+    """The endpoints' URLs; set only in the reply to ``demo`` or ``connect``."""

@@ -104,7 +104,7 @@ class Result:
 
     @property
     def findings(self) -> tuple[CheckResult, ...]:
-        """The findings of all runs, in order. Those of `Cluster.status` are in its `json`."""
+        """The findings of all runs, in order. For `Cluster.status`, the findings are in `json` instead."""
         return tuple(finding for run in self.runs for finding in run.findings)
 
     def _only_run(self) -> RunMetrics:

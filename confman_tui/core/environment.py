@@ -13,23 +13,16 @@ FOREIGN_PREFIXES = (
     *("LOCUST_", "GEVENT_", "PROMETHEUS_MULTIPROC_DIR", "WEB_CONCURRENCY", "SSLKEYLOGFILE"),
     *("TEXTUAL_PRESS", "TEXTUAL_SCREENSHOT", "TEXTUAL_DRIVER", "TEXTUAL_THEME", "TEXTUAL_SHOW_RETURN"),
 )
-"""Variables that were set for other programs, but that our libraries would obey."""
+"""Name prefixes of variables that were set for other programs, but that our libraries would obey."""
 SINGLE_LINE_PREFIXES = (
-    "HOME",
-    "XDG_",
-    "TMPDIR",
-    "SSL_CERT_",
-    "GITHUB_STEP_SUMMARY",
-    "TERM",
-    "NO_COLOR",
-    "ETCDCTL_",
-    "CONSUL_",
+    *("HOME", "XDG_", "TMPDIR", "SSL_CERT_", "GITHUB_STEP_SUMMARY"),
+    *("TERM", "NO_COLOR", "ETCDCTL_", "CONSUL_"),
 )
-"""Variables whose trailing carriage return, from a file with Windows line endings, is dropped."""
+"""Name prefixes of variables whose trailing carriage return, from a file with Windows line endings, is dropped."""
 
 
 def clean_environment() -> None:
-    """Remove foreign variables and strip line endings. Call this before importing libraries that read them."""
+    """Remove other programs' variables and strip line endings. Call this before libraries read the environment."""
     for name, value in list(os.environ.items()):
         if name.startswith(FOREIGN_PREFIXES):
             del os.environ[name]

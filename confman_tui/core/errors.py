@@ -7,9 +7,11 @@ from dataclasses import dataclass
 
 EXIT_OK = 0
 EXIT_NO_SUCCESS = 1
+"""No request succeeded, a locustfile failed, or no round of a drill could be checked."""
 EXIT_USAGE = 2
 EXIT_NO_CLUSTER = 3
 EXIT_UNAVAILABLE = 4
+"""A node did not recover from a fault, or a drill's write downtime exceeded ``--max-unavailable``."""
 EXIT_DATA_LOSS = 5
 EXIT_GENERATOR_BOUND = 6
 EXIT_WORKER_FAILED = 7
@@ -44,7 +46,6 @@ EXIT_CODES = {
     EXIT_INTERRUPTED: "interrupted; results are saved and the benchmark data is removed",
 }
 """The meaning of each exit code in ``--help``."""
-
 EXIT_ORDER = (
     *(
         EXIT_CRASH,

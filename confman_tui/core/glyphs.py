@@ -59,13 +59,13 @@ def _braille_substitutes(top: str, bottom: str, both: str) -> dict[int, str]:
     return {0x2800 + dots: halves[bool(dots & 0b11011), bool(dots & 0b11100100)] for dots in range(256)}
 
 
-def _translation_table(substitutes: dict[str, str]) -> dict[int, str]:
-    return {ord(sign): twin for twin, signs in substitutes.items() for sign in signs}
+def _translation_table(glyphs_by_substitute: dict[str, str]) -> dict[int, str]:
+    return {ord(glyph): substitute for substitute, glyphs in glyphs_by_substitute.items() for glyph in glyphs}
 
 
 ASCII_TABLE = _translation_table(_ASCII_SUBSTITUTES) | _braille_substitutes("'", ".", ":")
 """A `str.translate` table from the program's glyphs to ASCII."""
-CONSOLE_TABLE = {sign: twin for sign, twin in ASCII_TABLE.items() if chr(sign) not in _CONSOLE_GLYPHS}
+CONSOLE_TABLE = {code: substitute for code, substitute in ASCII_TABLE.items() if chr(code) not in _CONSOLE_GLYPHS}
 CONSOLE_TABLE |= _translation_table(_CONSOLE_SUBSTITUTES) | _braille_substitutes("▀", "▄", "█")
 """A `str.translate` table for the glyphs that a console's font lacks."""
 

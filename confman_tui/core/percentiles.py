@@ -1,4 +1,4 @@
-"""Percentiles by the nearest-rank method, for the whole program. Pure.
+"""Percentiles by the nearest-rank method, for the whole program. No I/O.
 
 The p-th percentile of n values is the smallest value that at least p % of them do not exceed: the one at rank
 ``ceil(p / 100 * n)``, counted from 1. It is always a value that occurred; of fewer than 20 values the 95th is the

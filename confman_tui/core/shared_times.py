@@ -1,4 +1,4 @@
-"""Times shared between two processes: one writes them, the other reads them, without locks."""
+"""Timestamps of the load's latest writes, which one process sets and another reads, without locks."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ class SharedWriteTimes:
 
     def __init__(self, descriptor: int | None = None) -> None:
         """Attach to the `descriptor` inherited from another process, or create a new file if None."""
-        self.descriptor = _anonymous_file() if descriptor is None else descriptor
+        self.descriptor = _create_anonymous_file() if descriptor is None else descriptor
         weakref.finalize(self, os.close, self.descriptor)
         self._map = mmap.mmap(self.descriptor, mmap.PAGESIZE)
         self._write = _TIMESTAMP_FORMAT.pack_into
@@ -36,12 +36,10 @@ class SharedWriteTimes:
 
     @property
     def started(self) -> float:
-        """When the latest write was started."""
         return self._read_timestamp(0)
 
     @property
     def acknowledged(self) -> float:
-        """When a write was last acknowledged."""
         return self._read_timestamp(1)
 
     @property
@@ -54,7 +52,7 @@ class SharedWriteTimes:
         return number
 
 
-def _anonymous_file() -> int:
+def _create_anonymous_file() -> int:
     try:
         descriptor = os.memfd_create("confman-tui-stamp")
     except (AttributeError, OSError):  # Linux only; Pythons built for older systems and some sandboxes lack it

@@ -27,7 +27,7 @@ EXIT_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 FORCED_EXIT_DELAY_S = 0.7
 """After the second signal the program ends within this time, even if the graceful shutdown hangs."""
 EXIT_INTERRUPTED = 130
-"""As in `confman_tui.core.errors`, which takes longer to import."""
+"""The exit code after a signal, repeated from `confman_tui.core.errors`, which takes longer to import."""
 
 
 def unignored_exit_signals() -> tuple[signal.Signals, ...]:

@@ -17,6 +17,7 @@ from confman_tui.core.errors import UsageError
 
 ASCII_ERROR_HANDLER = "confman-tui-ascii"
 CONSOLE_ENCODING = "utf_8_console"
+"""The names under which this module registers its encoding error handler and its codec with `codecs`."""
 
 
 def open_missing_streams() -> None:

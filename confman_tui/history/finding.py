@@ -60,12 +60,12 @@ class Evidence:
 @dataclass(frozen=True, slots=True)
 class Finding:
     check: str
-    """The name of the check."""
+    """The name of the check, such as ``durability``."""
     status: FindingStatus
     summary: str
     """The result in one line, without the check's name and status."""
     exit_code: int = EXIT_OK
-    """If left at 0, a failed check gets 5 and an inconclusive check 11, so neither can pass by accident."""
+    """If left at 0, a failed check gets `EXIT_DATA_LOSS` and an inconclusive one `EXIT_INCONCLUSIVE`, never 0."""
     brief: str = ""
     """The problem in a few words, for the headline. If empty, a warning is listed but does not affect the verdict."""
     metrics: dict[str, int | float | str | None] = field(default_factory=dict)

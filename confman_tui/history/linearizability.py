@@ -1,4 +1,4 @@
-"""Whether a history of concurrent operations on one object is linearizable. Pure.
+"""Whether a history of concurrent operations on one object is linearizable. No I/O.
 
 A history is linearizable if each operation can be assigned a moment between its start and its end so that the
 operations, in the order of those moments, are what the object would have done sequentially (Herlihy, Wing:
@@ -19,7 +19,7 @@ MAX_STEPS = 2_000_000
 """The search gives up after this many steps, which take some seconds."""
 _TRIES_PER_STEP = 16
 """This many attempts to place an operation count as one step of `MAX_STEPS`, as does each newly memoised state. Large
-sets cost extra, so that the step limit bounds both time and memory."""
+`_PlacedOperations` masks cost extra, so that the step limit bounds both time and memory."""
 
 Op = TypeVar("Op")
 State = TypeVar("State", bound=Hashable)
@@ -65,9 +65,9 @@ class Search(Generic[Op, State]):
 
     def run(self, max_steps: int = MAX_STEPS) -> bool | None:
         """Return whether the history is linearizable, or None if that is undecided after ``max_steps``."""
-        placed = _Placed(0, 0)
+        placed = _PlacedOperations(0, 0)
         tried: set[tuple[int, int, State]] = set()
-        path: list[tuple[int, _Placed, State]] = []
+        path: list[tuple[int, _PlacedOperations, State]] = []
         place, work = self._next_position[0], 0
         while self._unplaced_count:
             work += 1
@@ -115,7 +115,7 @@ class Search(Generic[Op, State]):
             self._previous_position[after] = position
 
 
-class _Placed(NamedTuple):
+class _PlacedOperations(NamedTuple):
     """The set of operations already placed in the linearization; it stays small however long the history is."""
 
     first: int
@@ -123,7 +123,7 @@ class _Placed(NamedTuple):
     later: int
     """A bit mask in which bit i is set if operation ``first + i`` is placed."""
 
-    def with_operation(self, number: int) -> _Placed:
+    def with_operation(self, number: int) -> _PlacedOperations:
         bits = self.later | 1 << (number - self.first)
         full = (bits ^ (bits + 1)).bit_length() - 1
-        return _Placed(self.first + full, bits >> full)
+        return _PlacedOperations(self.first + full, bits >> full)

@@ -1,4 +1,4 @@
-"""The packed log of a run's operations: 47 bytes each. All but the latest move to a temporary file."""
+"""The packed log of a run's operations: 47 bytes each. Older records are spilled to a temporary file."""
 
 from __future__ import annotations
 
@@ -16,9 +16,9 @@ from confman_tui.history.operation import READ_BACK, Kind, Operation
 from confman_tui.history.write_outcome import WriteOutcome
 
 RECORD = Struct("<BBB6sHQddIq")
-"""Kind, outcome, key prefix, key digits, node, value, start, end, client, revision. Saved histories have this form."""
+"""One operation, also as saved: kind, outcome, key prefix, key digits, node, value, start, end, client, revision."""
 MAX_SAVED_OPERATIONS = 1_400_000
-"""The most operations in a saved history; they take 66 MB before compression."""
+"""The max number of operations in a saved history; they take 66 MB before compression."""
 _KIND_OFFSET, _OUTCOME_OFFSET = 0, 1
 _CHUNK_BYTES = 1 << 18
 _LITERAL_KEY_PREFIX = 255
@@ -135,7 +135,7 @@ class OperationLog:
         """Yield the operations of these kinds, one namespace after another."""
         for part in tuple(self.parts):
             if namespace in (None, part[1]) and any((kind in READ_BACK) == part[0] for kind in kinds):
-                yield from self._select(part, _KIND_OFFSET, bytes(kinds))
+                yield from self._matching_operations(part, _KIND_OFFSET, bytes(kinds))
 
     # -- the writes that are read back
 
@@ -146,14 +146,14 @@ class OperationLog:
 
     def writes(self, namespace: str, *outcomes: WriteOutcome) -> Iterator[Operation]:
         """Yield a namespace's writes that are read back, optionally only those with the given outcomes."""
-        return self._select((True, namespace), _OUTCOME_OFFSET, bytes(outcomes or _OUTCOMES))
+        return self._matching_operations((True, namespace), _OUTCOME_OFFSET, bytes(outcomes or _OUTCOMES))
 
     def count(self, namespace: str | None = None) -> int:
         """Return the number of writes that are read back, in one namespace or in all."""
         return sum(map(len, self._read_back_chunks(namespace))) // RECORD.size
 
     def outcome_columns(self, namespace: str | None = None) -> Iterator[bytes]:
-        """Yield the outcomes of `writes` in order, a byte each, without unpacking millions of records."""
+        """Yield, for each chunk of `writes`, one `WriteOutcome` byte per write, without unpacking the records."""
         return (bytes(chunk)[_OUTCOME_OFFSET :: RECORD.size] for chunk in self._read_back_chunks(namespace))
 
     def outcome_counts(self, namespace: str | None = None) -> tuple[int, int, int]:
@@ -167,7 +167,7 @@ class OperationLog:
     def _read_back_chunks(self, namespace: str | None) -> Chunks:
         return [chunk for name in self.namespaces if namespace in (None, name) for chunk in self.parts[True, name]]
 
-    def _select(self, part: tuple[bool, str], offset: int, byte_values: bytes) -> Iterator[Operation]:
+    def _matching_operations(self, part: tuple[bool, str], offset: int, byte_values: bytes) -> Iterator[Operation]:
         """Yield the operations of an entry of `parts` whose record has one of ``byte_values`` at ``offset``. Operations
         added during the iteration are skipped."""
         sizes = [(chunk, len(chunk)) for chunk in self.parts.get(part, ())]

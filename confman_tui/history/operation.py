@@ -28,6 +28,7 @@ class Kind(IntEnum):
     REGISTER_READ = 7
     REGISTER_WRITE = 8
     WATCH_PUT = 9
+    """A write to a watched key. `confman_tui.history.stream_records` describes the watch and lease kinds."""
     WATCH_OPEN = 10
     WATCH_EVENT = 11
     LEASE_GRANT = 12
@@ -56,7 +57,7 @@ class Operation(Struct, frozen=True, array_like=True, gc=False):
     node: str
     """Base URL of the node that responded, or that was tried last."""
     outcome: WriteOutcome
-    """Ok (``ACKNOWLEDGED``), failed without effect (``REFUSED``, ``CONFLICT``) or indeterminate (``UNKNOWN``)."""
+    """Success (``ACKNOWLEDGED``), failure without effect (``REFUSED``, ``CONFLICT``) or indeterminate (``UNKNOWN``)."""
     due: float | None = None
     """The scheduled send time of a request in an open loop. Not logged."""
     client: Annotated[int, Meta(ge=0, lt=1 << 32)] = 0

@@ -36,11 +36,12 @@ NOT_READY = 1
 
 
 def reader_name(read: Operation) -> str:
+    """Name the client that made a read: ``writer``, or the URL of the node whose dedicated reader made it."""
     return "writer" if read.client == WRITER else read.node
 
 
 def register_history(operations: Sequence[Operation]) -> list[Interval[Operation]]:
-    """Return one register's history for the search, without failed operations, which had no effect.
+    """Return one register's history for the linearizability search, without failed operations, which had no effect.
 
     Indeterminate writes have no end, which makes a search long. So a write whose value nobody can have seen is left
     out, and the only write of a value ends when that value was first seen.

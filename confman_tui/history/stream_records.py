@@ -1,17 +1,17 @@
-"""How watches and leases are recorded.
+"""How watches and leases are recorded in the fields of `Operation`, and their per-second samples for graphs.
 
 | kind | client | value | revision |
 |---|---|---|---|
-| ``WATCH_PUT`` | `FINAL` for the last write | the number written | of the write |
-| ``WATCH_OPEN`` | watcher | | the watch begins after it |
-| ``WATCH_OPEN``, ``CONFLICT`` | watcher | the last revision delivered | the last one skipped by a compaction |
+| ``WATCH_PUT`` | `FINAL` for the last write | the number written | the write's revision |
+| ``WATCH_OPEN`` | watcher | | the revision after which the watch begins |
+| ``WATCH_OPEN``, ``CONFLICT`` | watcher | the last revision delivered | the last revision skipped by a compaction |
 | ``WATCH_OPEN``, ``UNKNOWN`` | watcher that was moved off a silent member at the end | | |
-| ``WATCH_EVENT`` | watcher | the number delivered | of the event |
+| ``WATCH_EVENT`` | watcher | the number delivered | the event's revision |
 | ``LEASE_GRANT`` | holder | | TTL in seconds |
 | ``LEASE_RENEW`` | holder | `FINAL` after the run | TTL in seconds; 0: reported gone |
 | ``LEASE_CHECK`` | holder | `FINAL` after the run | a `LeaseState` |
 
-An event starts when its write was sent. The key of a lease operation is the lease's ID.
+A ``WATCH_EVENT`` starts when its write was sent. The key of a lease operation is the lease's ID.
 """
 
 from __future__ import annotations
@@ -49,18 +49,18 @@ class StreamSample:
     event_ms: dict[str, float] = field(default_factory=dict)
     """By member: the max write-to-event latency."""
     silence_s: float | None = None
-    """The longest silence of any watcher so far; None without watchers."""
+    """The longest time so far that any watcher received no event; None without watchers."""
     renewal_ms: dict[str, float] = field(default_factory=dict)
     """By member: the max latency of an acknowledged renewal."""
     alive: int | None = None
-    """Leases that were renewed within their TTL; None without leases."""
+    """The number of leases that were renewed within their TTL; None without leases."""
     expired: int = 0
     revoked: int = 0
     """Leases lost so far: `expired` were not renewed in time, `revoked` were lost despite an acknowledged renewal."""
 
     @property
     def covers_stall(self) -> bool:
-        """Whether the load generator stalled during the sample: always False. Graphs read this of every sample."""
+        """Always False. Graphs check every type of sample for a stall of the load generator; these record none."""
         return False
 
     def merged(self, later: StreamSample) -> StreamSample:

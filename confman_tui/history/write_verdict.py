@@ -79,11 +79,11 @@ class Verification:
     unproven: int = 0
     """Acknowledged and correct on each node that was read, but these were fewer than a majority."""
     late: int = 0
-    """How many of ``phantom`` appeared only after the run was verified."""
+    """How many of the phantom writes appeared only after the run was verified."""
     nodes_read: int = 0
     """The number of nodes that were read; over several runs, the minimum."""
     nodes: int = 0
-    """Configured nodes; 0: not known (results of early versions)."""
+    """The number of configured nodes; 0: not known (results of early versions)."""
 
     @property
     def lost_keys(self) -> tuple[str, ...]:

@@ -31,7 +31,7 @@ class ParsedCommandLine:
     help_thresholds: bool = False
 
 
-def _option(setting: Setting) -> click.Option:
+def _click_option(setting: Setting) -> click.Option:
     flags = [flag for flag in (setting.flag, setting.short, setting.alias) if flag]
     if setting.bare:
         return click.Option(flags, is_flag=False, flag_value=setting.bare)
@@ -42,7 +42,7 @@ _COMMAND_LINE = click.Command(
     PROGRAM,
     params=[
         # Flags may come before or after the command; whether the command takes them is checked afterwards.
-        *(_option(setting) for setting in SETTINGS if not setting.env_only),
+        *(_click_option(setting) for setting in SETTINGS if not setting.env_only),
         click.Option(["--help", "-h"], is_flag=True),
         click.Option(["--help-all"], is_flag=True),
         click.Option(["--help-keys"], is_flag=True),
@@ -54,8 +54,6 @@ _COMMAND_LINE = click.Command(
 )
 
 _NON_SETTING_FLAGS = ("--help", "--help-all", "--help-keys", "--help-thresholds", "--version")
-
-
 _FLAG_SYNONYMS = {
     **dict.fromkeys(("time", "run-time", "length", "period"), "duration"),
     **dict.fromkeys(("clients", "concurrency", "connections", "threads", "vus"), "users"),

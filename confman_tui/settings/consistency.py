@@ -41,18 +41,8 @@ from confman_tui.systems import CONFMAN, ETCD
 _DEMO_FLAGS = ("etcd", *(name for name in BY_NAME if name.startswith("demo-")))
 _DRILL_FLAGS = ("rounds", "fault", "max-unavailable")
 _FLAGS_THAT_WRITE_DATA = (
-    "demo",
-    "tier",
-    "fresh",
-    "workload",
-    "locustfile",
-    "payload",
-    "payload-kind",
-    "check-reads",
-    "probe",
-    "verify",
-    "late",
-    "entries",
+    *("demo", "tier", "fresh", "workload", "locustfile", "payload", "payload-kind"),
+    *("check-reads", "probe", "verify", "late", "entries"),
 )
 _RUN_FLAGS = (
     *("demo", "scenario", "fresh", "users", "rate", "reads", "duration", "payload", "nodes", "host"),
@@ -64,32 +54,32 @@ def make_consistent(draft: SettingsDraft) -> None:
     """Set the values that follow from other settings. Raise UsageError for contradictory or missing ones."""
     _resolve_workload(draft)
     _resolve_locustfiles(draft)
-    _resolve_capacity(draft)
-    _resolve_scenarios(draft)
+    _apply_capacity_search_defaults(draft)
+    _expand_scenario_names(draft)
     _resolve_drill_load(draft)
-    _resolve_read_only(draft)
+    _restrict_to_read_only_scenarios(draft)
     _resolve_cluster(draft)
     _add_url_schemes(draft)
-    _resolve_demo_system(draft)
-    _resolve_demo_ports(draft)
+    _check_demo_system_and_set_defaults(draft)
+    _match_demo_ports_to_node_count(draft)
     resolve_demo_timing(draft)
     draft.values["demo_relay"] = _needs_peer_proxy(draft)
     draft.values["poll_alert_s"] = min(draft.values["poll_alert_s"], draft.values["poll_s"])
     _resolve_series(draft)
     given = tuple(dict.fromkeys(draft.values["thresholds"]))
     draft.values["thresholds"] = () if len(given) == 1 and given[0].lower() in values.FALSE else given
-    _resolve_fault_seed(draft)
-    _check_routing(draft)
+    _check_or_generate_fault_seed(draft)
+    _check_routing_conflicts(draft)
     if draft.command == BENCH:
         _check_bench_flags(draft)
-    _check_flags_that_need_another(draft)
+    _check_flag_dependencies(draft)
     formats = {REPORT: REPORT_FORMATS, EXPORT: EXPORT_FORMATS}.get(draft.command, ())
     if draft.given_as_flag("format") and (format := draft.values["format"]) not in formats:
         allowed, other = ", ".join(formats), REPORT if draft.command == EXPORT else EXPORT
         raise UsageError(f"--format: {draft.command} writes {allowed}; {format} is what {other} writes")
 
 
-def _resolve_read_only(draft: SettingsDraft) -> None:
+def _restrict_to_read_only_scenarios(draft: SettingsDraft) -> None:
     values = draft.values
     if not values["read_only"]:
         if draft.given_as_flag("namespace"):
@@ -111,8 +101,8 @@ def _resolve_read_only(draft: SettingsDraft) -> None:
 
 
 def _resolve_workload(draft: SettingsDraft) -> None:
-    """Load ``--workload`` as a scenario. If scenarios come from the same source (flags, environment or file), it runs
-    after them. Otherwise the source with the higher precedence decides what runs."""
+    """Load ``--workload`` as a scenario. It runs after any ``--scenario`` from the same source (flags, environment or
+    file). If their sources differ, only the setting with the higher precedence applies."""
     source, draft.values["workload_scenario"] = draft.values["workload"], None
     if source is None or draft.command not in BY_NAME["workload"].commands:
         return
@@ -137,7 +127,7 @@ def _resolve_locustfiles(draft: SettingsDraft) -> None:
         )
 
 
-def _resolve_capacity(draft: SettingsDraft) -> None:
+def _apply_capacity_search_defaults(draft: SettingsDraft) -> None:
     if draft.command != CAPACITY:
         return
     values, names = draft.values, draft.values["scenario_names"]
@@ -152,7 +142,7 @@ def _resolve_capacity(draft: SettingsDraft) -> None:
         draft.origins["step"] = Origin(Rank.DEFAULT, "default of capacity", f"{TRIAL_S:g}s")
 
 
-def _resolve_scenarios(draft: SettingsDraft) -> None:
+def _expand_scenario_names(draft: SettingsDraft) -> None:
     if draft.command == RUNS:
         # With this command the flag selects saved runs; values from the environment or the file are for new runs.
         for name in ("scenario", "label"):
@@ -231,7 +221,7 @@ def _add_url_schemes(draft: SettingsDraft) -> None:
     draft.values.update({name: values.with_scheme(text, tls=tls) for name, text in given.items()})
 
 
-def _resolve_demo_system(draft: SettingsDraft) -> None:
+def _check_demo_system_and_set_defaults(draft: SettingsDraft) -> None:
     values = draft.values
     if not (values["demo"] and values["system"] == ETCD.facts.name):
         _refuse_flags(draft, ["etcd"], "{flag} needs --demo and --system etcd")
@@ -260,7 +250,7 @@ def _needs_peer_proxy(draft: SettingsDraft) -> bool:
     )
 
 
-def _resolve_demo_ports(draft: SettingsDraft) -> None:
+def _match_demo_ports_to_node_count(draft: SettingsDraft) -> None:
     ports, count = draft.values["demo_ports"], draft.values["demo_nodes"]
     if ports is not None and len(ports) in (0, count):
         return
@@ -281,7 +271,7 @@ def _resolve_series(draft: SettingsDraft) -> None:
     values = draft.values
     steps = {"users": "user_steps", "rate": "rate_steps", "payload": "payload_steps"}
     for name, field in steps.items():
-        _resolve_series_steps(draft, name, field)
+        _split_into_first_value_and_steps(draft, name, field)
     if draft.command == SWEEP:
         # A sweep always measures one user in a closed loop, whatever is set for other runs.
         values["users"] = values["rate"] = None
@@ -303,7 +293,7 @@ def _resolve_series(draft: SettingsDraft) -> None:
         values["duration_s"] = None
 
 
-def _check_routing(draft: SettingsDraft) -> None:
+def _check_routing_conflicts(draft: SettingsDraft) -> None:
     routing = draft.values["routing"]
     for name in ("reads", "writes"):
         if routing not in (None, Routing.HEALTHY) and draft.values[name] not in (None, ReadRouting.ALL):
@@ -313,7 +303,7 @@ def _check_routing(draft: SettingsDraft) -> None:
             )
 
 
-def _resolve_fault_seed(draft: SettingsDraft) -> None:
+def _check_or_generate_fault_seed(draft: SettingsDraft) -> None:
     values = draft.values
     if not (values["faults"] or "").startswith("random:"):
         _refuse_flags(draft, ["seed"], "{flag} is for random faults: it needs --faults random:N")
@@ -321,7 +311,7 @@ def _resolve_fault_seed(draft: SettingsDraft) -> None:
         values["seed"] = secrets.randbelow(1_000_000)
 
 
-def _resolve_series_steps(draft: SettingsDraft, setting_name: str, steps_field: str) -> None:
+def _split_into_first_value_and_steps(draft: SettingsDraft, setting_name: str, steps_field: str) -> None:
     setting = BY_NAME[setting_name]
     given = draft.values[setting.field] or ()
     if len(given) > 1 and draft.command in (*MONITORING_COMMANDS, CAPACITY, DRILL, SWEEP):
@@ -357,7 +347,7 @@ def _check_bench_flags(draft: SettingsDraft) -> None:
         _refuse_flags(draft, ["entries"], "{flag} needs the command sweep, or the TUI")
 
 
-def _check_flags_that_need_another(draft: SettingsDraft) -> None:
+def _check_flag_dependencies(draft: SettingsDraft) -> None:
     values = draft.values
     headless = values["headless"] if draft.command == BENCH else draft.command in (CAPACITY, DRILL, SWEEP)
     if headless and not values["demo"]:
@@ -399,7 +389,7 @@ def _check_flags_that_need_another(draft: SettingsDraft) -> None:
 
 
 def _refuse_flags(draft: SettingsDraft, names: Iterable[str], message: str) -> None:
-    """Raise UsageError if any of these settings is given as a flag, which replaces ``{flag}`` in ``message``."""
+    """Raise UsageError if any of these settings is given as a flag; ``{flag}`` in ``message`` names it."""
     for name in names:
         if draft.given_as_flag(name):
             raise UsageError(message.format(flag=f"--{name}"))

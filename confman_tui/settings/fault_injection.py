@@ -48,6 +48,7 @@ def parse_node_command(value: str) -> str:
 
 
 def parse_fault_command(value: str) -> str:
+    """Validate ``--fault-cmd``: a node command that also has ``{signal}`` or ``{fault}``. Raises ValueError."""
     command = parse_node_command(value)
     if not {"signal", "fault"}.intersection(_PLACEHOLDER.findall(command)):
         raise ValueError(

@@ -1,4 +1,4 @@
-"""The kinds of faults, and those that a drill may use on the leader."""
+"""The kinds of faults, their groups, the actions that undo them, and their display texts."""
 
 from __future__ import annotations
 
@@ -75,11 +75,12 @@ DEFAULT_LOSS_SHARE = 0.2
 
 
 def fault_kind_of_drill(fault: str) -> FaultKind:
+    """Convert a value of ``--fault`` to the kind that the drill injects: `STOP` for a rolling restart."""
     return FaultKind.STOP if fault == ROLLING_RESTART else FaultKind(fault)
 
 
 def format_amount(kind: FaultKind, amount: float | None) -> str:
-    """Return ``by 200 ms`` or ``20 %``; empty for a kind that has no amount."""
+    """Format a delay in seconds (``by 200 ms``) or a lost fraction (``20 %``); empty for other kinds."""
     if kind is FaultKind.SLOW:
         return f"by {(DEFAULT_DELAY_S if amount is None else amount) * 1000:g} ms"
     if kind is FaultKind.LOSE:

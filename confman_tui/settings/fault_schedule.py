@@ -34,12 +34,12 @@ MAX_DELAY_S = 10.0
 _MAX_FILE_BYTES = 256 * 1024
 _VERBS = (*(kind.value for kind in ALL_FAULTS), REVIVE)
 _TIME = r"[0-9.]+ ?(?:ms|s|m|h)?"
-_STEP = re.compile(
+_STEP_PATTERN = re.compile(
     rf"(?ai)(?P<verb>[a-z]+)(?: +(?P<share>[0-9.]+) ?% +to)? +(?P<target>[a-z]+(?::[0-9]+)?)"
     r"(?: +from +(?P<peer>[a-z]+(?::[0-9]+)?))?"
     rf"(?: +by +(?P<delay>{_TIME}))? *@ ?(?P<at>{_TIME})(?: +for +(?P<length>{_TIME}))?"
 )
-_RANDOM = re.compile(r"(?ai)random: ?([0-9]{1,9})")
+_RANDOM_PATTERN = re.compile(r"(?ai)random: ?([0-9]{1,9})")
 _parse_start_time = seconds(0.0, 86_400.0, "0 to 24 h", zero=True)
 _parse_duration = seconds(0.0, 86_400.0, "more than 0 and at most 24 h")
 _parse_delay = seconds(0.0, MAX_DELAY_S, f"more than 0 and at most {MAX_DELAY_S:g} s")
@@ -51,7 +51,7 @@ class FaultStep:
     verb: str
     """What the step does: the name of a fault, such as ``kill``, or ``revive``, which undoes faults."""
     target: str
-    """`LEADER`, `FOLLOWER`, `MAJORITY`, ``node:2`` (from 1 on, in the order of the nodes), or `ALL` for a revival."""
+    """`LEADER`, `FOLLOWER`, `MAJORITY`, ``node:2`` (from 1 on, in the order of the nodes), or `ALL` for ``revive``."""
     at_s: float
     """Seconds from the run's first request."""
     for_s: float | None = None
@@ -114,7 +114,7 @@ class ScheduleError(ValueError):
 
 def parse(text: str) -> Schedule | RandomFaults:
     """Parse a schedule and sort its steps by time. Raises ScheduleError."""
-    if match := _RANDOM.fullmatch(text.strip()):
+    if match := _RANDOM_PATTERN.fullmatch(text.strip()):
         if not 1 <= int(match[1]) <= MAX_STEPS:
             raise ScheduleError(f"{quote_input(text.strip())} must ask for 1 to {MAX_STEPS} faults")
         return RandomFaults(int(match[1]))
@@ -158,7 +158,7 @@ def _split_steps(text: str) -> Iterator[str]:
 
 
 def _parse_step(text: str) -> FaultStep:
-    match = _STEP.fullmatch(text)
+    match = _STEP_PATTERN.fullmatch(text)
     if match is None:
         raise ScheduleError(f"{quote_input(text)} is not a step; a step looks like {EXAMPLE_SCHEDULE}")
     verb, target = match["verb"].lower(), match["target"].lower()
@@ -196,15 +196,16 @@ def _parse_step(text: str) -> FaultStep:
 
 
 def _parse_share(text: str) -> float:
+    """Convert a percentage such as ``20`` to a fraction."""
     percent = float(text) if re.fullmatch(r"(?a)[0-9]{1,3}(\.[0-9]{1,3})?", text) else 0.0
     if not 0 < percent <= 100:
         raise ValueError(f"{quote_input(text + '%')} must be a share of more than 0% and at most 100%")
     return round(percent / 100, 5)
 
 
-def _format_time(value: float) -> str:
-    ms = round(value * 1000, 6)
-    return f"{ms:.6f}".rstrip("0").rstrip(".") + "ms" if 0 < value < 1 else f"{value:.9f}".rstrip("0").rstrip(".") + "s"
+def _format_time(secs: float) -> str:
+    ms = round(secs * 1000, 6)
+    return f"{ms:.6f}".rstrip("0").rstrip(".") + "ms" if 0 < secs < 1 else f"{secs:.9f}".rstrip("0").rstrip(".") + "s"
 
 
 def _format_percent(share: float) -> str:
@@ -255,8 +256,8 @@ def _check_quorum(schedule: Schedule, nodes: int) -> None:
                 )
 
 
-def _is_revived_later(later: Schedule, step: FaultStep) -> bool:
-    return any(one.kind is None and one.target in (ALL, step.target) for one in later)
+def _is_revived_later(later_steps: Schedule, step: FaultStep) -> bool:
+    return any(one.kind is None and one.target in (ALL, step.target) for one in later_steps)
 
 
 def random_schedule(count: int, seed: int, length_s: float, nodes: int, means: FaultInjectionMethods) -> Schedule:

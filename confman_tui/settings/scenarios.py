@@ -56,7 +56,7 @@ class Scenario:
     """A named load to benchmark: how many users send which workload, to which nodes and for how long."""
 
     key: str
-    """The key that starts the scenario in the TUI."""
+    """The hotkey that starts the scenario in the TUI."""
     name: str
     users: int
     duration_s: float
@@ -101,6 +101,7 @@ class Scenario:
         return self.workload.think_s
 
     def without_value_sizes(self) -> Scenario:
+        """Return a copy whose workload has no value sizes of its own, so that ``--payload`` applies."""
         return replace(self, workload=replace(self.workload, value_sizes=()))
 
 
@@ -119,8 +120,6 @@ CATALOGUE: tuple[Scenario, ...] = (
 )
 WATCHER_OR_LEASE_PER_USER = ("watch-10u", "lease-10u")
 """The scenarios that have as many watchers or leases as users."""
-
-
 WORKLOAD_HOTKEY = "0"
 
 

@@ -1,4 +1,4 @@
-"""The definition of a setting, and the commands that take settings. `options` has the settings themselves."""
+"""The definition of a setting, and the commands that take settings. The `options` package has all settings."""
 
 from __future__ import annotations
 
@@ -11,8 +11,8 @@ from confman_tui.settings import values
 
 BENCH, DEMO, CLEAN, DRILL, SWEEP, WORKER = "bench", "demo", "clean", "drill", "sweep", "worker"
 RUNS, COMPARE, REPORT, REPLAY, EXPORT = "runs", "compare", "report", "replay", "export"
-CHECK, DOCS = "check", "docs"
-CAPACITY, STATUS, WATCH = "capacity", "status", "watch"
+CHECK, DOCS, CAPACITY, STATUS, WATCH = "check", "docs", "capacity", "status", "watch"
+"""The names of the commands. `BENCH` stands for the program without a subcommand."""
 SUBCOMMANDS = {
     DEMO: "run only the demo cluster, until ^C",
     CLEAN: "remove leftover benchmark data from a cluster",
@@ -90,7 +90,7 @@ class Setting:
     bare: str = ""
     """The value if the flag is given without one; empty: the flag needs a value."""
     env_only: bool = False
-    """Whether only the environment can set the value: other users can read a flag, and a file persists too long."""
+    """Whether only the environment can set this secret, since other users can see flags and files persist."""
     in_file: bool = False
     """Whether the settings file may set it although it is ``env_only``."""
 
@@ -108,7 +108,7 @@ class Setting:
 
     @property
     def switch(self) -> bool:
-        """Whether it is an on/off flag that takes no value."""
+        """Whether the setting is an on/off flag that takes no value."""
         return not self.metavar
 
 

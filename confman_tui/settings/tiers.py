@@ -60,7 +60,7 @@ def is_of_tier(namespace: str, tier: str) -> bool:
 
 
 def split_tier_prefix(name: str) -> tuple[str, str] | None:
-    """Split a file name such as ``large-1mb-write-1u_stats.csv`` after its tier; None if it has none."""
+    """Split a file name such as ``large-1mb-write-1u_stats.csv`` into (tier, rest); None if it has no tier."""
     found = [tier for tier in TIERS if name.startswith(f"{tier}-")]
     tier = max(found, key=len, default=None)
     return None if tier is None else (tier, name[len(tier) + 1 :])

@@ -11,7 +11,7 @@ from confman_tui.settings.tiers import TIERS
 from confman_tui.settings.values import format_size
 
 MAX_UNCONFIRMED_BYTES = 2 * 1024**3
-"""The max that seeding may write per node without confirmation: four times the largest built-in data set."""
+"""The max bytes that seeding may write per node without confirmation: four times the largest built-in data set."""
 
 
 @dataclass(frozen=True, slots=True)

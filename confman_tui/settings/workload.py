@@ -60,8 +60,8 @@ class Workload:
     value_sizes: tuple[tuple[int, float], ...] = ()
     """The sizes of written values, as (bytes, weight) pairs. If empty, ``--payload`` gives the size."""
     watchers: int = 0
-    """The number of watches that stay open during the run."""
     leases: int = 0
+    """`watchers` and `leases` count the watches and leases that are held throughout the run."""
     lease_ttl_s: float | None = None
     """The time to live of each lease; None: the system's default."""
     routing: str | None = None
@@ -73,7 +73,7 @@ class Workload:
     name: str = ""
     """The name of a workload file or a preset; empty for a built-in scenario."""
     locustfile: str = ""
-    """Absolute path of a locustfile, which decides what is sent: ``mix`` then only says that it may read and write."""
+    """Absolute path of a locustfile that decides what is sent; ``mix`` is then a placeholder of reads and writes."""
     digest: str = ""
     """The SHA-256 of the locustfile's code, once a run has imported it."""
 
@@ -99,7 +99,7 @@ class Workload:
         return not (self.write_share or self.keys or self.watchers or self.leases)
 
     def size_weights(self, payload_bytes: int) -> dict[int, float]:
-        """Return the weight of each value size in bytes; ``payload_bytes`` if none is specified."""
+        """Map each value size in bytes to its weight. Without `value_sizes`, the only size is ``payload_bytes``."""
         return dict(self.value_sizes) or {payload_bytes: 1.0}
 
     def mean_value_bytes(self, payload_bytes: int) -> int:

@@ -1,4 +1,4 @@
-"""Reads a workload file (TOML) into a `Scenario`. Values are parsed like those of the flags of the same name."""
+"""Reads a workload file (TOML) into a `Scenario`. A field is parsed like the flag of the same name."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ def load_workload(source: str) -> Scenario:
 
 
 def parse_workload(document: Mapping[str, object], stem: str) -> Scenario:
-    """Build the scenario that a parsed file describes; ``stem`` is the file's name. Raises ValueError."""
+    """Build the scenario that a parsed file describes; the file's ``stem`` is the default name. Raises ValueError."""
     given = {
         field: _parse_field(field, PARSER_BY_FIELD[field], value)
         for field, value in _normalise_keys(document, PARSER_BY_FIELD, "field").items()

@@ -1,4 +1,4 @@
-"""The child's side of a child process: makes it end with the program that started it."""
+"""The child's side of a child process: makes the child exit when its parent does, and reserves stdout for messages."""
 
 from __future__ import annotations
 

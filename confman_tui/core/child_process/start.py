@@ -1,4 +1,4 @@
-"""The program's side of a child process: starts it and ends it.
+"""The parent's side of a child process: starts and stops the child.
 
 Two mechanisms end a child with the program, because each alone has a gap. Its standard input is closed when the program
 ends, but a paused child does not notice that. The kernel's parent-death signal (Linux, see `inside.end_with_program`)

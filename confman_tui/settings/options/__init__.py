@@ -54,7 +54,7 @@ class Settings(
         return tuple(filter(None, (self.workload_scenario, *self.locustfile_scenarios)))
 
     def scenario(self, name: str) -> Scenario:
-        """Look up a custom or built-in scenario, or raise KeyError. A non-default payload replaces its value sizes."""
+        """Look up a custom or built-in scenario, or raise KeyError. A non-default ``--payload`` sets its value size."""
         found = next((one for one in self.custom_scenarios if one.name == name), None) or scenarios.by_name(name)
         return found.without_value_sizes() if self.payload_steps or self.payload_bytes != KB else found
 

@@ -15,8 +15,8 @@ _option = partial(setting, "checks")
 
 @dataclass(frozen=True, kw_only=True)
 class CheckOptions:
-    """``strict`` fails a run whose bottleneck was the load generator. ``check_reads`` turns on the stale-read check,
-    which reads and writes dedicated keys ``register_reads`` and ``register_writes`` times per second."""
+    """Settings of the checks. ``strict`` fails a run whose bottleneck was the load generator. ``check_reads``
+    turns on the stale-read check; ``register_reads`` (per node) and ``register_writes`` are its rates per second."""
 
     thresholds: tuple[str, ...] = _option(
         "--threshold EXPR",
@@ -30,9 +30,7 @@ class CheckOptions:
     )
     """The thresholds as written, without duplicates; `confman_tui.results.thresholds` parses them."""
     strict: bool = _option(
-        "--strict",
-        LOAD_COMMANDS,
-        "exit with 6 if the load generator, not the cluster, was the bottleneck",
+        "--strict", LOAD_COMMANDS, "exit with 6 if the load generator, not the cluster, was the bottleneck"
     )
     verify: VerifyMode = _option(
         "--verify all|sample:N|off",

@@ -45,8 +45,9 @@ def _parse_system_option(text: str) -> tuple[str, str]:
 
 @dataclass(frozen=True, kw_only=True)
 class ClusterOptions:
-    """``wait_s`` is how long to wait for the cluster at the start. ``poll_s`` is the health polling interval, and
-    ``poll_alert_s`` the shorter interval used during incidents."""
+    """How to reach and poll the cluster. ``wait_s`` limits each wait for a leader, for workers, or for nodes to catch
+    up. ``poll_s`` is the health polling interval, and ``poll_alert_s`` the shorter interval during incidents. With
+    ``discover``, addresses that members advertise are used too; ``from_env`` reads ETCDCTL_* or CONSUL_* variables."""
 
     host: str = _option("--host URL", NEEDS_CLUSTER, "first endpoint to contact", values.urls, "http://127.0.0.1:6100")
     """The first endpoint, not yet normalised (`confman_tui.clients.addresses`)."""
@@ -113,16 +114,10 @@ class ClusterOptions:
         repr=False,
     )
     cert_file: Path | None = _option(
-        "--cert FILE",
-        NEEDS_CLUSTER | {WORKER},
-        "client certificate (PEM) for mutual TLS; see --key",
-        values.file,
+        "--cert FILE", NEEDS_CLUSTER | {WORKER}, "client certificate (PEM) for mutual TLS; see --key", values.file
     )
     key_file: Path | None = _option(
-        "--key FILE",
-        NEEDS_CLUSTER | {WORKER},
-        "private key (PEM) of --cert (default: in the same file)",
-        values.file,
+        "--key FILE", NEEDS_CLUSTER | {WORKER}, "private key (PEM) of --cert (default: in the same file)", values.file
     )
     consistency: str | None = _option(
         "--consistency KIND",

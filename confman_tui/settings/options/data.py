@@ -51,6 +51,7 @@ class DataOptions:
         PayloadKind.RANDOM.value,
     )
     fresh: bool = _option("--fresh", BENCH_ONLY, "reset the data to the seeded state before each scenario")
+    """Whether to reset the data to the seeded state before each scenario."""
     no_cleanup: bool = _option("--no-cleanup", LOAD_COMMANDS, "keep the benchmark's data in the cluster")
     namespaces: tuple[str, ...] = _option(
         "--namespace NAME",

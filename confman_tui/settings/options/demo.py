@@ -24,8 +24,8 @@ def timing_text(election_timeout_ms: Sequence[int] | None, heartbeat_ms: int | N
     return ", ".join(f"{name} {ms} ms" for name, ms in times.items() if ms)
 
 
-def _milliseconds_parser(*, zero: bool) -> Callable[[str], int]:
-    seconds = values.seconds(0.001, 10.0, f"{'0, or ' * zero}1 ms to 10 s", bare="ms", zero=zero)
+def _milliseconds_parser(*, allow_zero: bool) -> Callable[[str], int]:
+    seconds = values.seconds(0.001, 10.0, f"{'0, or ' * allow_zero}1 ms to 10 s", bare="ms", zero=allow_zero)
     return lambda text: round(seconds(text) * 1000)
 
 
@@ -43,6 +43,7 @@ class DemoOptions:
         "etcd binary for --demo --system etcd (default: the one on the PATH)",
         values.file,
     )
+    """The etcd binary for the demo cluster; None: the one on the PATH."""
     demo_nodes: int = _option(
         "--demo-nodes N", POLLING_COMMANDS | {DEMO}, "number of demo nodes, 1 to 9", values.integer_parser(1, 9), "3"
     )
@@ -68,13 +69,13 @@ class DemoOptions:
         POLLING_COMMANDS | {DEMO},
         "time between the leader's heartbeats, at most a fifth of the election timeout (default: 100 or that fifth; "
         "on etcd a tenth of the timeout)",
-        _milliseconds_parser(zero=False),
+        _milliseconds_parser(allow_zero=False),
     )
     demo_rtt_ms: int = _option(
         "--demo-rtt MS",
         POLLING_COMMANDS | {DEMO},
         "round-trip time to add between all demo nodes, such as 50ms; clients are not delayed",
-        _milliseconds_parser(zero=True),
+        _milliseconds_parser(allow_zero=True),
         "0",
     )
     demo_relay: bool = False

@@ -19,6 +19,9 @@ def _command_option(fault: str, help: str) -> Any:
 
 @dataclass(frozen=True, kw_only=True)
 class FaultOptions:
+    """``allow_faults`` permits signals to the user's own local nodes; the ``*_cmd`` fields are command templates. A
+    drill injects ``fault`` in each of its ``rounds``, and fails if write downtime exceeds ``max_unavailable_s``."""
+
     allow_faults: bool = _option(
         "--allow-faults", BENCH_OR_DRILL, "allow signals that kill, stop and pause your own cluster's nodes on loopback"
     )

@@ -21,6 +21,7 @@ class GeneralOptions:
         "confirm seeding more than 2 GB per node, and running your fault commands",
         flag_only=True,
     )
+    """Whether to go ahead without confirmation: large seeding, fault commands and removals."""
     clean_tier: str | None
     """The only tier that ``clean`` removes; None: all tiers."""
     config: Path | None = _option(  # noqa: RUF009 (it makes a field)
@@ -32,6 +33,7 @@ class GeneralOptions:
         "use the cluster defined under [contexts.NAME] in the settings file",
         values.parse_label,
     )
+    """The name of a cluster that the settings file defines under ``[contexts.NAME]``."""
     print_config: bool = _option(
         "--print-config", EVERY_COMMAND, "show the effective settings and where each comes from", flag_only=True
     )

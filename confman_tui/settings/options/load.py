@@ -1,4 +1,4 @@
-"""Settings of the load: scenarios, users, rate, duration and series."""
+"""Settings of the load: scenarios, users, rate, duration and series (runs at rising users, rates or payloads)."""
 
 from __future__ import annotations
 
@@ -63,9 +63,9 @@ class RunOptions:
         values.ascending(values.integer_parser(1, values.MAX_USERS), "1,10,50,100"),
         listed=True,
     )
-    """None: the scenario's user count, or a series (``user_steps``)."""
+    """The number of concurrent users; None: the scenario's number, or a series (``user_steps``)."""
     user_steps: tuple[int, ...]
-    """Users of each step of a series, ascending, at least two; empty: no such series."""
+    """The number of users at each step of a series, ascending, at least two; empty: no such series."""
     rate: float | None = _option(
         "--rate N[,N…]",
         BENCH_OR_DRILL | {CAPACITY},
@@ -76,7 +76,7 @@ class RunOptions:
         listed=True,
     )
     rate_steps: tuple[int, ...]
-    """The rate of each step of a series, ascending, at least two; empty: no such series."""
+    """Requests per second at each step of a series, ascending, at least two; empty: no such series."""
     max_rate: float | None = _option(
         "--max-rate N",
         BENCH_ONLY | {CAPACITY},
@@ -115,6 +115,7 @@ class RunOptions:
         values.seconds(0.1, 3600.0, "100 ms to 1 h"),
         f"{KEEPALIVE_S:g}s",
     )
+    """With round-robin or pinned routing: how long users keep using a node that does not respond."""
     duration_s: float | None = _option(
         "--duration TIME",
         BENCH_OR_SWEEP,

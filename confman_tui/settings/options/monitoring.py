@@ -13,6 +13,9 @@ _option = partial(setting, "watching")
 
 @dataclass(frozen=True, kw_only=True)
 class WatchOptions:
+    """``watch`` ends after ``watch_s`` (None: never), and serves Prometheus metrics at the (host, port) ``listen``.
+    With ``compare_data``, ``status`` compares the hashes of etcd's members even for a large database."""
+
     watch_s: float | None = _option(
         "--for TIME",
         frozenset({WATCH}),

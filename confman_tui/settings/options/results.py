@@ -31,6 +31,9 @@ _option = partial(setting, "results")
 
 @dataclass(frozen=True, kw_only=True)
 class ResultOptions:
+    """``reports`` are the formats written after each run; ``format`` and ``output`` are for ``report`` and ``export``.
+    ``full_history`` is Locust's ``--csv-full-history``. ``results_only`` prints the latest results and runs nothing."""
+
     output_dir: Path = _option(
         "--output-dir DIR",
         LOAD_OR_WATCH | SAVED_RUN_COMMANDS,
@@ -80,6 +83,7 @@ class ResultOptions:
         values.integer_parser(0, 1_000_000),
         flag_only=True,
     )
+    """How many of the newest saved runs ``runs prune`` keeps."""
     anyway: bool = _option(
         "--anyway",
         frozenset({COMPARE, REPORT}),
@@ -107,8 +111,4 @@ class ResultOptions:
         flag_only=True,
     )
     verbose: bool = _option("--verbose", LOAD_COMMANDS, "add method notes and details to the headless summary")
-    json: bool = _option(
-        "--json",
-        POLLING_COMMANDS | {RUNS, COMPARE, CHECK},
-        "print the result as JSON on stdout",
-    )
+    json: bool = _option("--json", POLLING_COMMANDS | {RUNS, COMPARE, CHECK}, "print the result as JSON on stdout")

@@ -30,3 +30,4 @@ class TuiOptions:
         "120x40",
         flag_only=True,
     )
+    """The terminal size of an exported recording, as (columns, rows)."""

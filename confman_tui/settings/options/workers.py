@@ -37,10 +37,7 @@ class WorkerOptions:
         "127.0.0.1:0",
     )
     master: tuple[str, int] | None = _option(
-        "--master HOST:PORT",
-        frozenset({WORKER}),
-        "address of the master, as in its --master-bind",
-        values.address(1),
+        "--master HOST:PORT", frozenset({WORKER}), "address of the master, as in its --master-bind", values.address(1)
     )
     worker_token: str | None = _option(
         "--worker-token TOKEN",

@@ -24,6 +24,8 @@ class Rank(IntEnum):
 
 @dataclass(frozen=True, slots=True)
 class Origin:
+    """Where a setting's value came from, and its unparsed text."""
+
     rank: Rank
     where: str
     """The source as text: ``flag``, the variable's name, the file's path or ``default``."""
@@ -33,7 +35,8 @@ class Origin:
 
 @dataclass(slots=True)
 class SettingsDraft:
-    """The settings' values while they are resolved: they may still contradict one another."""
+    """The settings' values while they are resolved: they may still contradict one another. The methods take a
+    setting's ``name``, which is its flag without dashes."""
 
     command: str
     values: dict[str, Any]

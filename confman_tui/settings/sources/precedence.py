@@ -18,10 +18,10 @@ Flags = Mapping[str, str | bool | Sequence[str]]
 """Values from the command line by setting's name: a text, True for a switch, or a list of texts."""
 _OriginByName = dict[str, Origin]
 
-_ENDPOINTS = ("nodes", "host", "demo")
-_CLUSTER_SPECIFIC = frozenset(
+_ENDPOINT_SETTINGS = ("nodes", "host", "demo")
+_CLUSTER_SPECIFIC_SETTINGS = frozenset(
     (
-        *_ENDPOINTS,
+        *_ENDPOINT_SETTINGS,
         *("system", "api-key", "user", "password", "cert", "key", "ca-file", "tls-server-name", "insecure"),
         *("allow-faults", *FAULT_COMMANDS),
     )
@@ -64,17 +64,19 @@ def _flag_text(value: str | bool | Sequence[str]) -> str:
     return value if isinstance(value, str) else ",".join(value)
 
 
-def _specifies_cluster(layer: _OriginByName) -> bool:
+def _specifies_cluster(origins: _OriginByName) -> bool:
     return any(
-        (layer[name].text or "").lower() not in values.FALSE for name in (*_ENDPOINTS, "from-env") if name in layer
+        (origins[name].text or "").lower() not in values.FALSE
+        for name in (*_ENDPOINT_SETTINGS, "from-env")
+        if name in origins
     )
 
 
-def _without_cluster_settings(layer: _OriginByName) -> _OriginByName:
-    """Drop a source's cluster-specific settings if it names a cluster of its own."""
-    if not _specifies_cluster(layer):
-        return layer
-    return {name: origin for name, origin in layer.items() if name not in _CLUSTER_SPECIFIC}
+def _without_cluster_settings(origins: _OriginByName) -> _OriginByName:
+    """Drop a source's cluster-specific settings if that source also selects a cluster."""
+    if not _specifies_cluster(origins):
+        return origins
+    return {name: origin for name, origin in origins.items() if name not in _CLUSTER_SPECIFIC_SETTINGS}
 
 
 def _settings_of_context(context: Origin, file: FileSettings, path: Path | None) -> _OriginByName:

@@ -38,7 +38,7 @@ def read(path: Path) -> FileSettings:
     table = _normalise_keys(str(path), read_toml(path, "settings file", 'users = 10 or tier = "large"') or {})
     keys = _parse_key_bindings(path, table.pop(KEYS_TABLE, {}))
     contexts = _parse_contexts(path, table.pop(CONTEXTS_TABLE, {}))
-    return FileSettings(_flag_texts(str(path), table), keys, contexts)
+    return FileSettings(_table_as_flag_texts(str(path), table), keys, contexts)
 
 
 def _normalise_keys(error_prefix: str, table: Mapping[str, object]) -> dict[str, object]:
@@ -54,7 +54,7 @@ def _normalise_keys(error_prefix: str, table: Mapping[str, object]) -> dict[str,
     return named
 
 
-def _flag_texts(error_prefix: str, table: Mapping[str, object]) -> dict[str, str]:
+def _table_as_flag_texts(error_prefix: str, table: Mapping[str, object]) -> dict[str, str]:
     return {name: _flag_text(error_prefix, _FILE_SETTINGS[name], value) for name, value in table.items()}
 
 
@@ -70,7 +70,7 @@ def _parse_contexts(path: Path, tables: object) -> dict[str, dict[str, str]]:
         table = _normalise_keys(where, written)
         if misplaced := table.keys() & {"context", KEYS_TABLE, CONTEXTS_TABLE}:
             raise UsageError(f"{where}: {min(misplaced)} belongs at the top of the file, before the first context")
-        contexts[name] = _flag_texts(where, table)
+        contexts[name] = _table_as_flag_texts(where, table)
     return contexts
 
 
@@ -141,6 +141,7 @@ def _flag_text(path: str, setting: Setting, value: object) -> str:
 
 
 def _scenario_prefixed_texts(path: str, setting: Setting, table: dict[str, object]) -> list[str]:
+    """Flatten a TOML table of values by scenario into ``SCENARIO: VALUE`` texts."""
     texts = []
     for name, value in table.items():
         values_of = value if isinstance(value, list) else [value]

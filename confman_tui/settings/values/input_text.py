@@ -63,7 +63,7 @@ def closest(word: str, known: Iterable[str]) -> str | None:
 
 
 def with_suggestion(word: str, known: Iterable[str], clause: str) -> str:
-    """Return ``clause``, as a new sentence after "did you mean …?" if a known word is close to ``word``."""
+    """Return the message ``clause``, preceded by "did you mean …?" if a known word resembles ``word``."""
     close = closest(word, known)
     return f"did you mean {close}? {clause[0].upper()}{clause[1:]}" if close else clause
 

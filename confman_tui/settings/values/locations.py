@@ -12,9 +12,9 @@ from confman_tui.settings.values.numbers import AmbiguousNumberError, integer_pa
 from confman_tui.settings.values.strings import text
 from confman_tui.settings.values.times import seconds
 
-_INVISIBLE = r"\u00ad\u200b\u200e\u200f\u202a-\u202e\u2060\ufeff"
-_UNPRINTABLE = re.compile(rf"[\x00-\x1f\x7f-\x9f{_INVISIBLE}]")
-_OUTER_BLANKS = re.compile(rf"\A[\s{_INVISIBLE}]+|[\s{_INVISIBLE}]+\Z")
+_INVISIBLE_CHARACTERS = r"\u00ad\u200b\u200e\u200f\u202a-\u202e\u2060\ufeff"
+_UNPRINTABLE = re.compile(rf"[\x00-\x1f\x7f-\x9f{_INVISIBLE_CHARACTERS}]")
+_OUTER_BLANKS = re.compile(rf"\A[\s{_INVISIBLE_CHARACTERS}]+|[\s{_INVISIBLE_CHARACTERS}]+\Z")
 
 
 def _parse_path(value: str, kind: str) -> Path:

@@ -12,37 +12,37 @@ from confman_tui.settings.values.input_text import normalise_input, quote_input
 KB = 1024
 MB = 1024 * KB
 MAX_PAYLOAD = 50 * MB
-"""The largest value that Confman takes."""
+"""The max size in bytes of a value that Confman accepts."""
 MAX_USERS = 100_000
 MIN_RATE, MAX_RATE = 0.5, 100_000.0
-"""Requests per second of an open loop."""
+"""The limits of ``--rate``, in requests per second."""
 MAX_ENTRIES = 100_000
 MAX_SERIES_STEPS = 32
 
 # Left uncompiled: each is compiled when the first value of its kind is parsed.
 _PLAIN_NUMBER = r"(?ai)[+-]?(?:\d{1,18}(?:\.\d{1,9})?|\.\d{1,9})(?:e\+?\d{1,2})?"
 _GROUPED_NUMBER = r"(?a)[+-]?\d{1,3}(?:([_ ',.])\d{3})(?:\1\d{3})*(?:(?!\1)[.,]\d{1,9})?"
-_WITH_UNIT = r"(?ai)([+-]?(?:[\d.,_' ]*\d)(?:e\+?\d{1,2})?) ?([a-z/ ]*)"
+_NUMBER_WITH_UNIT = r"(?ai)([+-]?(?:[\d.,_' ]*\d)(?:e\+?\d{1,2})?) ?([a-z/ ]*)"
 _SIZE_UNITS = {
     **dict.fromkeys(("", "b", "byte", "bytes"), 1),
     **dict.fromkeys(("k", "kb", "kib"), KB),
     **dict.fromkeys(("m", "mb", "mib"), MB),
     **dict.fromkeys(("g", "gb", "gib"), 1024 * MB),
 }
-_PER_SECOND = ("", "/s", "/ s", "/sec", "/second", "per second", "rps", "req/s", "requests/s")
+_RATE_UNITS = ("", "/s", "/ s", "/sec", "/second", "per second", "rps", "req/s", "requests/s")
 
 
 class AmbiguousNumberError(ValueError):
-    """The text has more than one reading, which the message lists."""
+    """The text has more than one interpretation, which the message lists."""
 
 
 def number(text: str, *, whole: bool = False) -> Decimal | None:
     """Parse ``1024``, ``1_024``, ``1 024``, ``1,024.5``, ``0,5`` or ``1e3``; None if the text is no number. With
-    ``whole``, the comma of ``1,024`` marks thousands. Raise ValueError if the text is ambiguous."""
+    ``whole`` (an integer is expected), ``1,024`` means 1024. Raise ValueError if the text is ambiguous."""
     if re.fullmatch(_PLAIN_NUMBER, text):
         if whole and re.fullmatch(r"(?a)[+-]?[1-9]\d{0,2}\.\d{3}", text):
             raise AmbiguousNumberError(
-                f"{quote_input(text)} can mean {text.replace('.', '')} or {_format_compact(text)}; "
+                f"{quote_input(text)} can mean {text.replace('.', '')} or {_format_without_trailing_zeros(text)}; "
                 "write it without a point"
             )
         return Decimal(text)
@@ -51,7 +51,7 @@ def number(text: str, *, whole: bool = False) -> Decimal | None:
         if mark == "," and text.count(",") == 1 and "." not in text and not whole:
             if bare.startswith("0"):
                 return Decimal(text.replace(",", "."))
-            joined, decimal = text.replace(",", ""), _format_compact(text.replace(",", "."))
+            joined, decimal = text.replace(",", ""), _format_without_trailing_zeros(text.replace(",", "."))
             raise AmbiguousNumberError(f"{quote_input(text)} can mean {joined} or {decimal}; write one of these")
         return Decimal(text.replace(mark, "").replace(",", "."))
     if re.fullmatch(r"(?a)[+-]?\d{1,18},\d{1,9}", text):
@@ -61,11 +61,11 @@ def number(text: str, *, whole: bool = False) -> Decimal | None:
 
 def split_unit(text: str) -> tuple[str, str]:
     """Split a text into (number, lower-case unit); both are empty if the text does not start with a number."""
-    match = re.fullmatch(_WITH_UNIT, text)
+    match = re.fullmatch(_NUMBER_WITH_UNIT, text)
     return (match[1], match[2].strip().lower()) if match else ("", "")
 
 
-def _format_compact(text: str) -> str:
+def _format_without_trailing_zeros(text: str) -> str:
     return f"{float(text):g}"
 
 
@@ -84,7 +84,7 @@ def integer_parser(low: int, high: int) -> Callable[[str], int]:
 def rate_parser(low: float, high: float, example: str) -> Callable[[str], float]:
     def parse(text: str) -> float:
         amount, unit = split_unit(normalise_input(text))
-        value = number(amount) if unit in _PER_SECOND else None
+        value = number(amount) if unit in _RATE_UNITS else None
         if value is None or not low <= value <= high:
             raise ValueError(
                 f"{quote_input(text)} must be a number of requests per second from {low:g} to "
@@ -99,7 +99,7 @@ rate = rate_parser(MIN_RATE, MAX_RATE, "500")
 
 
 def payload(text: str) -> int:
-    """Parse a value size such as ``512``, ``1KB`` or ``1.5MB`` into bytes; a KB has 1,024."""
+    """Parse a value size such as ``512``, ``1KB`` or ``1.5MB`` into bytes; 1 KB is 1,024 bytes."""
     allowed = "a size from 1 byte to 50 MB (Confman's limit), such as 512, 1KB or 2MB"
     amount, unit = split_unit(normalise_input(text))
     factor = _SIZE_UNITS.get(unit, 0)

@@ -24,12 +24,12 @@ _UNITS = {
 }
 
 
-def _parse_duration(text: str, bare: str = "") -> Decimal | None:
-    """Parse ``30s``, ``1.5 min`` or ``1m30s`` into seconds, or None. ``bare`` is the unit of a number alone."""
+def _parse_duration(text: str, default_unit: str = "") -> Decimal | None:
+    """Parse ``30s``, ``1.5 min`` or ``1m30s`` into seconds, or return None if the text is not a duration."""
     found = re.findall(r"(?a)[^a-z]+(?:e\+?\d{1,2})?[a-z]*", text.lower())
     parts = [split_unit(part.strip()) for part in found if "".join(found) == text.lower()]
     if len(parts) == 1 and not parts[0][1]:
-        parts = [(parts[0][0], bare)]
+        parts = [(parts[0][0], default_unit)]
     factors = [_UNITS.get(unit) for _, unit in parts]
     amounts = [number(amount) for amount, _ in parts]
     known = [(factor, amount) for factor, amount in zip(factors, amounts, strict=True) if factor and amount is not None]
@@ -42,7 +42,7 @@ def seconds(
     low: float, high: float, allowed: str, *, bare: Literal["s", "ms"] = "s", zero: bool = False
 ) -> Callable[[str], float]:
     """Return a parser of durations (``30``, ``500ms``, ``1m30s``) into seconds from ``low`` to ``high``. ``allowed``
-    describes the range in errors, ``bare`` is the unit of a number alone, and 0 is valid only with ``zero``."""
+    describes the range in error messages."""
 
     def parse(text: str) -> float:
         found = _parse_duration(normalise_input(text), bare)
@@ -74,7 +74,7 @@ def probe(low: float, high: float, allowed: str) -> Callable[[str], float | None
 
 
 def whole_seconds(high: float, allowed: str) -> Callable[[str], float]:
-    """Return a parser for durations in whole seconds, 0 included: a warm-up ends at a full second."""
+    """Return a parser for durations in whole seconds, from 0 to ``high``. A warm-up must end on a full second."""
     parse_time = seconds(0.0, high, allowed, zero=True)
 
     def parse(text: str) -> float:
