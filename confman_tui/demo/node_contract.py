@@ -53,15 +53,13 @@ class Partition(msgspec.Struct, frozen=True, tag=True):
 
 
 class Impair(msgspec.Struct, frozen=True, tag=True):
-    """Impair the Raft links without cutting them. Fields that are not set stay as they are."""
+    """Impair the Raft links without cutting them. `mute` drops the node's outgoing messages and `delay_s` delays them;
+    `deaf` drops all incoming messages, and `loss` a fraction (0 to 1). Unset fields keep their previous effect."""
 
     mute: bool = False
-    """Messages from this node to others are lost."""
     deaf: bool = False
-    """Messages from others to this node are lost."""
     delay_s: float = 0.0
     loss: float = 0.0
-    """Share of messages from others to this node that are lost, 0 to 1."""
 
 
 class Heal(msgspec.Struct, frozen=True, tag=True):

@@ -75,6 +75,7 @@ def _command_template(fault_methods: FaultInjectionMethods, kind: FaultKind) -> 
 
 
 def confirmation_required_error(activity: str, commands: Sequence[str], flags: str = "--yes") -> UsageError:
+    """Return the error that lists the commands ``activity`` would run, and the ``flags`` that confirm them."""
     listed = "".join(f"  {line}\n" for line in commands)
     return UsageError(
         f"nothing was done yet. {activity} would run, in this order:\n{listed}Add {flags} if that is right"

@@ -50,7 +50,7 @@ class NodeControl(Protocol):
         """Start a killed or stopped node again, with its data."""
 
     def describe(self, node: str, kind: str, peer: str = "") -> str:
-        """Return the text that the user confirms before this fault: the target process, or the command to be run."""
+        """Return the text that the user confirms before a fault of this ``kind``: the target process or the command."""
 
     def prepare(self, node: str) -> None:
         """Optionally do slow work, such as a process lookup, a second or two before a fault. Never raises."""

@@ -32,7 +32,6 @@ from confman_tui.settings.fault_kinds import ENDS_PROCESS, FaultKind
 
 LINK_FAULTS_DEMO_ONLY = "isolating nodes and impairing their links is possible on the demo cluster only (--demo)"
 LOOKUP_VALID_S = 3.0
-"""How long the result of a process lookup stays valid."""
 _GUARD_TIMEOUT_S = 10.0
 _MAX_COMMAND_LINE_CHARS = 2000
 BY_SIGNALS = FaultInjectionMethods(signals=True)
@@ -60,9 +59,9 @@ class ExternalNodes:
         member_of: Callable[[str], str] = lambda node: "",
     ) -> None:
         """Restarted nodes log to ``node-{port}.log`` in ``log_folder``. ``nodes`` are in the user's order. ``name_of``
-        returns what a node calls itself, and ``member_of`` its name in the member list (empty if absent)."""
+        returns a node's self-reported name, and ``member_of`` its name in the member list (empty if absent)."""
         self._nodes = tuple(nodes)
-        self._means = fault_methods
+        self._methods = fault_methods
         self._log_folder = log_folder
         self._name_of = name_of
         self._clock = clock
@@ -83,7 +82,7 @@ class ExternalNodes:
     def describe(self, node: str, kind: str = FaultKind.KILL, peer: str = "") -> str:
         """Return what to show the user before a fault: its command, or else the target process, which is then the only
         one that may be signalled. For a restart without a command, return the ended process's command line."""
-        if kind in self._means.commands:
+        if kind in self._methods.commands:
             return self._redacted_command(FaultKind(kind), node, peer)
         if kind == FaultKind.RESTART:
             return (
@@ -96,15 +95,15 @@ class ExternalNodes:
             return f"pid {found.pid}: {found.command}"
 
     def prepare(self, node: str) -> None:
-        """Start the guard and find the node's process, which together take up to some hundred ms."""
+        """Start the guard and find the node's process, which together take up to a few hundred ms."""
         with self._lock, suppress(FaultRefusedError):
             self.guard.start()
-            if self._means.signals:
+            if self._methods.signals:
                 self._cached_lookups[node] = (monotonic(), find_listener(node))
 
     def kill(self, node: str) -> FaultCommand | None:
-        if FaultKind.KILL in self._means.commands:
-            return self._run(FaultKind.KILL, node)
+        if FaultKind.KILL in self._methods.commands:
+            return self._run_command(FaultKind.KILL, node)
         with self._lock:
             found = self._target_process(node)
             if not found.send(signal.SIGKILL):
@@ -116,8 +115,8 @@ class ExternalNodes:
             return None
 
     def terminate(self, node: str) -> FaultCommand:
-        if FaultKind.STOP in self._means.commands:
-            return self._run(FaultKind.STOP, node)
+        if FaultKind.STOP in self._methods.commands:
+            return self._run_command(FaultKind.STOP, node)
         with self._lock:
             found = self._ended_processes[node] = self._target_process(node)
             if not found.send(signal.SIGTERM):
@@ -125,8 +124,8 @@ class ExternalNodes:
             return track_shutdown(found.pid, found.alive, self._clock)
 
     def pause(self, node: str) -> FaultCommand | None:
-        if FaultKind.PAUSE in self._means.commands:
-            return self._run(FaultKind.PAUSE, node)
+        if FaultKind.PAUSE in self._methods.commands:
+            return self._run_command(FaultKind.PAUSE, node)
         with self._lock:
             found = self._target_process(node)
             undo = Undo(pid=found.pid, created=found.created)
@@ -144,8 +143,8 @@ class ExternalNodes:
             return None
 
     def resume(self, node: str) -> FaultCommand | None:
-        if FaultKind.RESUME in self._means.commands:
-            return self._run(FaultKind.RESUME, node)
+        if FaultKind.RESUME in self._methods.commands:
+            return self._run_command(FaultKind.RESUME, node)
         with self._lock:
             paused = self._paused.get(node)
             if paused is not None:
@@ -156,26 +155,27 @@ class ExternalNodes:
             return None
 
     def isolate(self, node: str) -> FaultCommand:
-        return self._run(FaultKind.ISOLATE, node)
+        return self._run_command(FaultKind.ISOLATE, node)
 
     def partition(self, node: str, peer: str) -> FaultCommand:
         self._peers[node] = peer
-        return self._run(FaultKind.PARTITION, node)
+        return self._run_command(FaultKind.PARTITION, node)
 
     def mute(self, node: str, amount: float = 0.0) -> FaultCommand:
+        """Raise FaultRefusedError, also as `deafen`, `slow` and `lose`: only the demo cluster can impair links."""
         raise FaultRefusedError(LINK_FAULTS_DEMO_ONLY)
 
     deafen = slow = lose = mute
 
     def heal(self, node: str) -> FaultCommand:
-        return self._run(FaultKind.HEAL, node)
+        return self._run_command(FaultKind.HEAL, node)
 
     def restart(self, node: str) -> FaultCommand:
         """Start the node again; it outlives this program."""
-        by_signal = node in self._ended_processes or self._means.commands.keys().isdisjoint(ENDS_PROCESS)
+        by_signal = node in self._ended_processes or self._methods.commands.keys().isdisjoint(ENDS_PROCESS)
         if by_signal and accepts_connections(node):
             raise FaultRefusedError(f"nothing was started: a process listens on port {port_of(node)} already")
-        return self._run(FaultKind.RESTART, node)
+        return self._run_command(FaultKind.RESTART, node)
 
     def close(self) -> tuple[UndoFailed, ...]:
         """Undo all pauses and isolations (only) and end the guard, which may take seconds. Return the failures."""
@@ -215,11 +215,11 @@ class ExternalNodes:
         return CommandTarget(host_of(node), port_of(node), number, self._name_of(node), member)
 
     def _argv(self, kind: FaultKind, node: str, peer: str = "") -> tuple[str, ...]:
-        if why := self._means.why_unsupported(kind):
+        if why := self._methods.why_unsupported(kind):
             raise FaultRefusedError(why)
-        peer = (peer or self._peers.get(node, "")) if has_peer_placeholder(self._means.commands[kind]) else ""
+        peer = (peer or self._peers.get(node, "")) if has_peer_placeholder(self._methods.commands[kind]) else ""
         try:
-            return self._means.command_line(
+            return self._methods.command_line(
                 kind, self._placeholder_values(node), self._placeholder_values(peer) if peer else None
             )
         except ValueError as error:
@@ -228,7 +228,7 @@ class ExternalNodes:
     def _redacted_command(self, kind: FaultKind, node: str, peer: str = "") -> str:
         return shlex.join(redact_secrets(self._argv(kind, node, peer)))
 
-    def _run(self, kind: FaultKind, node: str) -> FaultCommand:
+    def _run_command(self, kind: FaultKind, node: str) -> FaultCommand:
         command, log = FaultCommand(self._redacted_command(kind, node)), ""
         if kind is FaultKind.RESTART:
             log = os.devnull

@@ -24,13 +24,14 @@ from confman_tui.systems.vitals import HealthLimits
 BY_OTHERS = "someone else"
 """The value of `Fault.by` when a supervisor such as systemd, or an operator, undid the fault."""
 _REJOIN_ELECTION_WINDOW_S = 5.0
-"""For this long, a node that came back may start an election with its higher term."""
+"""For this long after an undo, the rejoining node may cause an election with its higher term."""
 _SILENCE_COUNTS_AS_DOWN_S = 2.0
 _FAULTS_BLOCKING_INCOMING = (FaultKind.ISOLATE, FaultKind.DEAFEN)
 
 
 class FaultLog:
-    """Tracks all injected faults (see `InjectedFaults`). Changed on the session's loop; any thread may read it."""
+    """Tracks all injected faults, and implements `InjectedFaults`. Changed only on the session's event loop; any thread
+    may read it. ``link_faults_end_with_process``: killing or restarting a node also ends its link faults."""
 
     def __init__(
         self,
@@ -151,8 +152,8 @@ class FaultLog:
         return frozenset(cycle.node for cycle in self.awaiting_undo() if cycle.fault.kind in _FAULTS_BLOCKING_INCOMING)
 
     def blame(self, old_leader: str, lost: float) -> Fault | None:
-        """Return the fault that explains the leader's loss at the time ``lost``. No fault is returned twice."""
-        active = [cycle for cycle in self.cycles if _in_effect(cycle, lost)]
+        """Return the fault that deposed ``old_leader`` at the time ``lost``, if any. No fault is returned twice."""
+        active = [cycle for cycle in self.cycles if _may_have_deposed_leader(cycle, lost)]
         suspects = [cycle for cycle in active if old_leader in cycle.fault.nodes and cycle not in self._blamed]
         away = [cycle for cycle in active if cycle.fault.kind in REMOVES_NODE]
         membership = self.view.membership
@@ -169,7 +170,7 @@ class FaultLog:
             kind, ended = cycle.fault.kind, cycle.ended_at
             if not cycle.no_effect_reason and ended is not None and 0.0 <= lost - ended < _REJOIN_ELECTION_WINDOW_S:
                 return f"this program had ended the {kind} of a node {lost - ended:.1f} s before"
-            if kind in (*ONE_WAY_FAULTS, *PARTIAL_FAULTS) and _in_effect(cycle, lost):
+            if kind in (*ONE_WAY_FAULTS, *PARTIAL_FAULTS) and _may_have_deposed_leader(cycle, lost):
                 return f"this program was disturbing a node's links ({kind})"
         return ""
 
@@ -180,8 +181,7 @@ def external_undo(cycle: FaultCycle) -> Fault | None:
     return None if at is None else Fault(UNDONE_BY[cycle.fault.kind], cycle.node, at, BY_OTHERS)
 
 
-def _in_effect(cycle: FaultCycle, at: float) -> bool:
-    """Return whether the fault can have deposed a leader at this time."""
+def _may_have_deposed_leader(cycle: FaultCycle, at: float) -> bool:
     fault, command = cycle.fault, cycle.fault.command
     if cycle.no_effect_reason or (command is not None and command.failed):
         return False

@@ -25,17 +25,15 @@ EXIT_TIMEOUT_S = 30.0
 
 
 class Begin(msgspec.Struct, frozen=True, tag=True):
-    """The first message to the guard."""
+    """The first message to the guard: the commands' environment, decoded as Latin-1 so that any bytes can be sent."""
 
     environment: dict[str, str]
-    """The environment for the commands, decoded as Latin-1 so that any bytes can be sent."""
 
 
 class Undo(msgspec.Struct, frozen=True):
-    """How to end a lasting fault: a command's argv, or SIGCONT to a process."""
+    """How to end a lasting fault: run `argv` or, if that is empty, send SIGCONT to `pid`."""
 
     argv: tuple[str, ...] = ()
-    """Empty if SIGCONT is to be sent to ``pid`` instead."""
     pid: int = 0
     created: float = 0.0
     """The process's creation time according to psutil, which guards against pid reuse."""
@@ -59,6 +57,8 @@ class Task(msgspec.Struct, frozen=True, tag=True):
 
 
 class Done(msgspec.Struct, frozen=True, tag=True):
+    """The guard's report that the task with this `number` has finished."""
+
     number: int
     problem: str
     """What went wrong, worded to complete the sentence "the command …"; empty on success."""
@@ -96,7 +96,7 @@ class Guard:
         return None if self._process is None else self._process.pid
 
     def start(self) -> None:
-        """Start the process before it is needed; raises FaultRefusedError if it can't be."""
+        """Start the guard process unless it is running. Raises FaultRefusedError on failure."""
         with self._lock:
             if self._process is not None and self._process.poll() is None:
                 return
@@ -112,7 +112,9 @@ class Guard:
                 raise FaultRefusedError(f"nothing was done: the guard can't be started ({error.strerror})") from error
             finally:
                 os.close(terminal)
-            self._listener = threading.Thread(target=self._listen, args=(process,), name="fault guard", daemon=True)
+            self._listener = threading.Thread(
+                target=self._receive_results, args=(process,), name="fault guard", daemon=True
+            )
             self._listener.start()
             for task in tuple(self._lasting_faults.values()):
                 self.submit(Task(task.node, lasting_fault=task.lasting_fault, undo=task.undo))
@@ -148,7 +150,7 @@ class Guard:
         process.end(1.0)
         return tuple(self._failed_undos)
 
-    def _listen(self, process: ChildProcess) -> None:
+    def _receive_results(self, process: ChildProcess) -> None:
         assert process.stdout is not None
         with suppress(OSError, ValueError):
             for message in receive_all(process.stdout.fileno(), Done | UndoFailed):

@@ -42,9 +42,9 @@ class _NodeTasks:
 class GuardProcess:
     """Runs the tasks that the parent program sends, and undoes the remaining faults when standard input closes."""
 
-    def __init__(self, terminal: int) -> None:
-        """``terminal`` is the file descriptor for warnings once the program is gone."""
-        self._terminal = terminal
+    def __init__(self, terminal_fd: int) -> None:
+        """Warnings are written to ``terminal_fd`` once the parent program has exited."""
+        self._terminal = terminal_fd
         self._nodes: defaultdict[str, _NodeTasks] = defaultdict(_NodeTasks)
         self._ending = threading.Event()
         self._send_lock = threading.Lock()
@@ -80,15 +80,15 @@ class GuardProcess:
         if task.log_path:
             # later tasks don't wait for a command that goes on with the node that it has started
             threading.Thread(
-                target=lambda: self._report(Done(task.number, self._run(task.argv, task.log_path))), daemon=True
+                target=lambda: self._report(Done(task.number, self._run_command(task.argv, task.log_path))), daemon=True
             ).start()
             return
-        problem = self._run(task.argv) if task.argv else ""
+        problem = self._run_command(task.argv) if task.argv else ""
         if not problem and task.ends_fault is not None:
             node.lasting_faults.pop(task.ends_fault, None)
         self._report(Done(task.number, problem))
 
-    def _run(self, argv: Sequence[str], log_path: str = "") -> str:
+    def _run_command(self, argv: Sequence[str], log_path: str = "") -> str:
         """Run a command in its own process session, and return an error text; empty on success."""
         began = monotonic()
         try:
@@ -126,8 +126,9 @@ class GuardProcess:
                         os.write(self._terminal, f"\r\nconfman-tui: {left.warning_text}\r\n".encode())
 
     def _undo(self, undo: Undo) -> str:
+        """Undo a fault, and return an error text; empty on success."""
         if undo.argv:
-            return self._run(undo.argv)
+            return self._run_command(undo.argv)
         with suppress(psutil.Error, ProcessLookupError, PermissionError):
             if abs(psutil.Process(undo.pid).create_time() - undo.created) < _CREATION_TIME_TOLERANCE_S:
                 os.kill(undo.pid, signal.SIGCONT)

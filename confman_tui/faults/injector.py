@@ -62,11 +62,9 @@ class FaultInjector:
         exited_nodes: Callable[[], Sequence[str]] = tuple,
         clock: Clock = now,
     ) -> None:
-        """``exited_nodes`` returns the nodes whose process has exited, which may be restarted whatever the cause
-        was."""
+        """``exited_nodes`` returns the nodes whose process has exited; these may always be restarted."""
         self.log = log
         self.fault_methods = fault_methods
-        """How faults are injected: by signals, by the user's commands or in the demo."""
         self._control = control
         self._exited_nodes = exited_nodes
         self._clock = clock
@@ -103,7 +101,7 @@ class FaultInjector:
             return FaultPlan(node, kind, target, confirm, " ".join(warnings), by_command, bool(risk), lines)
 
     def quorum_risk(self, kind: FaultKind, node: str, peer: str = "") -> str:
-        """Return why the fault may leave no quorum; empty if safe. A partition is safe if one end can be spared."""
+        """Return why the fault may leave no quorum; empty if safe. A partition is safe if isolating one end is."""
         if kind is not FaultKind.PARTITION:
             return quorum_risk(self.log, kind, node)
         risks = [quorum_risk(self.log, FaultKind.ISOLATE, end) for end in self._node_and_peer(kind, node, peer) if end]
@@ -149,7 +147,7 @@ class FaultInjector:
                     raise FaultRefusedError(f"the command for {action} would be the same for several nodes: {line}")
 
     def prepare(self, nodes: Iterable[str]) -> None:
-        """Look up these nodes' processes and start the guard ahead of a fault. May take a few hundred ms."""
+        """Look up these nodes' processes and start the undo guard ahead of a fault. May take a few hundred ms."""
         for node in nodes:
             self._control.prepare(node)
 
@@ -181,7 +179,7 @@ class FaultInjector:
             return request
 
     def undo_unconfirmed(self, cycle: FaultCycle) -> None:
-        """Undo a pause or isolation that showed no effect: its command may have done half of its job."""
+        """Undo a pause or isolation that showed no effect: its command may have partly succeeded."""
         if cycle.undo is None and cycle.fault.kind not in ENDS_PROCESS:
             with self._lock, suppress(FaultRefusedError):  # the guard tries again at the end
                 cycle.undo = self._apply(UNDONE_BY[cycle.fault.kind], cycle.node, cycle.fault.by, None)

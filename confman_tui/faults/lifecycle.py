@@ -17,13 +17,13 @@ from confman_tui.cluster.states import NO_RESPONSE_STATES, ClusterView, NodeStat
 from confman_tui.settings.fault_kinds import ENDS_PROCESS, LINK_FAULTS, FaultKind
 
 EFFECT_WITHIN_S = 5.0
-"""How long after its command has finished a fault may take to show."""
+"""How long after its command has finished a fault may take to become visible in polls."""
 SHUTDOWN_WITHIN_S = 20.0
 """Replaces `EFFECT_WITHIN_S` for a graceful stop: servers drain their connections first."""
 _EFFECT_AFTER_FAILURE_S = 2.0
 """How long to wait for an effect after a command failed: it may have worked, but cut its own connection."""
-_LATE_EFFECT_S = 60.0
-"""A process that ends this long after a successful kill or stop command was still ended by us."""
+_LATE_EXIT_WINDOW_S = 60.0
+"""An exit within this time after a successful kill or stop command is still attributed to that command."""
 _CONFIRMING_SILENCE_S = 1.0
 """How long a node must be unresponsive to confirm a fault; a shorter silence may be a busy node."""
 _SIGNAL_DELAY_S = 0.1
@@ -31,8 +31,8 @@ _SIGNAL_DELAY_S = 0.1
 
 
 class FaultTransition(Enum):
-    """A step in a fault's life cycle, reported to the user: the command FINISHED, the effect was CONFIRMED, the node
-    RETURNED_EARLY (before the undo), or the node's recovery is OVERDUE."""
+    """A step in a fault's life cycle, reported to the user: the fault's command FINISHED, its effect was CONFIRMED, the
+    node RETURNED_EARLY (responded again before the undo), or the node's recovery is OVERDUE."""
 
     FINISHED = auto()
     CONFIRMED = auto()
@@ -50,7 +50,7 @@ class FaultTimeLimits:
     recovery_s: float = 30.0
     """How long a node may take to catch up, and then as long again to regain its vote (``--wait``)."""
     election_timeout_s: float = 3.0
-    """The system's longest election timeout. A cut link shows only after this time."""
+    """The system's longest election timeout. A cut link becomes visible in polls only after this time."""
 
 
 @dataclass(slots=True, eq=False)
@@ -62,7 +62,7 @@ class FaultCycle:
     was_leader: bool = False
     was_voter: bool = True
     may_lose_quorum: bool = False
-    """Whether the user asked for the loss of the quorum."""
+    """Whether the user explicitly allowed this fault to remove the quorum."""
     leaderless_s: float | None = None
     """How long the cluster had been without a working leader when the fault was cut short for that reason."""
     finished_at: float | None = None
@@ -74,24 +74,23 @@ class FaultCycle:
     undo: Fault | None = None
     """The latest attempt to undo the fault, or the kill that superseded the fault."""
     undo_problem: str = ""
-    """Why `undo` failed; empty if it did not."""
     undo_applied: bool = False
     returned_early_at: float | None = None
     """When the node responded again before we undid the fault."""
     missed_index: int = 0
-    """The last log entry that was committed while the node was away; 0 if the system reports none."""
+    """The leader's commit index when the node was last down, which it must catch up to; 0 if not reported."""
     caught_up_at: float | None = None
     recovered_at: float | None = None
-    """When the node had caught up and, if it was a voter, voted again."""
+    """When the node had caught up and, if it was a voter before the fault, had become a voter again."""
     unrecovered_reason: str = ""
     """Why the node has not recovered yet, such as ``not ready``."""
     overdue_reason: str = ""
-    """Why the node has not recovered, once the time limit has passed."""
+    """Why the node has not recovered within `FaultTimeLimits.recovery_s`; empty until that limit has passed."""
     recovery_blocked: bool = False
     """Whether another of our faults prevents the recovery."""
     in_verdict: bool = False
     """Whether the node's failure to recover has already been counted in a run's verdict."""
-    _unaffected: bool = False
+    _still_responded: bool = False
     """Whether the node still responded when the fault should already have been visible."""
     _down_at: float | None = None
     _recovery_wait_started_at: float = 0.0
@@ -122,7 +121,7 @@ class FaultCycle:
 
     @property
     def open(self) -> bool:
-        """Whether the node may still be affected."""
+        """Whether the node may still be affected: it has not recovered, and the fault was not found ineffective."""
         return self.recovered_at is None and not self.no_effect_reason
 
     @property
@@ -133,7 +132,7 @@ class FaultCycle:
 
     @property
     def can_undo(self) -> bool:
-        """Whether an undo would come after the fault. Starting a process that is still running does nothing."""
+        """Whether the injection has completed, so that an undo can't overtake it (as a restart could a slow kill)."""
         return self.finished_at is not None and not (self.effect_pending and self.fault.kind in ENDS_PROCESS)
 
     @property
@@ -144,7 +143,7 @@ class FaultCycle:
     def undo_requested(self, undo: Fault, problem: str = "") -> Iterator[FaultTransition]:
         """Record an attempt to undo the fault. ``problem`` is the error text if the attempt failed at once."""
         if self.effect_pending and (command := self.fault.command) is not None:
-            if command.problem or self._unaffected or command.returned is None:
+            if command.problem or self._still_responded or command.returned is None:
                 yield self._mark_no_effect()
             else:
                 self.effect_at, self.confirmed_by = command.returned, "command"
@@ -167,7 +166,7 @@ class FaultCycle:
             self._down_at = self._down_at or view.at
         elif self._down_at is not None:
             self._down_at, back = None, self.fault.kind not in LINK_FAULTS
-        if self.ended_at is None and self._runs_again(view):
+        if self.ended_at is None and self._responds_again(view):
             self.returned_early_at = self._recovery_wait_started_at = view.at
             yield FaultTransition.RETURNED_EARLY
         if self.ended_at is not None:
@@ -176,7 +175,7 @@ class FaultCycle:
 
     def needs_observation(self, now: float) -> bool:
         """Return whether further calls of `observe` can still change this cycle's state."""
-        late = self.fault.kind in ENDS_PROCESS and now - self.fault.at < _LATE_EFFECT_S
+        late = self.fault.kind in ENDS_PROCESS and now - self.fault.at < _LATE_EXIT_WINDOW_S
         succeeded = self.fault.command is not None and not self.fault.command.problem
         return self.open or (bool(self.no_effect_reason) and late and succeeded)
 
@@ -195,7 +194,7 @@ class FaultCycle:
             yield FaultTransition.CONFIRMED
             return
         shows_at = self.finished_at + _SIGNAL_DELAY_S + self.limits.election_timeout_s * (kind in LINK_FAULTS)
-        self._unaffected = (view.node(self.node).last_answer or 0.0) > shows_at
+        self._still_responded = (view.node(self.node).last_answer or 0.0) > shows_at
         limit_s = SHUTDOWN_WITHIN_S if kind is FaultKind.STOP else EFFECT_WITHIN_S
         if view.at > shows_at + (_EFFECT_AFTER_FAILURE_S if command.problem else limit_s):
             yield self._mark_no_effect()
@@ -224,7 +223,7 @@ class FaultCycle:
         self.no_effect_reason = f"the command {failure} (it was: {command.line})"
         return FaultTransition.NO_EFFECT
 
-    def _runs_again(self, view: ClusterView) -> bool:
+    def _responds_again(self, view: ClusterView) -> bool:
         """Return whether a killed, stopped or paused node has responded to a later poll."""
         if (
             self.fault.kind in LINK_FAULTS

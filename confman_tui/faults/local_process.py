@@ -18,7 +18,6 @@ from confman_tui.clients.http_failures import printable_line
 from confman_tui.faults.control import FaultRefusedError
 
 WILDCARDS = frozenset({"0.0.0.0", "::", ""})
-"""A socket bound to one of these listens on every address of the machine."""
 _LOCALHOST = frozenset({"127.0.0.1", "::1"})
 _MAX_COMMAND_CHARS = 160
 _SECRET_NAME = r"[\w.:-]*(?:key|token|secret|passw|pwd|credential|auth)[\w.:-]*"
@@ -61,7 +60,7 @@ class Listener:
     arguments: tuple[str, ...] = ()
     """The whole command line, redacted."""
 
-    def send(self, number: signal.Signals) -> bool:
+    def send(self, signal_number: signal.Signals) -> bool:
         """Send a signal if this same process still runs; return False if it is gone."""
         try:
             with ExitStack() as opened:
@@ -73,7 +72,7 @@ class Listener:
                     send = partial(signal.pidfd_send_signal, handle)
                 if not self.alive():
                     return False
-                send(number)
+                send(signal_number)
         except ProcessLookupError:
             return False
         except PermissionError as error:
@@ -186,7 +185,6 @@ def _validated_listener(pid: int, port: int) -> Listener:
 
 
 def strip_ipv4_mapped_prefix(address: str) -> str:
-    """Strip the prefix that an IPv6 socket gives an IPv4 address."""
     return address.removeprefix("::ffff:")
 
 

@@ -17,7 +17,7 @@ from confman_tui.settings.fault_kinds import DEGRADES_LINKS, PAST_TENSE, REMOVES
 
 
 def unavailable_endpoints(log: FaultLog) -> dict[str, str]:
-    """Map each endpoint that is unavailable for a quorum to a text of its state. Faults count until recovery."""
+    """Map each endpoint that can't count toward a quorum to the reason. A faulted node is listed until it recovers."""
     view = log.view
     found = {
         node.node: why
@@ -36,8 +36,7 @@ def unavailable_endpoints(log: FaultLog) -> dict[str, str]:
 
 
 def why_never_safe(membership: Membership, activity_name: str) -> str:
-    """Return why even a healthy cluster would lose its quorum to one fault, or empty. ``activity_name`` is e.g. ``a
-    drill``."""
+    """Return why even a healthy cluster can't tolerate one fault, or empty. ``activity_name``: e.g. ``a drill``."""
     voters, learners = len(membership.voters), len(membership.members) - len(membership.voters)
     if voters - 1 < membership.quorum:
         besides = f" and {learners} without a vote" * bool(learners)
@@ -92,6 +91,7 @@ def quorum_risk_without(health: ClusterHealth, endpoint: str, missing: Mapping[s
 
 
 def _why_unreliable(member: MemberHealth, unavailable_states: Mapping[str, str]) -> str:
+    """Return why the member can't be counted on for a quorum; empty if it can."""
     if member.endpoint is None:
         return "not in --nodes, so it may be down" if member.voter else "not a voter"
     return unavailable_states.get(member.endpoint) or (member.shortfall if member.voter else "not a voter")

@@ -36,7 +36,8 @@ _MAX_WRITES_PER_KEY = 64
 
 @dataclass(slots=True)
 class _RecoveryMeasurement:
-    """A recovery being measured, in absolute times. Dips and elections count as its impact up to `attribute_until`."""
+    """A recovery being measured, in clock times. Its steps are: the node responded, followed the leader, and served a
+    fresh read. Throughput dips and elections up to `attribute_until` count as its impact."""
 
     recovery: NodeRecovery
     steady_from: float | None
@@ -64,11 +65,7 @@ class _RecoveryMeasurement:
         )
         seconds = [None if at is None else at - found.at for at in (self.responded_at, self.followed_at, caught_up)]
         return replace(
-            found,
-            answers_s=seconds[0],
-            follows_s=seconds[1],
-            caught_up_s=seconds[2],
-            uncertainty_s=self.uncertainty_s,
+            found, answers_s=seconds[0], follows_s=seconds[1], caught_up_s=seconds[2], uncertainty_s=self.uncertainty_s
         )
 
     def record_step(self, at: float, previous_observation: float) -> float:
@@ -81,7 +78,7 @@ class RecoveryTimer:
     """Times each node's recovery, from the undo of a fault until the node has caught up. Not thread-safe.
 
     Then it measures the impact until the next fault: a throughput dip, failed writes, another election. `tick` returns
-    each recovery twice: when its steps are known, and when its impact is.
+    each recovery twice: once its step times (see `NodeRecovery`) are known, and again once its impact is known.
     """
 
     def __init__(self, writes: WriteStream) -> None:
@@ -161,7 +158,7 @@ class RecoveryTimer:
             timing.last_checked_read_at = read.start
 
     def partial_recovery(self, undo: Fault) -> NodeRecovery | None:
-        """Return the step times measured so far for the recovery that began with the undo ``undo``; None once done."""
+        """Return the step times measured so far for the recovery that began with ``undo``; None once it is complete."""
         key = (undo.node, undo.at)
         return next(
             (one.with_timings() for one in self._open_recoveries if (one.recovery.node, one.recovery.at) == key), None
@@ -215,7 +212,7 @@ class RecoveryTimer:
         return replace(found, writes_failed=self._writes.evidence.failures_between(found.at, until), over=True)
 
     def _dip(self, timing: _RecoveryMeasurement, until: float) -> tuple[bool, Dip | None]:
-        """Return whether the throughput is comparable with that before the recovery, and the dip, if any."""
+        """Return (whether throughput is comparable with that before the recovery, the throughput dip or None)."""
         at, known_from, history = timing.recovery.at, timing.steady_from, self._writes.history
         if known_from is None or self._load_since > at:
             return False, None
@@ -239,12 +236,13 @@ class RecoveryTimer:
 
 @dataclass(frozen=True, slots=True)
 class Dip:
+    """A period of reduced write throughput, in clock seconds. `share` is its write rate as a fraction of the baseline
+    rate, and `missed` how many fewer writes were acknowledged than at the baseline rate."""
+
     start: float
     end: float
     share: float
-    """The write rate during the dip, as a fraction of the baseline rate."""
     missed: float
-    """How many fewer writes were acknowledged during the dip than at the baseline rate."""
 
 
 def dip_between(history: AckHistory, since: float, until: float, rate: float, before_s: float) -> Dip | None:

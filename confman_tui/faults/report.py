@@ -23,7 +23,7 @@ def faults_finding(
     cycles: Sequence[FaultCycle],
     skipped: Sequence[str],
     elections: Sequence[Election],
-    remedy: RecoveryAdvice,
+    advice_for: RecoveryAdvice,
     ended: float = inf,
     down: Sequence[str] = (),
 ) -> Finding | None:
@@ -41,11 +41,11 @@ def faults_finding(
         (FindingStatus.FAILED, NO_LEADER, leaderless_text(one)) for one in cycles if one.leaderless_s is not None
     ]
     problems += [
-        (FindingStatus.FAILED, NOT_RECOVERED, left_down_text(one, remedy)) for one in left if failed_to_recover(one)
+        (FindingStatus.FAILED, NOT_RECOVERED, left_down_text(one, advice_for)) for one in left if failed_to_recover(one)
     ]
     came_back = {cycle.node: cycle for cycle in cycles if cycle.recovered_at is not None}
     problems += [
-        (FindingStatus.FAILED, NOT_RECOVERED, _down_again_text(came_back[node], remedy))
+        (FindingStatus.FAILED, NOT_RECOVERED, _down_again_text(came_back[node], advice_for))
         for node in down
         if node in came_back
     ]
@@ -60,7 +60,7 @@ def faults_finding(
             brief = (
                 "" if cycle.fault.by == BY_USER else "node left down" if cycle.needs_undo else "recovery not observed"
             )
-            problems.append((FindingStatus.WARNING, brief, left_down_text(cycle, remedy)))
+            problems.append((FindingStatus.WARNING, brief, left_down_text(cycle, advice_for)))
     status, brief, _ = next(
         (one for one in problems if one[1]), problems[0] if problems else (FindingStatus.PASSED, "", "")
     )
@@ -98,7 +98,7 @@ def no_recovery_text(cycle: FaultCycle) -> str:
     return f"did not come back: {', '.join(filter(None, (cycle.overdue_reason, failure)))}"
 
 
-def left_down_text(cycle: FaultCycle, remedy: RecoveryAdvice) -> str:
+def left_down_text(cycle: FaultCycle, advice_for: RecoveryAdvice) -> str:
     """Describe a node that has not recovered, with the command that brings it back."""
     if failed_to_recover(cycle):
         state = no_recovery_text(cycle)
@@ -108,12 +108,12 @@ def left_down_text(cycle: FaultCycle, remedy: RecoveryAdvice) -> str:
         state = "is left down" if cycle.fault.kind in ENDS_PROCESS else f"is still {PAST_TENSE[cycle.fault.kind]}"
     else:
         state = "was not yet seen to recover"
-    advice = remedy(cycle) if cycle.needs_undo else ""
+    advice = advice_for(cycle) if cycle.needs_undo else ""
     return f"{cycle.node} {state}" + (f" ({advice})" if advice else "")
 
 
-def _down_again_text(cycle: FaultCycle, remedy: RecoveryAdvice) -> str:
-    advice = remedy(cycle) if cycle.fault.kind in ENDS_PROCESS else ""
+def _down_again_text(cycle: FaultCycle, advice_for: RecoveryAdvice) -> str:
+    advice = advice_for(cycle) if cycle.fault.kind in ENDS_PROCESS else ""
     return f"{cycle.node} came back, but is down again" + (f" ({advice})" if advice else "")
 
 

@@ -10,7 +10,7 @@ from confman_tui.cluster.fault_command import FaultCommand
 from confman_tui.core.clock import Clock, now
 
 EXIT_TIMEOUT_S = 30.0
-_CHECK_EVERY_S = 0.02
+_POLL_INTERVAL_S = 0.02
 
 
 def track_shutdown(pid: int, alive: Callable[[], bool], clock: Clock = now) -> FaultCommand:
@@ -24,7 +24,7 @@ def track_shutdown(pid: int, alive: Callable[[], bool], clock: Clock = now) -> F
             if time.monotonic() > deadline:
                 command.problem = f"did not end the process within {EXIT_TIMEOUT_S:g} s"
                 break
-            time.sleep(_CHECK_EVERY_S)
+            time.sleep(_POLL_INTERVAL_S)
         command.returned = clock()
 
     threading.Thread(target=wait, name=f"shutdown of {pid}", daemon=True).start()

@@ -18,8 +18,8 @@ from confman_tui.settings.tiers import PROBE_NAMESPACE
 
 MAX_IN_FLIGHT = 64
 HANGING_WRITE_GAP_S = 0.5
-"""The minimum time between an unanswered write and the next write to the same node, if nodes limit connections. A write
-occupies its connection until the node finishes it, which may be long after its deadline."""
+"""The minimum time between a still pending write and the next write to the same node, if nodes limit connections. A
+write occupies its connection until the node finishes it, which may be long after its deadline."""
 
 _log = logging.getLogger(__name__)
 
@@ -41,7 +41,7 @@ class WriteClient(Protocol):
 
 
 class WriteProbe:
-    """Sends one small unique PUT whenever no write was started for ``probe_s``, by the load or by itself. It never
+    """Sends one small unique PUT whenever neither the load nor the probe started a write for ``probe_s``. It never
     waits for an earlier write. At most 64 are in flight; beyond that a write is skipped and counted. It writes to the
     nodes in rotation, so that a write reaches the leader through redirects even while the leader is not known. Used on
     the event loop that starts it. It needs its own client: attempts at silent nodes hold their connections until the
@@ -84,7 +84,6 @@ class WriteProbe:
         self._clock = clock
         self._run_id = run_id if run_id is not None else secrets.token_hex(3)
         self.sent = 0
-        """The number of probe writes started so far."""
         self._in_flight: dict[asyncio.Task[None], str] = {}
         self._hanging_gap_s = hanging_gap_s
         self._last_write_by_node: dict[str, tuple[asyncio.Task[None], float]] = {}
@@ -144,18 +143,18 @@ class WriteProbe:
                 self.skipped += bool(nodes)
                 skipped_at = at
                 continue
-            self._send(self._next_node(nodes), at)
+            self._start_write(self._next_node(nodes), at)
 
     def write_now(self, node: str) -> None:
         """Write to a new leader at once. The load's users may be stalled on the old leader, and the rotation may take
         two more intervals to reach this node."""
         if self._task is not None and self._probe_s and len(self._in_flight) < self._max_in_flight:
-            self._send(node, self._clock())
+            self._start_write(node, self._clock())
 
-    def _send(self, node: str, at: float) -> None:
+    def _start_write(self, node: str, at: float) -> None:
         # Counted here, because the loop would otherwise be due again before the task's first step.
         self._operation_sink.started(at)
-        task = asyncio.get_running_loop().create_task(self._attempt(node, self.sent, at))
+        task = asyncio.get_running_loop().create_task(self._attempt_write(node, self.sent, at))
         self.sent += 1
         self._in_flight[task] = node
         self._last_write_by_node[node] = task, at
@@ -173,7 +172,7 @@ class WriteProbe:
         self._rotation_index += 1
         return nodes[self._rotation_index % len(nodes)]
 
-    async def _attempt(self, node: str, number: int, started: float) -> None:
+    async def _attempt_write(self, node: str, number: int, started: float) -> None:
         # Decided when the write is sent: one in flight when a run begins must not be recorded there, because its key is
         # overwritten after the run and it would seem lost.
         recording = self.recording

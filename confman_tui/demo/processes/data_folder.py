@@ -75,7 +75,7 @@ class DataFolder:
     @classmethod
     def _open(cls, path: Path, nodes: int, system: str, *, temporary: bool) -> DataFolder:
         _check_no_other_files(path)
-        lock = _open_lock(path)
+        lock = _open_lock_file(path)
         try:
             try:
                 fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
@@ -120,7 +120,7 @@ def _check_no_other_files(path: Path) -> None:
         )
 
 
-def _open_lock(path: Path) -> int:
+def _open_lock_file(path: Path) -> int:
     try:
         return disk.open_regular_file(path / "lock", os.O_RDWR | os.O_CREAT)
     except DamagedError as error:

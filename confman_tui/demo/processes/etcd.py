@@ -24,9 +24,9 @@ COMPACTION_RETENTION = "1m"
 
 
 class EtcdCluster(ProcessCluster):
-    """A `DemoControl` for etcd processes. Faults that drop single messages are refused: the relay sees only bytes.
+    """A `DemoControl` for etcd processes. Link faults use the relay, a byte-stream proxy between the members.
 
-    The arguments are those of `DemoCluster`, with these differences. Only the first election timeout is used; etcd
+    The arguments are those of `DemoCluster`, with these differences. Only the min election timeout is used; etcd
     waits up to twice as long. ``program`` defaults to the etcd on the PATH, ``heartbeat_ms`` to a tenth of the election
     timeout. ``relay`` sends Raft traffic through the relay even without ``rtt_ms``, as link faults require. Raises
     UsageError for a missing etcd or a wrong argument.
@@ -65,7 +65,7 @@ class EtcdCluster(ProcessCluster):
         self._links: EtcdLinks | None = None
         self._relay_end_reported = False
 
-    def _launch(self, node: NodeProcess, folder: DataFolder, log: int, *, first: bool) -> ChildProcess:
+    def _launch(self, node: NodeProcess, folder: DataFolder, log_fd: int, *, first: bool) -> ChildProcess:
         try:
             if self._links is None:
                 self._links = EtcdLinks(folder.path, [path.name for path in folder.node_folders], self._rtt_ms / 1000)
@@ -79,7 +79,7 @@ class EtcdCluster(ProcessCluster):
         return start(
             "confman_tui.demo.processes.etcd_node",
             *(str(node.folder), self._program, *arguments),
-            output=log,
+            output=log_fd,
             own_session=True,
             inherit=folder.inherited_fds,
         )
@@ -100,7 +100,8 @@ class EtcdCluster(ProcessCluster):
         }
 
     def stop(self, timeout_s: float = 0.0) -> None:
-        """Kill the nodes: in a graceful shutdown the last would wait for their peers. Acknowledged writes are safe."""
+        """Kill the nodes at once, ignoring ``timeout_s``: in a graceful shutdown the last nodes would wait for their
+        peers. Acknowledged writes are safe."""
         with self._lock:
             for node in self._nodes.values():
                 if node.process is not None:
@@ -125,35 +126,38 @@ class EtcdCluster(ProcessCluster):
     def isolate(self, node: str) -> None:
         """Hold back all traffic between the node and its peers until `heal`; the node still serves clients."""
         with self._lock:
-            self._links_for_fault(node).cut(self._find(node).name, (other.name for other in self._nodes.values()))
-            self._find(node).isolated = True
+            self._links_if_fault_possible(node).cut(
+                self._find_node(node).name, (other.name for other in self._nodes.values())
+            )
+            self._find_node(node).isolated = True
 
     def partition(self, node: str, peer: str) -> None:
         with self._lock:
-            self._links_for_fault(node).cut(self._find(node).name, [self._find(peer).name])
-            self._find(node).impaired = True
+            self._links_if_fault_possible(node).cut(self._find_node(node).name, [self._find_node(peer).name])
+            self._find_node(node).impaired = True
 
     def slow(self, node: str, seconds: float) -> None:
         """Delay all bytes from the node to the others."""
         with self._lock:
-            self._links_for_fault(node).slow(self._find(node).name, seconds)
-            self._find(node).impaired = True
+            self._links_if_fault_possible(node).slow(self._find_node(node).name, seconds)
+            self._find_node(node).impaired = True
 
     def heal(self, node: str) -> None:
         """End the node's link faults, and deliver the buffered bytes."""
         with self._lock:
-            found = self._find(node)
+            found = self._find_node(node)
             assert self._links is not None
             self._links.heal(found.name)
             found.isolated = found.impaired = False
 
     def mute(self, node: str, share: float = 1.0) -> None:
+        """Raise FaultRefusedError, also as `deafen` and `lose`: the relay can't drop single messages."""
         raise FaultRefusedError("mute, deafen and lose drop single messages, which a relay of byte streams can't do")
 
     deafen = lose = mute
 
-    def _links_for_fault(self, node: str) -> EtcdLinks:
-        self._require_peers(node)
+    def _links_if_fault_possible(self, node: str) -> EtcdLinks:
+        self._refuse_if_only_node(node)
         self._running_process(node)
         assert self._links is not None
         return self._links

@@ -1,4 +1,4 @@
-"""Connects the demo's etcd members, directly or through the relay, and holds the faults of their links.
+"""Connects the demo's etcd members, directly or through the relay (a proxy process), and tracks their link faults.
 
 Peer URLs are relative paths of Unix sockets, ``unix://node-2:0``, and each member runs in its own folder. There, the
 other members' names are symbolic links to their sockets or to the relay's. So stored data depends neither on free ports

@@ -93,9 +93,8 @@ class ProcessCluster:
         self._folder: DataFolder | None = None
         self._nodes: dict[str, NodeProcess] = {}
 
-    def _launch(self, node: NodeProcess, folder: DataFolder, log: int, *, first: bool) -> ChildProcess:
-        """Start the node's process, with its output on the descriptor ``log``. ``first`` is True when the whole cluster
-        is starting, and False for a restart. Raises OSError."""
+    def _launch(self, node: NodeProcess, folder: DataFolder, log_fd: int, *, first: bool) -> ChildProcess:
+        """Start the node's process with its output on ``log_fd``; ``first`` is False for a restart. Raises OSError."""
         raise NotImplementedError
 
     # -- lifecycle
@@ -183,7 +182,7 @@ class ProcessCluster:
             connection.close()
 
     def _surviving_urls(self) -> list[str]:
-        """Return the URLs of the nodes that have not exited. Raises like `wait_ready`."""
+        """Return the URLs of the nodes that have not exited. Raises the same errors as `wait_ready`."""
         with self._lock:
             ended = {node.url: code for node in self._nodes.values() if (code := node.exit_code) is not None}
             for url, code in ended.items():
@@ -257,31 +256,31 @@ class ProcessCluster:
         """Send SIGKILL, and wait until the process is gone."""
         with self._lock:
             process = self._running_process(node)
-            self._find(node).killed = True
+            self._find_node(node).killed = True
             process.kill()
             process.end(0.0)
 
     def terminate(self, node: str) -> FaultCommand:
         with self._lock:
             process = self._running_process(node)
-            self._find(node).killed = True
+            self._find_node(node).killed = True
             process.send_signal(signal.SIGTERM)
             return track_shutdown(process.pid, lambda: process.poll() is None)
 
     def pause(self, node: str) -> None:
         with self._lock:
             self._running_process(node).send_signal(signal.SIGSTOP)
-            self._find(node).paused = True
+            self._find_node(node).paused = True
 
     def resume(self, node: str) -> None:
         with self._lock:
             self._running_process(node).send_signal(signal.SIGCONT)
-            self._find(node).paused = False
+            self._find_node(node).paused = False
 
     def restart(self, node: str) -> None:
         """Restart a node that was killed or has ended, with its data."""
         with self._lock:
-            found, folder = self._find(node), self._folder
+            found, folder = self._find_node(node), self._folder
             assert folder is not None  # the nodes are known while it is there
             if found.pid is not None:
                 raise FaultRefusedError(
@@ -297,7 +296,7 @@ class ProcessCluster:
     def describe(self, node: str, kind: str = "", peer: str = "") -> str:
         """Return the pid, active faults and command line of the node's process, for the confirmation of a fault."""
         with self._lock:
-            found = self._find(node)
+            found = self._find_node(node)
             if found.process is None or found.pid is None:
                 return f"{node} has no running process"
             state = (", paused" if found.paused else "") + (", isolated" if found.isolated else "")
@@ -307,19 +306,19 @@ class ProcessCluster:
     def prepare(self, node: str) -> None:
         """Do nothing: no process has to be looked up before a fault, because this cluster started the nodes itself."""
 
-    def _find(self, node: str) -> NodeProcess:
+    def _find_node(self, node: str) -> NodeProcess:
         found = self._nodes.get(node.rstrip("/"))
         if found is None:
             known = ", ".join(self._nodes) or "none, it is not started"
             raise FaultRefusedError(f"{node} is not a node of the demo cluster (its nodes: {known}).")
         return found
 
-    def _require_peers(self, node: str) -> None:
+    def _refuse_if_only_node(self, node: str) -> None:
         if len(self._ports) == 1:
             raise FaultRefusedError(f"{node} is the only node: there is nothing to isolate it from.")
 
     def _running_process(self, node: str) -> ChildProcess:
-        found = self._find(node)
+        found = self._find_node(node)
         if found.process is None or found.pid is None:
             raise FaultRefusedError(f"{node} has no running process; restart it first.")
         return found.process
@@ -337,10 +336,10 @@ def exit_reason(folder: Path, code: int) -> str:
         lines = []
     while lines and (not lines[-1] or lines[-1].startswith(_TRACEBACK_PREFIXES)):
         lines.pop()
-    return f"{_log_message(lines[-1]) if lines else 'it left no message'} (exit code {code})"
+    return f"{_message_of_log_line(lines[-1]) if lines else 'it left no message'} (exit code {code})"
 
 
-def _log_message(line: str) -> str:
+def _message_of_log_line(line: str) -> str:
     with contextlib.suppress(ValueError, KeyError, TypeError):
         logged = json.loads(line)
         return ": ".join(str(logged[name]) for name in ("msg", "error") if name in logged)

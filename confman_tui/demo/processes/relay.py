@@ -24,12 +24,12 @@ from confman_tui.core.child_process.pipes import MessagePipe, receive
 
 MAX_BUFFERED_BYTES = 4 * 1024 * 1024
 """The buffer limit for each direction of a connection. Beyond it the relay stops reading, so the sender has to wait."""
-_CHUNK_OVERHEAD = 128
-"""Bytes of memory that a buffered chunk needs besides its data."""
+_CHUNK_OVERHEAD_BYTES = 128
+"""The memory that a buffered chunk needs besides its data."""
 
 
 class Network(msgspec.Struct, frozen=True):
-    """The state of all links. The relay responds with ``true`` once it has applied the state."""
+    """A message to the relay with the state of all links. The relay responds with ``true`` once it is applied."""
 
     delay_s: dict[str, float]
     """The one-way delay of what each member sends, by member name."""
@@ -41,10 +41,10 @@ def socket_name(caller: str, callee: str) -> str:
     return f"{caller}-to-{callee}"
 
 
-class _Side(asyncio.Protocol):
+class _MemberConnection(asyncio.Protocol):
     """The relay's connection with one member. What that member sends is passed on to `other`."""
 
-    other: _Side
+    other: _MemberConnection
 
     def __init__(self, relay: Relay, member: str) -> None:
         self._relay = relay
@@ -63,10 +63,10 @@ class _Side(asyncio.Protocol):
             # The other end is gone already. Left open, this connection would keep the member from dialing again.
             self.close()
             return
-        self.apply_network()
+        self.apply_link_states()
         self.other.forward()
 
-    def apply_network(self) -> None:
+    def apply_link_states(self) -> None:
         network, pair = self._relay.network, (self._member, self.other._member)
         self._delay_s, self._cut = network.delay_s[self._member], pair in network.cut or pair[::-1] in network.cut
         self.forward()
@@ -77,7 +77,7 @@ class _Side(asyncio.Protocol):
             target.write(data)
             return
         self._buffer.append((monotonic(), data))
-        self._buffer_bytes += len(data) + _CHUNK_OVERHEAD
+        self._buffer_bytes += len(data) + _CHUNK_OVERHEAD_BYTES
         self.forward()
 
     def connection_lost(self, exc: Exception | None) -> None:
@@ -107,7 +107,7 @@ class _Side(asyncio.Protocol):
                 self._timer = asyncio.get_running_loop().call_later(math.ceil(wait_s * 1000) / 1000, self.forward)
                 break
             _, data = self._buffer.popleft()
-            self._buffer_bytes -= len(data) + _CHUNK_OVERHEAD
+            self._buffer_bytes -= len(data) + _CHUNK_OVERHEAD_BYTES
             if data:
                 target.write(data)
             else:
@@ -131,7 +131,7 @@ class Relay:
 
     def __init__(self, network: Network) -> None:
         self.network = network
-        self.open_sides: set[_Side] = set()
+        self.open_sides: set[_MemberConnection] = set()
         self._servers: list[asyncio.Server] = []
         """Kept only as references, because uvloop closes a Unix server that nothing refers to."""
         self._connect_tasks: set[asyncio.Task[None]] = set()
@@ -144,10 +144,10 @@ class Relay:
     def apply(self, network: Network) -> None:
         self.network = network
         for end in tuple(self.open_sides):
-            end.apply_network()
+            end.apply_link_states()
 
-    def _accept(self, caller: str, callee: str) -> _Side:
-        near, far = _Side(self, caller), _Side(self, callee)
+    def _accept(self, caller: str, callee: str) -> _MemberConnection:
+        near, far = _MemberConnection(self, caller), _MemberConnection(self, callee)
         near.other, far.other = far, near
         self.open_sides.update((near, far))
         task = asyncio.get_running_loop().create_task(self._dial(far, f"../{callee}/{callee}:0"))
@@ -155,7 +155,7 @@ class Relay:
         task.add_done_callback(self._connect_tasks.discard)
         return near
 
-    async def _dial(self, callee_side: _Side, path: str) -> None:
+    async def _dial(self, callee_side: _MemberConnection, path: str) -> None:
         try:
             await asyncio.get_running_loop().create_unix_connection(lambda: callee_side, path)
         except OSError:

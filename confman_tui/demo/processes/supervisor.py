@@ -44,12 +44,14 @@ class DemoCluster(ProcessCluster):
         self._heartbeat_ms = heartbeat_ms
         self._rtt_ms = rtt_ms
 
-    def _launch(self, node: NodeProcess, folder: DataFolder, log: int, *, first: bool) -> ChildProcess:
+    def _launch(self, node: NodeProcess, folder: DataFolder, log_fd: int, *, first: bool) -> ChildProcess:
         urls = {each.name: each.url for each in self._nodes.values()}
         options = NodeOptions(node.name, urls, self._election_timeout_ms, self._compact_after, first, self.fsync)
         options = replace(options, heartbeat_ms=self._heartbeat_ms, rtt_ms=self._rtt_ms)
         arguments = (node.name, str(node.folder))
-        process = start("confman_tui.demo.node", *arguments, output=log, own_session=True, inherit=folder.inherited_fds)
+        process = start(
+            "confman_tui.demo.node", *arguments, output=log_fd, own_session=True, inherit=folder.inherited_fds
+        )
         with contextlib.suppress(OSError):  # it has already ended, which `wait_ready` will notice
             process.send(options)
         return process
@@ -61,7 +63,7 @@ class DemoCluster(ProcessCluster):
 
     def partition(self, node: str, peer: str) -> None:
         with self._lock:
-            self._send_command(node, Partition(self._find(peer).name))
+            self._send_command(node, Partition(self._find_node(peer).name))
 
     def mute(self, node: str) -> None:
         """Drop all Raft messages from the node, which still receives messages."""
@@ -83,9 +85,9 @@ class DemoCluster(ProcessCluster):
 
     def _send_command(self, node: str, command: NodeCommand) -> None:
         if not isinstance(command, Heal):
-            self._require_peers(node)
+            self._refuse_if_only_node(node)
         with self._lock:
-            process, found = self._running_process(node), self._find(node)
+            process, found = self._running_process(node), self._find_node(node)
             if found.paused:
                 raise FaultRefusedError(f"{node} is paused and can't take commands; resume it first.")
             try:

@@ -23,9 +23,9 @@ Send = Callable[[Message], None]
 class Impairment:
     """Delays and drops the messages on one node's links. Used only on the links' event loop."""
 
-    def __init__(self, one_way_s: float = 0.0) -> None:
-        """``one_way_s`` is the simulated network latency of all messages, which `heal` does not remove."""
-        self._one_way_s = one_way_s
+    def __init__(self, base_delay_s: float = 0.0) -> None:
+        """``base_delay_s`` is the simulated one-way latency of all messages, which `heal` does not remove."""
+        self._base_delay_s = base_delay_s
         self._drops_outgoing = False
         self._drops_incoming = False
         self._delay_s = 0.0
@@ -50,33 +50,34 @@ class Impairment:
 
     def close(self) -> None:
         self._delayed.clear()
-        self._flush(float("inf"))
+        self._send_messages_due_by(float("inf"))
 
     @property
     def queue_full(self) -> bool:
         """Whether so many messages are delayed that messages with log entries should be dropped."""
         return len(self._delayed) >= MAX_DELAYED_MESSAGES
 
-    def send(self, send: Send, message: Message) -> None:
+    def send(self, transmit: Send, message: Message) -> None:
+        """Pass an outgoing message to ``transmit`` after the current delay, or drop it if the node is muted."""
         if self._drops_outgoing:
             return
-        if not (self._one_way_s or self._delay_s or self._delayed):
-            send(message)
+        if not (self._base_delay_s or self._delay_s or self._delayed):
+            transmit(message)
             return
         loop = asyncio.get_running_loop()
         # never before an earlier message: links keep the order
-        due = max(loop.time() + self._one_way_s + self._delay_s, self._delayed[-1][0] if self._delayed else 0.0)
-        self._delayed.append((due, send, message))
+        due = max(loop.time() + self._base_delay_s + self._delay_s, self._delayed[-1][0] if self._delayed else 0.0)
+        self._delayed.append((due, transmit, message))
         if self._timer is None:
             self._timer = loop.call_at(due, self._send_due_messages)
 
     def _send_due_messages(self) -> None:
         loop = asyncio.get_running_loop()
-        self._flush(loop.time() + 0.0005)  # timers have a resolution of milliseconds
+        self._send_messages_due_by(loop.time() + 0.0005)  # timers have a resolution of milliseconds
         if self._delayed:
             self._timer = loop.call_at(self._delayed[0][0], self._send_due_messages)
 
-    def _flush(self, until: float) -> None:
+    def _send_messages_due_by(self, until: float) -> None:
         if self._timer is not None:
             self._timer.cancel()
             self._timer = None

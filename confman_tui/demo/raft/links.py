@@ -81,8 +81,7 @@ class _FramedConnection(asyncio.Protocol):
 
 
 class Links(Transport):  # type: ignore[misc]  # the library has no types
-    """Connects this node to its peers. Their messages go to `on_message`, which passes them to PySyncObj with
-    `deliver`.
+    """Connects this node to its peers. Their messages go to `on_message`; `deliver` passes a message on to PySyncObj.
 
     The working directory must be the node's folder: socket paths are relative, being limited to about 100 characters.
     """
@@ -93,6 +92,7 @@ class Links(Transport):  # type: ignore[misc]  # the library has no types
         self.peers = {peer: Node(peer) for peer in peers}
         self.on_message: Callable[[Node, Message], None] = lambda _node, _message: None
         self.before_sending: Callable[[Node, Message], Message] = lambda _node, message: message
+        """Called for each outgoing message; returns the message to send in its place."""
         self.on_link_lost: Callable[[Node], None] = lambda _node: None
         """Called when an outgoing link closes; messages in transit may have been lost."""
         self._silence_timeout_s = silence_timeout_s
@@ -124,9 +124,9 @@ class Links(Transport):  # type: ignore[misc]  # the library has no types
         self.impairment.close()
         if self._server is not None:
             self._server.close()
-        self._abort_all()
+        self._abort_all_connections()
 
-    def _abort_all(self) -> None:
+    def _abort_all_connections(self) -> None:
         for link in (*self._outgoing.values(), *self._incoming):
             link.abort()
 
@@ -134,7 +134,7 @@ class Links(Transport):  # type: ignore[misc]  # the library has no types
 
     def isolate(self) -> None:
         self._blocked_peers.update(self.peers)
-        self._abort_all()
+        self._abort_all_connections()
 
     def partition(self, peer: str) -> None:
         self._blocked_peers.add(peer)
@@ -260,7 +260,7 @@ class Links(Transport):  # type: ignore[misc]  # the library has no types
     # -- sending
 
     def send(self, node: Node, message: Message) -> bool:
-        """Send a message, or drop it without a link; Raft tolerates lost messages."""
+        """Send a message, or drop it and return False if the link is down or congested; Raft tolerates that."""
         link = self._outgoing.get(node.id)
         if link is None:
             return False

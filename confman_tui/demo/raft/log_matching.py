@@ -55,11 +55,11 @@ def without_known_entries(log: Log, message: Message) -> MatchResult:
     matched = previous + known
     if known < len(entries) or matched == last:
         # Either there are entries to append, perhaps after a conflict, or there is nothing to cut.
-        return MatchResult(_with_entries_after(message, log, first, matched, entries[known:]))
+        return MatchResult(_with_replaced_entries(message, log, first, matched, entries[known:]))
     if log[-1][2] == message["term"]:
         # If the last entry is of this term, it came from this leader, and the whole log is the beginning of the
         # leader's.
-        return MatchResult(_with_entries_after(message, log, first, last, []))
+        return MatchResult(_with_replaced_entries(message, log, first, last, []))
     # Whether the rest matches is shown by the leader's next entries. Keep it, but don't count it as matched.
     return MatchResult(as_heartbeat(message, min(message["commit_index"], matched)), next_index_response(matched + 1))
 
@@ -69,15 +69,10 @@ def as_heartbeat(message: Message, commit_index: int = 0) -> Message:
     return {"type": "append_entries", "term": message["term"], "commit_index": commit_index}
 
 
-def _with_entries_after(
+def _with_replaced_entries(
     message: Message, log: Log, first_index: int, prev_index: int, entries: list[tuple[bytes, int, int]]
 ) -> Message:
-    return {
-        **message,
-        "prevLogIdx": prev_index,
-        "prevLogTerm": log[prev_index - first_index][2],
-        "entries": entries,
-    }
+    return {**message, "prevLogIdx": prev_index, "prevLogTerm": log[prev_index - first_index][2], "entries": entries}
 
 
 def next_index_response(index: int) -> Message:

@@ -13,7 +13,7 @@ from confman_tui.systems import confman_metrics as names
 _SERVER_SCOPE: Final = "DotNext.Net.Cluster.Consensus.Raft.Server"
 _CLIENT_SCOPE: Final = "DotNext.Net.Cluster.Consensus.Raft.Client"
 _WAL_SCOPE: Final = "DotNext.IO.WriteAheadLog"
-_HELP: Final = {
+_HELP_TEXT_BY_METRIC: Final = {
     names.TO_CANDIDATE: "Number of Transitions to Candidate State",
     names.TO_LEADER: "Number of Transitions of Leader State",
     names.TO_FOLLOWER: "Number of Transitions to Follower State",
@@ -98,4 +98,4 @@ class RaftMetrics:
 
 
 def _metric_family_lines(name: str, kind: str, lines: Iterable[str]) -> list[str]:
-    return [f"# TYPE {name} {kind}", f"# HELP {name} {_HELP[name]}", *lines]
+    return [f"# TYPE {name} {kind}", f"# HELP {name} {_HELP_TEXT_BY_METRIC[name]}", *lines]

@@ -42,8 +42,7 @@ log = logging.getLogger(__name__)
 DEFAULT_HEARTBEAT_S = 0.1
 BATCH_BYTES = 4 * 1024 * 1024
 """Approximate size limit of one message to a follower; both nodes hold the message in memory. The limit is raised above
-the size of the largest log entry, because PySyncObj would split a larger entry into parts and mark the last part
-wrongly."""
+the largest log entry's size, because PySyncObj would split a larger entry and mark its last part wrongly."""
 COMPACT_AT_JOURNAL_BYTES = 64 * 1024 * 1024
 """The journal is held in memory, so it is compacted once it exceeds both this size and half the size of all values."""
 STALL_THRESHOLD_S = 0.5
@@ -116,7 +115,7 @@ class RaftNode:
         self._pre_vote.on_response_time = partial(metrics.record_response_time, names.PRE_VOTE)
 
     async def open(self) -> None:
-        """Load the stored data, listen to the other nodes and start ticking. Raises OSError."""
+        """Start listening to the other nodes, and start ticking. Raises OSError."""
         self._loop = asyncio.get_running_loop()
         await self._links.open()
         self._tick()
@@ -145,7 +144,7 @@ class RaftNode:
     def status(self) -> RaftStatus:
         term: int = self._core.raftCurrentTerm
         if self._internals.is_leader:
-            return RaftStatus(term, self._settings.name, self._serving)
+            return RaftStatus(term, self._settings.name, self._accepts_writes)
         leader = self._internals.leader
         if (
             leader is None
@@ -160,7 +159,7 @@ class RaftNode:
         return self._metrics.prometheus_text(self._settings.name, addresses, self.applied_index)
 
     @property
-    def _serving(self) -> bool:
+    def _accepts_writes(self) -> bool:
         first = self._internals.first_index_of_term
         return self.leads and first is not None and self.applied_index >= first
 
@@ -177,7 +176,7 @@ class RaftNode:
     @property
     def has_leader_lease(self) -> bool:
         """Whether this node serves writes and heard from a majority within the shortest election timeout."""
-        if not self._serving:
+        if not self._accepts_writes:
             return False
         since = clock() - self._settings.election_timeout_s[0]
         fresh = sum(1 for at in self._internals.last_response.values() if at > since)
@@ -217,14 +216,14 @@ class RaftNode:
 
     def _on_message(self, node: Node, message: Message) -> None:
         try:
-            self._handle(node, message)
+            self._dispatch_message(node, message)
         except OSError:
             self._exit_on_disk_error()
         except Exception:
             log.exception("a message of type %s from %s failed", message.get("type"), node.id)
         self.schedule_tick()
 
-    def _handle(self, node: Node, message: Message) -> None:
+    def _dispatch_message(self, node: Node, message: Message) -> None:
         current = message["type"] == "append_entries" and message["term"] >= self._core.raftCurrentTerm
         if current:
             self._pre_vote.on_leader_message(clock())
@@ -242,9 +241,9 @@ class RaftNode:
             case "pre_vote_granted":
                 self._pre_vote.on_granted(node, message)
             case "append_entries" if "prevLogIdx" in message:
-                self._on_entries(node, message)
+                self._on_append_entries(node, message)
             case "append_entries" if "serialized" in message:
-                self._on_snapshot(node, message)
+                self._on_snapshot_chunk(node, message)
             case "snapshot_refused":
                 # Only the file on this node's disk was damaged, not the store.
                 self._core.forceLogCompaction()
@@ -253,7 +252,7 @@ class RaftNode:
             case _:
                 self._links.deliver(node, message)
 
-    def _on_entries(self, node: Node, message: Message) -> None:
+    def _on_append_entries(self, node: Node, message: Message) -> None:
         self._round_to_echo = message.get(ROUND_FIELD, 0)
         deliver, reply = log_matching.without_known_entries(self._internals.log, message)
         if deliver is not None:
@@ -261,7 +260,7 @@ class RaftNode:
         if reply is not None:
             self._links.send(node, reply)
 
-    def _on_snapshot(self, node: Node, message: Message) -> None:
+    def _on_snapshot_chunk(self, node: Node, message: Message) -> None:
         self._links.deliver(node, message)
         part = message["serialized"]
         if self.has_log_gap and part is not None and part[2]:

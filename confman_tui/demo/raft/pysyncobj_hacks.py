@@ -1,10 +1,8 @@
 """All uses of PySyncObj's private names, checked when a node starts. Written for 0.3.17.
 
 PySyncObj shows neither when its election timer ends nor whether a leader's first entry is committed, and creates its
-journal and its snapshots itself. Each entry becomes unnecessary once PySyncObj has a public name for it.
-
-Methods of its `Transport` and `Journal` that are meant for subclasses are used there (`links`, `journal`), private
-names or not.
+journal and its snapshots itself. Each workaround becomes unnecessary once PySyncObj has a public API for it.
+The exception: our subclasses of `Transport` and `Journal` use their base classes' private methods directly.
 """
 
 from __future__ import annotations
@@ -41,16 +39,16 @@ def install_storage(journal: NodeJournal, snapshots: Snapshots) -> None:
     """Make this process's next `SyncObj` use this journal, these snapshots, and `log_entries` instead of pickle."""
     for name in ("createJournal", "Serializer", "pickle", "_COMMAND_TYPE"):
         if not hasattr(pysyncobj.syncobj, name):
-            raise RuntimeError(_missing_private_name_error(name))
+            raise RuntimeError(_missing_name_message(name))
     kinds = pysyncobj.syncobj._COMMAND_TYPE
     if (kinds.REGULAR, kinds.NO_OP) != (log_entries.REGULAR, log_entries.NO_OP):
-        raise RuntimeError(_missing_private_name_error("command type of these numbers"))
+        raise RuntimeError(_missing_name_message("command type of these numbers"))
     pysyncobj.syncobj.pickle = log_entries
     pysyncobj.syncobj.createJournal = lambda _file: journal
     pysyncobj.syncobj.Serializer = lambda *_settings: snapshots
 
 
-def _missing_private_name_error(name: str) -> str:
+def _missing_name_message(name: str) -> str:
     return f"PySyncObj {VERSION} has no {name}; the demo cluster was written against {CHECKED_VERSION}"
 
 
@@ -72,7 +70,7 @@ class SyncObjInternals:
     def __init__(self, core: SyncObj) -> None:
         for name in (*(f"_SyncObj__{name}" for name in self._PRIVATE_NAMES), "_isLeader", "_getLeader"):
             if not hasattr(core, name):
-                raise RuntimeError(_missing_private_name_error(name.removeprefix("_SyncObj__")))
+                raise RuntimeError(_missing_name_message(name.removeprefix("_SyncObj__")))
         self._core: Any = core
 
     @property

@@ -12,7 +12,7 @@ COMMIT_NOTICE_DELAY_S = 0.002
 
 
 class Replicator:
-    """Sends entries and the commit index while the node leads. Call `note_sent` when PySyncObj itself has sent."""
+    """Sends entries and the commit index while the node leads. Call `note_sent` after PySyncObj's own sends."""
 
     def __init__(self, core: SyncObj, internals: SyncObjInternals, links: Links) -> None:
         self._core = core

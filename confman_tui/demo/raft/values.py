@@ -12,7 +12,7 @@ class LogGapError(Exception):
 
 @dataclass(frozen=True, slots=True)
 class RaftStatus:
-    """A node's present view of the cluster."""
+    """A node's current view of the cluster."""
 
     term: int
     leader: str | None
@@ -27,4 +27,4 @@ class WriteResult(Enum):
     MISSING = "missing"
     """Committed, but there was nothing to change."""
     UNKNOWN = "unknown"
-    """Not committed in time; it may be later."""
+    """Indeterminate: not committed in time, but the write may still be committed later."""

@@ -195,7 +195,8 @@ class Api:
         not_found_response: Callable[[], AsgiResponse] | None,
         command: tuple[Any, ...],
     ) -> AsgiResponse | None:
-        """Replicate a command. Return None once it is committed, otherwise the error or redirect response."""
+        """Replicate a store ``command``: (name, *arguments). Return None on success, else an error or redirect
+        response. ``failure_detail`` is the 503's text; ``not_found_response`` builds the 404 of a delete."""
         status = self._raft.status
         if not status.serving:
             if status.leader is None:

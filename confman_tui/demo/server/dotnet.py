@@ -9,9 +9,9 @@ from datetime import UTC, datetime
 from urllib.parse import unquote_to_bytes
 
 _ESCAPED_SLASH = re.compile(r"%(?=2[fF])")
-_ESCAPE = re.compile(r"%([0-9a-fA-F]{2})")
-_ESCAPED_IN_REDIRECT_PATH = re.compile(r"%(?!2[fF])|[?#\[\]\\\x00-\x1f\x7f-\x9f]")
-_RESERVED = frozenset(b";/?:@&=+$,#[]!'()*%\\")
+_PERCENT_ESCAPE = re.compile(r"%([0-9a-fA-F]{2})")
+_NEEDS_ESCAPE_IN_REDIRECT_PATH = re.compile(r"%(?!2[fF])|[?#\[\]\\\x00-\x1f\x7f-\x9f]")
+_KEPT_ESCAPED = frozenset(b";/?:@&=+$,#[]!'()*%\\")
 """Characters that .NET leaves escaped in a readable address (Uri.ToString)."""
 
 
@@ -21,7 +21,7 @@ def _fractional_seconds_text(ticks: int) -> str:
 
 
 def now_ticks() -> int:
-    """Return the current time in .NET ticks: units of 100 ns since the epoch."""
+    """Return the current time in .NET ticks: units of 100 ns since the Unix epoch."""
     return time.time_ns() // 100
 
 
@@ -51,7 +51,7 @@ def decoded_path(raw_path: str) -> str:
 
 def redirect_location(base: str, path: str, query: str) -> str | None:
     """Build a redirect URL from a decoded path and a raw query; None if it is not ASCII (Confman then sends 500)."""
-    address = base + _ESCAPED_IN_REDIRECT_PATH.sub(lambda match: f"%{ord(match[0]):02X}", path)
+    address = base + _NEEDS_ESCAPE_IN_REDIRECT_PATH.sub(lambda match: f"%{ord(match[0]):02X}", path)
     if query:
         address += "?" + _unescape_query(query)
     return address if address.isascii() else None
@@ -60,6 +60,6 @@ def redirect_location(base: str, path: str, query: str) -> str | None:
 def _unescape_query(query: str) -> str:
     def one(match: re.Match[str]) -> str:
         code = int(match[1], 16)
-        return match[0] if code in _RESERVED or code < 0x20 or 0x7F <= code <= 0x9F else chr(code)
+        return match[0] if code in _KEPT_ESCAPED or code < 0x20 or 0x7F <= code <= 0x9F else chr(code)
 
-    return _ESCAPE.sub(one, query)
+    return _PERCENT_ESCAPE.sub(one, query)

@@ -71,7 +71,7 @@ Handler = Callable[[AsgiRequest], Awaitable[AsgiResponse | StreamedList]]
 
 
 class Resource:
-    """A path and its methods, as an ASGI application. Without `open_to_all`, an API key is required."""
+    """A path and its methods, as an ASGI application. Without ``open_to_all``, an API key is required."""
 
     def __init__(self, *, open_to_all: bool = False, **handlers: Handler) -> None:
         self._handlers = handlers

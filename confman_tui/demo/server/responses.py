@@ -13,9 +13,9 @@ from starlette.types import Receive, Scope, Send
 from confman_tui.demo.server import dotnet
 from confman_tui.systems import confman_metrics as names
 
-_JSON = (b"content-type", b"application/json; charset=utf-8")
-_PROBLEM = (b"content-type", b"application/problem+json; charset=utf-8")
-_NO_BODY = (b"content-length", b"0")
+_JSON_HEADER = (b"content-type", b"application/json; charset=utf-8")
+_PROBLEM_JSON_HEADER = (b"content-type", b"application/problem+json; charset=utf-8")
+_ZERO_LENGTH_HEADER = (b"content-length", b"0")
 _ITEMS_PER_CHUNK = 200
 
 _RFC_9110_SECTIONS = {400: "15.5.1", 404: "15.5.5", 415: "15.5.16", 503: "15.6.4"}
@@ -43,7 +43,7 @@ def metrics(text: str) -> AsgiResponse:
 
 
 def ok(data: Any, status: int = 200) -> AsgiResponse:
-    return AsgiResponse(status, [_JSON], _encode(data).encode("utf-8", "replace"))
+    return AsgiResponse(status, [_JSON_HEADER], _encode(data).encode("utf-8", "replace"))
 
 
 class StreamedList:
@@ -55,7 +55,7 @@ class StreamedList:
         self._items = iter(items)
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
-        await send({"type": "http.response.start", "status": 200, "headers": [_JSON]})
+        await send({"type": "http.response.start", "status": 200, "headers": [_JSON_HEADER]})
         opening = "["
         while piece := list(islice(self._items, _ITEMS_PER_CHUNK)):
             text = opening + _encode(piece)[1:-1]
@@ -72,12 +72,12 @@ def no_content() -> AsgiResponse:
 
 
 def empty(status: int, *headers: tuple[bytes, bytes]) -> AsgiResponse:
-    return AsgiResponse(status, [_NO_BODY, *headers])
+    return AsgiResponse(status, [_ZERO_LENGTH_HEADER, *headers])
 
 
 def method_not_allowed(allowed_methods: bytes, *, is_head_request: bool) -> AsgiResponse:
     return AsgiResponse(
-        405, [(b"allow", allowed_methods)] if is_head_request else [_NO_BODY, (b"allow", allowed_methods)]
+        405, [(b"allow", allowed_methods)] if is_head_request else [_ZERO_LENGTH_HEADER, (b"allow", allowed_methods)]
     )
 
 
@@ -110,7 +110,7 @@ def problem_details(
     if errors is not None:
         data["errors"] = errors
     data["traceId"] = dotnet.trace_id()
-    return AsgiResponse(status, [_PROBLEM], _encode(data).encode("utf-8", "replace"))
+    return AsgiResponse(status, [_PROBLEM_JSON_HEADER], _encode(data).encode("utf-8", "replace"))
 
 
 def validation_failed(errors: dict[str, list[str]]) -> AsgiResponse:

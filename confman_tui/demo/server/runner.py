@@ -144,7 +144,7 @@ async def _serve(options: NodeOptions, listening_socket: socket.socket) -> int:
             case Heal():
                 raft.heal()
 
-    MessagePipe(loop, STDIN, None, NodeCommand, on_command, _exit_orphaned)
+    MessagePipe(loop, STDIN, None, NodeCommand, on_command, _exit_because_parent_ended)
     # Objects loaded by now stay for good, so exclude them from garbage collection.
     gc.collect()
     gc.freeze()
@@ -154,6 +154,6 @@ async def _serve(options: NodeOptions, listening_socket: socket.socket) -> int:
     return 0
 
 
-def _exit_orphaned() -> None:
+def _exit_because_parent_ended() -> None:
     log.error("the program that started this node has ended")
     os._exit(EXIT_ORPHANED)

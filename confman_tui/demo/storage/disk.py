@@ -26,7 +26,7 @@ class DamagedError(Exception):
 
 
 def open_regular_file(path: Path, flags: int) -> int:
-    """Open a file, with mode 0600 if it is created. Raises OSError, or DamagedError for a link or a special file."""
+    """Return a file's descriptor (a new file gets mode 0600). Raises OSError, or DamagedError if it is not regular."""
     try:
         fd = os.open(path, flags | _SAFE_OPEN_FLAGS, 0o600)
     except OSError:
@@ -46,7 +46,7 @@ def read_regular_file(path: Path, limit: int | None = None) -> bytes:
 
 
 def create(path: Path, flags: int = 0) -> int:
-    """Create an empty file, replacing one that an earlier attempt left. Raises OSError."""
+    """Create an empty file, replacing any old file, and return its descriptor. Raises OSError."""
     path.unlink(missing_ok=True)
     return os.open(path, os.O_RDWR | os.O_CREAT | os.O_EXCL | os.O_NOFOLLOW | os.O_CLOEXEC | flags, 0o600)
 

@@ -124,7 +124,7 @@ class NodeJournal(Journal):  # type: ignore[misc]  # the library has no types
         self.needs_fsync = self._fsync
 
     def deleteEntriesTo(self, entryTo: int) -> None:
-        """Drop the entries before this position: a snapshot contains their effects."""
+        """Drop the entries before list position ``entryTo``: a snapshot contains their effects."""
         if entryTo <= 0:
             return
         remaining = self._entries[entryTo:]

@@ -101,7 +101,7 @@ class _BadRecordError(Exception):
 
 def read(data: bytes, path: Path) -> JournalContents:
     """Parse a journal's file. Raises DamagedError."""
-    mark = _read_mark(data, path)
+    mark = _read_end_mark(data, path)
     entries: list[RaftEntry] = []
     ends: list[int] = []
     at = HEAD_BYTES
@@ -125,7 +125,7 @@ def read(data: bytes, path: Path) -> JournalContents:
     return JournalContents(entries, ends, "")
 
 
-def _read_mark(data: bytes, path: Path) -> int:
+def _read_end_mark(data: bytes, path: Path) -> int:
     if not data.startswith(MAGIC):
         if data.startswith(_MAGIC_PREFIX):
             raise DamagedError(path, "another version of this program wrote it, and this one does not read it", 0)

@@ -25,6 +25,8 @@ class Meta(msgspec.Struct):
 
 
 class _MetaWithChecksum(Meta, forbid_unknown_fields=True, kw_only=True):
+    """The file's content; `check` is the CRC-32 of the other fields."""
+
     check: int
 
 

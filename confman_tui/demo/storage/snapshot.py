@@ -120,11 +120,11 @@ class Snapshots:
         if self._fsync:
             # In another thread: syncing a large file takes so long that the others would elect another leader.
             synced = loop.run_in_executor(None, disk.sync_file, writing.file.fileno())
-            synced.add_done_callback(lambda done: self._finish(writing, done.exception()))
+            synced.add_done_callback(lambda done: self._finish_writing(writing, done.exception()))
         else:
-            self._finish(writing, None)
+            self._finish_writing(writing, None)
 
-    def _finish(self, writing: _SnapshotInProgress, error: BaseException | None) -> None:
+    def _finish_writing(self, writing: _SnapshotInProgress, error: BaseException | None) -> None:
         if writing is not self._writing:
             return
         try:
@@ -195,16 +195,16 @@ class Snapshots:
             file.close()
 
     def setTransmissionData(self, data: Part | None) -> bool:
-        """Store a part from the leader. Return True once the snapshot is complete and in use."""
+        """Store a snapshot chunk from the leader. Return True once the snapshot is complete and in use."""
         if data is None:
             return False
         part, offset, ended = data
         if offset == 0:
-            self._drop_incoming()
+            self._close_incoming_file()
             self._incoming = os.fdopen(disk.create(self._incoming_file), "wb")
         if self._incoming is None or self._incoming.tell() != offset:
             # A part was lost with a link. Without a response, the leader will start again.
-            self._drop_incoming()
+            self._close_incoming_file()
             return False
         self._incoming.write(part)
         if not ended:
@@ -212,7 +212,7 @@ class Snapshots:
         if self._fsync:
             self._incoming.flush()
             disk.sync_file(self._incoming.fileno())
-        self._drop_incoming()
+        self._close_incoming_file()
         try:
             loaded = self._load(self._incoming_file)
         except DamagedError as error:
@@ -228,7 +228,7 @@ class Snapshots:
         self._loaded, self.rejection_reason = loaded, ""
         return True
 
-    def _drop_incoming(self) -> None:
+    def _close_incoming_file(self) -> None:
         if self._incoming is not None:
             self._incoming.close()
             self._incoming = None

@@ -18,7 +18,7 @@ from confman_tui.demo.storage.journal_file import RaftEntry
 
 MAGIC = b"confman-demo-snapshot-2\n"
 _MAGIC_PREFIX = b"confman-demo-snapshot-"
-_FRAME = struct.Struct("<II")
+_FRAME_HEADER = struct.Struct("<II")
 """The length of the slice that follows, and the checksum up to the slice's end."""
 
 NamespaceRow = tuple[str, str | None, str, str]
@@ -30,13 +30,13 @@ EntryRow = tuple[str, str, str, str, int, str, str]
 class SnapshotHeader(msgspec.Struct, frozen=True, array_like=True, forbid_unknown_fields=True):
     last: RaftEntry
     previous: RaftEntry
-    """The last two log entries that the snapshot includes."""
+    """`last` is the last log entry that the snapshot includes, and `previous` the entry before it."""
     namespaces: list[NamespaceRow]
     row_count: Annotated[int, msgspec.Meta(ge=0)]
     """The number of key-value pairs after this header."""
 
 
-_decode_head = msgspec.msgpack.Decoder(SnapshotHeader).decode
+_decode_header = msgspec.msgpack.Decoder(SnapshotHeader).decode
 _decode_slice = msgspec.msgpack.Decoder(list[EntryRow]).decode
 
 
@@ -47,16 +47,16 @@ class SnapshotWriter:
         self._file = file
         self._crc = zlib.crc32(MAGIC)
         file.write(MAGIC)
-        self._write(head)
+        self._write_frame(head)
 
     def write_slice(self, rows: Sequence[Any]) -> None:
-        self._write(rows)
+        self._write_frame(rows)
 
-    def _write(self, data: Any) -> None:
+    def _write_frame(self, data: Any) -> None:
         payload = log_entries.encoded(data)
         size = len(payload).to_bytes(4, "little")
         self._crc = zlib.crc32(payload, zlib.crc32(size, self._crc))
-        self._file.write(_FRAME.pack(len(payload), self._crc))
+        self._file.write(_FRAME_HEADER.pack(len(payload), self._crc))
         self._file.write(payload)
 
 
@@ -76,7 +76,7 @@ class SnapshotReader:
                 raise DamagedError(
                     path, "another version of this program wrote it" if other else "it is no snapshot", 0
                 )
-            self.head: SnapshotHeader = self._read_frame(_decode_head)
+            self.head: SnapshotHeader = self._read_frame(_decode_header)
             for command, index, _ in (self.head.previous, self.head.last):
                 self._validate_log_entry(command, index)
         except BaseException:
@@ -105,7 +105,7 @@ class SnapshotReader:
 
     def _read_frame(self, decode: Any) -> Any:
         begin = self._offset
-        size, crc = _FRAME.unpack(self._read_exactly(_FRAME.size))
+        size, crc = _FRAME_HEADER.unpack(self._read_exactly(_FRAME_HEADER.size))
         payload = self._read_exactly(size)
         self._crc = zlib.crc32(payload, zlib.crc32(size.to_bytes(4, "little"), self._crc))
         if self._crc != crc:

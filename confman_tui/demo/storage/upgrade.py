@@ -1,9 +1,6 @@
-"""Brings the data folder of a demo cluster that an earlier version wrote to the present format.
-
-Every file is first written anew beside the old one (`prepare`). Then the caller changes ``cluster.json``, from which on
-only the new files count, and the new files replace the old ones (`finish`). So an upgrade that is interrupted or finds
-the disk full leaves either the old folder as it was, or a new one that `finish` completes at the next start.
-"""
+"""Upgrades a demo cluster's data folder from an earlier storage format. `prepare` writes each new file beside the old
+file, the caller commits the upgrade in ``cluster.json``, and `finish` replaces the old files. So an interruption or a
+full disk leaves either the old folder unchanged, or an upgrade that `finish` completes at the next start."""
 
 from __future__ import annotations
 

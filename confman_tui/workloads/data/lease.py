@@ -29,7 +29,7 @@ from confman_tui.settings.tiers import case_collisions, owner_namespace
 from confman_tui.systems.interface import Entry
 
 _START_TIME_TOLERANCE_S: Final = 2.0
-"""Start times this close mean the same process: their resolution is 10 ms, and the wall clock may be adjusted."""
+"""Process start times that differ by less are equal: their resolution is 10 ms, and the wall clock may be adjusted."""
 _RELEASE_RETRY_FOR_S: Final = 3.0
 _RELEASE_TIMEOUT_S: Final = 5.0
 """How long to wait for a leader that accepts the request and never responds."""
@@ -230,6 +230,7 @@ class TierLease:
 
 
 async def _list_claims(client: ClusterClient, node: str, namespace: str) -> list[tuple[Entry, TierOwner | None]]:
+    """Return each claim in the namespace as (key-value entry, its owner); the owner is None if it can't be parsed."""
     return [(entry, TierOwner.parse(entry.value)) for entry in await client.list_entries(node, namespace)]
 
 

@@ -101,9 +101,9 @@ async def count_other_keys(client: ClusterClient, node: str) -> int:
         return 0
 
 
-def tiers_in_use_lines(survey: DataInventory) -> list[str]:
+def tiers_in_use_lines(inventory: DataInventory) -> list[str]:
     lines = []
-    for used in survey.used_tiers:
+    for used in inventory.used_tiers:
         count = len(used.namespaces)
         some = "1 namespace" if count == 1 else f"{count} namespaces"
         names = f" ({', '.join(used.namespaces)})" if used.namespaces else ""
@@ -112,12 +112,12 @@ def tiers_in_use_lines(survey: DataInventory) -> list[str]:
     return lines
 
 
-def nothing_to_remove_text(survey: DataInventory, tier: str | None) -> str:
-    """Explain why there is nothing to remove. ``tier`` is the requested data set size; None means all tiers."""
+def nothing_to_remove_text(inventory: DataInventory, tier: str | None) -> str:
+    """Explain why there is nothing to remove. ``tier`` is the requested tier's name; None means all tiers."""
     of = f" of tier {tier}" if tier is not None else ""
-    if any(used.namespaces for used in survey.used_tiers):
+    if any(used.namespaces for used in inventory.used_tiers):
         return f"nothing to remove: all that the cluster holds of confman-tui{of} is in use"
-    others = f", only {survey.other_data_text} of others" if survey.other_data_text else ""
+    others = f", only {inventory.other_data_text} of others" if inventory.other_data_text else ""
     return f"nothing to remove: the cluster holds nothing of confman-tui's{of}{others}"
 
 
@@ -128,11 +128,7 @@ def require_own_namespaces(*namespaces: str) -> None:
 
 
 async def remove_namespaces(
-    client: ClusterClient,
-    leader_of: LeaderGetter,
-    namespaces: Sequence[str],
-    progress: Progress,
-    stop: asyncio.Event,
+    client: ClusterClient, leader_of: LeaderGetter, namespaces: Sequence[str], progress: Progress, stop: asyncio.Event
 ) -> None:
     """Delete these namespaces with their keys until ``stop`` is set, and recheck them for late writes.
 
@@ -205,7 +201,8 @@ async def remove_keys(
     to_delete: Callable[[str], bool],
     stop: asyncio.Event,
 ) -> None:
-    """Run `delete_keys` until ``stop`` is set. Raises ClusterError, or ValueError if the namespace is not ours."""
+    """Delete a namespace's keys for which ``to_delete`` is true, until ``stop`` is set. Raises ClusterError, or
+    ValueError if the namespace is not the benchmark's."""
     require_own_namespaces(namespace)
     with contextlib.suppress(StoppedError):
         await delete_keys(client, LeaderRequests(leader_of, stop), namespace, to_delete)
@@ -252,7 +249,8 @@ async def _keys_to_delete(
 
 
 async def removal_text(client: ClusterClient, view: ClusterView, namespaces: Collection[str]) -> str:
-    """Return ``removed`` if all members confirm the removal; else list them as removed, present or unchecked."""
+    """Check on each member that the namespaces are gone. Return ``removed`` if all confirm it; otherwise a text that
+    lists the members as removed, still present or not checked."""
     membership = view.membership
     members = [(member.name, member.endpoint) for member in membership.members]
     # In a split brain, an endpoint of the other half is in no member list.

@@ -1,5 +1,4 @@
-"""Seeds the benchmark's data, and restores the seeded state. Writes only to our own namespaces
-(`is_benchmark_namespace`)."""
+"""Seeds the benchmark's data, and restores the seeded state. Writes only to the benchmark's own namespaces."""
 
 from __future__ import annotations
 
@@ -57,7 +56,7 @@ async def seed_more_keys(
     progress: Progress,
     stop: asyncio.Event,
 ) -> tuple[Key, ...]:
-    """Seed ``count`` more keys evenly over our namespaces (else ValueError), and return the keys written."""
+    """Seed ``count`` more keys evenly, and return the keys written. Raises ValueError for a foreign namespace."""
     require_own_namespaces(*namespaces)
     requests = LeaderRequests(leader_of, stop)
     keys = [(namespaces[number % len(namespaces)], key) for number, key in enumerate(_random_keys(count))]

@@ -28,7 +28,7 @@ DEFAULT_QUOTA_BYTES = 2 * 1024**3
 QUERY_TIMEOUT_S = 5.0
 _KEY_OVERHEAD_BYTES, _MAX_PAGE_SLACK_BYTES = 200, 4096
 """Each write also stores its key and revisions, and may leave up to one database page unused."""
-_ALWAYS_FITS_BYTES = 2048
+_MAX_UNCHECKED_VALUE_BYTES = 2048
 _TRIAL_KEY = "size-trial".ljust(40, "-")
 """The key in the request that tests a value's size. It is padded to be at least as long as any key of a run."""
 
@@ -85,7 +85,7 @@ class QuotaSpace:
         return self.free_bytes is None or stored_bytes(writes, value_bytes) <= self.free_bytes
 
     def check(self, writer_name: str, writes: float, value_bytes: int) -> None:
-        """Raise UsageError unless this many writes fit into the quota; the message names ``writer_name``."""
+        """Raise UsageError unless this many writes fit into the quota; ``writer_name`` is the message's subject."""
         self.check_bytes(writer_name, stored_bytes(writes, value_bytes))
 
     def check_bytes(self, writer_name: str, size: int) -> None:
@@ -108,7 +108,7 @@ async def check_value_size(client: ClusterClient, node: str | None, size: int, *
     """Raise UsageError if the node rejects values of this size, in a put or a compare-and-swap. The server decides,
     because its operator can change the limit. No key is written."""
     system = client.system
-    if node is None or size <= _ALWAYS_FITS_BYTES or not isinstance(system, LimitsValues):
+    if node is None or size <= _MAX_UNCHECKED_VALUE_BYTES or not isinstance(system, LimitsValues):
         return
     try:
         outcome = (

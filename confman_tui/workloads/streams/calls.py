@@ -30,13 +30,13 @@ def stream_connections(watchers: int, leases: int) -> int:
     return watchers + 2 * MAX_REQUESTS_IN_FLIGHT if watchers or leases else 0
 
 
-async def send_call(client: ClusterClient, node: str, call: Call[_T], limit: int = bounds.MB) -> _T:
+async def send_call(client: ClusterClient, node: str, call: Call[_T], max_response_bytes: int = bounds.MB) -> _T:
     """Run a `Call` (a generator that yields requests and is sent their responses) on one node, and return its result.
-    ``limit`` is the maximum size of a response in bytes. Raises ClusterError."""
+    Raises ClusterError."""
     try:
         request = next(call)
         while True:
-            response = await client.invoke(node, request, limit, bulk=True)
+            response = await client.invoke(node, request, max_response_bytes, bulk=True)
             try:
                 request = call.send(Response(response.status, response.body))
             except MALFORMED:
@@ -73,9 +73,8 @@ class Caller:
         self.client, self.record, self.clock = client, record, clock
         self.system = STREAMS[client.system.facts.name]
         self.members = members
-        """The members that were ready at the latest polls; never empty."""
+        """The endpoints of the members that were ready at the latest polls; never empty."""
         self.error = ""
-        """The message of the latest failure."""
         self.refused = False
         """Whether a request was refused in a way that a retry can't fix."""
         self._request_slots = asyncio.Semaphore(MAX_REQUESTS_IN_FLIGHT)

@@ -15,9 +15,9 @@ KEY = "leases"
 MAX_LEASES_PER_RUN = 999_999
 
 
-async def register(client: ClusterClient, node: str, namespace: str, run: int, serials: int) -> None:
-    """Record that the run with the ID ``run`` may grant lease serial numbers below ``serials``. Raises ClusterError."""
-    await client.put_entry(node, namespace, KEY, f"{run:016x}+{serials}")
+async def register(client: ClusterClient, node: str, namespace: str, run_id: int, serial_limit: int) -> None:
+    """Record that this run may grant leases with serial numbers below ``serial_limit``. Raises ClusterError."""
+    await client.put_entry(node, namespace, KEY, f"{run_id:016x}+{serial_limit}")
 
 
 async def revoke_registered(client: ClusterClient, requests: LeaderRequests, namespace: str) -> None:

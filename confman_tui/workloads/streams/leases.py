@@ -18,7 +18,7 @@ MAX_RENEWALS_PER_S = 300
 """The limit on renewals per second. All come from one process, which needs headroom to catch up after an election."""
 MIN_RENEWALS_PER_TTL = 3
 """Each lease is renewed at least this often per TTL, as by etcd's own client."""
-_USUAL_RENEWALS_PER_S = 100
+_TARGET_RENEWALS_PER_S = 100
 _RENEW_TIMEOUT_S = 1.0
 """Short, because a follower whose leader is unresponsive would keep a renewal waiting for 7 s."""
 _WRITE_TIMEOUT_S = 3.0
@@ -30,7 +30,7 @@ class LeaseHolders:
     def __init__(self, caller: Caller, namespace: str, leases: int, ttl_s: int) -> None:
         self._caller, self._namespace, self._count, self._ttl_s = caller, namespace, leases, ttl_s
         # Frequent renewals show a revocation while the last acknowledged one still covers it.
-        self._interval_s = min(max(ttl_s / 10, leases / _USUAL_RENEWALS_PER_S), ttl_s / MIN_RENEWALS_PER_TTL)
+        self._interval_s = min(max(ttl_s / 10, leases / _TARGET_RENEWALS_PER_S), ttl_s / MIN_RENEWALS_PER_TTL)
         self._run_id = secrets.randbits(61) | 1 << 61
         self._serials = count()
         self._registered_serial_limit = 0
@@ -58,19 +58,19 @@ class LeaseHolders:
     async def _keep_alive(self, holder_id: int, lease: GrantedLease) -> None:
         await sleep_or_until_set(self._interval_s * holder_id / self._count, self._finishing)
         for turn in count(holder_id):
-            is_final = FINAL if self._finishing.is_set() else 0
+            final_flag = FINAL if self._finishing.is_set() else 0
             caller = self._caller
             renewal = await caller.attempt(turn, caller.system.renew(lease), _RENEW_TIMEOUT_S)
             ttl_s = renewal.result
             caller.record(
-                renewal.to_operation(Kind.LEASE_RENEW, holder_id, key=lease.id, value=is_final, revision=ttl_s or 0)
+                renewal.to_operation(Kind.LEASE_RENEW, holder_id, key=lease.id, value=final_flag, revision=ttl_s or 0)
             )
             if ttl_s:
-                if is_final:
+                if final_flag:
                     return
                 await sleep_or_until_set(renewal.start + self._interval_s - caller.clock(), self._finishing)
-            elif ttl_s == 0 and await self._confirm_lost(holder_id, lease, turn, is_final):
-                if is_final:
+            elif ttl_s == 0 and await self._confirm_lost(holder_id, lease, turn, final_flag):
+                if final_flag:
                     return
                 await sleep_or_until_set(self._interval_s, self._finishing)
                 lease = await self._grant(holder_id)
@@ -80,20 +80,22 @@ class LeaseHolders:
     async def _back_off(self) -> None:
         await asyncio.sleep(max(RETRY_S, self._count / MAX_RENEWALS_PER_S))
 
-    async def _confirm_lost(self, holder_id: int, lease: GrantedLease, member_index: int, is_final: int) -> bool:
-        """Confirm with a quorum that the lease is gone: a new leader may deny a lease that it has not loaded yet."""
+    async def _confirm_lost(self, holder_id: int, lease: GrantedLease, member_index: int, final_flag: int) -> bool:
+        """Confirm with a quorum that the lease is gone: a new leader may deny a lease that it has not loaded yet.
+        ``final_flag`` is recorded with the operation: `FINAL` after the run, else 0."""
         caller = self._caller
         call = caller.system.check(lease, f"{self._namespace}/lease-{lease.id}")
         check = await caller.attempt(member_index, call, _WRITE_TIMEOUT_S)
         caller.record(
             check.to_operation(
-                Kind.LEASE_CHECK, holder_id, key=lease.id, value=is_final, revision=int(check.result or 0)
+                Kind.LEASE_CHECK, holder_id, key=lease.id, value=final_flag, revision=int(check.result or 0)
             )
         )
         return check.result not in (None, LeaseState.ALIVE)
 
     async def _grant(self, holder_id: int, *, skip_queue: bool = False) -> GrantedLease:
-        caller, serial, turns = self._caller, await self._next_lease_number(), count(holder_id)
+        """Retry until a new lease is granted. With ``skip_queue`` the first attempt bypasses the in-flight limit."""
+        caller, serial, turns = self._caller, await self._reserve_lease_serial(), count(holder_id)
         while True:
             call = caller.system.grant(self._run_id, serial, self._ttl_s)
             if skip_queue:  # queueing behind the renewals of all earlier leases would make the start quadratic
@@ -105,7 +107,7 @@ class LeaseHolders:
                 return lease
             await self._back_off()
 
-    async def _next_lease_number(self) -> int:
+    async def _reserve_lease_serial(self) -> int:
         caller, serial, turns = self._caller, next(self._serials), count()
         async with self._registry_lock:
             while serial >= self._registered_serial_limit:

@@ -1,4 +1,4 @@
-"""Writes rising numbers to one key, and watches that key on every member."""
+"""Writes increasing numbers to one key, and watches that key on every member."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ def writes_per_s(watchers: int) -> float:
 class _Watcher:
     number: int
     home: str
-    """The member that this watcher is assigned to, and returns to after an error."""
+    """The member that this watcher is assigned to; `node` is the member that it currently watches."""
     last_revision: int
     node: str = ""
     deadline: asyncio.Timeout | None = None
@@ -48,7 +48,8 @@ class _Watcher:
 
 
 class Watchers:
-    """Runs the watchers, which like real clients stay with a silent member, and resume elsewhere after an error."""
+    """Runs the watchers and the writers of the watched key. Like a real client, a watcher stays on an unresponsive
+    member, and resumes its watch on another member only after an error."""
 
     def __init__(self, caller: Caller, client: ClusterClient, key: str, watchers: int, consistency: str) -> None:
         """``client`` is used only for the watches. With blocking queries (Consul), it needs one connection per watcher
@@ -106,7 +107,8 @@ class Watchers:
             await self._put(turn, 0, _PUT_TIMEOUT_S)
             due += period * (1 + max(0.0, clock() - due) // period)
 
-    async def _put(self, member_index: int, is_final: int, timeout_s: float) -> int:
+    async def _put(self, member_index: int, final_flag: int, timeout_s: float) -> int:
+        """Write the next number; return its revision, or 0 on failure. ``final_flag``: `FINAL` if last, else 0."""
         caller, number = self._caller, len(self._sent_at)
         self._sent_at.append(0.0)
 
@@ -118,13 +120,13 @@ class Watchers:
             put = await caller.attempt(member_index, call(), timeout_s)
         else:
             put = await caller.attempt_now(caller.member(member_index), call(), timeout_s)
-        caller.record(put.to_operation(Kind.WATCH_PUT, is_final, value=number, revision=put.result or 0))
+        caller.record(put.to_operation(Kind.WATCH_PUT, final_flag, value=number, revision=put.result or 0))
         return put.result or 0
 
-    async def _put_until_acknowledged(self, is_final: int) -> int:
+    async def _put_until_acknowledged(self, final_flag: int) -> int:
         turns = count()
         while True:
-            if revision := await self._put(next(turns), is_final, _FIRST_AND_LAST_PUT_TIMEOUT_S):
+            if revision := await self._put(next(turns), final_flag, _FIRST_AND_LAST_PUT_TIMEOUT_S):
                 return revision
             await asyncio.sleep(RETRY_S)
 
@@ -145,7 +147,7 @@ class Watchers:
                 watcher.node = watcher.home
 
     async def _record_events(self, watcher: _Watcher) -> None:
-        """Record events until the watcher can return to its own member. Raises ClusterError when the watch ends."""
+        """Record events until the watcher can return to its `home` member. Raises ClusterError when the watch ends."""
         caller, opened = self._caller, self._caller.clock()
         async with aclosing(self._stream_changes(watcher)) as messages:
             async for changes in messages:
