@@ -1,5 +1,5 @@
 """The state that the users of one run share: what to send, where to, and what is in flight. The engine builds it from a
-`RunPlan`, and the stock ``locust`` command from the BENCH_ environment variables."""
+`RunPlan`; under Locust's own ``locust`` command it comes from the BENCH_ environment variables."""
 
 from __future__ import annotations
 
@@ -41,9 +41,8 @@ from confman_tui.systems.members import MAX_MEMBERS, NamesResponder
 from confman_tui.workloads.data.key_registry import read_registry
 
 _MIN_TROUBLE_INTERVAL_S = 0.05
-"""The minimum time between two reports of a failed or late request, because a failing cluster can produce thousands of
-failures a second."""
-_MAX_LIST_ITEM_BYTES = 1024
+"""The minimum time between two reports of a failed or stalled request: an outage can cause thousands a second."""
+_LIST_ITEM_EXTRA_BYTES = 1024
 _MAX_ERROR_TEXTS = 40
 """The limit on distinct error texts, so that a server that keeps inventing new ones can't fill the memory."""
 
@@ -54,14 +53,13 @@ class RunContext:
     def __init__(
         self, plan: RunPlan, board: TargetBoard, observer: OperationSink | None = None, *, stock: bool = False
     ) -> None:
-        """``observer`` receives every write. ``stock`` means that the ``locust`` command runs the users: their classes
-        then set the write share and the think time, and a redirect may lead to any node."""
+        """``observer`` records the start and end of every write. ``stock`` means that Locust's own ``locust`` command
+        runs the users: their classes then set the write share and think time, and redirects may lead to any node."""
         self.plan = plan
         self.board = board
         """Holds the current leader and the nodes that requests may go to."""
         self.observer = observer
         self.stock = stock
-        """Whether Locust's own ``locust`` command runs the users, rather than this program."""
         self.credentials = Credentials(plan.access, plan.api_key)
         self.make_client: Callable[[ClientOptions], RequestClient] = Http1Client
         if plan.access.protocol == GRPC:
@@ -91,7 +89,9 @@ class RunContext:
         self.max_body_bytes = value_response_limit(growth * max(plan.payload_bytes, plan.seeded_bytes or unknown))
         if plan.key_space is not None:
             # base64 adds a third to each value
-            self.max_body_bytes += max(1, plan.key_space.listed) * (plan.payload_bytes * 3 // 2 + _MAX_LIST_ITEM_BYTES)
+            self.max_body_bytes += max(1, plan.key_space.listed) * (
+                plan.payload_bytes * 3 // 2 + _LIST_ITEM_EXTRA_BYTES
+            )
         self._report_trouble: Callable[[str], None] | None = getattr(observer, "trouble", None)
         self._trouble_reported_at = 0.0
         self._stopping = False
@@ -149,7 +149,7 @@ class RunContext:
             self.schedule.set_rate(rate, now())
 
     def report_trouble(self, at: float, what: str) -> None:
-        """Tell the observer of a request that is late or suggests an outage, at most twenty times a second."""
+        """Tell `observer` about a stalled request or a failure that suggests an outage, at most 20 times a second."""
         if self._report_trouble is not None and at - self._trouble_reported_at >= _MIN_TROUBLE_INTERVAL_S:
             self._trouble_reported_at = at
             self._report_trouble(what)
@@ -160,7 +160,7 @@ class RunContext:
 
     def assign_worker_share(self, first_user: int, token: str) -> None:
         """Number this worker's users from ``first_user``, so that they are spread over the nodes as in a single
-        process, and begin its keys with ``token``."""
+        process. ``token`` is this worker's hex prefix that makes the keys of its writes unique."""
         self._next_user_number = first_user
         self.writes.set_key_token(token)
 
@@ -191,7 +191,7 @@ class RunContext:
         return number
 
     def admit_error_text(self, text: str) -> bool:
-        """Return whether this error text is known or still fits within the limit on distinct texts."""
+        """Remember an error text and return True; return False for a new text beyond the limit on distinct texts."""
         if text in self._error_texts:
             return True
         if len(self._error_texts) >= _MAX_ERROR_TEXTS:
@@ -201,7 +201,8 @@ class RunContext:
 
 
 def context_from_variables(variables: Mapping[str, str], host: str, *, reads: bool, writes: bool) -> RunContext:
-    """Build the context of a stock ``locust`` run. Raises UsageError if a BENCH_ variable is missing or wrong."""
+    """Build the context for Locust's own ``locust`` command from the BENCH_ environment variables. ``reads`` and
+    ``writes`` say whether any user class sends those requests. Raises UsageError for a missing or invalid variable."""
     needed = ["BENCH_API_KEY"]
     if reads:
         needed.append("BENCH_KEY_REGISTRY_FILE")

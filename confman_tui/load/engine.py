@@ -99,7 +99,7 @@ class Engine:
     def stop_run(self, *, within_s: float | None = None) -> None:
         """End the current run, if any: start no new requests, and keep sampling until those in flight end or time out.
         Without workers, requests are cut off after ``within_s``."""
-        self._post_command(partial(self._stop_run_or_wait, within_s))
+        self._post_command(partial(self._stop_run_or_cancel_wait, within_s))
 
     def set_rate(self, rate: float) -> None:
         """Change the current run's requests per second (open loop only). Requests already due keep their times."""
@@ -114,8 +114,7 @@ class Engine:
         balancers: tuple[str, ...] = (),
         member_names: Mapping[str, str] | None = None,
     ) -> None:
-        """Call `TargetBoard.publish`, which takes effect with each user's next request, also on workers. Only one
-        thread may call this."""
+        """Set where all users send their next requests (see `TargetBoard.publish`). Only one thread may call this."""
         before = self._target_board.current
         self._target_board.publish(leader, ready, nodes, aliases, balancers, member_names)
         if self._target_board.current is not before and (self._master is not None or self._locustfile_run is not None):
@@ -140,7 +139,7 @@ class Engine:
             self._closing = True
         if thread is None:
             return True
-        self._post_command(self._stop_run_or_wait)
+        self._post_command(self._stop_run_or_cancel_wait)
         thread.join(timeout_s)
         ended = not thread.is_alive()
         if ended:
@@ -202,7 +201,7 @@ class Engine:
             wake.close()
             hub.destroy(destroy_loop=True)
 
-    def _stop_run_or_wait(self, within_s: float | None = None) -> None:
+    def _stop_run_or_cancel_wait(self, within_s: float | None = None) -> None:
         if self._master is not None:
             self._master.cancel_wait()
         if self._run is not None:

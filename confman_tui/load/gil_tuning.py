@@ -15,7 +15,7 @@ def tuned_gil_and_gc() -> Iterator[None]:
     """Shorten the GIL's switch interval and freeze existing objects for the duration of a run.
 
     A computing thread holds the GIL for 5 ms, and each system call of the engine releases it: while the TUI is drawn, a
-    request of four calls could wait 20 ms. So the interval becomes 0.02 ms (see `tests/benchmarks/drawing_cost.py`).
+    request with 4 system calls could wait 20 ms. So the interval becomes 0.02 ms (`tests/benchmarks/drawing_cost.py`).
 
     A full garbage collection walks every object of the process, the TUI's too, and holds up every request. So existing
     objects are frozen (`gc.freeze`); those that were frozen before stay frozen.

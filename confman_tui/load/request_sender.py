@@ -24,8 +24,7 @@ from confman_tui.systems.interface import GRPC, Meaning, Request
 
 
 class Redirect(NamedTuple):
-    """A redirect to ``node`` that arrived ``took_us`` after the request was sent to ``url`` at ``start_time`` (seconds
-    since the epoch)."""
+    """A redirect to ``node``, received ``took_us`` after a request to ``url`` began at ``start_time`` (Unix time)."""
 
     node: str
     took_us: int
@@ -34,8 +33,7 @@ class Redirect(NamedTuple):
 
 
 class UserRequestSender:
-    """Sends one user's requests, one at a time, following redirects and logging in as needed. Its public attributes
-    describe the latest request."""
+    """Sends one user's requests in turn, with redirects and logins. Public attributes describe the latest request."""
 
     response: LocustResponse
     prepared: PreparedRequest
@@ -47,8 +45,7 @@ class UserRequestSender:
         check_body: Callable[[bytes], bool] | None = None,
         client: RequestClient | None = None,
     ) -> None:
-        """``check_body``, if given, checks the body of each 200 response in place of the request's own check.
-        ``client`` defaults to a new client."""
+        """``check_body`` replaces the request's own check of a 200 response; ``client`` defaults to a new client."""
         self._context = context
         self._credentials = context.credentials
         self._grpc = context.plan.access.protocol == GRPC

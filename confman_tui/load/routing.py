@@ -1,8 +1,6 @@
-"""``--routing round-robin`` and ``pinned``: choosing nodes as real clients do, without the health polls.
-
-The model is gRPC's client. A node whose connection fails is dropped at once, a silent one after the keep-alive time.
-Either is pinged in the background and used again once it responds.
-"""
+"""Chooses nodes for ``--routing round-robin`` and ``pinned`` as gRPC's client does, without the health polls. A node is
+dropped at once if its connection fails, and after the keep-alive time if it does not respond. A dropped node is pinged
+in the background and used again once it responds."""
 
 from __future__ import annotations
 

@@ -87,7 +87,7 @@ class RunPlan:
     rate: float | None = None
     """Requests per second of all users together (open loop). None: closed loop, with the think time ``wait_s``."""
     warmup_s: float = 0.0
-    """Seconds before ``duration_s`` begins whose requests count for the samples, but not for the outcome."""
+    """The length of the warm-up before ``duration_s``. Its requests count in the samples, but not in the outcome."""
     workers: int = 0
     """The number of worker processes; 0: the engine's thread generates the load."""
     reads: ReadRouting = ReadRouting.ALL
@@ -107,7 +107,7 @@ class RunPlan:
     """The keys that overwrites, deletes, lists and compare-and-swaps work on; None until they are seeded."""
     routing: Routing = Routing.HEALTHY
     keepalive_s: float = KEEPALIVE_S
-    """How long a silent node stays in use, unless the routing is `Routing.HEALTHY`."""
+    """How long a node that does not respond stays in use; ignored with `Routing.HEALTHY`."""
 
     @property
     def write_share(self) -> float:
@@ -120,8 +120,7 @@ class RunPlan:
 
     @property
     def writes_to(self) -> ReadRouting:
-        """Which nodes get the writes, given the routing, the target and the system (`ReadRouting` names a set of
-        nodes)."""
+        """The set of nodes that get the writes, given the routing, the target and the system."""
         if self.routing is not Routing.HEALTHY:
             return ReadRouting.ALL
         if self.writes is not None:
@@ -221,7 +220,7 @@ class SecondSample:
     per_member: Mapping[str, int] = field(default_factory=dict)
     """The requests to load balancers by the name of the member that responded, which is empty if unknown."""
     unsent: Mapping[LocalLimit, int] = field(default_factory=dict)
-    """The failures that this machine caused, by what it lacked."""
+    """The number of requests that failed because this machine ran out of a resource, by resource."""
 
     def combined(self, kinds: Collection[OperationKind]) -> OperationSample:
         """Return the sum of this second's samples of the given kinds of operation."""
@@ -270,7 +269,7 @@ class OpeningSeconds:
 
 @dataclass(frozen=True, slots=True)
 class UncorrectedLatencies:
-    """An open loop's latencies from each request's actual start, rather than from its intended start."""
+    """An open loop's latencies from each request's actual start: not corrected for coordinated omission."""
 
     p50_us: int | None
     p90_us: int | None
@@ -347,7 +346,8 @@ class TaskError:
 
 @dataclass(frozen=True, slots=True)
 class RunOutcome:
-    """The totals of one run. Latencies count from each request's intended start (closed loop: actual start)."""
+    """The totals of one run. Latencies count from each request's intended start (closed loop: actual start).
+    ``per_node`` counts the requests by node, and ``redirected`` those that followed a redirect."""
 
     started: float
     ended: float
@@ -370,7 +370,6 @@ class RunOutcome:
     read_histogram: str
     write_histogram: str
     per_node: Mapping[str, int]
-    """The number of requests by node."""
     redirected: int
     files: tuple[Path, ...]
     stopped_early: bool

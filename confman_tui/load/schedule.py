@@ -80,7 +80,7 @@ class Schedule:
         self._closed = False
 
     def begin(self, at: float, until: float = inf) -> None:
-        """Make requests due from the time ``at`` to ``until``. Without this call, the first `take_due` begins."""
+        """Make requests due from the time ``at`` to ``until``. If not called, they start at the first `take_due`."""
         self._ends_at = until
         self._segments = deque((_RateSegment(at, _request_interval_s(self.rate), until),))
 

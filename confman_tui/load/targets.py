@@ -19,7 +19,7 @@ class Targets:
     ready: tuple[str, ...] = ()
     """The nodes that currently serve reads."""
     last_leader: str | None = None
-    """The last known leader: writers keep trying it while there is none."""
+    """The last known leader, which writers keep trying while no leader is known."""
     nodes: tuple[str, ...] = ()
     """Every node, in the order in which users are assigned to them, beginning with the configured endpoint."""
     others: dict[str, str] = field(default_factory=dict)
@@ -84,7 +84,7 @@ class TargetBoard:
 
     def __init__(self, current: Targets | None = None) -> None:
         self.current = current or Targets()
-        """Assigning an attribute is atomic in CPython: a reader sees the old snapshot or the new one, whole."""
+        """The latest snapshot. It is replaced atomically, so a reader sees either the old or the new snapshot."""
 
     def publish(
         self,

@@ -1,8 +1,6 @@
-"""A gevent timer with microsecond precision.
-
-gevent's own timers wait in ``epoll_wait``, which counts whole milliseconds: a median delay of 0.5 ms, which an open
-loop would add to each latency. With a timerfd (Linux), the median delay is 40 µs.
-"""
+"""A gevent timer with microsecond precision. gevent's own timers wait in ``epoll_wait``, which counts whole
+milliseconds: a median delay of 0.5 ms, which an open loop would add to each latency. With a timerfd (Linux), the median
+delay is 40 µs."""
 
 from __future__ import annotations
 

@@ -1,12 +1,11 @@
 """The users: ordinary Locust classes, for this program and for ``locust -f confman_tui/load/users.py`` alike.
 
-Under the stock command they read BENCH_API_KEY, BENCH_KEY_REGISTRY_FILE (a JSON list of namespace and key),
-BENCH_NAMESPACES (a JSON list, or separated by commas) and BENCH_PAYLOAD_SIZE (bytes, default 1024), and send to
-Locust's ``--host``.
+Under the ``locust`` command they send to ``--host``, and read BENCH_API_KEY, BENCH_KEY_REGISTRY_FILE (a JSON list of
+namespace and key), BENCH_NAMESPACES (a JSON list, or separated by commas) and BENCH_PAYLOAD_SIZE (bytes, default 1024).
 
 After a failed request a user backs off for 100 to 250 ms, like a real client, instead of spinning on refused
-connections. The back-off ends as soon as polling names another node. While no leader is known, writers keep trying the
-last leader, so that an outage shows as failed requests and not as silence.
+connections. The back-off ends as soon as the health polls route the user to another node. While no leader is known,
+writers keep trying the last leader, so that an outage shows as failed requests and not as silence.
 
 Each request, even a redirected one, is one Locust event, whose exception is a `RequestFailure`. In Locust's statistics
 a read is a GET and a write a PUT, whatever the system calls them.
@@ -58,12 +57,11 @@ _OUTAGE_CAUSES = frozenset(
 )
 """Failures that suggest an outage, as opposed to a wrong API key, an unknown path or a hostile node."""
 _CAUSES_WITH_SERVER_TEXT = frozenset((Cause.OTHER, Cause.ERROR_STATUS, Cause.REDIRECTED_AWAY))
-"""Failures whose texts contain text from a server, which may be different each time."""
+"""Failure causes whose error message quotes the server, and so may be different each time."""
 
 
 class ConfmanUser(FastHttpUser):
-    """A user that sends the run's workload. Under the ``locust`` command it sends reads and writes according to
-    `write_share` instead."""
+    """A user that sends the run's workload or, under the ``locust`` command, reads and writes by `write_share`."""
 
     abstract = True
     host = "http://127.0.0.1:6100"
@@ -90,11 +88,11 @@ class ConfmanUser(FastHttpUser):
         self._sender = UserRequestSender(shared, options, self.is_answered_by, shared.client_for_user(options))
         # For subclasses: the current request, or the latest one.
         self.node = ""
-        """The base URL that the request was sent to first."""
+        """The base URL of the node that the current request was sent to, before any redirect."""
         self.write: Mutation | None = None
         """The write request that is in flight, if any."""
         self.begun = 0.0
-        """When the request began, by `time.perf_counter`."""
+        """When the current request began, by `time.perf_counter`."""
         self.failure: RequestFailure | None = None
         self.due = self.late_s = 0.0
         """Open loop: ``due`` is when the request was due, and ``late_s`` how many seconds later it began."""
@@ -126,8 +124,8 @@ class ConfmanUser(FastHttpUser):
         return think_s if self.failure is None else max(0.0, think_s - self._back_off_s)
 
     def stop(self, force: bool = False) -> bool:
-        """End this user. Without ``force``, its current request finishes first: Locust kills a user between requests,
-        but one without think time may have begun the next request by then, which would be sent but not counted."""
+        """Stop this user, after its current request unless ``force`` is set. Locust would kill the user a moment later,
+        when a user without think time may have begun another request, which would be sent but not counted."""
         if force or not locust_hacks.has_begun(self):
             return bool(super().stop(force))
         locust_hacks.stop_after_task(self)
@@ -143,6 +141,7 @@ class ConfmanUser(FastHttpUser):
 
     @task
     def one_request(self) -> None:
+        """Send the workload's next request, report its result to Locust, and back off if it failed."""
         shared = self.shared
         if shared.stopping:
             raise StopUser
@@ -186,13 +185,13 @@ class ConfmanUser(FastHttpUser):
             responds = partial(ping, shared, client_options(self, shared))
             shared.balancer.on_failure(self._sender.node, failure.cause, started, responds)
         if shared.schedule is not None:
-            shared.stalls.mark_idle(self.number, partial(self._would_use, route))
+            shared.stalls.mark_idle(self.number, partial(self._would_route_to, route))
             return
         self._back_off(route, self.node)
         self._back_off_s = now() - failed_at
         shared.stalls.begin_think_time(self.number, now())
 
-    def _would_use(self, route: Route, node: str) -> bool:
+    def _would_route_to(self, route: Route, node: str) -> bool:
         balancer, targets = self.shared.balancer, self.shared.board.current
         return balancer.would_use(targets, self.number, node) if balancer else route(targets, self.number) == node
 
@@ -250,12 +249,12 @@ class ConfmanUser(FastHttpUser):
                 return node
             gevent.sleep(_TARGET_CHECK_EVERY_S)
 
-    def _back_off(self, route: Route, failed: str) -> None:
+    def _back_off(self, route: Route, failed_node: str) -> None:
         shared = self.shared
         until = now() + random.uniform(*PAUSE_S)
         while not shared.stopping and (left := until - now()) > 0:
             gevent.sleep(min(left, _TARGET_CHECK_EVERY_S))
-            if shared.balancer is None and route(shared.board.current, self.number) not in (None, failed):
+            if shared.balancer is None and route(shared.board.current, self.number) not in (None, failed_node):
                 return
 
 
@@ -281,7 +280,7 @@ class MixedUser(ConfmanUser):
 
 @events.init.add_listener  # type: ignore[untyped-decorator]
 def _configure_from_variables(environment: Any, **_: Any) -> None:
-    """Build the run context from the BENCH_ variables. Only the stock command fires Locust's global events."""
+    """Build the run context from the BENCH_ variables. Only the ``locust`` command fires Locust's global events."""
     if context.context_of(environment) is not None:
         return
     shares = [getattr(user, "write_share", None) for user in environment.user_classes]

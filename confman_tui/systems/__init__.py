@@ -15,6 +15,7 @@ ETCD: Final[System] = Etcd()
 SYSTEMS: Final = Systems(CONFMAN, ETCD, Consul(), from_plugin("vault", Vault, {}))
 """All systems, keyed by the reference that `Access.system` holds. Confman is the default."""
 CONFMANS_ACCESS: Final = Access()
+"""The default connection settings: Confman over HTTP, without a login."""
 
 
 def supports(system: System, operation: str) -> bool:

@@ -149,6 +149,7 @@ class Confman:
         return value.replace(b"\\", b"\\\\").replace(b'"', b'\\"')
 
     def writer(self, namespace: str, beginning: str) -> Writer:
+        """Return a builder of write requests for the keys that start with ``beginning``."""
         return _Writer(namespace, beginning)
 
     def batch(self, entries: Sequence[Entry]) -> Request | None:
@@ -157,6 +158,7 @@ class Confman:
     def read(
         self, namespace: str, key: str, known: KnownValue | None = None, *, compared: int = 0, consistency: str = ""
     ) -> _Read:
+        """Prepare a read that checks the length and first ``compared`` characters of the ``known`` value, if given."""
         return _Read(namespace, key, known, compared)
 
     def create(self, namespace: str, description: str | None, owner: str | None) -> Request | None:
@@ -180,6 +182,7 @@ class Confman:
         )
 
     def namespaces(self, among: Sequence[str]) -> Listing[Namespace]:
+        """List all namespaces; ``among`` is ignored."""
         return JsonListing(
             "/api/v1/namespaces",
             lambda item: Namespace(
@@ -203,8 +206,6 @@ def entry_path(namespace: str, key: str) -> str:
 
 
 class _Writer:
-    """Implements `Writer`: builds writes, and checks that a response starts with the expected namespace and key."""
-
     method = "PUT"
     headers: Mapping[str, str] = JSON_HEADERS
 
@@ -217,6 +218,7 @@ class _Writer:
         return self._path + rest, b'{"value":"' + value + b'","type":"string"}', self._head + rest.encode() + b'",'
 
     def is_done(self, body: bytes | None, proof: bytes) -> bool:
+        """Return whether a response confirms the write. ``proof`` is the expected start of the body."""
         if body and body.startswith(proof) and body.endswith(b"}"):
             return True
         named = json.loads(proof[:-1] + b"}")
@@ -224,8 +226,6 @@ class _Writer:
 
 
 class _Read:
-    """Implements `Read`. `is_in` validates a response by its first bytes (0.2 µs), and parses only on a mismatch."""
-
     __slots__ = ("_closing_quote_offset", "_expected_prefix", "_expected_value", "_key", "_namespace", "request")
 
     def __init__(self, namespace: str, key: str, expected_value: KnownValue | None, compared_chars: int) -> None:
@@ -241,6 +241,7 @@ class _Read:
             self._expected_prefix += expected_value.first(min(expected_value.size, compared_chars)).encode()
 
     def is_in(self, body: bytes | None) -> bool:
+        """Return whether a response has the expected key and value. Compares bytes (0.2 µs) before it parses."""
         if body and body.endswith(b"}"):
             at = self._closing_quote_offset
             if body.startswith(self._expected_prefix):
@@ -260,8 +261,8 @@ class _Read:
 
 
 class _KeyCount:
-    """Counts the whole cluster's keys in one response. Confman has no count, and listing each namespace would take many
-    requests (each with a read barrier) and miss keys outside any namespace."""
+    """A `Listing` of partial key counts, from one response with all keys. Confman has no count request, and listing
+    each namespace would take many requests (each with a read barrier) and miss keys outside any namespace."""
 
     _OVERLAP_BYTES = 64
     """Bytes carried over between chunks: more than any match, so that a match across two chunks is found."""

@@ -1,4 +1,4 @@
-"""The Prometheus metric names of Confman's nodes (DotNext's meters), and the labels and label values that they use."""
+"""The Prometheus metric names of Confman's nodes (from its Raft library, DotNext), and their labels and values."""
 
 from __future__ import annotations
 

@@ -229,6 +229,7 @@ class Consul:
         return value
 
     def writer(self, namespace: str, beginning: str) -> Writer:
+        """Return a builder of write requests for the keys that start with ``beginning``."""
         return _Writer(namespace, beginning)
 
     def batch(self, entries: Sequence[Entry]) -> Request | None:
@@ -239,6 +240,7 @@ class Consul:
     def read(
         self, namespace: str, key: str, known: KnownValue | None = None, *, compared: int = 0, consistency: str = ""
     ) -> _Read:
+        """Prepare a read that checks the length and first ``compared`` characters of the ``known`` value, if given."""
         return _Read(f"{namespace}/{key}", known, compared, consistency)
 
     def create(self, namespace: str, description: str | None, owner: str | None) -> Request | None:
@@ -268,6 +270,7 @@ class Consul:
         return Swap(True, Versioned(int(agent["Results"][0]["KV"]["ModifyIndex"])))
 
     def versioned(self, body: bytes) -> Versioned:
+        """Parse a key's value and revision from the response to a read."""
         (entry,) = json.loads(body)
         return Versioned(int(entry["ModifyIndex"]), text_of(entry["Value"] or ""))
 
@@ -286,6 +289,7 @@ class Consul:
         return _prefix_listing(before, "recurse" if values else "keys", entry, consistency)
 
     def local_entries(self, namespace: str) -> Listing[Entry]:
+        """List a namespace from the server's own, possibly stale data, without forwarding to the leader."""
         return self.entries(namespace, consistency="stale")
 
     def local_read(self, namespace: str, key: str) -> _Read:
@@ -296,6 +300,7 @@ class Consul:
         return consul_health.vitals_of("", json.loads(body)["Stats"].get("raft", {}))
 
     def namespaces(self, among: Sequence[str]) -> Listing[Namespace]:
+        """List the namespaces in ``among`` that have keys."""
         names = {f"{name}/": Namespace(name) for name in among}
         beginning = commonprefix(list(among))  # noqa: RUF071 (a key's beginning is no folder)
         return _prefix_listing(beginning, "keys&separator=/", names.get)
@@ -389,12 +394,11 @@ class _Writer:
         return self._path + rest, value, _SUCCESS_BODY
 
     def is_done(self, body: bytes | None, proof: bytes) -> bool:
+        """Return whether a response confirms the write. ``proof`` is the expected body."""
         return body is not None and body.strip() == proof
 
 
 class _Read:
-    """Implements `Read`. `is_in` checks a response for the expected key and value, by a byte search before parsing."""
-
     __slots__ = ("_base64_matcher", "_expected_key_field", "_expected_value", "_key", "request")
 
     def __init__(self, key: str, expected_value: KnownValue | None, compared_chars: int, consistency: str) -> None:
@@ -407,6 +411,7 @@ class _Read:
         self._base64_matcher = None if expected_value is None else EncodedValue(expected_value, compared_chars)
 
     def is_in(self, body: bytes | None) -> bool:
+        """Return whether a response has the expected key and value. Parses it only if a byte search fails."""
         at = body.find(self._expected_key_field) if body and body.rstrip().endswith(b"]") else -1
         if (
             body

@@ -192,6 +192,7 @@ class Etcd:
         return MemberList(members, _hex_id(response["header"]["cluster_id"]))
 
     def responder(self, body: bytes) -> str:
+        """Return the hex ID of the member that sent a response; empty if the response has none."""
         found = _RESPONDER_ID.search(body, 0, _MAX_RESPONSE_HEADER_BYTES)
         return f"{int(found[1]):x}" if found else ""
 
@@ -231,6 +232,7 @@ class Etcd:
         return b2a_base64(value, newline=False)
 
     def writer(self, namespace: str, beginning: str) -> Writer:
+        """Return a builder of write requests for the keys that start with ``beginning``."""
         return _Writer(namespace, beginning)
 
     def batch(self, entries: Sequence[Entry]) -> Request | None:
@@ -240,6 +242,7 @@ class Etcd:
     def read(
         self, namespace: str, key: str, known: KnownValue | None = None, *, compared: int = 0, consistency: str = ""
     ) -> _Read:
+        """Prepare a read that checks the length and first ``compared`` characters of the ``known`` value, if given."""
         return _Read(namespace, key, known, compared, consistency == _SERIALIZABLE)
 
     def create(self, namespace: str, description: str | None, owner: str | None) -> Request | None:
@@ -270,6 +273,7 @@ class Etcd:
         return Swap(False, _parse_value_and_revision(response["responses"][0]["response_range"]))
 
     def versioned(self, body: bytes) -> Versioned:
+        """Parse a key's value and revision from the response to a read."""
         return _parse_value_and_revision(json.loads(body))
 
     def is_deleted(self, body: bytes) -> bool:
@@ -279,6 +283,7 @@ class Etcd:
         return _PagedEntries(namespace, values)
 
     def namespaces(self, among: Sequence[str]) -> Listing[Namespace]:
+        """List the namespaces in ``among`` that have keys."""
         return _PrefixCounts(
             [f"{name}/" for name in among],
             lambda counts: [Namespace(name) for name, count in zip(among, counts, strict=True) if count],
@@ -322,6 +327,7 @@ class _Writer:
         return "/v3/kv/put", self._body_prefix + key + b'","value":"' + value + b'"}', _RESPONSE_START
 
     def is_done(self, body: bytes | None, proof: bytes) -> bool:
+        """Return whether a response confirms the write. ``proof`` is the expected start of the body."""
         if body and body.startswith(proof) and body.endswith(b"}}"):
             return True
         header = json_object_or_empty(body).get("header")
@@ -329,8 +335,6 @@ class _Writer:
 
 
 class _Read:
-    """Implements `Read`. `is_in` checks a response for the expected key and value, by a byte search before parsing."""
-
     __slots__ = ("_base64_matcher", "_expected_key_field", "_expected_value", "_key", "request")
 
     def __init__(
@@ -344,6 +348,7 @@ class _Read:
         self._base64_matcher = None if expected_value is None else EncodedValue(expected_value, compared_chars)
 
     def is_in(self, body: bytes | None) -> bool:
+        """Return whether a response has the expected key and value. Parses it only if a byte search fails."""
         at = body.find(self._expected_key_field) if body and body.endswith(b"}") else -1
         if (
             body
@@ -366,6 +371,8 @@ class _Read:
 
 
 class _PagedEntries:
+    """A `Listing` of a namespace's keys: `feed` parses a chunk of a page, and `end` prepares the next page."""
+
     def __init__(self, namespace: str, with_values: bool) -> None:
         self._namespace = namespace
         self._query = {
@@ -415,7 +422,7 @@ class _PagedEntries:
 
 
 class _PrefixCounts(Generic[_T]):
-    """Counts the keys under several prefixes in one transaction, and passes the counts to ``convert_counts``."""
+    """A `Listing` that counts the keys under each prefix in one transaction; `end` returns the converted counts."""
 
     def __init__(self, prefixes: Sequence[str], convert_counts: Callable[[Sequence[int]], Sequence[_T]]) -> None:
         self._prefix_count = len(prefixes)

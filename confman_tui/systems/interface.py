@@ -46,6 +46,7 @@ class Meaning(StrEnum):
     """The API key or token is missing, wrong or expired. A client with a password should log in again and retry."""
     FORBIDDEN = "forbidden"
     REJECTED = "rejected"
+    """The server refused the request for another reason, for example as invalid or too large."""
     FOREIGN = "foreign"
     """The response does not come from this system."""
 
@@ -283,7 +284,7 @@ class Metrics:
     series: Mapping[str, Sequence[Series]]
     """The series to sum for each field of `confman_tui.clients.metrics.totals.NodeTotals`."""
     space: tuple[Series, Series] | None = None
-    """The series of the quota and of the bytes in use; None if there is no quota."""
+    """The two series for (storage quota, bytes in use); None if there is no quota."""
     health: HealthSeries = field(default_factory=HealthSeries)
 
 

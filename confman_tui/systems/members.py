@@ -15,8 +15,7 @@ class Member:
     """One member of a Raft cluster. All text is printable ASCII."""
 
     id: str
-    """The member's ID as the system's tools print it: hexadecimal on etcd, the node ID on Consul, the URL on
-    Confman."""
+    """The ID as the system's tools print it: hexadecimal on etcd, the node ID on Consul, the URL on Confman."""
     name: str
     """The configured name; the ID of an etcd member that has never started."""
     raft_id: str

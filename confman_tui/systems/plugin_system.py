@@ -190,6 +190,7 @@ class PluginSystem:
         return value
 
     def writer(self, namespace: str, beginning: str) -> _Writer:
+        """Return a builder of write requests for the keys that start with ``beginning``."""
         return _Writer(self.plugin.put, f"{namespace}/{beginning}")
 
     def batch(self, entries: Sequence[Entry]) -> Request | None:
@@ -201,6 +202,7 @@ class PluginSystem:
     def read(
         self, namespace: str, key: str, known: KnownValue | None = None, *, compared: int = 0, consistency: str = ""
     ) -> _Read:
+        """Prepare a read that checks the length and first ``compared`` characters of the ``known`` value, if given."""
         return _Read(self.plugin.get, f"{namespace}/{key}", known, compared)
 
     def create(self, namespace: str, description: str | None, owner: str | None) -> None:
@@ -218,6 +220,7 @@ class PluginSystem:
         return Swap(True, None if revision is None else Versioned(int(revision)))
 
     def versioned(self, body: bytes) -> Versioned:
+        """Parse a key's value and revision from the response to a read."""
         value = self.read(*_SAMPLE_KEY).value(body)
         return (
             Versioned(0) if value is None else Versioned(self.plugin.revision(public.Response(200, body)) or 0, value)
@@ -326,6 +329,7 @@ class _Writer:
         return path, body or b"", b""
 
     def is_done(self, body: bytes | None, proof: bytes) -> bool:
+        """Return True, because the plug-in's ``outcome`` has already checked the response; ``proof`` is unused."""
         return True
 
 

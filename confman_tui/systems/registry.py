@@ -18,6 +18,7 @@ from confman_tui.systems.interface import System
 from confman_tui.systems.plugin_system import PluginSystem, failure_text
 
 GROUP: Final = "confman_tui.systems"
+"""The entry point group under which packages register system plug-ins."""
 
 
 def installed() -> dict[str, Any]:
@@ -43,6 +44,7 @@ def is_file(system: str) -> bool:
 
 
 def from_plugin(name: str, kind: type[Plugin], options: Mapping[str, str]) -> System:
+    """Instantiate the plug-in class ``kind`` with its options, as the `System` called ``name``."""
     if unknown := options.keys() - kind.options.keys():
         raise UsageError(f"--system-option {min(unknown)}: {name} takes {', '.join(kind.options) or 'no options'}")
     plugin = kind.__new__(kind)

@@ -50,4 +50,5 @@ class OffersSigns(Protocol):
 
 
 def signs_of(system: object) -> Signs | None:
+    """Return a system's health checks, or None if it offers none."""
     return system.signs if isinstance(system, OffersSigns) else None

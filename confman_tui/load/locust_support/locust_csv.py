@@ -19,7 +19,7 @@ SUFFIXES = ("_stats.csv", "_stats_history.csv", "_failures.csv", "_exceptions.cs
 
 
 class CsvFiles:
-    """The CSV files of one run. None of its methods raises `OSError`; `error` says what went wrong."""
+    """The CSV files of one run. No method raises `OSError`; `error` says why writing failed, or is empty."""
 
     def __init__(self, environment: Any, prefix: Path | None, *, full_history: bool = False) -> None:
         """Without a ``prefix``, nothing is written. With ``full_history``, ``_stats_history.csv`` has recent
@@ -27,7 +27,6 @@ class CsvFiles:
         self._final_by_temporary: dict[Path, Path] = {}
         self._writer: Any = None
         self.error = ""
-        """Why the files could not be written; empty without an error."""
         if prefix is None:
             return
         self._name, temporary = prefix.name, f"{prefix.parent}/.{prefix.name}.{os.getpid()}.part"

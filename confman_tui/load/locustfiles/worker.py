@@ -42,6 +42,7 @@ from confman_tui.load.workers.clock_offset import ClockOffset
 from confman_tui.load.workers.protocol.messages import BeginRun, EndRun, TroubleSeen, UseTargets, sanitize_text
 
 TICK_S = 0.05
+"""The period of the timer that measures the event-loop lag and detects stalled requests."""
 STALL_THRESHOLD_S = 1.0
 """A request that is in flight for longer is reported as stalled, which makes the program check the nodes more often."""
 ON_STOP_GRACE_S = 1.0

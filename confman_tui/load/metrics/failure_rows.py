@@ -1,4 +1,4 @@
-"""Groups a run's failures into table rows: one per cause, or one per text where the cause alone says little."""
+"""Groups a run's failures into table rows: one per cause, or one per error text for generic causes such as OTHER."""
 
 from __future__ import annotations
 
@@ -12,6 +12,7 @@ _STATUS_TEXT_PATTERN = re.compile(r"\d{3} from ")
 
 
 def failure_rows(failed: Mapping[Cause, int], texts: Mapping[str, int]) -> list[tuple[str, int]]:
+    """Return (label, count) rows, given the failure counts by cause (``failed``) and by error text (``texts``)."""
     rows = []
     for cause, count in sorted(failed.items(), key=lambda item: list(Cause).index(item[0])):
         if cause in (Cause.ERROR_STATUS, Cause.THIS_MACHINE, Cause.OTHER):

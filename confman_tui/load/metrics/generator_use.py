@@ -9,8 +9,7 @@ from confman_tui.load.metrics.saturation import GeneratorSample
 from confman_tui.load.run_model import SecondSample
 
 _MIN_SAMPLE_S = 0.2
-"""Shorter samples, which occur at the end of a run, are left out: their CPU shares mostly reflect the clock's
-granularity."""
+"""Shorter samples, at a run's end, are ignored: their CPU shares mostly reflect the clock's granularity."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -23,8 +22,7 @@ class MeanAndMax:
 
 @dataclass(frozen=True, slots=True)
 class GeneratorUse:
-    """The resources that the load generator and its machine used over a run. The CPU use of a thread or a process is in
-    cores."""
+    """The resource use of the load generator and its machine over a run. A thread's or process's CPU is in cores."""
 
     gauges: Mapping[str, MeanAndMax]
     worker_cpu: Mapping[str, MeanAndMax] = field(default_factory=dict)
@@ -50,6 +48,7 @@ for a core are shares of time. The lags are the event-loop delays of the load (h
 
 
 def gauges_of(sample: SecondSample, generator: GeneratorSample | None) -> dict[str, float | None]:
+    """Return one second's value for each name in `GAUGES`; None where it was not measured."""
     tui_lag_s = generator.screen_lag_s if generator is not None else None
     return {
         "engine_cpu": sample.engine_cpu,

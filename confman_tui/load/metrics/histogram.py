@@ -18,14 +18,13 @@ LOWEST_US = 1
 HIGHEST_US = 60_000_000
 SIGNIFICANT_DIGITS = 3
 _EXACT_BELOW_US = 2_048
+"""Below this latency, every microsecond has its own bucket."""
 
 
 class LatencyCounts:
-    """A run's latencies, counted per HdrHistogram bucket: at most 17,000 buckets up to 60 s.
-
-    Recording each latency in an HdrHistogram, which is pure Python, takes forty times as long as counting and would
-    hold up the users for tens of milliseconds at each second's end. The histogram is built on demand.
-    """
+    """A run's latencies, counted per HdrHistogram bucket (at most 17,000, up to 60 s); `total` is their number. The
+    histogram is built on demand: recording in it (pure Python) takes forty times as long as counting, and would block
+    the users for tens of milliseconds at each second's end."""
 
     __slots__ = ("_counts", "_max_us", "total")
 
@@ -35,15 +34,15 @@ class LatencyCounts:
         self.total = 0
         self._max_us = 0
 
-    def add(self, more: Mapping[int, int]) -> None:
-        if not more:
+    def add(self, counts_by_us: Mapping[int, int]) -> None:
+        if not counts_by_us:
             return
-        self.total += sum(more.values())
-        self._max_us = max(self._max_us, max(more))
+        self.total += sum(counts_by_us.values())
+        self._max_us = max(self._max_us, max(counts_by_us))
         # _bucket_width_log2, inlined: this loop holds up the users at each second's end
         counts, bits = self._counts, _EXACT_BELOW_US.bit_length() - 1
         count_of = counts.get
-        for value, count in more.items():
+        for value, count in counts_by_us.items():
             if value < _EXACT_BELOW_US:
                 counts[value] = count_of(value, 0) + count
             else:
@@ -66,7 +65,7 @@ class LatencyCounts:
         return whole
 
     def nearest_ranks(self, percents: Iterable[float]) -> list[int]:
-        """Return nearest-rank percentiles as bucket upper bounds, capped at the maximum. Raises ValueError if empty."""
+        """Return nearest-rank percentiles in µs (bucket upper bounds, at most the max). Raises ValueError if empty."""
         found = histogram_percentiles(self._counts, percents)
         return [min(bucket + (1 << _bucket_width_log2(bucket)) - 1, self._max_us) for bucket in found]
 

@@ -1,8 +1,6 @@
-"""Counts the requests of one process's users, and produces one `SecondCounts` per second.
-
-Each latency is counted as soon as its request ends, so that no work at a second's end holds up the users. `RunTotals`
-computes the metrics from these counts, possibly in another process.
-"""
+"""Counts the requests of one process's users, and produces one `SecondCounts` per second. Each latency is counted as
+soon as its request ends, so that no work at a second's end holds up the users. `RunTotals` computes the metrics from
+these counts, possibly in another process."""
 
 from __future__ import annotations
 
@@ -37,8 +35,7 @@ class Recorder:
         self._reads_ok = 0
         self._reads_failed = 0
         self._last_read_mark = (started, 0, 0)
-        """The time of the last `mark_reads` call, and how many reads of this second had succeeded and failed by
-        then."""
+        """The time of the last `mark_reads` call, and this second's successful and failed reads by then."""
 
     @property
     def second_start(self) -> float:
@@ -60,11 +57,9 @@ class Recorder:
         response: Any = None,
         **_: Any,
     ) -> None:
-        """Count one of Locust's request events; ``response_time`` is in ms.
-
-        ``late_us`` is how long after its due time an open loop's request began, which counts as latency. ``node`` is
-        where the request was sent first, and ``redirect_us`` the time until it was redirected (None: it was not).
-        """
+        """Count one of Locust's request events; ``response_time`` is in ms. ``late_us`` is how long after its due time
+        an open loop's request began, which counts as latency. ``node`` is where the request was sent first, and
+        ``redirect_us`` the time until it was redirected (None: it was not)."""
         second = self._second
         sent = second.by_node.get(node)
         if sent is None:
@@ -100,8 +95,7 @@ class Recorder:
             add_counts(second.unsent, {failure.local_limit: 1})
 
     def mark_reads(self, at: float) -> None:
-        """Record how many reads ended since the previous call: measuring elections needs a finer resolution than
-        seconds."""
+        """Record how many reads ended since the last call, for the sub-second resolution that election timing needs."""
         since, ok, failed = self._last_read_mark
         self._last_read_mark = (at, self._reads_ok, self._reads_failed)
         more_ok, more_failed = self._reads_ok - ok, self._reads_failed - failed
@@ -110,15 +104,10 @@ class Recorder:
             self._second.read_marks += (begin, end, more_ok, more_failed)
 
     def close_second(
-        self,
-        at: float,
-        context: UsersState,
-        *,
-        users: int,
-        engine_cpu: float = 0.0,
-        hub_lag_s: float = 0.0,
+        self, at: float, context: UsersState, *, users: int, engine_cpu: float = 0.0, hub_lag_s: float = 0.0
     ) -> SecondCounts:
-        """Return the counts of the current second, which ends at ``at``, and begin the next."""
+        """Return the counts of the current second, which ends at ``at``, and begin the next. ``engine_cpu`` is the load
+        thread's share of one core, and ``hub_lag_s`` the max lag of gevent's event loop."""
         self.mark_reads(at)
         self._last_read_mark, self._reads_ok, self._reads_failed = (at, 0, 0), 0, 0
         second, self._second = self._second, SecondCounts(at, at)

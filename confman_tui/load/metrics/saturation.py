@@ -9,8 +9,7 @@ is reported as such all the same.
 One second is enough if a request could not be sent because this machine ran out of file descriptors, ports or the like:
 that request says nothing about the cluster.
 
-If the generator waited for a core, the reason names who had the cores: other programs, the nodes on this machine, or
-nobody, if a container's limit throttles it.
+If the generator waited for a core, `GeneratorBound.reason` says whether other programs or a CPU quota caused that.
 """
 
 from __future__ import annotations
@@ -78,7 +77,7 @@ class GeneratorBound:
 
 
 class GeneratorLimit(StrEnum):
-    """The resources that can be at their limit."""
+    """What can saturate: the CPU of the load thread, the master or a worker, the event loop, or a local resource."""
 
     THREAD = "thread"
     MASTER = "master"
@@ -145,9 +144,9 @@ class _SaturatedPeriod:
         self.unsent_requests.update(other.unsent_requests)
         self.shares_process_with_tui = self.shares_process_with_tui or other.shares_process_with_tui
 
-    def _add_weighted(self, used: Mapping[str, float], times: float) -> None:
-        for name, value in used.items():
-            self.sums[name] += value * times
+    def _add_weighted(self, values: Mapping[str, float], weight: float) -> None:
+        for name, value in values.items():
+            self.sums[name] += value * weight
 
     @property
     def seconds(self) -> float:
@@ -160,7 +159,7 @@ class _SaturatedPeriod:
 
     def to_generator_bound(self, plan: RunPlan, cores: int) -> GeneratorBound:
         limit = GeneratorLimit.LACK if self.unsent_requests else max(GeneratorLimit, key=lambda one: self.sums[one])
-        reason = self._reason(limit)
+        reason = self._format_reason(limit)
         by, instead = self._explain_cpu_wait(limit)
         machine = self._mean_machine_gauge("machine")
         if by:
@@ -170,7 +169,7 @@ class _SaturatedPeriod:
         machine_is_full = machine >= FULL_MACHINE_CPU or self._often_waited_for_core
         if self._main_local_limit is not None:
             instead = _LOCAL_LIMIT_ADVICE.get(self._main_local_limit, "")
-        advice = _advice(
+        advice = _format_advice(
             limit, plan, max(self.workers, plan.workers), cores, machine_is_full, self.shares_process_with_tui, instead
         )
         return GeneratorBound(max(round(self.seconds), 1), reason, advice)
@@ -183,7 +182,7 @@ class _SaturatedPeriod:
         return self.sums["wait"] > HIGH_CPU_WAIT * self.seconds
 
     def _explain_cpu_wait(self, limit: GeneratorLimit) -> tuple[str, str]:
-        """Return why the generator lacked cores, and advice; both empty if it did not or that is unknown."""
+        """Return (why the generator got too little CPU, advice); both empty if there is no known shortage."""
         if (
             limit is GeneratorLimit.LACK
             or not self.sums["known"]
@@ -201,7 +200,7 @@ class _SaturatedPeriod:
     def _main_local_limit(self) -> LocalLimit | None:
         return max(self.unsent_requests, key=lambda local: self.unsent_requests[local], default=None)
 
-    def _reason(self, limit: GeneratorLimit) -> str:
+    def _format_reason(self, limit: GeneratorLimit) -> str:
         if limit is GeneratorLimit.LACK:
             count = self.unsent_requests.total()
             some = "1 request" if count == 1 else f"{count:,} requests"
@@ -216,12 +215,13 @@ class _SaturatedPeriod:
         return _format_cpu_use(f"{who} used", self.sums["cpu"] / self.sums[limit], self.sums["wait"] / self.seconds)
 
 
-def _format_cpu_use(who: str, cpu: float, wait: float) -> str:
-    used = f"{who} {_format_percent(cpu)} of a core"
-    return used if cpu > CPU_LIMIT else f"{used} and waited for one {_format_percent(wait)} of the time"
+def _format_cpu_use(prefix: str, cpu: float, wait_share: float) -> str:
+    used = f"{prefix} {_format_percent(cpu)} of a core"
+    return used if cpu > CPU_LIMIT else f"{used} and waited for one {_format_percent(wait_share)} of the time"
 
 
 def engine_cpu_wait(generator: GeneratorSample | None) -> float:
+    """Return the share of time that the load thread waited for a core; 0 if unknown."""
     return generator.engine_wait or 0.0 if generator is not None else 0.0
 
 
@@ -240,32 +240,31 @@ def _format_percent(share: float) -> str:
     return f"{share * 100:.0f} %"
 
 
-def _advice(
-    limit: GeneratorLimit, plan: RunPlan, workers: int, cores: int, machine_is_full: bool, has_tui: bool, first: str
+def _format_advice(
+    limit: GeneratorLimit, plan: RunPlan, workers: int, cores: int, machine_is_full: bool, has_tui: bool, remedy: str
 ) -> str:
+    """Return advice on relieving the generator. A non-empty ``remedy`` replaces the advice about workers."""
     less_load = "a lower --rate" if plan.rate is not None else "fewer users" if plan.users > 1 else ""
     elsewhere = "workers on other machines (confman-tui worker)"
-    if first:
+    if remedy:
         pass
     elif has_tui and not workers and cores >= 2 and (limit is GeneratorLimit.LAG or not machine_is_full):
         # one interpreter for both: while the TUI is drawn no request moves, however many cores are free
-        first = "--workers 1 (a process separate from the TUI)"
+        remedy = "--workers 1 (a process separate from the TUI)"
     elif machine_is_full or cores < 2:
-        first = "a dedicated machine for the generator"
+        remedy = "a dedicated machine for the generator"
     elif not workers:
-        first = "--workers 1 or more"
+        remedy = "--workers 1 or more"
     elif limit is GeneratorLimit.WORKER:
-        first = f"--workers {workers + 1}" if workers < cores else elsewhere
+        remedy = f"--workers {workers + 1}" if workers < cores else elsewhere
     else:
-        first = "" if less_load else elsewhere
-    return ", or ".join(part for part in (first, less_load) if part)
+        remedy = "" if less_load else elsewhere
+    return ", or ".join(part for part in (remedy, less_load) if part)
 
 
 class GeneratorBoundDetector:
-    """Decides from a run's samples, in order and without the warm-up, whether the run is generator-bound.
-
-    Its advice depends on the plan's users, rate and workers, and on the ``cores`` that this program may use.
-    """
+    """Decides from a run's samples, in order and without the warm-up, whether the run is generator-bound. Its advice
+    depends on the plan's users, rate and workers, and on the ``cores`` that this program may use."""
 
     def __init__(self, plan: RunPlan, cores: int) -> None:
         self._plan = plan

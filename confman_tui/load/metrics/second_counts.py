@@ -1,8 +1,6 @@
-"""Exact counts of one second of one process's requests: the seconds of several processes add up without loss.
-
-Workers send them to their master as they are. So each field has bounds, far beyond what an honest worker needs, but
-small enough for the master to hold; decoding a value outside of them raises a ValueError.
-"""
+"""Exact counts of one process's requests in one second; the counts of several processes add up without loss. Workers
+send these counts to their master, so each field has bounds, far beyond what an honest worker needs but small enough for
+the master's memory. Decoding a value outside its bounds raises ValueError."""
 
 from __future__ import annotations
 
@@ -59,7 +57,7 @@ class OperationCounts(Struct, array_like=True):
 
 
 class SecondCounts(Struct, forbid_unknown_fields=True):
-    """Counts of the requests that ended in [start, end). It has one owner at a time, who may change it."""
+    """Counts of the requests that ended in [start, end). Mutable, so only one object may hold it at a time."""
 
     start: Timestamp
     end: Timestamp
@@ -79,6 +77,7 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
     in_flight: UserCount = 0
     oldest_in_flight_s: Seconds = 0.0
     engine_cpu: Seconds = 0.0
+    """The CPU seconds that the load thread used per second, that is, its share of one core."""
     hub_lag_s: Seconds = 0.0
     """The longest delay of a timer on gevent's event loop."""
     not_started: Annotated[int, Meta(ge=0, le=10**12)] = 0
@@ -97,10 +96,9 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
     named: Annotated[dict[Text, OperationCounts], Meta(max_length=100)] = {}
     """A locustfile's requests by type and name; `by_node` counts them too."""
     by_member: Annotated[dict[Text, dict[OperationKind, OperationCounts]], Meta(max_length=2 * MAX_NODES)] = {}
-    """The requests to load balancers by the name of the member that responded, which is empty if unknown. `by_node`
-    counts them too."""
+    """Requests to load balancers by the responding member's name (empty if unknown); `by_node` counts them too."""
     unsent: dict[LocalLimit, Annotated[int, Meta(ge=1, le=MAX_REQUESTS_PER_SECOND)]] = {}
-    """The `failures` that this machine caused, by what it lacked."""
+    """The number of requests that failed because this machine ran out of a resource, by resource."""
 
     @classmethod
     def merged(cls, parts: Iterable[SecondCounts]) -> SecondCounts:
@@ -164,8 +162,8 @@ def request_counts(by_name: Mapping[str, Mapping[OperationKind, OperationCounts]
     return {name: sum(counts.requests for counts in sent.values()) for name, sent in by_name.items()}
 
 
-def _add_operations(into: dict[_Key, OperationCounts], more: Mapping[_Key, OperationCounts]) -> None:
-    for kind, counts in more.items():
+def _add_operations(into: dict[_Key, OperationCounts], added: Mapping[_Key, OperationCounts]) -> None:
+    for kind, counts in added.items():
         if (existing := into.get(kind)) is None:
             into[kind] = OperationCounts(dict(counts.latencies), counts.failed)
         else:

@@ -1,8 +1,6 @@
-"""Measures client stall: how long each user of this process goes without a successful request.
-
-A wait begins with the first request after a success and ends with the next success. Back-off after a failure is part of
-the wait, think time is not.
-"""
+"""Measures client stall: how long each user of this process goes without a successful request. A wait begins with the
+first request after a success and ends with the next success. Back-off after a failure is part of the wait, think time
+is not."""
 
 from __future__ import annotations
 

@@ -25,12 +25,11 @@ from confman_tui.settings.values import MAX_USERS
 from confman_tui.settings.workload import READ_KINDS, WRITE_KINDS, OperationKind
 
 OPENING_S = 2.0
-"""The length of the opening: the first seconds of a run without a warm-up, whose metrics are also reported
-separately."""
+"""Without a warm-up, this many first seconds of a run (its opening) also get separate metrics."""
 MAX_OPENING_SHARE = 0.4
 """The opening seconds are not reported separately if they exceed this share of the run."""
 _RECENT_SECONDS = 3
-"""The stall threshold follows the p99 of this many recent seconds."""
+"""`RunTotals.stall_threshold_s` is derived from the highest p99 latency of this many recent seconds."""
 _RUN_PERCENTS = (50.0, 90.0, 95.0, 99.0, 99.9, 99.99)
 
 
@@ -82,9 +81,7 @@ class _SumsByNode:
         return NodeOutcome(node, reads.total, writes.total, reads_failed, writes_failed, *percents.values())
 
 
-class _CountSums:
-    """The sums of several seconds' counts."""
-
+class _SummedSecondCounts:
     def __init__(self) -> None:
         self.nodes, self.members = _SumsByNode(), _SumsByNode()
         self.named = defaultdict[str, LatencyCounts](LatencyCounts)
@@ -109,8 +106,8 @@ class _CountSums:
         add_counts(self.failures, second.failures)
         self.schedule_lag_s = max(self.schedule_lag_s, second.schedule_lag_s)
 
-    def merged(self, other: _CountSums) -> _CountSums:
-        whole = _CountSums()
+    def merged(self, other: _SummedSecondCounts) -> _SummedSecondCounts:
+        whole = _SummedSecondCounts()
         for part in (self, other):
             whole.nodes.add_sums(part.nodes)
             whole.members.add_sums(part.members)
@@ -131,9 +128,9 @@ class RunTotals:
     def __init__(self, started: float, warmup_s: float = 0.0) -> None:
         self._started = started
         self._warmup_s = warmup_s
-        self._opening_sums = _CountSums()
+        self._opening_sums = _SummedSecondCounts()
         """The counts of the warm-up or, without a warm-up, of the first `OPENING_S` seconds."""
-        self._after_opening = _CountSums()
+        self._after_opening = _SummedSecondCounts()
         self._opening_ends = started + (warmup_s or OPENING_S)
         self._opening_counted_until = started
         self._open_loop = False
@@ -142,7 +139,7 @@ class RunTotals:
         self._stalled: set[int] = set()
         self._recent_p99_us = deque[int](maxlen=_RECENT_SECONDS)
         self.stall_threshold_s = late_write_s(None)
-        """A request that has been in flight for longer is a sign of trouble."""
+        """A request that has been in flight for longer counts as stalled."""
 
     @property
     def requests(self) -> int:
@@ -239,7 +236,7 @@ class RunTotals:
             error_texts=texts,
             reads_ok=reads.total,
             writes_ok=writes.total,
-            **asdict(_percentiles(whole)),
+            **asdict(_latency_summary(whole)),
             read_histogram=encode(reads.histogram()),
             write_histogram=encode(writes.histogram()),
             per_node={node_outcome.node: node_outcome.requests for node_outcome in by_node},
@@ -250,8 +247,8 @@ class RunTotals:
             writes_failed=sum(node_outcome.writes_failed for node_outcome in by_node),
             redirect_p50_us=percentiles_us(sums.redirects, (50.0,))[50.0],
             redirect_max_us=sums.redirects.greatest,
-            opening=self._opening_outcome(ended, left_out=left_out),
-            uncorrected=_percentiles(sums.uncorrected) if self._open_loop else None,
+            opening=self._opening_metrics(ended, is_warmup=left_out),
+            uncorrected=_latency_summary(sums.uncorrected) if self._open_loop else None,
             not_started=self._not_started,
             schedule_lag_s=sums.schedule_lag_s,
             by_node=by_node,
@@ -262,9 +259,9 @@ class RunTotals:
             named={name: _operation_outcome(sums.named[name], sums.named_failed[name]) for name in sorted(sums.named)},
         )
 
-    def _opening_outcome(self, ended: float, *, left_out: bool) -> OpeningSeconds | None:
+    def _opening_metrics(self, ended: float, *, is_warmup: bool) -> OpeningSeconds | None:
         seconds, rest_s = self._opening_counted_until - self._started, ended - self._opening_counted_until
-        if seconds <= 0 or rest_s <= 0 or (not left_out and seconds > MAX_OPENING_SHARE * (seconds + rest_s)):
+        if seconds <= 0 or rest_s <= 0 or (not is_warmup and seconds > MAX_OPENING_SHARE * (seconds + rest_s)):
             return None
         first, rest = self._opening_sums.nodes.latencies_of(), self._after_opening.nodes.latencies_of()
         first_percents, rest_percents = (percentiles_us(counts, (50.0, 99.0)) for counts in (first, rest))
@@ -275,7 +272,7 @@ class RunTotals:
             p50_us=first_percents[50.0],
             p99_us=first_percents[99.0],
             max_us=first.greatest,
-            left_out=left_out,
+            left_out=is_warmup,
             rest_rps=rest.total / rest_s,
             rest_p50_us=rest_percents[50.0],
             rest_p99_us=rest_percents[99.0],
@@ -287,11 +284,10 @@ def _operation_outcome(counts: LatencyCounts, failed: int) -> OperationOutcome:
     return OperationOutcome(counts.total, failed, p50, p95, p99, p999, counts.greatest, encode(counts.histogram()))
 
 
-def _operation_sample(counts: OperationCounts, known: tuple[int | None, int | None] | None) -> OperationSample:
-    """Return one operation's sample. ``known`` is its p50 and p99 if they are already computed, which saves sorting on
-    the load's thread."""
+def _operation_sample(counts: OperationCounts, p50_and_p99: tuple[int | None, int | None] | None) -> OperationSample:
+    """Return one operation's sample. Pass ``p50_and_p99`` if already computed, to save sorting on the load thread."""
     latencies = counts.latencies
-    p50, p99 = known or (histogram_percentiles(latencies, (50, 99)) if latencies else (None, None))
+    p50, p99 = p50_and_p99 or (histogram_percentiles(latencies, (50, 99)) if latencies else (None, None))
     return OperationSample(sum(latencies.values()), counts.failed, p50, p99, latencies)
 
 
@@ -304,6 +300,6 @@ def _failures_by_cause_and_text(failures: Mapping[FailureKey, int]) -> tuple[dic
     return causes, texts
 
 
-def _percentiles(counts: LatencyCounts) -> UncorrectedLatencies:
+def _latency_summary(counts: LatencyCounts) -> UncorrectedLatencies:
     p50, p90, p95, p99, p999, p9999 = percentiles_us(counts, _RUN_PERCENTS).values()
     return UncorrectedLatencies(p50, p90, p95, p99, p999, p9999, counts.greatest, encode(counts.histogram()))

@@ -1,8 +1,6 @@
-"""Increments counters by compare-and-swap. `confman_tui.checks.counters` checks the result.
-
-Like a Kubernetes API server, a process swaps against the state that it saw last, without reading first. It reads only
-after a conflict whose response does not say what the key holds.
-"""
+"""Increments counters by compare-and-swap. `confman_tui.checks.counters` checks the result. Like a Kubernetes API
+server, a process swaps against the state that it saw last, without reading first. It reads only after a conflict whose
+response does not say what the key holds."""
 
 from __future__ import annotations
 
@@ -27,7 +25,7 @@ class _CounterState(NamedTuple):
     value: int
 
     @classmethod
-    def of(cls, found: Versioned) -> _CounterState:
+    def from_versioned(cls, found: Versioned) -> _CounterState:
         return cls(found.revision, parse_count(found.value)) if found.revision else _ABSENT
 
 
@@ -50,6 +48,7 @@ class CasRequests:
         self._cached_states: dict[int, _CounterState | None] = {}
 
     def next(self) -> tuple[OperationKind, _Increment | _CounterRead]:
+        """Return (operation kind, request): an increment of a random counter, or a read if its state is unknown."""
         number = self._choose_key_number()
         namespace, key = self._keys.namespaces.counters, self._keys.name(number)
         seen = self._cached_states.get(number, _ABSENT)
@@ -60,24 +59,24 @@ class CasRequests:
         request = self._system.swap(namespace, key, seen.revision, value)
         return OperationKind.CAS, _Increment(namespace, key, request, seen.value, self._system, on_state)
 
-    def _update_cache(self, number: int, assumed: _CounterState | None, found: _CounterState | None) -> None:
+    def _update_cache(self, key_number: int, assumed: _CounterState | None, found: _CounterState | None) -> None:
         """Cache the counter state that a response ``found``. Responses can arrive out of order, so an older state is
         cached only if the cache still holds the state that the request ``assumed``, or none."""
-        cached = self._cached_states.get(number, _ABSENT)
+        cached = self._cached_states.get(key_number, _ABSENT)
         if cached is None or cached == assumed or (found is not None and found.revision > cached.revision):
-            self._cached_states[number] = found
+            self._cached_states[key_number] = found
 
 
 class _Increment(Mutation):
-    """A compare-and-swap whose `Operation.value` is the count it writes. A conflict is a successful request."""
+    """A compare-and-swap from ``old_count``, stored as `revision`, to the next count. A conflict is no failure."""
 
     kind = Kind.CAS
 
     def __init__(
-        self, namespace: str, key: str, request: Request, expected: int, system: Swaps, on_state: _StateCallback
+        self, namespace: str, key: str, request: Request, old_count: int, system: Swaps, on_state: _StateCallback
     ) -> None:
-        super().__init__(namespace, key, request, expected + 1)
-        self.revision = expected
+        super().__init__(namespace, key, request, old_count + 1)
+        self.revision = old_count
         self._system = system
         self._on_state = on_state
 
@@ -88,7 +87,9 @@ class _Increment(Mutation):
             if current is None:
                 self._on_state(None)
             else:
-                self._on_state(_CounterState(current.revision, self.digest) if swapped else _CounterState.of(current))
+                self._on_state(
+                    _CounterState(current.revision, self.digest) if swapped else _CounterState.from_versioned(current)
+                )
         except MALFORMED:
             return False
         self.outcome = WriteOutcome.ACKNOWLEDGED if swapped else WriteOutcome.CONFLICT
@@ -112,7 +113,7 @@ class _CounterRead:
     def is_in(self, body: bytes | None) -> bool:
         """Return whether the body holds a valid counter, and pass on its state."""
         try:
-            self._on_state(_CounterState.of(self._system.versioned(body or b"")))
+            self._on_state(_CounterState.from_versioned(self._system.versioned(body or b"")))
         except MALFORMED:
             return False
         return True

@@ -1,6 +1,4 @@
-"""Builds the get, overwrite, delete and list requests on the keys that were seeded for a workload. On each request,
-``is_in`` checks that the body of a 200 response holds the expected result, and ``expects`` tells whether a response
-with another status still counts as a success."""
+"""Builds the get, overwrite, delete and list requests on the keys that were seeded for a workload."""
 
 from __future__ import annotations
 
@@ -52,12 +50,14 @@ class _OptionalRead:
         self._read = read
 
     def is_in(self, body: bytes | None) -> bool:
+        """Return whether the body of a 200 response holds the key, or says that the key is missing."""
         try:
             return self._read.is_in(body) or self._read.value(body or b"") is None
         except ValueError:
             return False
 
     def expects(self, outcome: Outcome, body: bytes) -> bool:
+        """Return whether an error response means that the key is missing, which counts as a success."""
         return outcome.meaning is Meaning.MISSING
 
 
@@ -70,6 +70,7 @@ class _Overwrite(Mutation):
         super().__init__(namespace, key, Request(writer.method, path, body, writer.headers), digest)
 
     def is_in(self, body: bytes | None) -> bool:
+        """Return whether the body of a 200 response confirms the write."""
         return self._writer.is_done(body, self._confirmation)
 
 
@@ -81,9 +82,11 @@ class _Delete(Mutation):
         self._is_deleted = getattr(system, "is_deleted", None)
 
     def is_in(self, body: bytes | None) -> bool:
+        """Return whether the body of a 200 response confirms the deletion."""
         return self._is_deleted is None or self._is_deleted(body or b"")
 
     def expects(self, outcome: Outcome, body: bytes) -> bool:
+        """Return whether a response other than 200 is a success: the key was deleted, or was already missing."""
         if outcome.meaning is Meaning.MISSING:
             # Nothing was replicated, so it proves neither that the key is gone nor that the cluster accepts writes.
             self.outcome = WriteOutcome.NOT_SENT
@@ -91,16 +94,15 @@ class _Delete(Mutation):
 
 
 class _ListRequest:
-    """A list request whose response must hold a plausible number of this run's keys."""
-
-    def __init__(self, listing: Listing[Entry], keys: KeySpace, counts: range) -> None:
+    def __init__(self, listing: Listing[Entry], keys: KeySpace, valid_counts: range) -> None:
         assert listing.request is not None
         self.request = listing.request
         self._listing = listing
         self._run_key_token = keys.token
-        self._plausible_counts = counts
+        self._plausible_counts = valid_counts
 
     def is_in(self, body: bytes | None) -> bool:
+        """Return whether the body of a 200 response lists a plausible number of this run's keys."""
         try:
             entries = (*self._listing.feed(body or b""), *self._listing.end())
         except (ValueError, KeyError, TypeError, AttributeError, RecursionError):
@@ -108,4 +110,5 @@ class _ListRequest:
         return sum(self._run_key_token in entry.key for entry in entries) in self._plausible_counts
 
     def expects(self, outcome: Outcome, body: bytes) -> bool:
+        """Return whether an error response means "no keys" in a workload that may have deleted them all."""
         return outcome.meaning is Meaning.MISSING and 0 in self._plausible_counts

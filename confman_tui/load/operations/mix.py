@@ -47,8 +47,11 @@ def request_factories(plan: RunPlan, reads: Sequence[Read], writes: WriteMaker) 
     return makers
 
 
-def weighted_mix(makers: Mapping[OperationKind, RequestFactory], mix: Mapping[OperationKind, float]) -> RequestFactory:
-    chosen = [makers[kind] for kind in mix]
+def weighted_mix(
+    factories: Mapping[OperationKind, RequestFactory], mix: Mapping[OperationKind, float]
+) -> RequestFactory:
+    """Return a factory that calls one of ``factories`` at random, with the weights in ``mix``."""
+    chosen = [factories[kind] for kind in mix]
     if len(chosen) == 1:
         return chosen[0]
     draw = weighted_chooser(chosen, mix.values())

@@ -1,5 +1,5 @@
-"""Builds the reads of seeded keys, and the writes of new keys with their values. Each write needs a value, so values
-are cheap: per KB, random text costs some 3 µs with its digest, JSON some 10 µs, and a constant nothing."""
+"""Builds the reads of seeded keys, and the writes of new keys with their values. Generating a value must be cheap: per
+KB, random text takes about 3 µs including its digest, JSON about 10 µs, and a constant value no time."""
 
 from __future__ import annotations
 
@@ -19,16 +19,15 @@ from confman_tui.workloads.data.seeded_values import seeded_value
 from confman_tui.workloads.keyspace import weighted_chooser
 
 _MAX_TOTAL_COMPARED_BYTES = 32 * 1024 * 1024
-"""The memory limit for all expected values together. Beyond it, only the beginning and the length of each value are
-compared."""
+"""The memory limit for the values that reads expect. Beyond it, only each value's prefix and length are compared."""
 _MIN_COMPARED_BYTES = 64
 _TOKEN_DIGITS = 5
 
-_next_token = random.SystemRandom().randrange(16**_TOKEN_DIGITS)
+_last_key_token = random.SystemRandom().randrange(16**_TOKEN_DIGITS)
 
 _RANDOM = random.Random()
-"""A generator of its own, so that seeding the global one can't make two workers write the same values."""
-_ZONES = "abc"
+"""A separate random generator, so that seeding the global generator can't make two workers write the same values."""
+_ZONE_LETTERS = "abc"
 _MIN_JSON_BYTES = 96
 """Shorter values are random text: JSON of that length would have no room for the part that makes each value unique."""
 _JSON_CHECKSUM_START = '],"checksum":"'
@@ -52,25 +51,26 @@ def seeded_key_reads(plan: RunPlan) -> tuple[Read, ...]:
 
 
 def new_key_token(keys: Iterable[tuple[str, str]]) -> str:
-    """Return five hex digits that no other run of this process uses and no seeded key begins with."""
-    global _next_token
+    """Return a five-digit hex prefix for new keys, unused by earlier runs and the seeded (namespace, key) ``keys``."""
+    global _last_key_token
     seeded = {key[4 : 4 + _TOKEN_DIGITS] for _namespace, key in keys}
     while True:
-        _next_token = (_next_token + 1) % 16**_TOKEN_DIGITS
-        token = f"{_next_token:0{_TOKEN_DIGITS}x}"
+        _last_key_token = (_last_key_token + 1) % 16**_TOKEN_DIGITS
+        token = f"{_last_key_token:0{_TOKEN_DIGITS}x}"
         if token not in seeded:
             return token
 
 
 class Mutation:
-    """A request that changes a key, together with the fields that the operation history records about it."""
+    """A request that changes a key, with the fields for the operation history. ``digest`` is a hash of the written
+    value, and ``revision`` the counter value that a compare-and-swap expects."""
 
     kind: Kind
     outcome = WriteOutcome.ACKNOWLEDGED
     """The outcome unless the request fails. Checking the response may change it."""
     revision = 0
     started = 0.0
-    """When the request was first sent; set by the user."""
+    """When the request was first sent; set by the Locust user that sends it."""
 
     def __init__(self, namespace: str, key: str, request: Request, digest: int) -> None:
         self.namespace = namespace
@@ -92,15 +92,14 @@ class Mutation:
 
 
 class Write(Mutation):
-    """A put: a new key and its value."""
+    """A put of a new key. ``value`` is already encoded for the system."""
 
     kind = Kind.PUT
 
-    def __init__(self, namespace: str, unique: str, writer: Writer, value: bytes, digest: int) -> None:
-        """``value`` is already encoded for the system."""
-        path, body, self._confirmation = writer(unique, value)
+    def __init__(self, namespace: str, key_suffix: str, writer: Writer, value: bytes, digest: int) -> None:
+        path, body, self._confirmation = writer(key_suffix, value)
         self._writer = writer
-        super().__init__(namespace, f"key-{unique}", Request(writer.method, path, body, writer.headers), digest)
+        super().__init__(namespace, f"key-{key_suffix}", Request(writer.method, path, body, writer.headers), digest)
 
     def is_in(self, body: bytes | None) -> bool:
         """Return whether the body of a 200 response confirms the write."""
@@ -123,10 +122,11 @@ class WriteMaker:
         self._encoded = system.encoded
         self._computes_digests = digests
         self._constant_value = (
-            self._make_value(b"") if plan.payload_kind is PayloadKind.SAME and len(sizes) == 1 else None
+            self._value_and_digest(b"") if plan.payload_kind is PayloadKind.SAME and len(sizes) == 1 else None
         )
 
     def set_key_token(self, token: str) -> None:
+        """Set the hex prefix that makes this process's new keys and values unique."""
         self._token = token
 
     def next(self) -> Write:
@@ -134,22 +134,21 @@ class WriteMaker:
         self._sequence = number + 1
         unique = f"{self._token}{number:07x}"
         namespace, writer = self._writers[number % len(self._writers)]
-        return Write(namespace, unique, writer, *(self._constant_value or self._make_value(unique.encode())))
+        return Write(namespace, unique, writer, *(self._constant_value or self._value_and_digest(unique.encode())))
 
     def next_value(self) -> tuple[bytes, int]:
         """Return an encoded value that no other write has, and its digest."""
         self._sequence += 1
-        return self._make_value(f"{self._token}{self._sequence:07x}".encode())
+        return self._value_and_digest(f"{self._token}{self._sequence:07x}".encode())
 
-    def _make_value(self, digits: bytes) -> tuple[bytes, int]:
-        value = self.payload(digits)
+    def _value_and_digest(self, unique_digits: bytes) -> tuple[bytes, int]:
+        value = self.payload(unique_digits)
         return self._encoded(value), bytes_digest(value) if self._computes_digests else 0
 
 
 def payload_factory(kind: PayloadKind, size_bytes: int) -> PayloadFactory:
-    """Return a function that makes values of this kind and length. Each value contains as many of the write's unique
-    digits as fit: at the start of a JSON value, or at the end of random text. Where JSON would not fit, the value is
-    random text."""
+    """Return a function that makes values of this kind and length. A value has as many of the write's unique digits as
+    fit, at the start of JSON or at the end of random text. Where JSON would not fit, the value is random text."""
     if kind is PayloadKind.SAME:
         value = _random_text(size_bytes)
         return lambda digits: value
@@ -168,9 +167,9 @@ def _random_text(size: int) -> bytes:
     return b2a_base64(_RANDOM.getrandbits(8 * count).to_bytes(count, "little"), newline=False)[:size]
 
 
-def _config_json(digits: bytes, size: int) -> bytes:
+def _config_json(unique_digits: bytes, size: int) -> bytes:
     """Return a JSON object like a service's configuration. It is valid, in case a server parses it."""
-    parts = [f'{{"revision":"{digits.decode()}","backends":[']
+    parts = [f'{{"revision":"{unique_digits.decode()}","backends":[']
     left = size - len(parts[0]) - len(_JSON_CHECKSUM_START) - len(_JSON_END)
     while True:
         record = _random_backend_json()
@@ -185,7 +184,7 @@ def _random_backend_json() -> str:
     bits = _RANDOM.getrandbits(112)
     return (
         f'{{"host":"10.{bits & 255}.{bits >> 8 & 255}.{bits >> 16 & 255}","port":{8000 + (bits >> 24 & 1023)},'
-        f'"zone":"eu-west-1{_ZONES[(bits >> 34 & 255) % 3]}","weight":{bits >> 42 & 127},'
+        f'"zone":"eu-west-1{_ZONE_LETTERS[(bits >> 34 & 255) % 3]}","weight":{bits >> 42 & 127},'
         f'"timeout_ms":{1 + (bits >> 49 & 63)}00,"enabled":{"true" if bits >> 55 & 7 else "false"},'
         f'"token":"{bits >> 58:014x}"}}'
     )

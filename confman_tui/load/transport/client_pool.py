@@ -1,8 +1,6 @@
-"""Connections that the users of an open loop share.
-
-Its users take turns, and most are idle. With connections of their own, hundreds of requests would include a TCP and TLS
-handshake that a real client does not make. Here a connection is opened only if all others to that node are busy.
-"""
+"""Connections shared by the users of an open loop (fixed request rate), most of whom are idle at any time. With
+connections per user, hundreds of requests would include a TCP and TLS handshake that a real client does not make. Here
+a connection is opened only if all others to that node are busy."""
 
 from __future__ import annotations
 
@@ -16,7 +14,7 @@ from confman_tui.systems.interface import Request
 
 
 class RequestClient(Protocol):
-    """Sends requests over HTTP or gRPC."""
+    """Sends requests over HTTP or gRPC. ``node`` is a base URL, and ``deadline`` a `time.perf_counter` value."""
 
     def send_request(
         self, node: str, request: Request, identity: Mapping[str, str], deadline: float

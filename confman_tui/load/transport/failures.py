@@ -1,8 +1,6 @@
-"""Classifies client errors and error responses by cause (refused, reset, timeout …).
-
-Error texts hold no key and no path, so that equal failures share one row in every table and file. The only address in a
-text is the target of a redirect that was not followed.
-"""
+"""Classifies client errors and error responses by cause (refused, reset, timeout …). Error texts hold no key and no
+path, so that equal failures share one row in every table and file. The only address in a text is the target of a
+redirect that was not followed."""
 
 from __future__ import annotations
 
@@ -28,7 +26,7 @@ _CAUSES_WITH_DETAIL = (Cause.OTHER, Cause.ERROR_STATUS, Cause.THIS_MACHINE, *_CA
 
 
 class RequestFailure(Exception):
-    """One failed request, in the form Locust's statistics receive: its ``repr`` is the row's text."""
+    """A failed request, as passed to Locust's statistics, which show its ``repr`` in the table of failures."""
 
     __slots__ = ("cause", "did_not_happen", "local_limit", "rejected", "text")
 
@@ -42,9 +40,9 @@ class RequestFailure(Exception):
         self.did_not_happen = did_not_happen
         """True when the request was certainly not carried out."""
         self.rejected = rejected
-        """True when the request itself was wrong, such as too large."""
+        """True when the server rejected the request as invalid, for example as too large."""
         self.local_limit: LocalLimit | None = None
-        """What this machine lacked to send the request, for the `LOCAL_CAUSES`."""
+        """The resource that this machine ran out of, such as ports; None unless the cause is in `LOCAL_CAUSES`."""
 
     def __repr__(self) -> str:
         return self.text if self.cause in _CAUSES_WITH_DETAIL else CAUSE_TEXT[self.cause]

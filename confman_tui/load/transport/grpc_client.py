@@ -28,9 +28,11 @@ class _GrpcConnection(NodeSocket):
         """Cached gRPC routes, keyed by the path and the ``id()`` of both header mappings. Each value also holds those
         mappings, so that Python can't reuse their ids."""
 
-    def send_request(self, request: Request, identity: Mapping[str, str], deadline: float) -> RawResponse:
+    def send_request(self, request: Request, auth_headers: Mapping[str, str], deadline: float) -> RawResponse:
         _, path, body, headers = request
-        route, _ = self._routes.get((path, id(identity), id(headers))) or self._add_route(path, identity, headers)
+        route, _ = self._routes.get((path, id(auth_headers), id(headers))) or self._add_route(
+            path, auth_headers, headers
+        )
         message = route.encode(body or b"{}")
         try:
             if self.socket is None or self.is_readable():
@@ -70,11 +72,14 @@ class _GrpcConnection(NodeSocket):
         if reply := self._channel.receive(self.receive(deadline)):
             self.send(reply, deadline)
 
-    def _add_route(self, path: str, identity: Mapping[str, str], headers: Mapping[str, str]) -> tuple[Route, object]:
+    def _add_route(
+        self, path: str, auth_headers: Mapping[str, str], headers: Mapping[str, str]
+    ) -> tuple[Route, object]:
+        """Cache and return (the gRPC route for a path, the header mappings whose ``id()`` is in its cache key)."""
         if len(self._routes) >= _MAX_CACHED_ROUTES:
             self._routes.clear()
-        route = Route(self.secure, self.host, path, {**identity, **headers}.items())
-        return self._routes.setdefault((path, id(identity), id(headers)), (route, (identity, headers)))
+        route = Route(self.secure, self.host, path, {**auth_headers, **headers}.items())
+        return self._routes.setdefault((path, id(auth_headers), id(headers)), (route, (auth_headers, headers)))
 
 
 class GrpcClient:

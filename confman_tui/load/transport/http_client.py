@@ -3,7 +3,7 @@
 Locust's client, geventhttpclient, is not used, for three reasons:
 
 - Silent replay. When a connection is closed before the response, it sends GET, PUT and DELETE again, so that one
-  request can stand for twelve writes. Here a connection that was closed while idle is noticed before sending.
+  request can cause twelve writes. Here a connection that was closed while idle is noticed before sending.
 - Bounds. It reads headers and bodies of any size, for as long as a byte comes within each timeout.
 - Cost. It parses the address and merges the headers anew for each request, and indexes all response headers.
 """
@@ -20,8 +20,7 @@ from confman_tui.load.transport.node_socket import ClientOptions, NodeSocket
 from confman_tui.systems.interface import Request
 
 MAX_HEADER_BYTES = 32 * 1024
-"""The size limit of everything before a response's body, interim responses included. A node's headers normally take
-some 300 bytes."""
+"""The size limit of a response's headers, interim responses included. A node normally sends about 300 bytes."""
 _MAX_CACHED_HEADER_SETS = 64
 
 
@@ -155,9 +154,8 @@ class Http1Client:
         so that Python can't reuse their ids."""
 
     def send_request(self, node: str, request: Request, identity: Mapping[str, str], deadline: float) -> RawResponse:
-        """Send a request once to a base URL and read the response by ``deadline`` (`time.perf_counter`). ``identity``
-        holds the authentication headers. Without a response within the limits, closes the connection and raises OSError
-        or HTTPParseError."""
+        """Send a request once to a base URL and read the response by ``deadline`` (`time.perf_counter`). Without a
+        response within the limits, close the connection and raise OSError or HTTPParseError."""
         connection = self._connections.get(node)
         if connection is None:
             connection = self._connections[node] = _HttpConnection(node, self._options)
@@ -166,14 +164,20 @@ class Http1Client:
         )
         return connection.send_request(request, lines[0], deadline)
 
-    def _encode_headers(self, identity: Mapping[str, str], of_request: Mapping[str, str]) -> tuple[bytes, object]:
-        headers = {**self._options.headers, **identity, **of_request}
+    def _encode_headers(
+        self, auth_headers: Mapping[str, str], request_headers: Mapping[str, str]
+    ) -> tuple[bytes, object]:
+        """Cache and return (the encoded header lines, the header mappings whose ``id()`` is their cache key)."""
+        headers = {**self._options.headers, **auth_headers, **request_headers}
         text = "".join(f"\r\n{name}: {value}" for name, value in headers.items())
         if text.count("\n") != len(headers) or text.count("\r") != len(headers):
             raise ValueError("a header with a line break")
         if len(self._header_lines) >= _MAX_CACHED_HEADER_SETS:
             self._header_lines.clear()
-        lines = self._header_lines[id(identity), id(of_request)] = text.encode("latin-1"), (identity, of_request)
+        lines = self._header_lines[id(auth_headers), id(request_headers)] = (
+            text.encode("latin-1"),
+            (auth_headers, request_headers),
+        )
         return lines
 
     def close(self) -> None:

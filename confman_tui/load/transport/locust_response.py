@@ -1,5 +1,4 @@
-"""The ``response`` object that is passed to Locust's request event. Its headers and request are built only when a
-listener reads them."""
+"""The ``response`` for Locust's request event. Its headers and request are built only when a listener reads them."""
 
 from __future__ import annotations
 

@@ -1,5 +1,4 @@
-"""A user's persistent socket to one node, for HTTP/1.1 and gRPC. Extends private methods of the connection pool of
-geventhttpclient 2.6."""
+"""A user's persistent socket to a node, for HTTP/1.1 and gRPC. Overrides private methods of geventhttpclient 2.6."""
 
 from __future__ import annotations
 
@@ -22,15 +21,14 @@ from geventhttpclient.connectionpool import ConnectionPool
 CONNECTION_TIMEOUT_S = 1.0
 _RECEIVE_BYTES = 64 * 1024
 _poll = get_original("select", "poll")
-"""The standard library's ``poll``, even when gevent has monkey-patched it: the patched one would yield to other
-users."""
+"""The standard library's ``poll``, because gevent's monkey-patched version would yield to other users."""
 _getaddrinfo = get_original("socket", "getaddrinfo")
 _READABLE = select.POLLIN | select.POLLPRI | select.POLLHUP | select.POLLERR
 
 
 @dataclass(frozen=True, slots=True)
 class ClientOptions:
-    """The limits, TLS context, headers and proxy of one user's client."""
+    """The settings of one user's client. ``tls`` returns the TLS context, and ``proxy`` is (host, port)."""
 
     max_body_bytes: int
     timeout_s: float
@@ -44,8 +42,8 @@ class _SocketOpener(ConnectionPool):
     """Opens sockets, trying first the host's address that last accepted a connection, so that errors come from there
     and not from an address where the node never listened."""
 
-    tls: Any = None
-    tunnel = False
+    tls_context: Any = None
+    uses_proxy_tunnel = False
     _last_good_address: Any = None
 
     def _resolve(self) -> list[Any]:
@@ -60,9 +58,10 @@ class _SocketOpener(ConnectionPool):
         sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         sock.connect(address)
         self._last_good_address = address
-        if self.tunnel:
+        if self.uses_proxy_tunnel:
             self._setup_proxy(sock)
-        return sock if self.tls is None else self.tls.wrap_socket(sock, server_hostname=self._request_host)
+        tls = self.tls_context
+        return sock if tls is None else tls.wrap_socket(sock, server_hostname=self._request_host)
 
 
 class NodeSocket:
@@ -80,7 +79,7 @@ class NodeSocket:
             network_timeout=options.timeout_s,
         )
         if self.secure:
-            self._pool.tls, self._pool.tunnel = options.tls(), options.proxy is not None
+            self._pool.tls_context, self._pool.uses_proxy_tunnel = options.tls(), options.proxy is not None
         self.host = parts.netloc.rpartition("@")[2]
         self.socket: Any = None
         self._poll = _poll()
@@ -104,7 +103,7 @@ class NodeSocket:
 
     def send(self, data: bytes, deadline: float) -> None:
         """Send all the data. A connection that the node closed is no error: its response may still be readable."""
-        time_left_s = _time_left(deadline)
+        time_left_s = _seconds_left_or_raise(deadline)
         try:
             try:
                 sent = 0 if self.secure else os.write(self._fd, data)
@@ -119,7 +118,7 @@ class NodeSocket:
     def receive(self, deadline: float) -> bytes:
         """Return the next bytes, which are empty at the end of the connection. Raises OSError."""
         if self.secure:
-            self.socket.settimeout(_time_left(deadline))
+            self.socket.settimeout(_seconds_left_or_raise(deadline))
             return bytes(self.socket.recv(_RECEIVE_BYTES))
         # Wait first: to try to read first, as gevent's sockets do, costs a system call and an exception more.
         self._deadline = deadline
@@ -137,7 +136,7 @@ class NodeSocket:
             return self.receive(deadline)
 
     def _restart_timer(self) -> None:
-        """Set the timer to the current deadline. It keeps running across requests, which is cheaper than one each."""
+        """Set the timeout timer to the current deadline. Reusing it across requests is cheaper than a timer each."""
         self._stop_timer()
         # with the lower priority, a response that is already there comes first
         self._timer = self._hub.loop.timer(max(0.0, self._deadline - perf_counter()), priority=-1)
@@ -165,7 +164,7 @@ class NodeSocket:
             self._pool.release_socket(sock)
 
 
-def _time_left(deadline: float) -> float:
+def _seconds_left_or_raise(deadline: float) -> float:
     left = deadline - perf_counter()
     if left <= 0:
         raise TimeoutError("timed out")

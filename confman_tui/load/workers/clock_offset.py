@@ -1,9 +1,7 @@
-"""Estimates the difference between a worker's clock and its master's.
-
-A local worker shares the machine's monotonic clock, and so knows the difference exactly. A remote worker requests the
-master's time and assumes that it was read halfway through the round trip (Cristian's algorithm). The fastest of several
-round trips is used; its error is at most half its duration.
-"""
+"""Estimates the difference between a worker's clock and its master's. A local worker shares the machine's monotonic
+clock, and so knows the difference exactly. A remote worker requests the master's time and assumes that it was read
+halfway through the round trip (Cristian's algorithm). The fastest of several round trips is used; its error is at most
+half its duration."""
 
 from __future__ import annotations
 

@@ -21,10 +21,8 @@ from confman_tui.systems.interface import Account
 
 def run_worker(settings: Settings) -> int:
     """Join the master, generate its load, report on stderr, and return the exit code. Main thread only (signals).
-
-    Raises UsageError without a token or for nodes that are malformed or not the master's, and ClusterError for a node's
-    certificate that is not accepted here.
-    """
+    Raises UsageError if the token is missing, or ``--nodes`` is malformed or lacks a node that the master targets, and
+    ClusterError if this machine does not trust a node's certificate."""
     assert settings.master is not None
     host, port = settings.master
     if settings.worker_token is None:

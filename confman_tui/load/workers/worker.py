@@ -38,12 +38,10 @@ def _make_locust_environment() -> Any:
 
 
 def serve_master(options: WorkerConfig, print_status: Callable[[str], None] = lambda text: None) -> str:
-    """Join and generate load until the master ends or falls silent, or a signal arrives; return the reason.
-
-    Call it on the main thread of a process that does nothing else. Raises NoMasterError if no master admits the worker
-    in time, UsageError for nodes that the worker was not given or an unusable CA file, ClusterError for an untrusted
-    certificate, and WorkerInterruptedError after a second signal.
-    """
+    """Join and generate load until the master ends or falls silent, or a signal arrives; return the reason. Call it on
+    the main thread of a process that does nothing else. Raises NoMasterError if no master admits the worker in time,
+    UsageError for nodes that the worker was not given or an unusable CA file, ClusterError for an untrusted
+    certificate, and WorkerInterruptedError after a second signal."""
     try:
         socket.getaddrinfo(options.host, options.port, proto=socket.IPPROTO_TCP)
     except OSError:

@@ -37,8 +37,8 @@ from confman_tui.load.workers.protocol.messages import (
 FLUSH_EVERY_S = 0.02
 """Writes are reported to the master at most this often."""
 MIN_FLUSH_DELAY_S = 0.003
-"""A single write is reported this soon. Otherwise the write probe, which tests availability whenever the load sends no
-writes, would see a gap and send a needless write."""
+"""The delay before a lone write is reported. It is short because the availability probe sends writes of its own
+whenever no write of the load is reported for a while."""
 STATUS_REPORT_EVERY_S = 0.25
 _WARMUP_TOLERANCE_S = 0.0005
 
@@ -60,7 +60,7 @@ class RunHost(Protocol):
 
 
 class WorkerRun(Run):
-    """A worker's part of a distributed run: Locust's master controls the users, and our master adds up the totals."""
+    """A worker's part of a distributed run. Locust's `MasterRunner` starts the users; the master adds up the totals."""
 
     def __init__(self, prepared: PrepareRun, plan: RunPlan, worker: RunHost) -> None:
         self.board = TargetBoard(prepared.targets)

@@ -26,6 +26,7 @@ class ConsulStreams:
     """The `Streams` for Consul; `Streams` documents the members. A watch is a blocking query, a lease a session."""
 
     every_event = False
+    """A watch delivers only the newest value, not every change."""
     limits_connections = True
     max_watchers = 64
     """Each watcher takes one of the 200 connections that an agent allows per client address."""
@@ -49,7 +50,7 @@ class ConsulStreams:
         return Changes([(whole(entry["ModifyIndex"]), written_number(b64decode(entry["Value"] or "")))])
 
     def grant(self, run: int, serial: int, ttl_s: int) -> Call[GrantedLease]:
-        """Create a session without health checks, so that it does not end when its agent merely fails."""
+        """Create a session named after the run ID ``run``. It has no health checks, so it survives a failed agent."""
         body = {"Name": _session_name(run), "TTL": f"{ttl_s}s", "Checks": [], "NodeChecks": []}
         created = yield Request("PUT", "/v1/session/create", json.dumps(body).encode())
         session = str(UUID(created.json()["ID"]))
@@ -75,7 +76,7 @@ class ConsulStreams:
         return LeaseState.GONE if (yield from _node_create_index(node)) == index else LeaseState.NODE_REMOVED
 
     def granted(self, run: int, serials: int) -> Call[list[str]]:
-        """List the IDs of the sessions that were created for the run with the random ID ``run``."""
+        """List the IDs of the sessions that were created for the run ID ``run``; ``serials`` is unused."""
         sessions = (yield Request("GET", "/v1/session/list?consistent")).json() or ()
         return [str(UUID(session["ID"])) for session in sessions if session["Name"] == _session_name(run)]
 

@@ -22,9 +22,10 @@ _LEASE_NOT_FOUND = b"requested lease not found"
 
 
 class EtcdStreams:
-    """Implements `Streams`. The client chooses lease IDs, so even an indeterminate grant can be revoked."""
+    """Implements `Streams`. The client chooses lease IDs, so even a grant with an unknown outcome can be revoked."""
 
     every_event = True
+    """A watch delivers every change, not only the newest value."""
     limits_connections = False
     max_watchers = 1000
     ttl_s = 5
@@ -49,6 +50,7 @@ class EtcdStreams:
         return Changes([(whole(kv["mod_revision"]), written_number(b64decode(kv.get("value", "")))) for kv in pairs])
 
     def grant(self, run: int, serial: int, ttl_s: int) -> Call[GrantedLease]:
+        """Create a lease with the ID ``run`` (the run's random ID) plus ``serial`` (the lease's number in the run)."""
         response = yield _post("lease/grant", ID=str(run + serial), TTL=str(ttl_s))
         exists = b"lease already exists" in response.body
         return GrantedLease(f"{run + serial:016x}", 0 if exists else whole(response.json()["TTL"]))

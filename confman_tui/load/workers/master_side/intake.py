@@ -71,7 +71,7 @@ class Intake:
     # -- messages
 
     def on_message(self, client_id: str, msg: Any) -> bool:
-        """Handle a message; return False to leave it to Locust."""
+        """Handle or discard a worker's message and return True, or return False to leave it to Locust."""
         if msg.type == MessageKind.HELLO:
             self._on_hello(client_id, msg.data)
             return True
@@ -83,12 +83,12 @@ class Intake:
         try:
             if worker.is_flooding:
                 raise Implausible("too many messages")
-            return self._on_message(worker, msg)
+            return self._try_handle_message(worker, msg)
         except Implausible as error:
             self.expel(worker, str(error))
             return True
 
-    def _on_message(self, worker: WorkerRecord, msg: Any) -> bool:
+    def _try_handle_message(self, worker: WorkerRecord, msg: Any) -> bool:
         master = self._master
         match msg.type:
             case MessageKind.MESSAGE:

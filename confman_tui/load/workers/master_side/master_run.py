@@ -146,6 +146,7 @@ class DistributedRun:
                 self._master.drop_worker(worker, sentence)
 
     def on_stats(self, worker: WorkerRecord, report: Stats) -> bool:
+        """Check and sanitize a worker's Locust statistics, and return whether Locust should count them."""
         checker = self._report_checkers.get(worker.id)
         if checker is not None:
             checker.check_locust_stats(report, now() - self._emitter.started if self._emitter is not None else 0.0)

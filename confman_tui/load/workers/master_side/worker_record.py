@@ -17,8 +17,6 @@ _MAX_MESSAGES_PER_S = 500
 
 @dataclass
 class WorkerRecord:
-    """What the master knows of one worker."""
-
     id: str
     name: str
     local: LocalWorker | None

@@ -33,9 +33,9 @@ _TotalMilliseconds = Annotated[float, Meta(ge=0, le=1e14)]
 _Timestamp = Annotated[float, Meta(ge=0, le=1e11)]
 _Latencies = Annotated[dict[Annotated[int, Meta(ge=0, le=10**8)], _RequestCount], Meta(max_length=4_000)]
 _RequestsBySecond = Annotated[dict[Annotated[int, Meta(ge=0, le=10**11)], _RequestCount], Meta(max_length=4_000)]
-_TYPES, _NAMES = ("|".join(map(re.escape, column)) for column in zip(*LOCUST_ROWS.values(), strict=True))
-_RowType = Annotated[str, Meta(pattern=rf"\A({_TYPES}|)\Z")]
-_RowName = Annotated[str, Meta(pattern=rf"\A({_NAMES}|Aggregated)\Z")]
+_TYPE_PATTERN, _NAME_PATTERN = ("|".join(map(re.escape, column)) for column in zip(*LOCUST_ROWS.values(), strict=True))
+_RowType = Annotated[str, Meta(pattern=rf"\A({_TYPE_PATTERN}|)\Z")]
+_RowName = Annotated[str, Meta(pattern=rf"\A({_NAME_PATTERN}|Aggregated)\Z")]
 
 
 class InvalidMessage(Exception):

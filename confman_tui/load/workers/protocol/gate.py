@@ -57,7 +57,7 @@ class BadSender(Exception):
 
 
 class Gatekeeper(Protocol):
-    """The owner of the master's port, which receives the messages and events of its connections."""
+    """The owner of the master's port and of the ZeroMQ ``context``; receives its connections' messages and events."""
 
     context: Any
     secret: bytes
@@ -71,8 +71,7 @@ class Gatekeeper(Protocol):
         """Free buffer space for a connection by closing others if needed. Raises BadSender if it must be closed."""
 
     def on_message(self, connection: GatedConnection, data: bytes) -> None:
-        """Queue a whole message; blocks while the queue is full. The consumer must call
-        `GatedConnection.on_consumed`."""
+        """Queue a message, blocking while the queue is full. Its consumer must call ``connection.on_consumed``."""
 
     def on_invalid(self, connection: GatedConnection, reason: str) -> None:
         """Handle a connection that is being closed because it sent something that no worker sends."""

@@ -42,11 +42,9 @@ def listen(host: str, port: int) -> list[socket.socket]:
 
 
 def private_socket_pair() -> tuple[socket.socket, Any, str]:
-    """Return a listening Unix socket, a gevent socket connected to it, and its address in libzmq's form.
-
-    Nobody else can connect: only this user can read its folder, which is removed before this returns. Raises OSError if
-    no file descriptor is left, or no temporary folder is writable.
-    """
+    """Return a listening Unix socket, a gevent socket connected to it, and its address in libzmq's form. Nobody else
+    can connect: only this user can read its folder, which is removed before this returns. Raises OSError if no file
+    descriptor is left, or no temporary folder is writable."""
     with contextlib.ExitStack() as undo:
         folder = Path(
             tempfile.mkdtemp(dir=None if len(tempfile.gettempdir()) <= _MAX_TEMP_FOLDER_PATH_LENGTH else "/tmp")

@@ -1,8 +1,7 @@
-"""The messages between master and workers, which travel inside Locust's.
+"""The messages between master and workers, sent as Locust custom messages. A field ``run`` is the run's number.
 
-Locust's own reports carry rounded statistics. Beside them go the exact counts (`SecondCounts`), every write, the plan
-and the targets. A second of 10,000 requests takes 3 KB (latencies that differ by some hundreds of µs) to 48 KB (hardly
-two alike).
+Locust's own reports carry rounded statistics. These messages add the exact counts (`SecondCounts`), every write, the
+plan and the targets. The counts of 10,000 requests take 3 KB (a few hundred distinct latencies) to 48 KB (all differ).
 
 The messages for joining use plain values that are the same in every version, so that two versions can refuse each other
 with a reason. Everything else is a `MessageKind.MESSAGE`: one of the structs below, as MessagePack. Each field has
@@ -115,13 +114,12 @@ class WritesReported(msgspec.Struct, frozen=True, tag=True):
 
 
 class Pulse(msgspec.Struct, frozen=True, tag=True):
-    """A worker's status report, sent several times a second: its users and its requests in flight."""
+    """A worker's status, sent several times a second. ``oldest_s`` is the age of its oldest request in flight."""
 
     run: Number
     users: UserCount
     in_flight: UserCount
     oldest_s: Seconds
-    """The age in seconds of the oldest request in flight."""
 
 
 class TroubleSeen(msgspec.Struct, frozen=True, tag=True):
@@ -132,7 +130,7 @@ class TroubleSeen(msgspec.Struct, frozen=True, tag=True):
 
 
 class WorkerDrained(msgspec.Struct, frozen=True, tag=True):
-    """The worker's last request has ended, and everything was reported."""
+    """The worker's last request has ended, and everything was reported. ``requests`` is how many it sent in all."""
 
     run: Number
     ended: Timestamp
@@ -158,7 +156,7 @@ FromWorker = ClockRequest | RunMessage
 
 
 class ClockResponse(msgspec.Struct, frozen=True, tag=True):
-    """A `ClockRequest` was sent at ``asked`` on the worker's clock, and received at ``at`` on the master's clock."""
+    """The response to a `ClockRequest`: ``asked`` echoes the worker's send time, and ``at`` is the master's time."""
 
     asked: Timestamp
     at: Timestamp
@@ -217,7 +215,7 @@ decode_from_master = msgspec.msgpack.Decoder(FromMaster).decode
 
 
 class WriteBatch:
-    """A worker's `OperationSink`: buffers the writes until they are reported, several times a second."""
+    """A worker's `OperationSink`: `started` and `ended` buffer each write's start time and result for a report."""
 
     def __init__(self) -> None:
         self._started: list[float] = []
