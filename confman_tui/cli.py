@@ -60,7 +60,7 @@ def main(argv: Sequence[str] | None = None) -> int:
             write_result(key_help_text())
             return errors.EXIT_OK
         if parsed.help_thresholds:
-            from confman_tui.results.thresholds.listing import help_text as thresholds_listing
+            from confman_tui.results.thresholds.syntax_help import help_text as thresholds_listing
 
             write_result(thresholds_listing())
             return errors.EXIT_OK
@@ -183,7 +183,7 @@ def _show_manual(topic: str) -> int:
             check_terminal_supports_tui(os.environ)
             from confman_tui.tui.screens.manual import ManualApp
 
-            return ManualApp(topic, themes.last_chosen_theme()).show()
+            return ManualApp(topic, themes.last_chosen_theme()).run_until_exit()
     write_result(docs.plain_text(topic))
     return errors.EXIT_OK
 

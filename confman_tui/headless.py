@@ -337,9 +337,9 @@ class JsonLinesPrinter(Printer):
 
     def __call__(self, event: Event) -> None:
         for line in watch_lines_of(event, now()):
-            self.write(line)
+            self.print_json_line(line)
 
-    def write(self, line: dict[str, Any]) -> None:
+    def print_json_line(self, line: dict[str, Any]) -> None:
         try:
             print(json.dumps(line), flush=True)
         except OSError as error:
@@ -361,7 +361,7 @@ def run_watch(settings: Settings, make_demo: MakeDemo) -> int:
         for end in ends:
             end.cancel()
         if lines is not None:
-            lines.write(summary_json_line(session))
+            lines.print_json_line(summary_json_line(session))
             if lines.error is not None:
                 raise errors.UsageError(f"standard output can't be written: {lines.error.strerror}")
         else:

@@ -13,7 +13,7 @@ from confman_tui.settings.command_line import parse
 from confman_tui.settings.help import help_text
 from confman_tui.settings.options import SETTINGS
 from confman_tui.settings.setting import DOCS, SUBCOMMANDS
-from confman_tui.tui.keys.table import ACTIONS, display
+from confman_tui.tui.keys.table import ACTIONS, format_key
 
 TOP = Path(__file__).parent.parent
 PAGES = {
@@ -35,7 +35,7 @@ def shell_lines():
 
 def test_every_key_is_named():
     named = set(re.findall(r"`([^`]+)`", FENCED.sub("", MANUAL["dashboard"]))) | set("123456")
-    wanted = {display(action.key).replace("−", "-") for action in ACTIONS}
+    wanted = {format_key(action.key).replace("−", "-") for action in ACTIONS}
     assert wanted | {"tab", "enter", "home", "end", "pgup", "pgdn", "↑", "↓"} <= named
 
 

@@ -31,7 +31,7 @@ def _read_requests(requests: queue.SimpleQueue[CommandRequest | None], reply_fd:
     poll.register(inside.STDIN, select.POLLIN)
     while os.getppid() == caller_pid:
         if poll.poll(_CALLER_CHECK_MS):
-            if not (data := os.read(inside.STDIN, pipes.READ_BYTES)):
+            if not (data := os.read(inside.STDIN, pipes.READ_CHUNK_BYTES)):
                 break
             for request in splitter.feed(data):
                 requests.put(request)

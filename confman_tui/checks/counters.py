@@ -82,15 +82,15 @@ class _CountSet:
 class _UpdateCounts:
     """Counts lost and doubled updates in one pass. ``finals`` has each counter's final value; None if unknown."""
 
-    def __init__(self, history: RunHistory, finals: Mapping[str, int] | None) -> None:
+    def __init__(self, history: RunHistory, final_counts: Mapping[str, int] | None) -> None:
         self.outcomes = Counter[WriteOutcome]()
         self.lost = 0
         self.first_violation: tuple[str, int, str] | None = None
         """The first violation's counter key, count and description."""
-        won, explained, unexplained = _CountSet(), _CountSet(), Counter(finals or {})
+        won, explained, unexplained = _CountSet(), _CountSet(), Counter(final_counts or {})
         for swap in history.log.of_kinds(Kind.CAS):
             self.outcomes[swap.outcome] += 1
-            final = swap.value if finals is None else finals.get(swap.key, 0)
+            final = swap.value if final_counts is None else final_counts.get(swap.key, 0)
             if swap.ok and not won.add(swap.key, swap.value):
                 self._count_lost(swap, "was acknowledged twice")
             elif swap.ok and swap.value > final:

@@ -41,7 +41,7 @@ def member_problems(
                 continue
         name = member.name if view.membership.reported else member.endpoint
         state = "is down" if down else "responds, but serves nothing"
-        why = "" if down else f" ({member.error or member.shortfall})"
+        why = "" if down else f" ({member.error or member.problem_text})"
         yield "node down" if down else "node not serving", f"{name} {state}{why}"
 
 

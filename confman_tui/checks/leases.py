@@ -61,7 +61,7 @@ class LeaseAudit:
     client that keeps one lease alive; its lease's final state is requested after the run."""
 
     def __init__(self) -> None:
-        self.expected_holders = self.granted = self.failed_renewals = self.ttl_s = 0
+        self.expected_holder_count = self.granted_count = self.failed_renewals = self.ttl_s = 0
         self.longest_gap_s = 0.0
         """The longest time between two acknowledged renewals of one lease."""
         self.latencies = Counter[int]()
@@ -77,9 +77,9 @@ class LeaseAudit:
     def add(self, operation: Operation) -> None:
         lease = self._active.get(operation.key)
         if is_client_count_marker(operation):
-            self.expected_holders = operation.value
+            self.expected_holder_count = operation.value
         elif operation.kind is Kind.LEASE_GRANT:
-            self.granted += 1
+            self.granted_count += 1
             self.ttl_s = max(self.ttl_s, operation.revision)
             self._active[operation.key] = _Lease(operation)
         elif lease is not None and operation.kind is Kind.LEASE_RENEW:
@@ -119,11 +119,11 @@ def check_leases(history: RunHistory) -> Finding | None:
     audit = LeaseAudit()
     for operation in history.log.of_kinds(*LEASE_KINDS):
         audit.add(operation)
-    if not audit.expected_holders:
+    if not audit.expected_holder_count:
         return None
     noun = "sessions" if history.system == "consul" else "leases"
     lost = {loss: len(leases) for loss, leases in audit.lost.items()}
-    unsettled = max(0, audit.expected_holders - len(audit.holders_with_final_state))
+    unsettled = max(0, audit.expected_holder_count - len(audit.holders_with_final_state))
     parts = [f"{count:,} {_LOSS_TEXT[loss]}" for loss, count in lost.items() if count]
     parts += [f"{unsettled:,} could not be checked after the run"] if unsettled else []
     if unsent := sum(not lease.failed for lease in audit.lost[LeaseLoss.EXPIRED]):
@@ -146,8 +146,8 @@ def check_leases(history: RunHistory) -> Finding | None:
         else (None, None)
     )
     metrics = {
-        "leases": audit.expected_holders,
-        "granted": audit.granted,
+        "leases": audit.expected_holder_count,
+        "granted": audit.granted_count,
         "ttl_s": audit.ttl_s,
         "renewals": audit.latencies.total(),
         "renewals_failed": audit.failed_renewals,
@@ -157,7 +157,7 @@ def check_leases(history: RunHistory) -> Finding | None:
         **{loss.value: count for loss, count in lost.items()},
         "unchecked": unsettled,
     }
-    summary = f"{'; '.join(parts)} ({noun} held: {audit.expected_holders:,}, TTL {audit.ttl_s} s)"
+    summary = f"{'; '.join(parts)} ({noun} held: {audit.expected_holder_count:,}, TTL {audit.ttl_s} s)"
     return Finding("leases", status, summary, brief=brief, metrics={**metrics}, evidence=_evidence(audit, history))
 
 

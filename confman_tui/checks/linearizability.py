@@ -10,7 +10,7 @@ from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.jepsen import ParsedHistory
 from confman_tui.history.linearizability import MAX_STEPS, Search
 from confman_tui.history.operation import NO_VALUE
-from confman_tui.history.register import apply, register_history
+from confman_tui.history.register import apply_to_register, register_history
 
 CHECK = "linearizability"
 _STEPS_PER_OPERATION = 10
@@ -25,7 +25,10 @@ def check_linearizable(parsed: ParsedHistory) -> Finding:
     )
     spare, undecided, values = MAX_STEPS, 0, list(parsed.values)
     for operations in parsed.registers.values():
-        search, own = Search(register_history(operations), NO_VALUE, apply), _STEPS_PER_OPERATION * len(operations)
+        search, own = (
+            Search(register_history(operations), NO_VALUE, apply_to_register),
+            _STEPS_PER_OPERATION * len(operations),
+        )
         verdict = search.run(spare + own)
         spare = max(0, spare - max(0, search.steps - own))
         undecided += verdict is None

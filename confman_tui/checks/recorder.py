@@ -80,7 +80,7 @@ class HistoryRecorder:
 
     def _feed_write_stream(self, writes: list[Operation]) -> None:
         acks = [(one.end, one.start, one.due or one.start, one.node) for one in writes if one.outcome in _SERVED]
-        self.stream.acknowledged_all(acks)
+        self.stream.record_acknowledgements(acks)
         if acks and self._times is not None:
             self._times.set_acknowledged(*acks[-1][:2])
         for one in writes if len(acks) < len(writes) else ():

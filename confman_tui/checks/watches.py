@@ -30,7 +30,7 @@ class WatchTimes:
     def __init__(self) -> None:
         self.latencies: defaultdict[str, Counter[int]] = defaultdict(Counter)
         """Histograms in units of 10 µs: by member, and of all events under the empty name."""
-        self.silence = Bar("", 0.0, 0.0, "no events")
+        self.longest_silence = Bar("", 0.0, 0.0, "no events")
         """The longest time between two events of a watcher, with the member that fell silent."""
         self._opened_at_by_watcher: dict[int, float] = {}
         self._failed_values: set[int] = set()
@@ -61,11 +61,11 @@ class WatchTimes:
         """Return the longest silence, including silences that still last at ``until``."""
         for last in self._last_event_by_watcher.values():
             self._update_silence(last, until)
-        return self.silence.end - self.silence.start
+        return self.longest_silence.end - self.longest_silence.start
 
     def _update_silence(self, last: Operation, until: float) -> None:
-        if until - last.end > self.silence.end - self.silence.start:
-            self.silence = Bar(last.node, last.end, until, "no events")
+        if until - last.end > self.longest_silence.end - self.longest_silence.start:
+            self.longest_silence = Bar(last.node, last.end, until, "no events")
 
 
 @dataclass(slots=True)
@@ -86,7 +86,7 @@ class _DeliveryAudit:
         self.watchers = self.final_revision = 0
         self.every_event = False
         """Whether the system promises to deliver every change."""
-        self.counts = Counter[str]()
+        self.violation_counts = Counter[str]()
         self.examples: list[tuple[Operation, str]] = []
         """The first few violations, as (event, description)."""
         self._value_by_revision: dict[int, int] = {}
@@ -103,7 +103,7 @@ class _DeliveryAudit:
         for position in self._positions.values():
             self._count_missing(position)
         done = sum(0 < self.final_revision <= position.revision for position in self._positions.values())
-        self.counts["unchecked"] = max(0, self.watchers - done)
+        self.violation_counts["unchecked"] = max(0, self.watchers - done)
 
     def _record_known_change(self, operation: Operation) -> None:
         if is_client_count_marker(operation):
@@ -111,7 +111,7 @@ class _DeliveryAudit:
         elif operation.kind is Kind.WATCH_EVENT:
             self._value_by_revision.setdefault(operation.revision, operation.value)
         elif operation.kind is Kind.WATCH_PUT and operation.ok:
-            self.counts["writes"] += 1
+            self.violation_counts["writes"] += 1
             self._value_by_revision[operation.revision] = operation.value
             self._acked_revision_by_value[operation.value] = operation.revision
             self.final_revision = operation.revision if operation.client == FINAL else self.final_revision
@@ -121,15 +121,15 @@ class _DeliveryAudit:
         if position is None:
             self._positions[operation.client] = _WatcherPosition(operation.revision)
         elif operation.outcome is WriteOutcome.CONFLICT:
-            self.counts["compacted"] += len(self._indexes_between(position.revision, operation.revision + 1))
+            self.violation_counts["compacted"] += len(self._indexes_between(position.revision, operation.revision + 1))
             position.revision = operation.revision
         else:
-            self.counts["resumed" if operation.ok else "moved_at_end"] += 1
+            self.violation_counts["resumed" if operation.ok else "moved_at_end"] += 1
 
     def _check_event(self, event: Operation) -> None:
         revision, written = event.revision, self._value_by_revision[event.revision]
         position = self._positions.setdefault(event.client, _WatcherPosition(0))
-        self.counts["events"] += 1
+        self.violation_counts["events"] += 1
         if event.value != written:
             self._add_violation(
                 "wrong", event, f"got value {event.value} for revision {revision}, which wrote {written}"
@@ -161,7 +161,7 @@ class _DeliveryAudit:
         return range(bisect_right(self._revisions, low), bisect_left(self._revisions, high))
 
     def _add_violation(self, kind: str, event: Operation, text: str, count: int = 1) -> None:
-        self.counts[kind] += count
+        self.violation_counts[kind] += count
         if len(self.examples) < _MAX_EXAMPLES:
             self.examples.append((event, text))
 
@@ -175,11 +175,11 @@ def check_watches(history: RunHistory) -> Finding | None:
     silence_s = round(times.longest_silence_s(history.ended), 3)
     names = ("writes", "events", *_VIOLATION_TEXT, "resumed", "compacted", "moved_at_end", "unchecked")
     metrics: dict[str, int | float | str | None] = {"watchers": delivery.watchers}
-    metrics |= {name: delivery.counts[name] for name in names}
+    metrics |= {name: delivery.violation_counts[name] for name in names}
     if not delivery.every_event:
         metrics |= dict.fromkeys(("missing", "duplicated", "out_of_order"))
     metrics |= dict.fromkeys(("p50_ms", "p99_ms", "max_ms"))
-    metrics |= {"longest_silence_s": silence_s, "longest_silence_member": times.silence.lane or None}
+    metrics |= {"longest_silence_s": silence_s, "longest_silence_member": times.longest_silence.lane or None}
     status, brief, summary = _delivery_verdict(delivery)
     notes = []
     for node, latencies in sorted(times.latencies.items()):
@@ -195,14 +195,14 @@ def check_watches(history: RunHistory) -> Finding | None:
     evidence = (
         _violation_evidence(delivery, history)
         if delivery.examples
-        else _silence_evidence(times.silence, notes, history)
+        else _silence_evidence(times.longest_silence, notes, history)
     )
     return Finding("watches", status, summary, brief=brief, metrics=metrics, evidence=evidence)
 
 
 def _delivery_verdict(delivery: _DeliveryAudit) -> tuple[FindingStatus, str, str]:
     """Return the finding's status, headline text and summary."""
-    counts = delivery.counts
+    counts = delivery.violation_counts
     events, watchers = f"{counts['events']:,} events", f"of {delivery.watchers:,} watchers"
     if found := [f"{counts[name]:,} {text}" for name, text in _VIOLATION_TEXT.items() if counts[name]]:
         return FindingStatus.FAILED, "watch violation", f"{events}: {', '.join(found)}"

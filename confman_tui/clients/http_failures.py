@@ -8,7 +8,7 @@ import ssl
 import httpx
 
 from confman_tui.clients.poll_kind import PollKind
-from confman_tui.clients.tls import requires_client_certificate, tls_failure
+from confman_tui.clients.tls import describe_tls_failure, requires_client_certificate
 from confman_tui.core.local_limits import error_chain, local_limit_of
 
 PROXY_ERROR_STATUSES = (502, 503, 504)
@@ -39,7 +39,7 @@ def classify(error: BaseException) -> tuple[PollKind, str]:
     # TLS 1.3 tells a client only after connecting that its certificate is missing or wrong.
     if tls is not None and (isinstance(error, httpx.ConnectError) or requires_client_certificate(tls)):
         bad = isinstance(tls, ssl.SSLCertVerificationError) or requires_client_certificate(tls)
-        return PollKind.UNTRUSTED if bad else PollKind.NOT_CONFMAN, printable_line(tls_failure(tls))
+        return PollKind.UNTRUSTED if bad else PollKind.NOT_CONFMAN, printable_line(describe_tls_failure(tls))
     if isinstance(error, httpx.ConnectError | OSError):
         if any(isinstance(one, ConnectionRefusedError) for one in found):
             return PollKind.REFUSED, "connection refused"

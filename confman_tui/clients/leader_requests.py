@@ -13,7 +13,7 @@ from confman_tui.core.event_loop import sleep_or_until_set
 T = TypeVar("T")
 
 LeaderGetter = Callable[[], str | None]
-Progress = Callable[[int, int], None]
+ProgressCallback = Callable[[int, int], None]
 """A progress callback, called with (finished items, total items)."""
 
 STALL_TIMEOUT_S = 30.0
@@ -26,7 +26,7 @@ _FAST_RESPONSE_S = 1.0
 """Each item done within this time adds 1 to the concurrency; starting at the maximum would swamp a slow cluster."""
 
 
-GRACE_S = 0.5
+STOP_GRACE_S = 0.5
 """How long work may continue after a stop, so that most responses in flight are not lost."""
 CANCEL_TIMEOUT_S = 0.7
 
@@ -159,7 +159,7 @@ class LeaderRequests:
                 task.cancel()
 
 
-async def unless_stopped(work: Awaitable[T], stop: asyncio.Event, grace_s: float = GRACE_S) -> T:
+async def unless_stopped(work: Awaitable[T], stop: asyncio.Event, grace_s: float = STOP_GRACE_S) -> T:
     """Await ``work``; if it still runs ``grace_s`` seconds after ``stop`` is set, cancel it and raise StoppedError."""
     task = asyncio.ensure_future(work)
     stopped = asyncio.ensure_future(stop.wait())

@@ -181,7 +181,7 @@ _NOT_TLS_REASONS = ("", "wrong version number", "record layer failure", "packet 
 """What versions of OpenSSL report when the response to a handshake is plain text."""
 
 
-def tls_failure(error: ssl.SSLError) -> str:
+def describe_tls_failure(error: ssl.SSLError) -> str:
     """Describe a TLS failure, as text that can follow the node's name."""
     if not isinstance(error, ssl.SSLCertVerificationError):
         reason = (error.reason or "").replace("_", " ").lower()

@@ -34,7 +34,7 @@ _CLOCK_STEP_POLLS = 3
 """This many consecutive out-of-order polls of a node mean that the clock has jumped back."""
 
 
-class ClusterRecord:
+class LeaderTracker:
     """Determines the leader and the nodes' states. Call `record_poll` with a poll, then `update_leader`, then
     `state`."""
 

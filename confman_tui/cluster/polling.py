@@ -102,14 +102,14 @@ class _NodePoller:
         deadline_s: float,
         tls: ssl.SSLContext | None = None,
         system: System = CONFMAN,
-        identify: LogIn | None = None,
+        log_in: LogIn | None = None,
         protocol: str = HTTP,
     ) -> None:
         self._node = node
         self._system = system
         self._clock = clock
         self._deadline_s = deadline_s
-        self._log_in = identify
+        self._log_in = log_in
         self._last_login_at = float("-inf")
         self._set_auth_headers(system.headers(""))
         self._transport = transport_for(protocol, tls if tls is not None else plain_context())
@@ -199,22 +199,22 @@ class Poller:
         clock: Clock = program_clock,
         tls: ssl.SSLContext | None = None,
         system: System = CONFMAN,
-        identify: LogIn | None = None,
+        log_in: LogIn | None = None,
         protocol: str = HTTP,
     ) -> None:
         """``on_poll`` and ``on_late`` (no response within `LATE_POLL_S`) must return at once.
 
         Errors of ``on_poll`` go to the loop's exception handler. Without ``tls`` no certificate is accepted.
-        ``identify`` logs in at nodes that require it.
+        ``log_in`` logs in at nodes that require it.
         """
         self._new_poller: Callable[[str], _NodePoller] = lambda node: _NodePoller(
-            node, clock, deadline_s, tls, system, identify, protocol
+            node, clock, deadline_s, tls, system, log_in, protocol
         )
         self._nodes = tuple(nodes)
         self._on_poll = on_poll
         self.poll_s = poll_s
         self._on_late = on_late
-        self.together = False
+        self.poll_simultaneously = False
         """Whether to poll all nodes at once. That disturbs the load less often, but makes each poll slower."""
         self._grid_start = 0.0
         self._wake_events: dict[str, asyncio.Event] = {}
@@ -240,7 +240,7 @@ class Poller:
                 self._wake_events[node] = asyncio.Event()
                 self._tasks.append(asyncio.create_task(self._poll_forever(node, place), name=f"poll {node}"))
 
-    def skip(self, node: str) -> None:
+    def skip_next_poll(self, node: str) -> None:
         self._skipped.add(node)
 
     def set_interval(self, poll_s: float) -> None:
@@ -281,7 +281,7 @@ class Poller:
             while True:
                 self._wake_events[node].clear()
                 present, poll_s = self._grid_start, self.poll_s
-                stagger_s = 0.0 if self.together else min(STAGGER_S, poll_s / len(self._nodes))
+                stagger_s = 0.0 if self.poll_simultaneously else min(STAGGER_S, poll_s / len(self._nodes))
                 first = present + node_index * stagger_s
                 # a new grid begins with a poll
                 slot = 0 if present != grid else max(slot + 1, ceil((loop.time() - first) / poll_s))

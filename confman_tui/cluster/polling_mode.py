@@ -35,7 +35,7 @@ def late_write_s(p99_s: float | None) -> float:
 
 
 @dataclass(frozen=True, slots=True)
-class WatchPace:
+class MonitoringIntervals:
     """The configured intervals of polls and probe writes."""
 
     poll_s: float = DEFAULT_POLL_S
@@ -46,10 +46,10 @@ class WatchPace:
     """Send a probe write after this many seconds without a write; 0: never; None: depending on the mode."""
     poll_timeout_s: float = POLL_TIMEOUT_S
 
-    def polls_every(self, fast: bool) -> float:
+    def poll_interval_s(self, fast: bool) -> float:
         return min(self.poll_s, self.poll_alert_s) if fast else self.poll_s
 
-    def probes_every(self, fast: bool, running: bool) -> float:
+    def probe_interval_s(self, fast: bool, running: bool) -> float:
         """Return the seconds without a write after which the probe writes; 0: never. During a run (``running``), the
         load's own writes show whether writing works, and probe writes would slow down its reads."""
         if self.probe_s is not None:
@@ -60,10 +60,10 @@ class WatchPace:
 
 
 @dataclass(frozen=True, slots=True)
-class WatchUse:
+class MonitoringLoad:
     """The additional load that monitoring put on the cluster."""
 
-    pace: WatchPace
+    pace: MonitoringIntervals
     polls: int = 0
     probe_writes: int = 0
     alert_s: float = 0.0
@@ -71,7 +71,7 @@ class WatchUse:
     scrapes: int = 0
     """Requests for the nodes' metrics."""
 
-    def since(self, before: WatchUse) -> WatchUse:
+    def since(self, before: MonitoringLoad) -> MonitoringLoad:
         return replace(
             self,
             polls=self.polls - before.polls,
@@ -80,7 +80,7 @@ class WatchUse:
             scrapes=self.scrapes - before.scrapes,
         )
 
-    def plus(self, other: WatchUse) -> WatchUse:
+    def plus(self, other: MonitoringLoad) -> MonitoringLoad:
         return replace(
             self,
             polls=self.polls + other.polls,

@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from confman_tui.clients.node_names import short_names
-from confman_tui.cluster.leadership import MAX_ELECTION_TO_SERVING_S, ClusterRecord
+from confman_tui.cluster.leadership import MAX_ELECTION_TO_SERVING_S, LeaderTracker
 from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.node_record import NodeRecord
 from confman_tui.cluster.states import FAILED_STATES, ClusterView, Fact, FactKind, NodeState, Poll, PollKind
@@ -28,7 +28,7 @@ class ViewMachine:
 
     def __init__(self, nodes: Membership | Sequence[str]) -> None:
         """``nodes`` is the membership, or the endpoints of all voters."""
-        self._record = ClusterRecord(nodes if isinstance(nodes, Membership) else Membership.assumed(nodes))
+        self._record = LeaderTracker(nodes if isinstance(nodes, Membership) else Membership.assumed(nodes))
         self.names = self._record.node_names
         """Maps the nodes' names for each other to endpoints."""
         self._short_names = short_names(self._record.nodes)
@@ -40,7 +40,7 @@ class ViewMachine:
         self._reported_unconfigured: str | None = None
         self._has_terms = False
         self._agreed = False
-        self.agreed_on: str | None = None
+        self.agreed_leader: str | None = None
         """The leader, serving or not, that all responding nodes name in the highest term; None while they differ."""
         self.agreed_since: float | None = None
         self._facts: list[Fact] = []
@@ -255,8 +255,8 @@ class ViewMachine:
         all_polled = all(node.poll is not None for node in known.nodes.values()) or self._agreed
         if term != known.term or not all_polled:
             on = None
-        if on != self.agreed_on:
-            self.agreed_on, self.agreed_since = on, None if on is None else poll.sent
+        if on != self.agreed_leader:
+            self.agreed_leader, self.agreed_since = on, None if on is None else poll.sent
         agreed = on is not None and on == known.leader and term == known.leader_term
         if agreed and not self._agreed:
             # An earlier poll can be the last to get a response, but nodes can't agree on a leader before it leads.

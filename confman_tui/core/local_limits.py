@@ -22,7 +22,7 @@ class LocalLimit(StrEnum):
     MEMORY = "out of memory"
     THREADS = "no further thread or process allowed"
     NETWORK = "no network"
-    NAMES = "no answer from the name service"
+    DNS = "no answer from the name service"
     PERMISSION = "not allowed to connect"
 
 
@@ -43,7 +43,7 @@ _HOW_TO_RAISE_LIMIT = {
     LocalLimit.FILES: "`ulimit -n` to 1024 or more",
     LocalLimit.MEMORY: "`ulimit -v`, or the container's limit of memory",
 }
-_LIMIT_BY_DNS_ERROR = {socket.EAI_AGAIN: LocalLimit.NAMES, socket.EAI_MEMORY: LocalLimit.MEMORY}
+_LIMIT_BY_DNS_ERROR = {socket.EAI_AGAIN: LocalLimit.DNS, socket.EAI_MEMORY: LocalLimit.MEMORY}
 
 
 def local_limit_of(error: BaseException) -> LocalLimit | None:

@@ -75,8 +75,8 @@ checks.durability.node_reader: Reader>EntryReader LISTING_BYTES>MAX_LISTING_BYTE
   LISTED_PER_READ>LISTED_ENTRIES_PER_READ REPORT_EVERY>KEYS_PER_PROGRESS_REPORT PAUSES_S>RETRY_DELAYS_S
 checks.durability.rules: Demand>KeyExpectation demand>expectation_of Fate>WriteFate fate_of>write_fate
   BROKEN_KEPT>MAX_LISTED_KEYS
-checks.durability.slices: paced>cooperatively choose>sample_writes SLICE_KEYS>MAX_SLICE_KEYS CHUNK>ITEMS_PER_YIELD
-  Slice>KeySlice
+checks.durability.slices: paced>iterate_cooperatively choose>sample_writes SLICE_KEYS>MAX_SLICE_KEYS
+  CHUNK>ITEMS_PER_YIELD Slice>KeySlice
 checks.durability.verification: Standing>CatchUpStatus
 checks.end_state: UNRECOVERED_S>MIN_FINAL_OUTAGE_S
 checks.fault_context > checks.run_history: after_fault>after_fault_text host>without_scheme
@@ -103,7 +103,7 @@ clients.grpc.framing: Status>GrpcStatus PREFIX>MESSAGE_PREFIX
 clients.grpc.gateway: LongRange>RangeStreamTranslator
 clients.grpc.transport: LONG_BYTES>STREAMING_THRESHOLD_BYTES
 clients.http_failures: plain>printable_line GATEWAY>PROXY_ERROR_STATUSES
-clients.leader_requests: PATIENCE_S>STALL_TIMEOUT_S LeaderOf>LeaderGetter
+clients.leader_requests: PATIENCE_S>STALL_TIMEOUT_S LeaderOf>LeaderGetter Progress>ProgressCallback
 clients.light_transport: MOST_BYTES>MAX_BODY_BYTES FRAME_BYTES>MAX_FRAMING_BYTES
 clients.metrics.exposition: MOST_LINES>MAX_LINES LINE_CHARACTERS>MAX_LINE_CHARS LARGEST>MAX_COUNT
 clients.metrics.health: WINDOW_S>FSYNC_WINDOW_S
@@ -112,25 +112,26 @@ clients.policy: Step>NextAction Refusal>LoginRefusal Call>RequestPolicy
 clients.protocols > clients.discovery.protocols: Served>EtcdProtocolSupport
 clients.redirects: cleaned>format_location FOLLOWED>FOLLOWED_STATUSES OTHERS>UNSAFE_STATUSES NO_OTHERS>NO_ALIASES
   NO_LOCATION>NO_LOCATION_TEXT
-clients.stopping > clients.leader_requests: LETS_GO_WITHIN_S>CANCEL_TIMEOUT_S
+clients.stopping > clients.leader_requests: LETS_GO_WITHIN_S>CANCEL_TIMEOUT_S GRACE_S>STOP_GRACE_S
 clients.tls: MACHINE_CAS>DEFAULT_TLS_OPTIONS wants_certificate>requires_client_certificate
+  tls_failure>describe_tls_failure
 clients.transports > clients.exchange
 cluster.attribution > cluster.election_analysis.meter: SLACK_S>POLL_TOLERANCE_S
 cluster.caught_up: Behind>LaggingNode CatchUp>CatchUpTracker awaited>nodes_to_wait_for
   DOWN_FOR_GOOD_S>GIVE_UP_AFTER_DOWN_S
 cluster.downtime.gaps: Drained>WriteActivity SETTLE_S>LATE_REPORT_WAIT_S
 cluster.downtime.outage_bounds: CLIENT_S>EDGE_MARGIN_S SLOW_WAITS>SLOW_WRITE_FACTOR SLOW_S>SLOW_WRITE_S
-  FIRST_WRITES_S>SLOW_FIRST_WRITE_S Beginning>GapStart
+  FIRST_WRITES_S>SLOW_FIRST_WRITE_S Beginning>GapStart Bounds>DowntimeEstimate
 cluster.downtime.usual_gap: LEAST_WINDOW_S>MIN_WINDOW_S USUAL_GAPS>USUAL_GAP_FACTOR
-cluster.downtime.usual_wait > cluster.downtime.outage_bounds
+cluster.downtime.usual_wait > cluster.downtime.outage_bounds: UsualWait>UsualLatency
 cluster.election_cause > cluster.election_analysis.cause: Answers>RecentResponses AnswerLog>ResponseLog
   Evidence>ElectionEvidence Judgement>CauseDiagnosis judge>diagnose_cause ANSWERS_KEPT_S>RESPONSE_HISTORY_S
   GONE_S>GONE_AFTER_SILENCE_S TOO_LATE_S>MIN_SILENCE_BEFORE_CAMPAIGN_S CUT_OFF_S>PARTITIONED_AFTER_S
 cluster.election_meter > cluster.election_analysis.meter
 cluster.faults > faults
-cluster.health.progress > cluster.health.reports: RATE_OVER_S>MIN_RATE_PERIOD_S
+cluster.health.progress > cluster.health.reports: RATE_OVER_S>MIN_COMMIT_RATE_PERIOD_S
 cluster.health.rules: blind_spots>unobserved_findings
-cluster.leadership: ELECTED_S>MAX_ELECTION_TO_SERVING_S
+cluster.leadership: ELECTED_S>MAX_ELECTION_TO_SERVING_S ClusterRecord>LeaderTracker
 cluster.light_transport > clients.light_transport
 cluster.member_changes: changes>membership_changes
 cluster.metrics.history: KEPT>MAX_SPANS_PER_NODE Strain>SlowdownCauses
@@ -145,16 +146,17 @@ cluster.transfer > cluster.election_analysis.cause: WITHIN_S>MAX_TRANSFER_S
 cluster.unlisted_leader > cluster.leadership: witness>follower_of_unlisted_leader
 cluster.watch_mode > cluster.polling_mode: WatchMode>PollingMode agrees>all_follow_leader
   DEFAULT_POLL_ALERT_S>DEFAULT_FAST_POLL_S PROBE_ALERT_S>FAST_PROBE_INTERVAL_S WELL_FOR_S>HEALTHY_BEFORE_NORMAL_MODE_S
-  LATE_WRITE_TIMES>LATE_WRITE_P99_FACTOR DEADLINE_S>POLL_TIMEOUT_S
+  LATE_WRITE_TIMES>LATE_WRITE_P99_FACTOR DEADLINE_S>POLL_TIMEOUT_S WatchPace>MonitoringIntervals WatchUse>MonitoringLoad
 cluster.watched > cluster.watch_summary: Watched>WatchSummary
 core.child_process.inside: keep_output_for_messages>reserve_stdout_for_messages
-core.child_process.pipes: line_of>encode_message MessageCutter>MessageDecoder CHUNK>READ_BYTES incoming>receive_all
+core.child_process.pipes: line_of>encode_message MessageCutter>MessageDecoder CHUNK>READ_CHUNK_BYTES
+  incoming>receive_all
 core.child_process.start: environment>child_environment LEFT_OUT>EXCLUDED_ENV_PREFIXES KILLED_WITHIN_S>KILL_TIMEOUT_S
 core.errors: EXIT_UNEXPLAINED_READ>EXIT_NOT_LINEARIZABLE EXIT_UNJUDGED>EXIT_INCONCLUSIVE EXIT_LEFT>EXIT_DATA_LEFT_BEHIND
   EXIT_LOST>EXIT_DATA_LOSS EXIT_WORKERS>EXIT_WORKER_FAILED EXIT_WORSE>EXIT_REGRESSION EXIT_UNWRITTEN>EXIT_SAVE_FAILED
 core.lacking > core.local_limits: Lack>LocalLimit lacking>local_limit_of chain>error_chain
   check_threads>check_can_start_threads reason_of>exit_reason_of
-core.paths: settle_home>ensure_home needed_folder>writable_folder_or_fallback
+core.paths: settle_home>ensure_home needed_folder>writable_folder_or_fallback APP>APP_NAME
 core.percentiles: is_greatest>percentile_is_max nearest_ranks>histogram_percentiles
 core.saved_text > core.text_encoding: decoded>decode_text
 core.signals: heeded>unignored_exit_signals stand>install_exit_handlers handled>handle_exit_signals
@@ -164,11 +166,12 @@ core.streams: write_what_can_not_be_encoded>install_encoding_fallbacks check_can
   IN_ASCII>ASCII_ERROR_HANDLER CONSOLE>CONSOLE_ENCODING
 demo.allocator > demo.raft.heap_trimmer: TRIM_EVERY_S>MIN_TRIM_INTERVAL_S
 demo.answers > demo.server.responses: Answer>AsgiResponse Listing>StreamedList problem>problem_details
-  invalid>validation_failed
-demo.api > demo.server.api: application>Api
+  invalid>validation_failed ok>json_response empty>empty_response metrics>metrics_response
+demo.api > demo.server.api: application>Api ENTRY_NOT_REPLICATED>ENTRY_NOT_REPLICATED_TEXT
+  NAMESPACE_NOT_REPLICATED>NAMESPACE_NOT_REPLICATED_TEXT
 demo.body > demo.server.body: Shape>BodySchema Errors>ErrorsByField ENTRY>ENTRY_SCHEMA NAMESPACE>NAMESPACE_SCHEMA
-  JSON_TYPE>JSON_CONTENT_TYPE
-demo.datafolder > demo.processes.data_folder: sweep>remove_abandoned_folders
+  JSON_TYPE>JSON_CONTENT_TYPE read>parse_fields
+demo.datafolder > demo.processes.data_folder: sweep>remove_abandoned_folders remove_unused>remove_folder_if_unused
 demo.disk > demo.storage.disk: open_plain>open_regular_file read_plain>read_regular_file
 demo.dotnet > demo.server.dotnet: written_time>format_time stored_time>format_time_ms location>redirect_location
 demo.ending > demo.processes.node_processes: why_ended>exit_reason word_for>short_exit_reason way_on>recovery_advice
@@ -179,14 +182,14 @@ demo.etcd_node > demo.processes.etcd_node
 demo.foreground: READY_S>READY_TIMEOUT_S LOOK_EVERY_S>EXIT_POLL_INTERVAL_S
 demo.format_1 > demo.storage.format_1
 demo.heartbeats > demo.raft.heartbeats: MOST_ROUNDS>MAX_PENDING_ROUNDS ROUND>ROUND_FIELD
-demo.impairment > demo.raft.impairment: MOST_LATE>MAX_DELAYED_MESSAGES
+demo.impairment > demo.raft.impairment: MOST_LATE>MAX_DELAYED_MESSAGES Send>SendFunction
 demo.journal > demo.storage.journal: JOURNAL>JOURNAL_FILE META>META_FILE
 demo.journal_file > demo.storage.journal_file: mark_of>encode_mark Mark>EndMark record>encode_record
-  Contents>JournalContents new_head>encode_file_header
+  Contents>JournalContents new_head>encode_file_header HEAD_BYTES>FILE_HEADER_BYTES
 demo.leading > demo.raft.replication: Leading>Replicator COMMIT_NOTICE_S>COMMIT_NOTICE_DELAY_S
 demo.lean_imports > demo.node: leave_out>block_unused_imports
 demo.links > demo.raft.links: RETRY_S>RECONNECT_INTERVAL_S
-demo.log_entries > demo.storage.log_entries
+demo.log_entries > demo.storage.log_entries: encoded>encode_msgpack
 demo.log_matching > demo.raft.log_matching: Outcome>MatchResult heartbeat>as_heartbeat next_index>next_index_response
 demo.meta > demo.storage.meta
 demo.metrics > demo.raft.metrics: NodeMetrics>RaftMetrics
@@ -205,6 +208,7 @@ demo.resource > demo.server.resource: Call>AsgiRequest BODY_LIMIT>MAX_BODY_BYTES
 demo.server: run>demo.server.runner.run log>demo.server.runner.log BACKLOG>demo.server.runner.LISTEN_BACKLOG
   KEEP_ALIVE_S>demo.server.runner.KEEP_ALIVE_S FOLDER_WAIT_S>demo.server.runner.FOLDER_WAIT_S
 demo.snapshot > demo.storage.snapshot: slices>row_slices PART_BYTES>TRANSFER_CHUNK_BYTES RETRY_S>RETRY_INTERVAL_S
+  Part>SnapshotChunk
 demo.snapshot_file > demo.storage.snapshot_file: Writer>SnapshotWriter Reader>SnapshotReader Head>SnapshotHeader
 demo.storage: Storage>demo.storage.startup.Storage open_storage>demo.storage.startup.open_storage
   align_journal>demo.storage.startup.align_journal SNAPSHOT>demo.storage.startup.SNAPSHOT_FILE
@@ -212,31 +216,31 @@ demo.store > demo.storage.store: Namespace>StoredNamespace Entry>StoredEntry
 demo.supervisor > demo.processes.supervisor
 demo.terms > demo.raft.log_matching: newer>newer_term_response hopeless_candidate>step_down_message
 demo.upgrade > demo.storage.upgrade
-faults.control: LINKS_ARE_OTHERS>faults.external_nodes.LINK_FAULTS_DEMO_ONLY
+faults.control: LINKS_ARE_OTHERS>faults.external_nodes.LINK_FAULTS_DEMO_ONLY_TEXT
 faults.fault_log: early_return>external_undo
 faults.guard: StillStands>UndoFailed SECRETS>SECRET_VARIABLES MODULE>GUARD_MODULE ENDS_WITHIN_S>EXIT_TIMEOUT_S
 faults.guard_process: LIMIT_S>COMMAND_TIMEOUT_S LAST_LIMIT_S>COMMAND_TIMEOUT_AT_EXIT_S LAST_TRIES>UNDO_ATTEMPTS_AT_EXIT
 faults.lifecycle: Change>FaultTransition Limits>FaultTimeLimits
 faults.local_process: shown_command>format_command hidden_secrets>redact_secrets listening>listening_sockets
-  accepts>accepts_connections plain_ip>strip_ipv4_mapped_prefix
+  accepts>accepts_connections plain_ip>strip_ipv4_mapped_prefix WILDCARDS>WILDCARD_ADDRESSES Listener>ListeningProcess
 faults.node_return > faults.node_recovery: NodeReturn>NodeRecovery
 faults.quorum: unavailable>unavailable_endpoints
 faults.report: failed_to_return>failed_to_recover no_return_text>no_recovery_text early_return_text>external_undo_text
-  CHECK>FAULTS_CHECK_NAME NOT_BACK>NOT_RECOVERED Remedy>RecoveryAdvice
+  CHECK>FAULTS_CHECK_NAME NOT_BACK>NOT_RECOVERED_LABEL Remedy>RecoveryAdvice NOT_INJECTED>NOT_INJECTED_LABEL
 faults.return_meter > faults.recovery_timer: ReturnMeter>RecoveryTimer AFTER_S>ATTRIBUTION_WINDOW_S
   LASTING_S>DIP_GRACE_S
 faults.shutdown: shutdown_of>track_shutdown EXIT_WITHIN_S>EXIT_TIMEOUT_S
-faults.throughput_dip > faults.recovery_timer: LEAST_DEVIATIONS>MIN_STANDARD_DEVIATIONS
-faults.users_nodes > faults.external_nodes: UsersNodes>ExternalNodes PREPARED_S>LOOKUP_VALID_S
+faults.throughput_dip > faults.recovery_timer: LEAST_DEVIATIONS>MIN_STANDARD_DEVIATIONS Dip>ThroughputDip
+faults.users_nodes > faults.external_nodes: UsersNodes>ExternalNodes PREPARED_S>PROCESS_LOOKUP_VALID_S
 headless: PLAIN_EVERY_S>PLAIN_PROGRESS_INTERVAL_S TOPIC_WORDS>TOPIC_PREFIXES UNITS>PROGRESS_UNITS WARMING>WARMUP_LABEL
   Work>SessionTask JsonLines>JsonLinesPrinter WarningsOnly>WarningsOnlyPrinter
 history.finding: Status>FindingStatus
 history.jepsen: lines_of>jepsen_lines MOST_LINES>MAX_LINES MOST_BYTES>MAX_BYTES MOST_LINE_BYTES>MAX_LINE_BYTES
-  FUNCTIONS>JEPSEN_FUNCTIONS
+  FUNCTIONS>JEPSEN_FUNCTION_BY_KIND
 history.linearizability: MOST_STEPS>MAX_STEPS
 history.log: MOST_SAVED>MAX_SAVED_OPERATIONS
-history.register: history_of>register_history GARBAGE>INVALID_VALUE
-history.spill > history.log
+history.register: history_of>register_history GARBAGE>INVALID_VALUE apply>apply_to_register
+history.spill > history.log: Spilled>SpilledBlock
 history.stream_records: announcement>client_count_marker is_announcement>is_client_count_marker
 load.calls > load.operations.mix: Asked>PreparedRequest call_makers>request_factories mixed>weighted_mix
   NextCall>RequestFactory
@@ -317,14 +321,14 @@ observer.messages: BookWrites>SetWriteLogging BeAlert>PollFaster WatchReturn>Tra
 observer.process: Watch>ObserverService live>serve
 observer.registers: ReportedRegisters>RegisterWorkloads RETURN_WRITES_PER_S>RECOVERY_WRITES_PER_S
 observer.reports: ReportedWrites>ProbeWriteReporter CALM_REPORT_WITHIN_S>QUIET_REPORT_WITHIN_S
-  ACKNOWLEDGED_LATELY_S>MAX_ACKNOWLEDGEMENT_AGE_S LATELY>RECENT_WRITES
+  ACKNOWLEDGED_LATELY_S>MAX_ACKNOWLEDGEMENT_AGE_S LATELY>LATENCY_SAMPLE_COUNT
 observer.scraper: CALM_S>SLOW_INTERVAL_S ALERT_S>FAST_INTERVAL_S WITHOUT_METRICS_S>NO_METRICS_INTERVAL_S
 observer.stream_messages: MODULE>STREAM_PROCESS_MODULE
 results.account > results.timeline.run_timeline: Account>RunTimeline led_at>elected_at Kind>IncidentKind
   Happening>Incident account_of>incidents_of member_happenings>membership_incidents happenings>cluster_incidents
   fault_words>fault_text cause_words>election_cause_text election_words>election_text stuck_words>stalled_writes_text
   outage_words>outage_text return_words>recovery_text steps_words>recovery_steps_text cost_words>recovery_impact_text
-  Name>NodeNamer
+  Name>NodeNamer outages_by_elections>outages_from_elections
 results.capacity: BACK_OFF>MAX_SHARE_OF_ELECTION_RATE
 results.cluster_events > results.timeline.cluster_events
 results.comparison.comparability: remarks>minor_differences differences>blocking_differences
@@ -332,16 +336,16 @@ results.comparison.document > results.comparison.commands
 results.comparison.judging > results.comparison.metrics: judged>compare_metrics
 results.comparison.metrics: LEAST>MIN_CHANGE LEAST_OF_TAIL>MIN_TAIL_CHANGE LEAST_OF_FAILURES>MIN_FAILURE_CHANGE
   LESSER>SECONDARY_WEIGHT FAILED>FAILURE_RATE OF_ALL>OVERALL_LATENCIES OF_READS>READ_LATENCIES OF_WRITES>WRITE_LATENCIES
-  ELECTIONS>ELECTION_METRICS STALL>CLIENT_STALL Figures>MetricValues
+  ELECTIONS>ELECTION_METRICS STALL>CLIENT_STALL Figures>MetricValues run_sample>latest_run_sample
 results.comparison.model: Verdict>ComparisonVerdict Unit>ComparisonUnit Method>SignificanceTest Metric>ComparedMetric
 results.comparison.table > results.comparison.text: opening>intro_lines NOT_COMPARABLE>NOT_COMPARABLE_WARNING
-results.comparison.words > results.comparison.text: metric_words>metric_with_unit figure>format_value
+results.comparison.words > results.comparison.text: metric_words>metric_label_with_unit figure>format_value
   change_words>change_text interval_words>interval_text side_words>side_text worse_words>worse_metrics_text
-  UNIT_WORDS>DISPLAY_UNITS ABOUT>LEGEND
+  UNIT_WORDS>DISPLAY_UNITS ABOUT>LEGEND summary>summary_line
 results.contents > results.results_only: Loaded>FolderResults
 results.election_causes > cluster.elections
 results.files.election_files: write_verdict>write_verification
-results.files.environment: circumstances>environment_document
+results.files.environment: circumstances>environment_document versions>software_versions
 results.files.event_lines: EventLine>RawEventLine Header>EventLogHeader FORMAT>FORMAT_VERSION GZIP>GZIP_WBITS
   MOST_FILE_BYTES>MAX_FILE_BYTES MOST_PLAIN_BYTES>MAX_UNPACKED_BYTES MOST_LINE_BYTES>MAX_LINE_BYTES
   LATEST>MAX_EVENT_TIME
@@ -349,17 +353,17 @@ results.files.formats: is_other_document>is_wrong_schema_error DAMAGE>INVALID_DO
 results.files.history_file: truncation>truncation_finding HISTORY>HISTORY_FILE_NAME CHECK>HISTORY_CHECK
 results.files.locust_stats: SUFFIX>STATS_FILE_SUFFIX
 results.files.metrics_json > results.files.scenario_json
-results.files.output_folder: keep_rights>copy_permissions
+results.files.output_folder: keep_rights>copy_permissions partial_of>partial_path_of sync_file>fsync_file
 results.files.reads_files > results.files.election_files
 results.files.return_files > results.files.election_files: return_document>recovery_document
   return_fields>recovery_fields write_returns>write_recoveries
 results.files.series_files: ENDINGS>SERIES_SUFFIXES
 results.files.timeline_csv: window_mark>downtime_mark fault_mark>results.timeline.run_timeline.fault_text
-  rate_mark>results.timeline.run_timeline.rate_text bound_mark>results.timeline.run_timeline.generator_bound_text
+  rate_mark>results.timeline.run_timeline.rate_change_text bound_mark>results.timeline.run_timeline.generator_bound_text
 results.files.timeline_rows: MOST_ROWS>MAX_ROWS
 results.findings: Ended>AnyResult
 results.formatting: sensible>three_digits short_node>node_display_name wrapped>wrap_for_terminal
-  asked>format_target_rate NOTHING>UNKNOWN_TEXT
+  asked>format_target_rate NOTHING>UNKNOWN_TEXT hundredths>two_decimals
 results.graphs.model: Unit>AxisUnit
 results.graphs.of_capacity > results.graphs.of_series
 results.graphs.of_series: value_label>step_tick_label
@@ -370,7 +374,7 @@ results.graphs.ticks > results.graphs.model
 results.headline: opening>verdict_prefix TONES>TONE_BY_STATE
 results.late_phantoms: late_words>late_phantoms_text late_reason>late_phantoms_reason
   verdict_with_late>verification_with_phantoms result_with_late>result_with_phantoms
-  series_with_late>series_with_phantoms drill_with_late>drill_with_phantoms
+  series_with_late>series_with_phantoms drill_with_late>drill_with_phantoms step_stem>step_file_stem
 results.model: Series>RunSeries
 results.previous_run: KeptRun>PreviousRun
 results.reports.building: report_of>build_report
@@ -402,9 +406,9 @@ results.statistics.repeats: combined>merge_repeats added_verdicts>merge_verifica
   typical>median_of MOST_BROKEN_KEYS>MAX_LISTED_VIOLATIONS VERDICT_COUNTS>VERIFICATION_COUNT_FIELDS
   runs_of>repetitions_of spreads>spread_by_metric
 results.statistics.series_shape > results.statistics.curve: whole_points>usable_points typical_rps>median_rps
-results.statistics.two_samples: t_probability>t_probability_within
+results.statistics.two_samples: t_probability>t_central_probability t_tails>t_two_sided_p
 results.store.circumstances > results.store.process_info: Circumstances>RunEnvironment
-  circumstances_here>collect_environment packages_of>package_versions
+  circumstances_here>collect_environment packages_of>without_python_and_platform
 results.store.early_results: take_in>migrate_early_results
 results.store.families > results.store.related_runs: distinct>without_copies Families>RelatedRuns
 results.store.git > results.store.process_info
@@ -417,14 +421,14 @@ results.store.measured > results.store.manifest: judged>verdict_fields_of_result
 results.store.run_folder: RUNS>RUNS_FOLDER
 results.store.run_store: read_judged>read_manifest_with_verdict is_under_way>is_in_progress
 results.tables.drill_table: returns_table>recovery_table
-results.tables.election_words > results.tables.election_text: term_words>term_text happened_table>incidents_table
+results.tables.election_words > results.tables.election_text: term_words>term_change_text happened_table>incidents_table
   STEPS>CHARTED_PHASES step_ends>phase_end_times
 results.tables.evidence > results.tables.findings: axis_lines>evidence_chart_lines
 results.tables.findings: GLYPHS>STATUS_GLYPHS
 results.tables.health_tables: tolerance_text>failure_tolerance_text database_text>database_size_text
-  seen_findings_table>findings_history_table
-results.tables.markdown > results.tables.model
-results.tables.model: WIDTH>MAX_TABLE_WIDTH
+  seen_findings_table>findings_history_table findings_table>health_findings_table
+results.tables.markdown > results.tables.model: escaped>escape_markdown
+results.tables.model: WIDTH>MAX_TABLE_WIDTH Pair>NameValueRow
 results.tables.operations > results.tables.run_tables
 results.tables.peaks > results.tables.results_table: peak_lines>peak_throughput_lines
 results.tables.rate_table > results.tables.series_table
@@ -432,7 +436,7 @@ results.tables.return_words > results.tables.result_notes: unserved_words>read_o
   unserved_lines>read_outage_lines
 results.tables.run_tables: figure>format_metric opening_table>warmup_comparison_table
   spread_table>repeat_statistics_table half_width>confidence_margin_text shares_table>requests_per_node_table
-  generator_table>resource_usage_table run_table>run_overview_table
+  generator_table>resource_usage_table run_table>run_overview_table nodes_table>node_requests_table
 results.tables.sentences > results.tables.result_notes: reads_words>read_routing_text
   away_note>unfollowed_redirects_note bound_line>generator_bound_line opening_line>first_seconds_line
   change_words>change_text watch_line>monitoring_load_line store_lines>system_caveat_lines
@@ -447,12 +451,12 @@ results.thresholds.evaluation: stands>threshold_result judged>check_value final>
   figure>threshold_value election_figure>election_value judged_again>recheck_verification worst>merge_worst_results
   Requests>RequestStatistics aggregated>aggregate
 results.thresholds.grammar: LONGEST_WINDOW_S>MAX_WINDOW_S FOR_ALL>ALL_SCENARIOS is_scenario>is_built_in_scenario
-results.thresholds.listing: listing>help_text
+results.thresholds.listing > results.thresholds.syntax_help: listing>help_text
 results.thresholds.live: seconds_without_writes>downtime_durations SETTLES_S>SETTLING_TIME_S
 results.thresholds.metrics: Of>RequestGroup kinds_of>operation_kinds_of CAUSES>ELECTION_CAUSES
-  COUNTED_ANYWAY>ALWAYS_KNOWN_COUNTS BY_NAME>METRICS_BY_NAME
+  COUNTED_ANYWAY>ALWAYS_KNOWN_COUNTS BY_NAME>METRICS_BY_NAME Family>MetricFamily
 results.thresholds.objective: MOST_BEHIND>MAX_BACKLOG_SHARE DEFAULT_LATENCY>DEFAULT_LATENCY_THRESHOLD
-  applies>applies_to_trials DEFAULT_FAILURES>DEFAULT_FAILURE_THRESHOLD
+  applies>applies_to_trials DEFAULT_FAILURES>DEFAULT_FAILURE_THRESHOLD Objective>CapacityObjective
 results.thresholds.stretch > results.thresholds.live: Stretch>RequestWindow SLACK_S>WINDOW_TOLERANCE_S
 results.thresholds.words > results.thresholds.text: value_words>format_threshold_value present_words>current_value_text
   state_words>threshold_state_text failure_words>threshold_failure_text count_words>pass_fail_count_text
@@ -479,7 +483,7 @@ session.monitors.cpu_monitor: GeneratorWatch>GeneratorMonitor LEAD_S>READ_AHEAD_
   MOST_SEARCH_S>MAX_NODE_SEARCH_INTERVAL_S PREPARE_S>SEARCH_TIMEOUT_S SCREEN_LAG_EVERY_S>MAX_TUI_SILENCE_S
 session.monitors.election_strain: GIVEN_UP_S>METRICS_TIMEOUT_S ElectionStrain>ElectionOverloadExplainer
 session.monitors.health_monitor: EVERY_S>EMIT_INTERVAL_S UNDER_LOAD_EVERY_S>UNDER_LOAD_EMIT_INTERVAL_S
-session.monitors.read_check: pace_of>register_request_rates SLOTS_PER_SECOND>READ_COUNT_SLOTS_PER_SECOND
+session.monitors.read_check: pace_of>request_rates_for_registers SLOTS_PER_SECOND>READ_COUNT_SLOTS_PER_SECOND
   EMIT_S>EMIT_INTERVAL_S QUIET_S>STALE_PERIOD_GAP_S
 session.monitors.streams: planned_streams>planned_watchers_and_leases
 session.monitors.threshold_watch > session.monitors.threshold_monitor: ThresholdWatch>ThresholdMonitor
@@ -542,13 +546,14 @@ settings.fault_kinds: drill_kind>fault_kind_of_drill amount_words>format_amount 
 settings.fault_means > settings.fault_injection: Target>CommandTarget COMMANDED>FAULT_CMD_KINDS UNDOING>REQUIRED_UNDO
   FaultMeans>FaultInjectionMethods FLAGS>COMMAND_FLAGS node_command>parse_node_command fault_command>parse_fault_command
 settings.fault_schedule: written>format_schedule draw>random_schedule NODE>NODE_TARGET_PREFIX MOST_STEPS>MAX_STEPS
-  LONGEST_DELAY_S>MAX_DELAY_S EXAMPLE>EXAMPLE_SCHEDULE
+  LONGEST_DELAY_S>MAX_DELAY_S EXAMPLE>EXAMPLE_SCHEDULE from_setting>parse_faults_option
 settings.help: BY_COMMAND>HELP_OVERRIDES
 settings.options: Verify>VerifyMode
+settings.options.load: TRIAL_S>CAPACITY_TRIAL_S
 settings.options.screen > settings.options.tui: ScreenOptions>TuiOptions
 settings.options.watching > settings.options.monitoring
 settings.origins > settings.sources.origins: Draft>SettingsDraft
-settings.payload_kinds: KIND_WORDS>KIND_TEXT
+settings.payload_kinds: KIND_WORDS>PAYLOAD_KIND_LABELS
 settings.resolution: Resolved>ResolvedSettings check_keys>check_key_bindings
 settings.scenarios: custom>scenario_from_workload ran_as>name_with_users SWEPT>SWEEP_SCENARIOS
   STREAM_PER_USER>WATCHER_OR_LEASE_PER_USER WORKLOAD_KEY>WORKLOAD_HOTKEY names>builtin_names suite>default_scenarios
@@ -557,29 +562,36 @@ settings.setting: WORDS>ARGUMENT_USAGE MAKES_LOAD>LOAD_COMMANDS WATCHES>LOAD_OR_
   READS_RUNS>SAVED_RUN_COMMANDS MONITORING>MONITORING_COMMANDS
 settings.settings_file > settings.sources.settings_file
 settings.sources: origins_of>settings.sources.precedence.origins_of Flags>settings.sources.precedence.Flags
-settings.themes: chosen_last>last_chosen_theme
+settings.themes: chosen_last>last_chosen_theme remember>save_chosen_theme
 settings.tiers: namesakes>case_collisions tier_and_rest>split_tier_prefix BEGINNING>NAMESPACE_PREFIX
   is_ours>is_benchmark_namespace
 settings.values: MOST_STEPS>MAX_SERIES_STEPS plain>replace_lookalikes shown>quote_input size_words>format_size
   tidy>normalise_input host_port>format_host_port server_name>parse_server_name terminal_size>parse_terminal_size
   integer>integer_parser per_second>rate_parser Verify>VerifyMode label>parse_label verify>parse_verify
+  file>parse_file_path folder>parse_folder_path with_scheme>add_missing_url_schemes MAX_ENTRIES>MAX_SWEEP_KEYS
+  ascending>ascending_list_parser number>parse_number payload>parse_payload_size rate>parse_rate rates>parse_rates
+  probe>probe_interval_parser since>parse_past_time
 settings.values.numbers: with_unit>split_unit size_words>format_size several>split_list MOST_STEPS>MAX_SERIES_STEPS
-  integer>integer_parser per_second>rate_parser
+  integer>integer_parser per_second>rate_parser MAX_ENTRIES>MAX_SWEEP_KEYS number>parse_number rate>parse_rate
+  rates>parse_rates payload>parse_payload_size ascending>ascending_list_parser
 settings.values.places > settings.values.locations: server_name>parse_server_name terminal_size>parse_terminal_size
-  host_port>format_host_port
+  host_port>format_host_port folder>parse_folder_path file>parse_file_path with_scheme>add_missing_url_schemes
+settings.values.times: probe>probe_interval_parser since>parse_past_time
 settings.values.typed > settings.values.input_text: plain>replace_lookalikes shown>quote_input named>describe_character
   tidy>normalise_input THIN_BLANKS>THIN_SPACES
 settings.values.words > settings.values.strings: label>parse_label verify>parse_verify Verify>VerifyMode
 settings.volume: largest>peak_volume MOST_BYTES>MAX_UNCONFIRMED_BYTES Volume>SeedVolume
 settings.worker_token: of_this_program>generate_token LEAST_BYTES>MIN_BYTES VARIABLE>TOKEN_VARIABLE
+settings.workload: MAX_LISTED_VALUE>MAX_LISTED_VALUE_BYTES MIN_UNIQUE_VALUE>MIN_UNIQUE_VALUE_BYTES
 settings.workload_file: FIELDS>PARSER_BY_FIELD
 systems.replicas > systems.interface
 tui.actions.leaving > tui.actions.quitting: LeavingActions>QuitActions
 tui.actions.view: picture_with_blanks>preserve_svg_spaces SCROLL>SCROLL_WINDOW_FRACTION
 tui.app: dispatched>actions_by_command STEADY_S>MAX_STEADY_REDRAW_GAP_S Dispatched>ActionsByCommand
-tui.base_app: LEAST_GAP_S>MIN_REDRAW_GAP_S TOGETHER_S>GRAPH_WAIT_S
+tui.base_app: LEAST_GAP_S>MIN_REDRAW_GAP_S TOGETHER_S>GRAPH_WAIT_S STYLES>STYLESHEET_DIR
 tui.charts.axis: run_axis>whole_run_axis span_words>format_span clock_words>format_clock
-  WHOLE_UP_TO_S>MAX_FIXED_AXIS_RUN_S GROWTH>AXIS_GROWTH_FACTOR SPANS>ZOOM_SPANS_S
+  WHOLE_UP_TO_S>MAX_FIXED_AXIS_RUN_S GROWTH>AXIS_GROWTH_FACTOR SPANS>ZOOM_SPANS_S MARGIN>MARGIN_FRACTION
+  OVERTIME_S>AXIS_GRACE_PERIOD_S
 tui.charts.drawing: to_rows>ansi_to_rows
 tui.charts.graphs: MOST_POINTS>MAX_POINTS bucket_seconds>seconds_per_point_for
 tui.charts.grid > tui.charts.lanes: stretches>adjacent_ranges
@@ -600,13 +612,14 @@ tui.charts.strips: Picture>StripCache
 tui.charts.ticks: linear_top>linear_top_and_step
 tui.charts.vitals > tui.charts.health: Vital>HealthMetric VITALS>HEALTH_METRICS VitalPlot>HealthMetricPlot
 tui.colours: Look>ThemeStyles
-tui.command_palette > tui.actions.dialogs
+tui.command_palette > tui.actions.dialogs: ActionProvider>CommandPaletteProvider
 tui.election_card: Step>CardStep steps_of>observed_steps awaited>awaited_step seconds_of>election_duration_s
   step_words>step_lines gap_words>downtime_and_stall_text text>election_summary_text bars>bars_on_common_scale
-  MOST_BAR>MAX_BAR_WIDTH cause>cause_label one_line>one_line_card
+  MOST_BAR>MAX_BAR_WIDTH cause>cause_label one_line>one_line_card bar>steps_bar card>card_lines outcome>outcome_text
 tui.escape_codes > tui.terminal.escape_codes
 tui.frame > tui.state.frame: ReplayMark>ReplayPosition
-tui.history.health > tui.history.samples: RECENT>MAX_RECENT OLDER>MAX_OLDER
+tui.history.health > tui.history.samples: RECENT>MAX_RECENT_ASSESSMENTS OLDER>MAX_OLD_ASSESSMENTS
+  OLDER_EVERY_S>OLD_ASSESSMENT_INTERVAL_S
 tui.history.history: HEALTH_S>POLL_HISTORY_S
 tui.history.moments > tui.history.history
 tui.history.reads: ReadsSeen>ReadCounts MOST_STALE>MAX_STALE_READS
@@ -626,28 +639,32 @@ tui.kept_runs.opened > tui.run_history.run_dialogs: Doing>SavedRunActions state_
 tui.kept_runs.reading > tui.run_history.reading: Listing>SavedRunList listing>list_runs opened>load_run
   compared>load_comparison report>save_report
 tui.kept_runs.replaying > tui.actions.history: FILE>results.store.run_folder.EVENT_LOG_NAME command>replay_command
+  replay>run_replay_process
 tui.kept_runs.run_table > tui.run_history.run_table: mood_style>marker_style CHUNK>CHUNK_ROWS MARK>MARKED_GLYPH
 tui.keys.availability: Circumstances>KeyContext why_not>why_unavailable why_no_reading>why_history_unavailable
-  LEAST_NODES>MIN_DRILL_VOTERS NOT_ALLOWED>FAULTS_NOT_ALLOWED_TEXT CHANGING>WRITING_ACTIONS
+  LEAST_NODES>MIN_DRILL_VOTERS NOT_ALLOWED>FAULTS_NOT_ALLOWED_TEXT CHANGING>LOAD_AND_FAULT_ACTIONS
   fault_kinds>applicable_faults
-tui.keys.hints: start_keys>scenario_keys_text
+tui.keys.hints: start_keys>scenario_keys_text WhyNot>AvailabilityCheck label>key_bar_label hints>available_key_hints
 tui.keys.keymap: SHARED>KEY_SHARING_ACTIONS
 tui.keys.listing > tui.keys.table: listing>key_help_text
-tui.keys.table: RUN>RUN_PREFIX LIVE>DASHBOARD_KEYS GROUPS>KEY_BAR_GROUPS
+tui.keys.table: RUN>RUN_ACTION_PREFIX LIVE>DASHBOARD_KEYS GROUPS>KEY_BAR_GROUPS display>format_key BY_ID>ACTIONS_BY_ID
 tui.layout: LEAST_WIDTH>MIN_WIDTH LEAST_HEIGHT>MIN_HEIGHT ELECTIONS>ELECTION_ROWS LEAST_LOG>MIN_LOG_ROWS
-  LEAST_GRAPH>MIN_GRAPH_ROWS GOOD_GRAPH>GOOD_GRAPH_ROWS METRICS_GRAPHS>CARD_METRICS_MIN_GRAPH_ROWS
+  LEAST_GRAPH>MIN_GRAPH_ROWS GOOD_GRAPH>PREFERRED_GRAPH_ROWS METRICS_GRAPHS>CARD_METRICS_MIN_GRAPH_ROWS
   WIDE>SIDE_BY_SIDE_WIDTH CARD_WIDTH>FULL_CARD_WIDTH LINE_WIDTH>LINE_CARD_WIDTH CHIP_WIDTH>CHIP_CARD_WIDTH
-  METRICS_WIDTH>CARD_METRICS_MIN_WIDTH TWO_GRAPHS_WIDTH>TWO_GRAPHS_MIN_WIDTH
+  METRICS_WIDTH>CARD_METRICS_MIN_WIDTH TWO_GRAPHS_WIDTH>TWO_GRAPHS_MIN_WIDTH Plan>LayoutPlan plan>plan_layout
+  ROOMY_WIDTH>LARGE_WIDTH ROOMY_HEIGHT>LARGE_HEIGHT
 tui.log > tui.state.event_log: deferred_words>deferred_run_message fault_words>fault_text MOST_LINES>MAX_LINES
-tui.numbers: minutes>minutes_and_seconds asked>format_target_rate
+  describe>log_line_for
+tui.numbers: minutes>minutes_and_seconds asked>format_target_rate bar>progress_bar
 tui.on_thread: Done>T
-tui.replay.app: FEED_S>FEED_INTERVAL_S LEAD_S>JUMP_LEAD_S SLACK_S>JUMP_SLACK_S ANNOUNCED_UP_TO>MAX_TOAST_SPEED
+tui.replay.app: FEED_S>PLAYBACK_TICK_S LEAD_S>JUMP_LEAD_S SLACK_S>JUMP_SLACK_S ANNOUNCED_UP_TO>MAX_TOAST_SPEED
 tui.replay.export: moments>frame_times MOST_FRAMES>MAX_FRAMES MOST_BYTES>MAX_BYTES CLOSE_STEP_S>NEAR_MARK_STEP_S
-  BEFORE_S>NEAR_MARK_BEFORE_S AFTER_S>NEAR_MARK_AFTER_S GRAPHS_S>GRAPH_TIMEOUT_S
+  BEFORE_S>NEAR_MARK_BEFORE_S AFTER_S>NEAR_MARK_AFTER_S GRAPHS_S>GRAPH_TIMEOUT_S record>render_asciicast
+  DEFAULT_NAME>DEFAULT_FILE_NAME
 tui.replay.keyframes: Picture>Keyframe Mark>Bookmark EVENTS_APART>MIN_EVENTS_APART MOST>MAX_KEYFRAMES
 tui.replay.keys: STEP_S>SEEK_STEP_S REPLAY>REPLAY_KEYS
 tui.replay.run: the_run>requested_run options_of>replay_options
-tui.rows > tui.state.rows: LATEST_S>LIVE_HISTOGRAM_S
+tui.rows > tui.state.rows: LATEST_S>LIVE_HISTOGRAM_WINDOW_S DRILL>DRILL_SCENARIO
 tui.run_fit > tui.state.window_fitter: RunFit>WindowFitter
 tui.run_screen > tui.run_app: finish>run_and_report decide>report_exit_code
 tui.scenario_menu > tui.widgets.scenario_menu: other_runs>other_run_menu_entries
@@ -668,18 +685,20 @@ tui.state: UiState>tui.state.ui_state.UiState initial>tui.state.ui_state.initial
 tui.status > tui.widgets.header_parts: writes>writes_badge led>leader_badge stranger_words>unlisted_leader_text
   watch>polling_interval replay>replay_badge SCREEN_LAG_LIMIT_S>TUI_LAG_LIMIT_S FRESH_S>MAX_ACK_AGE_S
   elections>election_counts generator>generator_status cluster>cluster_summary leadership>leader_status
+  activity>activity_parts
 tui.terminal: drop_misleading>tui.terminal.capabilities.drop_misleading_variables
   copied_by_tmux>tui.terminal.capabilities.copy_via_tmux has_no_clipboard>tui.terminal.capabilities.has_no_clipboard
+tui.text: line>fit_line
 tui.textual_hacks: OwnCells>DirectCellsWidget PatientParser>PasteTimeoutParser EnduringDriver>HangupSafeDriver
   TOO_LATE>SHUTDOWN_ERRORS CrashKeepingApp>CrashRecordingApp
 tui.updates > tui.state.updates: asked>queue_scenarios MOST_ELECTIONS>MAX_ELECTIONS note_ended>store_result
-tui.verdict: STOPPED>STOPPED_GLYPH
+tui.verdict: STOPPED>STOPPED_GLYPH mark>verdict_glyph style>verdict_style parts>verdict_parts sentence>verdict_sentence
 tui.widgets.card_metrics > tui.widgets.cards: LATELY_S>DURATIONS_WINDOW_S NEWS_S>EVENT_COUNTS_WINDOW_S
   STALE_S>MAX_SCRAPE_AGE_S
-tui.widgets.cards: LEAST_SPARK>MIN_SPARKLINE_WIDTH KEEP_UNDONE_S>UNDONE_FAULT_DISPLAY_S
+tui.widgets.cards: LEAST_SPARK>MIN_SPARKLINE_WIDTH KEEP_UNDONE_S>UNDONE_FAULT_DISPLAY_S HEAD_WIDTH>HEADING_WIDTH
 tui.widgets.change > tui.widgets.row_fields: change_words>format_change MOST>MAX_SHOWN_PERCENT
   change_of>throughput_change_of
-tui.widgets.graph > tui.widgets.graphs.graph: Graph>GraphWidget Build>SpecBuilder
+tui.widgets.graph > tui.widgets.graphs.graph: Graph>GraphWidget Build>SpecBuilder VitalGraph>HealthMetricGraph
 tui.widgets.graph_base > tui.widgets.graphs.base: PictureWidget>ChartWidget
 tui.widgets.keybar: packed>pack_rows
 tui.widgets.live_histogram > tui.widgets.graphs.graph
@@ -695,10 +714,11 @@ workloads.data.seeding: SMALL_AT_ONCE>SMALL_REQUEST_CONCURRENCY fill>seed_more_k
 workloads.data.space: ASK_WITHIN_S>QUERY_TIMEOUT_S Space>QuotaSpace DEFAULT_QUOTA>DEFAULT_QUOTA_BYTES
 workloads.keyspace: weighted>weighted_chooser
 workloads.probe: SPARING_GAP_S>HANGING_WRITE_GAP_S
-workloads.registers: value_in>parse_register_value VALUE_BYTES>MAX_VALUE_BYTES
+workloads.registers: value_in>parse_register_value VALUE_BYTES>MAX_VALUE_BYTES TIMEOUT_S>REQUEST_TIMEOUT_S
 workloads.streams.calls: perform>send_call Attempt>CallAttempt CONNECTIONS>MAX_REQUESTS_IN_FLIGHT
-  rest>core.event_loop.sleep_or_until_set
-workloads.streams.lease_registry: MAX_SERIALS>MAX_LEASES_PER_RUN
+  rest>core.event_loop.sleep_or_until_set Caller>StreamCaller RETRY_S>RETRY_DELAY_S
+workloads.streams.lease_registry: MAX_SERIALS>MAX_LEASES_PER_RUN KEY>LEASE_RANGE_KEY
 workloads.streams.leases: RENEWALS_PER_TTL>MIN_RENEWALS_PER_TTL
+workloads.support > workloads.compatibility
 """
 _parse_rename_table()

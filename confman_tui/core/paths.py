@@ -14,7 +14,7 @@ import platformdirs
 
 from confman_tui.core.errors import UsageError
 
-APP = "confman-tui"
+APP_NAME = "confman-tui"
 CONFIG_NAME = "config.toml"
 
 
@@ -27,12 +27,12 @@ def ensure_home() -> None:
 
 
 def config_file() -> Path:
-    return platformdirs.user_config_path(APP, appauthor=False) / CONFIG_NAME
+    return platformdirs.user_config_path(APP_NAME, appauthor=False) / CONFIG_NAME
 
 
 def state_dir() -> Path:
     """Return the folder for lasting data other than settings and results: the log and the last theme."""
-    return platformdirs.user_state_path(APP, appauthor=False)
+    return platformdirs.user_state_path(APP_NAME, appauthor=False)
 
 
 def runtime_dir() -> Path:
@@ -44,7 +44,7 @@ def runtime_dir() -> Path:
     with contextlib.suppress(OSError):
         if Path(named).stat().st_uid != os.getuid():
             return state_dir()
-    return Path(named) / APP
+    return Path(named) / APP_NAME
 
 
 def log_file() -> Path:
@@ -91,7 +91,7 @@ def _temporary_folder() -> Path:
     """Return a private folder for users whose home is missing or read-only, as in many containers."""
     if os.environ.get("XDG_STATE_HOME"):
         raise FileNotFoundError("it was named")
-    folder = _ensure_writable(Path(tempfile.gettempdir()) / f"{APP}-{os.getuid()}")
+    folder = _ensure_writable(Path(tempfile.gettempdir()) / f"{APP_NAME}-{os.getuid()}")
     found = folder.lstat()
     # Everybody may write to the folder above: this one must be nobody else's.
     if not stat.S_ISDIR(found.st_mode) or found.st_uid != os.getuid() or found.st_mode & 0o022:

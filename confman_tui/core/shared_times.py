@@ -30,16 +30,16 @@ class SharedWriteTimes:
         self._write(self._map, 0, at)
 
     def set_acknowledged(self, at: float, started: float) -> None:
-        """Note that a write started at ``started`` was acknowledged at ``at``."""
+        """Note that a write started at ``last_started_at`` was acknowledged at ``at``."""
         self._write(self._map, _TIMESTAMP_FORMAT.size, at)
         self._write(self._map, 2 * _TIMESTAMP_FORMAT.size, started)
 
     @property
-    def started(self) -> float:
+    def last_started_at(self) -> float:
         return self._read_timestamp(0)
 
     @property
-    def acknowledged(self) -> float:
+    def last_acknowledged_at(self) -> float:
         return self._read_timestamp(1)
 
     @property

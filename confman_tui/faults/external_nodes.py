@@ -20,7 +20,7 @@ from confman_tui.cluster.elections import FaultCommand
 from confman_tui.core.clock import Clock, now
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.guard import Guard, Task, Undo, UndoFailed
-from confman_tui.faults.local_process import Listener, accepts_connections, find_listener, redact_secrets
+from confman_tui.faults.local_process import ListeningProcess, accepts_connections, find_listener, redact_secrets
 from confman_tui.faults.shutdown import track_shutdown
 from confman_tui.settings.fault_injection import (
     REQUIRED_UNDO,
@@ -30,8 +30,8 @@ from confman_tui.settings.fault_injection import (
 )
 from confman_tui.settings.fault_kinds import ENDS_PROCESS, FaultKind
 
-LINK_FAULTS_DEMO_ONLY = "isolating nodes and impairing their links is possible on the demo cluster only (--demo)"
-LOOKUP_VALID_S = 3.0
+LINK_FAULTS_DEMO_ONLY_TEXT = "isolating nodes and impairing their links is possible on the demo cluster only (--demo)"
+PROCESS_LOOKUP_VALID_S = 3.0
 _GUARD_TIMEOUT_S = 10.0
 _MAX_COMMAND_LINE_CHARS = 2000
 BY_SIGNALS = FaultInjectionMethods(signals=True)
@@ -70,11 +70,11 @@ class ExternalNodes:
         """The last known names: Consul removes a dead server from its list, and we still have to restart it."""
         self._peers: dict[str, str] = {}
         """The other end of each node's latest partition, for the command that heals it."""
-        self._ended_processes: dict[str, Listener] = {}
-        self._shown_processes: dict[str, Listener] = {}
-        self._cached_lookups: dict[str, tuple[float, Listener]] = {}
+        self._ended_processes: dict[str, ListeningProcess] = {}
+        self._shown_processes: dict[str, ListeningProcess] = {}
+        self._cached_lookups: dict[str, tuple[float, ListeningProcess]] = {}
         """(lookup time, process) by node."""
-        self._paused: dict[str, Listener] = {}
+        self._paused: dict[str, ListeningProcess] = {}
         self.guard = Guard()
         self._lock = RLock()
         atexit.register(self.close)
@@ -106,7 +106,7 @@ class ExternalNodes:
             return self._run_command(FaultKind.KILL, node)
         with self._lock:
             found = self._target_process(node)
-            if not found.send(signal.SIGKILL):
+            if not found.send_signal(signal.SIGKILL):
                 raise FaultRefusedError(f"pid {found.pid} exited unexpectedly before it could be killed")
             self._shown_processes.pop(node, None)
             self._ended_processes[node] = found
@@ -119,7 +119,7 @@ class ExternalNodes:
             return self._run_command(FaultKind.STOP, node)
         with self._lock:
             found = self._ended_processes[node] = self._target_process(node)
-            if not found.send(signal.SIGTERM):
+            if not found.send_signal(signal.SIGTERM):
                 raise FaultRefusedError(f"pid {found.pid} exited unexpectedly before it could be stopped")
             return track_shutdown(found.pid, found.alive, self._clock)
 
@@ -136,7 +136,7 @@ class ExternalNodes:
                     "nothing was paused: the guard that would resume it after a crash does not answer"
                 ) from None
             self._paused[node] = found
-            if not found.send(signal.SIGSTOP):
+            if not found.send_signal(signal.SIGSTOP):
                 self._unregister_pause(node)
                 raise FaultRefusedError(f"pid {found.pid} exited unexpectedly before it could be paused")
             self._shown_processes.pop(node, None)
@@ -148,7 +148,7 @@ class ExternalNodes:
         with self._lock:
             paused = self._paused.get(node)
             if paused is not None:
-                gone = not paused.send(signal.SIGCONT)
+                gone = not paused.send_signal(signal.SIGCONT)
                 self._unregister_pause(node)
                 if gone:
                     raise FaultRefusedError(f"pid {paused.pid} has ended while it was paused")
@@ -163,7 +163,7 @@ class ExternalNodes:
 
     def mute(self, node: str, amount: float = 0.0) -> FaultCommand:
         """Raise FaultRefusedError, also as `deafen`, `slow` and `lose`: only the demo cluster can impair links."""
-        raise FaultRefusedError(LINK_FAULTS_DEMO_ONLY)
+        raise FaultRefusedError(LINK_FAULTS_DEMO_ONLY_TEXT)
 
     deafen = slow = lose = mute
 
@@ -188,12 +188,12 @@ class ExternalNodes:
 
     # -- processes
 
-    def _target_process(self, node: str) -> Listener:
+    def _target_process(self, node: str) -> ListeningProcess:
         paused = self._paused.get(node)
         if paused is not None:
             return paused
         since, found = self._cached_lookups.pop(node, (-inf, None))
-        if found is None or monotonic() - since > LOOKUP_VALID_S:
+        if found is None or monotonic() - since > PROCESS_LOOKUP_VALID_S:
             found = find_listener(node)
         shown = self._shown_processes.pop(node, None)
         if shown is not None and (shown.pid, shown.created) != (found.pid, found.created):

@@ -65,7 +65,7 @@ class FaultLog:
             new_process = request.kind is FaultKind.RESTART or (request.kind is FaultKind.KILL and not request.command)
             superseded = new_process and (self._links_in_process or kind not in LINK_FAULTS)
             if superseded or UNDONE_BY[kind] is request.kind:
-                self._changes.extend((cycle, change) for change in cycle.undo_requested(request, undo_error))
+                self._changes.extend((cycle, change) for change in cycle.record_undo_request(request, undo_error))
         if request.kind in UNDONE_BY:
             node = request.node
             votes = bool(self.view.membership.votes([node])) or any(one.was_voter for one in self.unrecovered(node))
@@ -140,7 +140,7 @@ class FaultLog:
         for cycle in self.cycles:
             if cycle.effect_at is not None:
                 found += filter(
-                    None, (cycle.observed, external_undo(cycle), cycle.undo if cycle.undo_applied else None)
+                    None, (cycle.observed_fault, external_undo(cycle), cycle.undo if cycle.undo_applied else None)
                 )
         return sorted(dict.fromkeys(found), key=lambda fault: fault.at)
 
@@ -151,7 +151,7 @@ class FaultLog:
         """The nodes that an injected fault keeps from receiving Raft messages."""
         return frozenset(cycle.node for cycle in self.awaiting_undo() if cycle.fault.kind in _FAULTS_BLOCKING_INCOMING)
 
-    def blame(self, old_leader: str, lost: float) -> Fault | None:
+    def attribute_leader_loss(self, old_leader: str, lost: float) -> Fault | None:
         """Return the fault that deposed ``old_leader`` at the time ``lost``, if any. No fault is returned twice."""
         active = [cycle for cycle in self.cycles if _may_have_deposed_leader(cycle, lost)]
         suspects = [cycle for cycle in active if old_leader in cycle.fault.nodes and cycle not in self._blamed]
@@ -164,7 +164,7 @@ class FaultLog:
         self._blamed.add(suspects[-1])
         return suspects[-1].fault
 
-    def suspect(self, lost: float) -> str:
+    def describe_suspected_action(self, lost: float) -> str:
         """Describe a recent undo or link fault that may have deposed the leader at the time ``lost``; empty if none."""
         for cycle in reversed(self.cycles):
             kind, ended = cycle.fault.kind, cycle.ended_at
@@ -190,7 +190,7 @@ def _may_have_deposed_leader(cycle: FaultCycle, at: float) -> bool:
         # These reach the cluster before polls of the node show them: a stopping leader hands over first.
         starts.append(fault.at)
     ended = cycle.ended_at
-    if cycle.undo is not None and (cycle.undo.command is not None or cycle.undo_problem):
+    if cycle.undo is not None and (cycle.undo.command is not None or cycle.undo_error):
         undo_command = cycle.undo.command if cycle.undo_applied else None
         ended = (undo_command.seen or undo_command.returned) if undo_command else cycle.recovered_at
     if ended is not None and fault.kind in ENDS_PROCESS:

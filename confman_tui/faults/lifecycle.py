@@ -73,7 +73,7 @@ class FaultCycle:
     no_effect_reason: str = ""
     undo: Fault | None = None
     """The latest attempt to undo the fault, or the kill that superseded the fault."""
-    undo_problem: str = ""
+    undo_error: str = ""
     undo_applied: bool = False
     returned_early_at: float | None = None
     """When the node responded again before we undid the fault."""
@@ -105,7 +105,7 @@ class FaultCycle:
         return self.fault.node
 
     @property
-    def observed(self) -> Fault:
+    def observed_fault(self) -> Fault:
         """A copy of the fault whose time is that of its effect, if known, instead of that of its request."""
         return self.fault if self.effect_at is None else replace(self.fault, at=self.effect_at)
 
@@ -128,7 +128,7 @@ class FaultCycle:
     def needs_undo(self) -> bool:
         """Whether the fault still has to be undone: for the first time, or again."""
         still_down = bool(self.overdue_reason) and self._down_at is not None
-        return self.open and (self.ended_at is None or bool(self.undo_problem) or still_down)
+        return self.open and (self.ended_at is None or bool(self.undo_error) or still_down)
 
     @property
     def can_undo(self) -> bool:
@@ -140,7 +140,7 @@ class FaultCycle:
         """Whether the fault has ended and the node is still expected to recover."""
         return self.open and self.ended_at is not None and not (self.overdue_reason or self.recovery_blocked)
 
-    def undo_requested(self, undo: Fault, problem: str = "") -> Iterator[FaultTransition]:
+    def record_undo_request(self, undo: Fault, problem: str = "") -> Iterator[FaultTransition]:
         """Record an attempt to undo the fault. ``problem`` is the error text if the attempt failed at once."""
         if self.effect_pending and (command := self.fault.command) is not None:
             if command.problem or self._still_responded or command.returned is None:
@@ -148,7 +148,7 @@ class FaultCycle:
             else:
                 self.effect_at, self.confirmed_by = command.returned, "command"
                 yield FaultTransition.CONFIRMED
-        self.undo, self.undo_problem, self.overdue_reason, self._recovery_wait_started_at = undo, problem, "", undo.at
+        self.undo, self.undo_error, self.overdue_reason, self._recovery_wait_started_at = undo, problem, "", undo.at
         self.undo_applied = undo.command is None and not problem
 
     def observe(self, view: ClusterView, lagging: bool = False) -> Iterator[FaultTransition]:
@@ -243,10 +243,10 @@ class FaultCycle:
             return
         # A restart command that runs the server in the foreground never finishes.
         if responds_again or (command.returned is not None and not command.problem):
-            self.undo_applied, self.undo_problem, self._recovery_wait_started_at = True, "", view.at
+            self.undo_applied, self.undo_error, self._recovery_wait_started_at = True, "", view.at
             yield FaultTransition.UNDONE
-        elif command.returned is not None and not self.undo_problem:
-            self.undo_problem, self._recovery_wait_started_at = f"the command {command.problem}", view.at
+        elif command.returned is not None and not self.undo_error:
+            self.undo_error, self._recovery_wait_started_at = f"the command {command.problem}", view.at
             yield FaultTransition.UNDO_FAILED
 
     def _observe_recovery(self, view: ClusterView, ended_at: float, lagging: bool) -> Iterator[FaultTransition]:
@@ -271,7 +271,7 @@ class FaultCycle:
             self.unrecovered_reason = "without a vote"
         if self.recovery_blocked:
             self._recovery_wait_started_at = view.at
-        limit_s = min(self.limits.recovery_s, EFFECT_WITHIN_S) if self.undo_problem else self.limits.recovery_s
+        limit_s = min(self.limits.recovery_s, EFFECT_WITHIN_S) if self.undo_error else self.limits.recovery_s
         if not self.overdue_reason and view.at - self._recovery_wait_started_at >= limit_s:
             self.overdue_reason = f"still {self.unrecovered_reason} after {view.at - ended_at:.0f} s"
             yield FaultTransition.OVERDUE

@@ -9,7 +9,7 @@ from contextlib import suppress
 import psutil
 
 from confman_tui.clients.addresses import host_of, is_loopback, port_of
-from confman_tui.faults.local_process import WILDCARDS, listening_sockets, strip_ipv4_mapped_prefix
+from confman_tui.faults.local_process import WILDCARD_ADDRESSES, listening_sockets, strip_ipv4_mapped_prefix
 
 _FORWARDERS = frozenset(
     {"docker-proxy", "rootlessport", "rootlesskit", "slirp4netns", "pasta", "ssh", "socat", "kubectl"}
@@ -52,7 +52,7 @@ def processes_of(nodes: Sequence[str]) -> dict[str, psutil.Process]:
         ]
         addresses = _resolve_host(node)
         exact = {pid for address, pid in here if address in addresses}
-        pids = exact or {pid for address, pid in here if address in WILDCARDS}
+        pids = exact or {pid for address, pid in here if address in WILDCARD_ADDRESSES}
         if not pids:
             continue
         with suppress(psutil.Error):

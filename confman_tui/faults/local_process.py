@@ -17,7 +17,7 @@ from confman_tui.clients.addresses import host_of, is_loopback, port_of
 from confman_tui.clients.http_failures import printable_line
 from confman_tui.faults.control import FaultRefusedError
 
-WILDCARDS = frozenset({"0.0.0.0", "::", ""})
+WILDCARD_ADDRESSES = frozenset({"0.0.0.0", "::", ""})
 _LOCALHOST = frozenset({"127.0.0.1", "::1"})
 _MAX_COMMAND_CHARS = 160
 _SECRET_NAME = r"[\w.:-]*(?:key|token|secret|passw|pwd|credential|auth)[\w.:-]*"
@@ -49,7 +49,7 @@ def redact_secrets(arguments: Sequence[str]) -> list[str]:
 
 
 @dataclass(frozen=True, slots=True)
-class Listener:
+class ListeningProcess:
     """The process that listens on a node's port."""
 
     pid: int
@@ -60,7 +60,7 @@ class Listener:
     arguments: tuple[str, ...] = ()
     """The whole command line, redacted."""
 
-    def send(self, signal_number: signal.Signals) -> bool:
+    def send_signal(self, signal_number: signal.Signals) -> bool:
         """Send a signal if this same process still runs; return False if it is gone."""
         try:
             with ExitStack() as opened:
@@ -121,7 +121,7 @@ def _sockets_on_port(port: int) -> list[tuple[str, int | None]]:
         ) from error
 
 
-def find_listener(node: str) -> Listener:
+def find_listener(node: str) -> ListeningProcess:
     """Return this user's process that listens on the node's loopback port. Raises FaultRefusedError if there is not
     exactly one, or if it is this program or one of its ancestors."""
     port = port_of(node)
@@ -129,7 +129,7 @@ def find_listener(node: str) -> Listener:
         raise FaultRefusedError(f"{node} is not on this machine's loopback, and faults stay on this machine")
     sockets = _sockets_on_port(port)
     exact = [pid for address, pid in sockets if strip_ipv4_mapped_prefix(address) in _host_addresses(node)]
-    pids = set(exact or [pid for address, pid in sockets if address in WILDCARDS])
+    pids = set(exact or [pid for address, pid in sockets if address in WILDCARD_ADDRESSES])
     if not pids:
         if not sockets and accepts_connections(node):
             raise FaultRefusedError(f"the process that listens on port {port} belongs to another user")
@@ -163,7 +163,7 @@ def _relatives_listening(pid: int | None, port: int) -> set[int | None]:
     return found
 
 
-def _validated_listener(pid: int, port: int) -> Listener:
+def _validated_listener(pid: int, port: int) -> ListeningProcess:
     try:
         process = psutil.Process(pid)
         if hasattr(os, "getuid") and process.uids().real != os.getuid():
@@ -175,7 +175,7 @@ def _validated_listener(pid: int, port: int) -> Listener:
         if pid in {parent.pid for parent in psutil.Process().parents()} or pid == 1:
             raise FaultRefusedError(f"this program was started by the process that listens on port {port} (pid {pid})")
         arguments = process.cmdline() or [process.name()]
-        return Listener(pid, process.create_time(), format_command(arguments), tuple(redact_secrets(arguments)))
+        return ListeningProcess(pid, process.create_time(), format_command(arguments), tuple(redact_secrets(arguments)))
     except psutil.NoSuchProcess as error:
         raise FaultRefusedError(f"the process that listened on port {port} has just ended") from error
     except psutil.AccessDenied as error:

@@ -211,7 +211,7 @@ class RecoveryTimer:
             found = replace(found, election_s=lost_s, new_leader=election.new_leader)
         return replace(found, writes_failed=self._writes.evidence.failures_between(found.at, until), over=True)
 
-    def _dip(self, timing: _RecoveryMeasurement, until: float) -> tuple[bool, Dip | None]:
+    def _dip(self, timing: _RecoveryMeasurement, until: float) -> tuple[bool, ThroughputDip | None]:
         """Return (whether throughput is comparable with that before the recovery, the throughput dip or None)."""
         at, known_from, history = timing.recovery.at, timing.steady_from, self._writes.history
         if known_from is None or self._load_since > at:
@@ -235,7 +235,7 @@ class RecoveryTimer:
 
 
 @dataclass(frozen=True, slots=True)
-class Dip:
+class ThroughputDip:
     """A period of reduced write throughput, in clock seconds. `share` is its write rate as a fraction of the baseline
     rate, and `missed` how many fewer writes were acknowledged than at the baseline rate."""
 
@@ -245,7 +245,7 @@ class Dip:
     missed: float
 
 
-def dip_between(history: AckHistory, since: float, until: float, rate: float, before_s: float) -> Dip | None:
+def dip_between(history: AckHistory, since: float, until: float, rate: float, before_s: float) -> ThroughputDip | None:
     """Return the dip between two times, if any; all acknowledgements before ``until`` must be known. ``rate`` is the
     baseline: the writes per second during the ``before_s`` seconds that precede ``since``.
 
@@ -265,7 +265,7 @@ def dip_between(history: AckHistory, since: float, until: float, rate: float, be
     if rate * seconds - count < MIN_STANDARD_DEVIATIONS * sqrt(rate * seconds):
         return None
     start = max(since, int(since * BINS_PER_SECOND + first) / BINS_PER_SECOND)
-    return Dip(start, start + seconds, count / (rate * seconds), rate * seconds - count)
+    return ThroughputDip(start, start + seconds, count / (rate * seconds), rate * seconds - count)
 
 
 def _sliding_sums(counts: list[int], width: int) -> list[int]:

@@ -12,9 +12,9 @@ from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.settings.fault_kinds import ENDS_PROCESS, PAST_TENSE, FaultKind
 
 FAULTS_CHECK_NAME = "faults"
-NOT_RECOVERED = "node did not come back"
-NOT_INJECTED = "fault not injected"
-NO_LEADER = "no leader after the fault"
+NOT_RECOVERED_LABEL = "node did not come back"
+NOT_INJECTED_LABEL = "fault not injected"
+NO_LEADER_LABEL = "no leader after the fault"
 RecoveryAdvice = Callable[[FaultCycle], str]
 """A function that returns advice on how to bring back a fault's node."""
 
@@ -24,12 +24,12 @@ def faults_finding(
     skipped: Sequence[str],
     elections: Sequence[Election],
     advice_for: RecoveryAdvice,
-    ended: float = inf,
-    down: Sequence[str] = (),
+    load_ended_at: float = inf,
+    down_nodes: Sequence[str] = (),
 ) -> Finding | None:
     """Check that every fault took effect and every node recovered; None without faults. ``skipped`` describes faults
-    that were due but never requested, ``ended`` is the load's end time, and ``down`` lists the nodes that are down
-    without an injected fault."""
+    that were due but never requested, ``load_ended_at`` is the load's end time, and ``down_nodes`` lists the nodes that
+    are down without an injected fault."""
     if not cycles and not skipped:
         return None
     confirmed = sum(cycle.effect_at is not None for cycle in cycles)
@@ -38,21 +38,23 @@ def faults_finding(
     left = {cycle.node: cycle for cycle in cycles if cycle.open and not cycle.effect_pending}.values()
     # Failures come first: they are usually why later faults were skipped.
     problems = [
-        (FindingStatus.FAILED, NO_LEADER, leaderless_text(one)) for one in cycles if one.leaderless_s is not None
+        (FindingStatus.FAILED, NO_LEADER_LABEL, leaderless_text(one)) for one in cycles if one.leaderless_s is not None
     ]
     problems += [
-        (FindingStatus.FAILED, NOT_RECOVERED, left_down_text(one, advice_for)) for one in left if failed_to_recover(one)
+        (FindingStatus.FAILED, NOT_RECOVERED_LABEL, left_down_text(one, advice_for))
+        for one in left
+        if failed_to_recover(one)
     ]
     came_back = {cycle.node: cycle for cycle in cycles if cycle.recovered_at is not None}
     problems += [
-        (FindingStatus.FAILED, NOT_RECOVERED, _down_again_text(came_back[node], advice_for))
-        for node in down
+        (FindingStatus.FAILED, NOT_RECOVERED_LABEL, _down_again_text(came_back[node], advice_for))
+        for node in down_nodes
         if node in came_back
     ]
     missed = [*(no_effect_text(cycle) for cycle in cycles if cycle.effect_at is None), *skipped]
-    late = [cycle for cycle in cycles if cycle.fault.at < ended < cycle.observed.at]
+    late = [cycle for cycle in cycles if cycle.fault.at < load_ended_at < cycle.observed_fault.at]
     missed += [f"{cycle.node} was {PAST_TENSE[cycle.fault.kind]} only after the load had ended" for cycle in late]
-    problems += [(FindingStatus.INCONCLUSIVE, NOT_INJECTED, text) for text in missed]
+    problems += [(FindingStatus.INCONCLUSIVE, NOT_INJECTED_LABEL, text) for text in missed]
     problems += [(FindingStatus.WARNING, brief, text) for brief, text in _warning_labels_and_texts(cycles, elections)]
     for cycle in left:
         if not failed_to_recover(cycle):
@@ -85,7 +87,7 @@ def _warning_labels_and_texts(cycles: Sequence[FaultCycle], elections: Sequence[
 
 
 def failed_to_recover(cycle: FaultCycle) -> bool:
-    return cycle.open and bool(cycle.overdue_reason or cycle.undo_problem)
+    return cycle.open and bool(cycle.overdue_reason or cycle.undo_error)
 
 
 def leaderless_text(cycle: FaultCycle) -> str:
@@ -94,7 +96,7 @@ def leaderless_text(cycle: FaultCycle) -> str:
 
 
 def no_recovery_text(cycle: FaultCycle) -> str:
-    failure = f"{cycle.undo.kind} failed: {cycle.undo_problem}" if cycle.undo and cycle.undo_problem else ""
+    failure = f"{cycle.undo.kind} failed: {cycle.undo_error}" if cycle.undo and cycle.undo_error else ""
     return f"did not come back: {', '.join(filter(None, (cycle.overdue_reason, failure)))}"
 
 
@@ -123,7 +125,7 @@ def no_effect_text(cycle: FaultCycle) -> str:
 
 
 def external_undo_text(cycle: FaultCycle) -> str:
-    after_s = (cycle.returned_early_at or 0.0) - cycle.observed.at
+    after_s = (cycle.returned_early_at or 0.0) - cycle.observed_fault.at
     who = "a supervisor may have restarted it" if cycle.fault.kind in ENDS_PROCESS else "someone else resumed it"
     return f"{cycle.node} returned early, {after_s:.1f} s after it was {PAST_TENSE[cycle.fault.kind]}: {who}"
 

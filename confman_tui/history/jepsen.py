@@ -20,7 +20,7 @@ MAX_LINE_BYTES = 64 * 1024
 
 _KIND_BY_FUNCTION = {"read": Kind.REGISTER_READ, "write": Kind.REGISTER_WRITE, "cas": Kind.CAS}
 _OUTCOME_BY_EVENT_TYPE = {"ok": WriteOutcome.ACKNOWLEDGED, "fail": WriteOutcome.REFUSED, "info": WriteOutcome.UNKNOWN}
-JEPSEN_FUNCTIONS = {kind: name for name, kind in _KIND_BY_FUNCTION.items()}
+JEPSEN_FUNCTION_BY_KIND = {kind: name for name, kind in _KIND_BY_FUNCTION.items()}
 _EVENT_TYPE_BY_OUTCOME = {outcome: name for name, outcome in _OUTCOME_BY_EVENT_TYPE.items()}
 
 
@@ -136,7 +136,7 @@ def jepsen_lines(operations: Sequence[Operation]) -> Iterator[str]:
             "index": index,
             "process": process,
             "type": kind,
-            "f": JEPSEN_FUNCTIONS[operation.kind],
+            "f": JEPSEN_FUNCTION_BY_KIND[operation.kind],
             "value": [operation.revision or None, value] if operation.kind is Kind.CAS else value,
             "key": f"{operation.namespace}/{operation.key}",
             "time": round((times[place] - origin) * 1e9),

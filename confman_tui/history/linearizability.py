@@ -84,7 +84,7 @@ class Search(Generic[Op, State]):
                 fits, state = self._apply(self._state, self._operations[self._operation_at_position[place]].operation)
                 if fits and (*(after := placed.with_operation(self._operation_at_position[place])), state) not in tried:
                     tried.add((*after, state))
-                    work += _TRIES_PER_STEP + after.later.bit_length() // 64
+                    work += _TRIES_PER_STEP + after.later_mask.bit_length() // 64
                     path.append((place, placed, self._state))
                     placed, self._state = after, state
                     self._place_operation(place)
@@ -118,12 +118,12 @@ class Search(Generic[Op, State]):
 class _PlacedOperations(NamedTuple):
     """The set of operations already placed in the linearization; it stays small however long the history is."""
 
-    first: int
+    first_unplaced: int
     """The number of the first operation that is not placed; all lower ones are."""
-    later: int
+    later_mask: int
     """A bit mask in which bit i is set if operation ``first + i`` is placed."""
 
     def with_operation(self, number: int) -> _PlacedOperations:
-        bits = self.later | 1 << (number - self.first)
+        bits = self.later_mask | 1 << (number - self.first_unplaced)
         full = (bits ^ (bits + 1)).bit_length() - 1
-        return _PlacedOperations(self.first + full, bits >> full)
+        return _PlacedOperations(self.first_unplaced + full, bits >> full)

@@ -29,7 +29,7 @@ _OUTCOMES = tuple(WriteOutcome)
 
 
 @dataclass(frozen=True, slots=True)
-class Spilled:
+class SpilledBlock:
     """A reference to a block in a `SpillFile`."""
 
     file: SpillFile
@@ -52,7 +52,7 @@ class SpillFile:
         self._end = 0
         self._lock = Lock()
 
-    def put(self, block: bytes) -> Spilled:
+    def put(self, block: bytes) -> SpilledBlock:
         """Append a block. Raises OSError if the block can't be written completely."""
         with self._lock:
             if self._descriptor is None:
@@ -63,7 +63,7 @@ class SpillFile:
             while written < len(block):
                 written += os.pwrite(self._descriptor, block[written:], offset + written)
             self._end = offset + written
-        return Spilled(self, offset, written)
+        return SpilledBlock(self, offset, written)
 
     def read(self, offset: int, length: int) -> bytes:
         assert self._descriptor is not None
@@ -73,7 +73,7 @@ class SpillFile:
         return data
 
 
-Chunks = list[bytes | bytearray | Spilled]
+Chunks = list[bytes | bytearray | SpilledBlock]
 
 
 class OperationLog:
@@ -148,7 +148,7 @@ class OperationLog:
         """Yield a namespace's writes that are read back, optionally only those with the given outcomes."""
         return self._matching_operations((True, namespace), _OUTCOME_OFFSET, bytes(outcomes or _OUTCOMES))
 
-    def count(self, namespace: str | None = None) -> int:
+    def read_back_write_count(self, namespace: str | None = None) -> int:
         """Return the number of writes that are read back, in one namespace or in all."""
         return sum(map(len, self._read_back_chunks(namespace))) // RECORD.size
 

@@ -61,7 +61,7 @@ def register_history(operations: Sequence[Operation]) -> list[Interval[Operation
     ]
 
 
-def apply(state: int, operation: Operation) -> tuple[bool, int]:
+def apply_to_register(state: int, operation: Operation) -> tuple[bool, int]:
     """Return whether the operation is possible in a register's ``state``, and the next state. The value that a
     compare-and-swap expects is in the operation's `revision` field."""
     if operation.kind is Kind.REGISTER_READ:

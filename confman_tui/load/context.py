@@ -89,7 +89,7 @@ class RunContext:
         self.max_body_bytes = value_response_limit(growth * max(plan.payload_bytes, plan.seeded_bytes or unknown))
         if plan.key_space is not None:
             # base64 adds a third to each value
-            self.max_body_bytes += max(1, plan.key_space.listed) * (
+            self.max_body_bytes += max(1, plan.key_space.listed_count) * (
                 plan.payload_bytes * 3 // 2 + _LIST_ITEM_EXTRA_BYTES
             )
         self._report_trouble: Callable[[str], None] | None = getattr(observer, "trouble", None)
@@ -148,11 +148,11 @@ class RunContext:
         if self.schedule is not None and not self._stopping:
             self.schedule.set_rate(rate, now())
 
-    def report_trouble(self, at: float, what: str) -> None:
+    def report_trouble(self, at: float, description: str) -> None:
         """Tell `observer` about a stalled request or a failure that suggests an outage, at most 20 times a second."""
         if self._report_trouble is not None and at - self._trouble_reported_at >= _MIN_TROUBLE_INTERVAL_S:
             self._trouble_reported_at = at
-            self._report_trouble(what)
+            self._report_trouble(description)
 
     def oldest_s(self, at: float) -> float:
         """Return the age in seconds of the oldest request in flight, or 0 without any."""

@@ -238,7 +238,7 @@ class Engine:
 
     def _begin_worker_wait(self, plan: WorkerPlan, on_wait: Callable[[WaitProgress], None]) -> Callable[[], str]:
         master = self._get_or_create_master(plan)
-        master.reset_cancel()
+        master.clear_wait_cancellation()
         self._waiting_for_workers = True
 
         def wait_for_address() -> str:

@@ -43,7 +43,7 @@ class _EndpointChecks:
     requests: int = 0
     """The number of check requests sent since the last poll."""
     task: asyncio.Task[None] | None = None
-    count: int = 0
+    started_count: int = 0
 
 
 class MemberChecker:
@@ -85,11 +85,15 @@ class MemberChecker:
         is_balancer = poll.response is not None
         if is_balancer:
             member_count = len(view.membership.members)
-            every_s = 0.0 if checks.count < _FIRST_CHECKS_PER_MEMBER * member_count else every_s / max(1, member_count)
+            every_s = (
+                0.0
+                if checks.started_count < _FIRST_CHECKS_PER_MEMBER * member_count
+                else every_s / max(1, member_count)
+            )
         if view.at - checks.started_at >= (
             AFTER_CHANGE_INTERVAL_S if view.last_change_at > checks.started_at else every_s
         ):
-            checks.started_at, checks.count = view.at, checks.count + 1
+            checks.started_at, checks.started_count = view.at, checks.started_count + 1
             checks.task = asyncio.create_task(self._check(poll.node, silent, is_balancer), name=f"check {poll.node}")
 
     async def stop(self) -> None:

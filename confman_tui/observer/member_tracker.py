@@ -33,7 +33,7 @@ _MIN_MEMBER_SWITCHES = 2
 """How often the responding member must change before an endpoint counts as a load balancer. Once is not enough: two
 restarted pods may have swapped their addresses."""
 
-READ_INTERVAL_S: Final = 1.0
+VOTER_LIST_READ_INTERVAL_S: Final = 1.0
 
 
 class MemberTracker:
@@ -145,7 +145,7 @@ class BalancerDetector:
     """Detects load balancers (endpoints at which different members respond), and marks their polls as a proxy's."""
 
     def __init__(self, membership: Membership) -> None:
-        self.endpoints = set(membership.balancers)
+        self.balancer_endpoints = set(membership.balancers)
         self._responder: dict[str, str] = {}
         self._member_switches = Counter[str]()
         self._recent_polls: dict[tuple[str, str], Poll] = {}
@@ -159,8 +159,8 @@ class BalancerDetector:
         if before != responder and (not membership.reported or _are_members(membership, before, responder)):
             self._member_switches[node] += 1
             if self._member_switches[node] >= _MIN_MEMBER_SWITCHES:
-                self.endpoints.add(node)
-        if node not in self.endpoints:
+                self.balancer_endpoints.add(node)
+        if node not in self.balancer_endpoints:
             return poll
         self._recent_polls = {
             key: one for key, one in self._recent_polls.items() if poll.sent - one.sent < LEADER_REPORT_MAX_AGE_S
@@ -177,7 +177,7 @@ def _are_members(membership: Membership, *raft_ids: str) -> bool:
     return {member.raft_id for member in membership.members}.issuperset(raft_ids)
 
 
-class MemberLists:
+class VoterListReader:
     """Requests each member's own list of voters (once, and then regularly only while the members disagree), and
     attaches the list to that member's later polls."""
 
@@ -198,7 +198,7 @@ class MemberLists:
             return poll
         self._leaders[node] = poll.leader
         listed = self._voters_by_node.get(node, ListedVoters())
-        due = node not in self._read_tasks and poll.sent - (listed.at or -inf) >= READ_INTERVAL_S
+        due = node not in self._read_tasks and poll.sent - (listed.at or -inf) >= VOTER_LIST_READ_INTERVAL_S
         if due and (not listed.at or self._members_disagree(membership)):
             self._read_tasks[node] = asyncio.create_task(
                 self._read_voters(node, poll.sent), name=f"member list of {node}"

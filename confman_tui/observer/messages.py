@@ -9,7 +9,7 @@ import msgspec
 from confman_tui.clients.metrics.activity import NodeScrape
 from confman_tui.clients.tls import DEFAULT_TLS_OPTIONS, TlsOptions
 from confman_tui.cluster.membership import Membership
-from confman_tui.cluster.polling_mode import PROBE_TIMEOUT_S, WatchPace
+from confman_tui.cluster.polling_mode import PROBE_TIMEOUT_S, MonitoringIntervals
 from confman_tui.cluster.states import Poll
 from confman_tui.history.operation import Operation
 from confman_tui.history.register import DEFAULT_PACE, RegisterPace
@@ -24,7 +24,7 @@ class ObserverOptions:
 
     nodes: tuple[str, ...]
     api_key: str = field(repr=False)
-    pace: WatchPace
+    pace: MonitoringIntervals
     run_id: str = ""
     """Distinguishes this observer's probe keys from any other's. `Observer` sets this and the next two fields."""
     clock_offset: float = 0.0

@@ -29,7 +29,7 @@ from confman_tui.core.child_process.pipes import MessagePipe, receive, send
 from confman_tui.core.clock import Clock
 from confman_tui.core.shared_times import SharedWriteTimes
 from confman_tui.observer.member_checks import MemberChecker
-from confman_tui.observer.member_tracker import BalancerDetector, MemberLists, MemberTracker
+from confman_tui.observer.member_tracker import BalancerDetector, MemberTracker, VoterListReader
 from confman_tui.observer.messages import (
     EndRecoveryTracking,
     MembersRead,
@@ -93,17 +93,17 @@ class ObserverService:
         self._poller = Poller(
             options.nodes,
             self._on_poll,
-            poll_s=self._pace.polls_every(fast=True),
+            poll_s=self._pace.poll_interval_s(fast=True),
             deadline_s=self._pace.poll_timeout_s,
             on_late=self._on_late_poll,
             clock=self._clock,
             tls=tls,
             system=system,
-            identify=self._client.renew_headers,
+            log_in=self._client.renew_headers,
             protocol=options.access.protocol,
         )
         self._balancers = BalancerDetector(self._view_machine.membership)
-        self._poller.balancers = self._balancers.endpoints
+        self._poller.balancers = self._balancers.balancer_endpoints
         self._scraper = (
             Scraper(
                 options.nodes,
@@ -117,11 +117,11 @@ class ObserverService:
             else None
         )
         if self._scraper is not None:
-            self._scraper.balancers = self._balancers.endpoints
+            self._scraper.balancers = self._balancers.balancer_endpoints
         self._members = MemberTracker(
             self._view_machine.membership, self._client, self._on_members_read, self._clock, discover=options.discover
         )
-        self._voter_lists = MemberLists(self._client)
+        self._voter_lists = VoterListReader(self._client)
         signs, new_transport = signs_of(system), partial(transport_for, options.access.protocol, tls)
         self._checker = (
             MemberChecker(signs, new_transport, self._clock, self._pace.poll_timeout_s, self._client) if signs else None
@@ -134,7 +134,7 @@ class ObserverService:
             self._probe_write_reporter,
             self._last_write_time,
             self._serving_endpoints,
-            probe_s=self._pace.probes_every(fast=True, running=False),
+            probe_s=self._pace.probe_interval_s(fast=True, running=False),
             timeout_s=timeout_s,
             hanging_gap_s=HANGING_WRITE_GAP_S if SYSTEMS[options.access.system].facts.connection_limit else 0.0,
             recording=False,
@@ -214,7 +214,7 @@ class ObserverService:
         if self._members.read_if_due(poll, view, self._poller.poll_s) and not self._polling_mode.fast:
             # The request replaces one poll, of a follower if there is one, so that a healthy cluster gets no more.
             followers = [url for url in view.ready if url != view.leader] or [poll.node]
-            self._poller.skip(followers[int(view.at) % len(followers)])
+            self._poller.skip_next_poll(followers[int(view.at) % len(followers)])
 
     # -- slow and fast polling
 
@@ -244,15 +244,15 @@ class ObserverService:
 
     def _update_intervals(self) -> None:
         fast = self._polling_mode.fast
-        probe_s = self._pace.probes_every(fast, self._run_in_progress)
+        probe_s = self._pace.probe_interval_s(fast, self._run_in_progress)
         if self._pace.probe_s is None:
             probe_s = probe_s or self._run_probe_s
         # acknowledgements of probe writes are checked soon after they come
         is_quiet_run = self._run_in_progress and not fast and not probe_s
         self._outbox.max_delay_s = QUIET_REPORT_WITHIN_S if is_quiet_run else REPORT_WITHIN_S
         _set_batch_scheduling(is_quiet_run)
-        self._poller.together = is_quiet_run
-        self._poller.set_interval(self._pace.polls_every(fast))
+        self._poller.poll_simultaneously = is_quiet_run
+        self._poller.set_interval(self._pace.poll_interval_s(fast))
         self._probe.set_interval(probe_s)
 
     def _on_poll(self, poll: Poll) -> None:

@@ -11,7 +11,7 @@ from confman_tui.history.operation import Operation
 from confman_tui.history.register import RegisterPace
 from confman_tui.observer.messages import ObserverOptions, OperationEnded
 from confman_tui.observer.reports import Outbox
-from confman_tui.workloads.registers import TIMEOUT_S, RegisterWorkload
+from confman_tui.workloads.registers import REQUEST_TIMEOUT_S, RegisterWorkload
 
 RECOVERY_WRITES_PER_S = 10.0
 """The write rate of the register that shows whether a recovering node has caught up."""
@@ -51,7 +51,7 @@ class RegisterWorkloads:
     async def track_recovery(self, node: str, run_id: str) -> None:
         """Read from a recovering node as often as it is polled."""
         pace = RegisterPace(
-            1, 1 / self._options.pace.polls_every(fast=True), RECOVERY_WRITES_PER_S, fast_rate_factor=1.0
+            1, 1 / self._options.pace.poll_interval_s(fast=True), RECOVERY_WRITES_PER_S, fast_rate_factor=1.0
         )
         await self._start_workload(node, (node,), run_id, pace)
 
@@ -76,7 +76,7 @@ class RegisterWorkloads:
             options.api_key,
             concurrency=2 * len(nodes) + 2,
             nodes=options.nodes,
-            timeout_s=TIMEOUT_S,
+            timeout_s=REQUEST_TIMEOUT_S,
             tls=self._tls,
             light=True,
             access=options.access,

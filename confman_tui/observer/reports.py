@@ -23,7 +23,7 @@ QUIET_REPORT_WITHIN_S = 0.5
 """Replaces `REPORT_WITHIN_S` while polling is slow during a run without probe writes."""
 MAX_ACKNOWLEDGEMENT_AGE_S = 0.2
 """The load's writes count as failing if their last acknowledgement (recorded every 50 ms) is older than this."""
-RECENT_WRITES = 10
+LATENCY_SAMPLE_COUNT = 10
 """How many recent probe write latencies `ProbeWriteReporter.stall_threshold_s` is computed from."""
 
 
@@ -66,7 +66,7 @@ class ProbeWriteReporter:
         self._last_start = 0.0
         self._acked_start = 0.0
         self._last_succeeded = False
-        self._recent_latencies_s: deque[float] = deque(maxlen=RECENT_WRITES)
+        self._recent_latencies_s: deque[float] = deque(maxlen=LATENCY_SAMPLE_COUNT)
         self._stall_timers: dict[float, asyncio.TimerHandle] = {}
 
     @property
@@ -74,13 +74,13 @@ class ProbeWriteReporter:
         return late_write_s(max(self._recent_latencies_s, default=None))
 
     def last_started(self) -> float | None:
-        return max(self._last_start, self._load_write_times.started) or None
+        return max(self._last_start, self._load_write_times.last_started_at) or None
 
     def last_effective_start(self) -> float | None:
         """Return when the latest write of the probe or the load started, or None. The load's writes are ignored while
         none is acknowledged: users that retry a dead leader must not stop the probe from finding the new leader."""
-        load_succeeds = self._clock() - self._load_write_times.acknowledged < MAX_ACKNOWLEDGEMENT_AGE_S
-        return max(self._last_start, self._load_write_times.started if load_succeeds else 0.0) or None
+        load_succeeds = self._clock() - self._load_write_times.last_acknowledged_at < MAX_ACKNOWLEDGEMENT_AGE_S
+        return max(self._last_start, self._load_write_times.last_started_at if load_succeeds else 0.0) or None
 
     def last_acknowledged_start(self) -> float:
         """Return the start of the latest acknowledged write of the probe or the load, or 0."""

@@ -16,7 +16,7 @@ from confman_tui.clients.http_failures import classify
 from confman_tui.clients.light_transport import LightTransport
 from confman_tui.clients.metrics.activity import NodeScrape
 from confman_tui.clients.metrics.exposition import ExpositionError, parse
-from confman_tui.clients.metrics.health import HealthReader, responder_of
+from confman_tui.clients.metrics.health import HealthReader, member_id_in_metrics
 from confman_tui.clients.metrics.totals import NodeTotals
 from confman_tui.clients.tls import plain_context
 from confman_tui.core.clock import Clock
@@ -82,7 +82,7 @@ class _NodeScraper:
         before, self._previous_totals = self._previous_totals, (began, totals)
         # Behind a load balancer, each scrape may reach another member, whose counters can't be subtracted.
         activity = totals.since(before[1], before[0], ended) if before and not is_balancer else None
-        member_id = responder_of(body, self._metrics)
+        member_id = member_id_in_metrics(body, self._metrics)
         if len(self._health_by_member) > MAX_MEMBERS:
             self._health_by_member.clear()
         reader = self._health_by_member.setdefault(member_id, HealthReader(self._metrics))

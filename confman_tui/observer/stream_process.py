@@ -20,7 +20,7 @@ from confman_tui.core.errors import ClusterError
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.stream_records import WATCH_KINDS, StreamSample
 from confman_tui.observer.stream_messages import Finish, StreamOptions, StreamReport, UseMembers
-from confman_tui.workloads.streams.calls import MAX_REQUESTS_IN_FLIGHT, Caller
+from confman_tui.workloads.streams.calls import MAX_REQUESTS_IN_FLIGHT, StreamCaller
 from confman_tui.workloads.streams.leases import LeaseHolders
 from confman_tui.workloads.streams.watchers import WRITERS, Watchers
 
@@ -37,7 +37,7 @@ class _StreamRunner:
         client = partial(
             ClusterClient, options.api_key, nodes=options.members, tls=tls, light=True, access=options.access
         )
-        self._request_sender = Caller(
+        self._request_sender = StreamCaller(
             client(concurrency=MAX_REQUESTS_IN_FLIGHT + WRITERS + 1), options.members, self._record, self._clock
         )
         self._workloads: list[Watchers | LeaseHolders] = []
@@ -95,11 +95,11 @@ class _StreamRunner:
 
     async def _report_regularly(self) -> None:
         while self._ready or not (
-            self._request_sender.refused or self._clock() - self._last_progress_at > _START_STALL_TIMEOUT_S
+            self._request_sender.permanently_refused or self._clock() - self._last_progress_at > _START_STALL_TIMEOUT_S
         ):
             self._report()
             await asyncio.sleep(_REPORT_EVERY_S)
-        raise ClusterError(self._request_sender.error or f"no event came within {_START_STALL_TIMEOUT_S:g} s")
+        raise ClusterError(self._request_sender.last_error or f"no event came within {_START_STALL_TIMEOUT_S:g} s")
 
     def _report(self, *, last: bool = False) -> None:
         due = last or (

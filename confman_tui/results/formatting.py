@@ -11,10 +11,10 @@ from confman_tui.clients.node_names import full_name
 UNKNOWN_TEXT = "-"
 
 
-def iso(at: float, timespec: str = "milliseconds", first: float | None = None) -> str:
-    """Format epoch seconds as local ISO 8601. If ``first`` (epoch seconds) is given, the UTC offset of that moment is
-    used, so that all times in a column have the same offset across a daylight saving change."""
-    zone = datetime.fromtimestamp(at if first is None else first).astimezone().tzinfo
+def iso(at: float, timespec: str = "milliseconds", utc_offset_at: float | None = None) -> str:
+    """Format epoch seconds as local ISO 8601. If ``utc_offset_at`` (epoch seconds) is given, the UTC offset of that
+    moment is used, so that all times in a column have the same offset across a daylight saving change."""
+    zone = datetime.fromtimestamp(at if utc_offset_at is None else utc_offset_at).astimezone().tzinfo
     return datetime.fromtimestamp(at, zone).isoformat(timespec=timespec)
 
 
@@ -113,5 +113,5 @@ def clock_time(at: float, pattern: str = "%H:%M:%S") -> str:
         return "-"
 
 
-def hundredths(value: float | None) -> str:
+def two_decimals(value: float | None) -> str:
     return UNKNOWN_TEXT if value is None else f"{value:.2f}"

@@ -17,7 +17,7 @@ from confman_tui.results.findings import AnyResult, findings_of, first_non_linea
 from confman_tui.results.formatting import milliseconds, rate, seconds
 from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
-from confman_tui.results.statistics.drill_rounds import drill_metrics
+from confman_tui.results.statistics.drill_rounds import drill_headline_metrics
 from confman_tui.results.statistics.repeats import median_of, merge_verifications, repetitions_of
 from confman_tui.results.tables.model import Tone
 from confman_tui.results.tables.series_table import series_headline_metrics
@@ -74,10 +74,10 @@ def overall_verdict(
     return verdict, names, [*metrics, *_combined_metrics(list(results)), *_failed_check_metrics(verdict, *results)]
 
 
-def verdict_prefix(verdict: Verdict, scenarios: str = "") -> str:
+def verdict_prefix(verdict: Verdict, failed_scenario_names: str = "") -> str:
     """Return the start of a headline, such as ``failed (threshold failed in write-10u)``."""
     state = label_of(verdict.state.value)
-    where = f" in {scenarios}" if scenarios else ""
+    where = f" in {failed_scenario_names}" if failed_scenario_names else ""
     return f"{state} ({label_of(verdict.main_reason)}{where})" if verdict.main_reason else state
 
 
@@ -99,7 +99,7 @@ def headline_metrics(result: AnyResult) -> Iterator[HeadlineMetric]:
             yield from _worst_stall_metrics([result])
             yield from _durability_metrics(result.verification)
         case DrillEnded():
-            yield from drill_metrics(result.rounds)
+            yield from drill_headline_metrics(result.rounds)
             yield from [_stall_metric(result.stall)] if result.stall else []
             if result.is_rolling_restart or result.failures:
                 yield _failed_requests_metric(result.failures, result.requests)

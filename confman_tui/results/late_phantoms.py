@@ -13,7 +13,7 @@ from confman_tui.results.statistics.repeats import MAX_LISTED_VIOLATIONS
 from confman_tui.results.thresholds.evaluation import recheck_verification
 
 
-def step_stem(kind: SeriesKind, scenario: str, value: int) -> str:
+def step_file_stem(kind: SeriesKind, scenario: str, value: int) -> str:
     """Return the base name of a series step's files, without the prefix that names the size tier."""
     return f"sweep-{scenario}-{value}" if kind is SeriesKind.ENTRIES else f"{scenario}-{kind}-{value}"
 
@@ -49,7 +49,7 @@ def result_with_phantoms(result: ScenarioResult, keys: Sequence[BrokenKey]) -> S
 
 
 def series_with_phantoms(series: RunSeries, file_stem: str, keys: Sequence[BrokenKey]) -> RunSeries:
-    """Return the series with the phantoms added to the step whose `step_stem` is ``file_stem``."""
+    """Return the series with the phantoms added to the step whose `step_file_stem` is ``file_stem``."""
     # a capacity search repeats rates, and a phantom must count once
     last = {point.value: point for point in series.points}
     points = [
@@ -57,7 +57,7 @@ def series_with_phantoms(series: RunSeries, file_stem: str, keys: Sequence[Broke
             point,
             results=tuple(
                 result_with_phantoms(result, keys)
-                if step_stem(series.kind, result.catalogue_name, point.value) == file_stem
+                if step_file_stem(series.kind, result.catalogue_name, point.value) == file_stem
                 and point is last[point.value]
                 else result
                 for result in point.results

@@ -25,7 +25,7 @@ class Latencies:
 
     @classmethod
     @lru_cache(maxsize=8)
-    def read(cls, histogram: str, role: str = "", name: str = "") -> Latencies:
+    def decode(cls, histogram: str, role: str = "", name: str = "") -> Latencies:
         """Decode an HdrHistogram; the result is empty if the text is empty or invalid."""
         try:
             slots = decode_buckets(histogram) if 0 < len(histogram) <= _MAX_ENCODED_HISTOGRAM_CHARS else {}

@@ -11,7 +11,7 @@ from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.checks.reads.availability import NodeAvailability
 from confman_tui.clients.metrics.activity import NodeActivity
 from confman_tui.cluster.elections import Election, Fault, FaultKind
-from confman_tui.cluster.polling_mode import WatchUse
+from confman_tui.cluster.polling_mode import MonitoringLoad
 from confman_tui.cluster.states import Fact
 from confman_tui.core.errors import ExitReason, exit_code_of
 from confman_tui.faults.node_recovery import NodeRecovery
@@ -253,7 +253,7 @@ class ScenarioResult:
     """The comparison with the previous run; None if there was no earlier run with the same settings."""
     generator: GeneratorUse | None = None
     """The CPU use and lags of the load generator; None if not measured (results of stock Locust)."""
-    watch: WatchUse | None = None
+    watch: MonitoringLoad | None = None
     """The polling intervals and the load that monitoring added; None if the cluster was not monitored."""
     generator_bound: GeneratorBound | None = None
     """Why the generator, not the cluster, was the limit; None if it was not, or if that was not measured."""

@@ -44,13 +44,13 @@ class SecondsBucket:
     def failures(self) -> int:
         return sum(self.failed.values())
 
-    def worst_failures(self) -> dict[Cause, float]:
+    def peak_failures_by_cause(self) -> dict[Cause, float]:
         """Return the failures of the worst second by cause, estimated from each cause's share in the whole bucket."""
         share = self.failed_max / max(self.failures, 1) or 1 / self.seconds
         return {cause: count * share for cause, count in self.failed.items()}
 
     @staticmethod
-    def of(sample: SecondSample, scenario: str) -> SecondsBucket:
+    def from_sample(sample: SecondSample, scenario: str) -> SecondsBucket:
         """Build a bucket from a per-second sample, which counts as exactly 1 s unless the load generator stalled."""
         lasted = sample.end - sample.start
         seconds = lasted if lasted >= STALLED_SAMPLE_S else 1.0

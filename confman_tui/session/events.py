@@ -10,7 +10,7 @@ from enum import StrEnum
 from confman_tui.checks.reads.analysis import ReadsVerdict, StaleRead
 from confman_tui.clients.metrics.activity import NodeScrape
 from confman_tui.cluster.elections import Election
-from confman_tui.cluster.polling_mode import WatchPace
+from confman_tui.cluster.polling_mode import MonitoringIntervals
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import BrokenKey, Verification
 from confman_tui.load.metrics.saturation import GeneratorBound, GeneratorSample
@@ -78,7 +78,7 @@ class WatchModeChanged:
     at: float
     reason: str
     """Why fast polling began, such as a failed poll or a late write."""
-    pace: WatchPace
+    pace: MonitoringIntervals
     """The configured intervals of polls and probe writes."""
 
 

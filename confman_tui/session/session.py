@@ -321,7 +321,8 @@ class Session:
             self.report_phase(Phase.SEEDING, f"keys of {', '.join(dataset.namespaces)}")
         else:
             self.report_phase(
-                Phase.SEEDING, f"tier {dataset.tier.name}, {SeedVolume(dataset.tier.keys, dataset.default_value_bytes)}"
+                Phase.SEEDING,
+                f"tier {dataset.tier.name}, {SeedVolume(dataset.tier.key_count, dataset.default_value_bytes)}",
             )
         if await self._begin_writing():
             await dataset.seed()

@@ -172,7 +172,7 @@ class SessionThread:
         self._post(ActivityRunner.begin, _FIND_CLUSTER_ACTIVITY)
 
     def start_demo(self) -> None:
-        self._post(ActivityRunner.begin_cancelling_connect, _START_DEMO_ACTIVITY)
+        self._post(ActivityRunner.cancel_connect_and_begin, _START_DEMO_ACTIVITY)
 
     def stop(self) -> None:
         self._post(ActivityRunner.stop)

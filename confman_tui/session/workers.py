@@ -79,7 +79,7 @@ class WorkerWaiter:
         at = self._clock()
         if self._reported_at is None:
             self._emit(
-                PhaseChanged(Phase.GATHERING, at, f"{progress.wanted} worker{'s' if progress.wanted > 1 else ''}")
+                PhaseChanged(Phase.GATHERING, at, f"{progress.expected} worker{'s' if progress.expected > 1 else ''}")
             )
             self._reported_at = at - PROGRESS_INTERVAL_S
         if plan.remote and progress.address != self._announced_address:
@@ -89,4 +89,4 @@ class WorkerWaiter:
             self._emit(NoticeGiven(Level.INFO, join_command_text(plan, progress.address), at))
         if at - self._reported_at >= PROGRESS_INTERVAL_S:
             self._reported_at = at
-            self._emit(ProgressMade(Phase.GATHERING, progress.present, progress.wanted, 0.0, progress.left_s))
+            self._emit(ProgressMade(Phase.GATHERING, progress.joined, progress.expected, 0.0, progress.left_s))

@@ -19,7 +19,7 @@ from confman_tui.settings.fault_schedule import RandomFaults, parse
 from confman_tui.settings.locustfiles import locustfile_scenarios
 from confman_tui.settings.options import BY_NAME, EXPORT_FORMATS, REPORT_FORMATS
 from confman_tui.settings.options.cluster import AUTO
-from confman_tui.settings.options.load import CAPACITY_SCENARIO, TRIAL_S
+from confman_tui.settings.options.load import CAPACITY_SCENARIO, CAPACITY_TRIAL_S
 from confman_tui.settings.scenarios import ReadRouting, Routing
 from confman_tui.settings.setting import (
     BENCH,
@@ -138,8 +138,8 @@ def _apply_capacity_search_defaults(draft: SettingsDraft) -> None:
         if not draft.given_as_flag(name):
             draft.use_default(name, Rank.DEFAULT, "default of capacity")
     if draft.rank("step") is Rank.DEFAULT:
-        values["step_s"] = TRIAL_S
-        draft.origins["step"] = Origin(Rank.DEFAULT, "default of capacity", f"{TRIAL_S:g}s")
+        values["step_s"] = CAPACITY_TRIAL_S
+        draft.origins["step"] = Origin(Rank.DEFAULT, "default of capacity", f"{CAPACITY_TRIAL_S:g}s")
 
 
 def _expand_scenario_names(draft: SettingsDraft) -> None:
@@ -156,7 +156,7 @@ def _expand_scenario_names(draft: SettingsDraft) -> None:
     try:
         names = list(dict.fromkeys(map(known, draft.values["scenario_names"])))
     except ValueError as error:
-        raise UsageError(f"{draft.source('scenario')}: {error}") from None
+        raise UsageError(f"{draft.source_label('scenario')}: {error}") from None
     if groups := [name for name in scenarios.GROUPS if name in (names or ["all"])]:
         # the larger group contains the smaller one
         suite = scenarios.GROUPS[groups[-1]]
@@ -195,19 +195,19 @@ def _resolve_cluster(draft: SettingsDraft) -> None:
     if not draft.values["demo"]:
         # Nodes from a source of higher rank mean another cluster than that of --host.
         if draft.values["nodes"] is not None and Rank.DEFAULT is not draft.rank("host") < draft.rank("nodes"):
-            draft.use_default("host", draft.rank("nodes"), f"{draft.source('nodes')} names the nodes")
+            draft.use_default("host", draft.rank("nodes"), f"{draft.source_label('nodes')} names the nodes")
         return
     demo = draft.rank("demo")
     for name in ("nodes", "host"):
         rival = draft.rank(name)
         if rival is demo:
             raise UsageError(
-                f"{draft.source('demo')} starts its own cluster, so {draft.source(name)} can't be given with it; "
-                "leave one of the two out"
+                f"{draft.source_label('demo')} starts its own cluster, so {draft.source_label(name)} can't be "
+                "given with it; leave one of the two out"
             )
         if rival > demo:
             draft.values["demo"] = False
-            draft.origins["demo"] = Origin(rival, f"{draft.source(name)} names a cluster", "false")
+            draft.origins["demo"] = Origin(rival, f"{draft.source_label(name)} names a cluster", "false")
             return
     for name in ("nodes", "host"):
         draft.use_default(name, demo, "the demo cluster's own")
@@ -218,7 +218,7 @@ def _add_url_schemes(draft: SettingsDraft) -> None:
     given = {name: draft.values[name] for name in ("host", "nodes") if draft.values[name] is not None}
     tls = any(draft.values[name] for name in ("ca_file", "cert_file", "tls_server_name", "insecure"))
     tls = tls or any("https://" in text.lower() for text in given.values())
-    draft.values.update({name: values.with_scheme(text, tls=tls) for name, text in given.items()})
+    draft.values.update({name: values.add_missing_url_schemes(text, tls=tls) for name, text in given.items()})
 
 
 def _check_demo_system_and_set_defaults(draft: SettingsDraft) -> None:
@@ -262,7 +262,8 @@ def _match_demo_ports_to_node_count(draft: SettingsDraft) -> None:
         draft.values["demo_nodes"] = len(ports)
     else:
         raise UsageError(
-            f"{draft.source('demo-ports')}: names {len(ports)} ports, but there are {count} demo nodes; name as many"
+            f"{draft.source_label('demo-ports')}: names {len(ports)} ports, but there are {count} demo nodes; "
+            "name as many"
         )
 
 
@@ -275,7 +276,7 @@ def _resolve_series(draft: SettingsDraft) -> None:
     if draft.command == SWEEP:
         # A sweep always measures one user in a closed loop, whatever is set for other runs.
         values["users"] = values["rate"] = None
-    varied = [draft.source(name) for name, field in steps.items() if values[field]]
+    varied = [draft.source_label(name) for name, field in steps.items() if values[field]]
     if not varied:
         return
     if len(varied) > 1:
@@ -284,8 +285,8 @@ def _resolve_series(draft: SettingsDraft) -> None:
         values["users"] = None
         if values["rate"] is not None:
             raise UsageError(
-                f"{draft.source('users')} names several values and {draft.source('rate')} a rate, which fixes the "
-                "throughput; give only one"
+                f"{draft.source_label('users')} names several values and {draft.source_label('rate')} a rate, which "
+                "fixes the throughput; give only one"
             )
     if draft.given_as_flag("step") and draft.given_as_flag("duration"):
         raise UsageError("--step and --duration both give the length of a step; leave one of the two out")
@@ -298,8 +299,8 @@ def _check_routing_conflicts(draft: SettingsDraft) -> None:
     for name in ("reads", "writes"):
         if routing not in (None, Routing.HEALTHY) and draft.values[name] not in (None, ReadRouting.ALL):
             raise UsageError(
-                f"{draft.source('routing')} {routing} uses all nodes, so it can't be combined with "
-                f"{draft.source(name)} {draft.values[name]}: give only one"
+                f"{draft.source_label('routing')} {routing} uses all nodes, so it can't be combined with "
+                f"{draft.source_label(name)} {draft.values[name]}: give only one"
             )
 
 

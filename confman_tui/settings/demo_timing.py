@@ -19,7 +19,7 @@ def resolve_demo_timing(draft: SettingsDraft) -> None:
     heartbeat = values["demo_heartbeat_ms"] or (low // 10 if on_etcd else min(100, low // MIN_HEARTBEATS))
     if heartbeat * MIN_HEARTBEATS > low:
         raise UsageError(
-            f"{draft.source('demo-heartbeat')}: {heartbeat} ms is too long for an election timeout of {low} ms; "
+            f"{draft.source_label('demo-heartbeat')}: {heartbeat} ms is too long for an election timeout of {low} ms; "
             f"give at most a fifth of it, {low // MIN_HEARTBEATS} ms"
         )
     if on_etcd:
@@ -28,8 +28,8 @@ def resolve_demo_timing(draft: SettingsDraft) -> None:
         high = 2 * low
     if values["demo_rtt_ms"] >= low:
         raise UsageError(
-            f"{draft.source('demo-rtt')}: votes would arrive after the election timeout of {low} ms; give a shorter "
-            "round-trip time or a longer --demo-election-timeout"
+            f"{draft.source_label('demo-rtt')}: votes would arrive after the election timeout of {low} ms; "
+            "give a shorter round-trip time or a longer --demo-election-timeout"
         )
     values["demo_election_timeout_ms"], values["demo_heartbeat_ms"] = (low, high), heartbeat
     for name, text in (("demo-election-timeout", f"{low}-{high}"), ("demo-heartbeat", str(heartbeat))):

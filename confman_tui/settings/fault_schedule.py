@@ -23,7 +23,7 @@ from confman_tui.settings.fault_kinds import (
     UNDONE_BY,
     FaultKind,
 )
-from confman_tui.settings.values import file, quote_input, seconds
+from confman_tui.settings.values import parse_file_path, quote_input, seconds
 
 REVIVE = "revive"
 LEADER, FOLLOWER, MAJORITY, ALL = "leader", "follower", "majority", "all"
@@ -40,7 +40,7 @@ _STEP_PATTERN = re.compile(
     rf"(?: +by +(?P<delay>{_TIME}))? *@ ?(?P<at>{_TIME})(?: +for +(?P<length>{_TIME}))?"
 )
 _RANDOM_PATTERN = re.compile(r"(?ai)random: ?([0-9]{1,9})")
-_parse_start_time = seconds(0.0, 86_400.0, "0 to 24 h", zero=True)
+_parse_start_time = seconds(0.0, 86_400.0, "0 to 24 h", allow_zero=True)
 _parse_duration = seconds(0.0, 86_400.0, "more than 0 and at most 24 h")
 _parse_delay = seconds(0.0, MAX_DELAY_S, f"more than 0 and at most {MAX_DELAY_S:g} s")
 _MIN_S_PER_RANDOM_FAULT = 1.0
@@ -130,11 +130,11 @@ def format_schedule(schedule: Schedule) -> str:
     return "; ".join(map(str, schedule))
 
 
-def from_setting(text: str) -> str:
+def parse_faults_option(text: str) -> str:
     """Read ``--faults``, a schedule or ``@FILE``, and return its normalised text. Raises ValueError."""
     text = text.strip()
     if text.startswith("@"):
-        path = file(text[1:])
+        path = parse_file_path(text[1:])
         try:
             with path.open("rb") as stream:
                 data = stream.read(_MAX_FILE_BYTES + 1)
@@ -260,7 +260,7 @@ def _is_revived_later(later_steps: Schedule, step: FaultStep) -> bool:
     return any(one.kind is None and one.target in (ALL, step.target) for one in later_steps)
 
 
-def random_schedule(count: int, seed: int, length_s: float, nodes: int, means: FaultInjectionMethods) -> Schedule:
+def random_schedule(count: int, seed: int, length_s: float, nodes: int, methods: FaultInjectionMethods) -> Schedule:
     """Return a reproducible schedule of random faults that don't overlap. Raise ScheduleError if they don't fit."""
     slot = length_s / count
     if slot < _MIN_S_PER_RANDOM_FAULT or nodes < 2:
@@ -278,11 +278,11 @@ def random_schedule(count: int, seed: int, length_s: float, nodes: int, means: F
         FaultKind.SLOW,
         FaultKind.LOSE,
     )
-    if not means.relays_messages:
+    if not methods.relays_messages:
         known = known[:2]  # a seed keeps the schedule that it gave before etcd had link faults
     # where nothing is possible, `check` says why
     kinds = [
-        kind for kind in known if not (means.why_unsupported(kind) or means.why_unsupported(UNDONE_BY[kind]))
+        kind for kind in known if not (methods.why_unsupported(kind) or methods.why_unsupported(UNDONE_BY[kind]))
     ] or known
     # Only `random`: results of `choice` and the like have changed between versions of Python.
     chance = Random(seed).random

@@ -14,7 +14,7 @@ class PayloadKind(StrEnum):
     """One value for all writes of a run, as in Confman's own benchmarks. It compresses to almost nothing."""
 
 
-KIND_TEXT = {
+PAYLOAD_KIND_LABELS = {
     PayloadKind.RANDOM: "random values",
     PayloadKind.JSON: "JSON values",
     PayloadKind.SAME: "one value for all writes",

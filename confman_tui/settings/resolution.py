@@ -79,7 +79,7 @@ def resolve(
         try:
             draft.values[setting.field] = _parse_value(setting, origin.text)
         except ValueError as error:
-            raise UsageError(f"{draft.source(setting.name)}: {error}") from None
+            raise UsageError(f"{draft.source_label(setting.name)}: {error}") from None
     make_consistent(draft)
     clean_tier = draft.values["tier"] if command == CLEAN and draft.given_as_flag("tier") else None
     settings = Settings(command=command, words=arguments, keys=dict(file.keys), clean_tier=clean_tier, **draft.values)
@@ -97,7 +97,7 @@ def from_fields(texts: Mapping[str, str]) -> Settings:
 
 def _existing_config_file(text: str) -> Path:
     try:
-        path = values.file(text)
+        path = values.parse_file_path(text)
         path.stat()
     except ValueError as error:
         raise UsageError(f"--config: {error}") from None

@@ -44,7 +44,7 @@ def last_chosen_theme(file: Path | None = None) -> str | None:
     return name if name in THEMES else None
 
 
-def remember(name: str, file: Path | None = None) -> None:
+def save_chosen_theme(name: str, file: Path | None = None) -> None:
     """Remember the theme for the next start. File errors are ignored: the choice still applies to this start."""
     file = file or paths.theme_file()
     with contextlib.suppress(OSError):

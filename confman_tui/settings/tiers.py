@@ -25,7 +25,7 @@ class Tier:
     """Bytes of each seeded value; None: as ``--payload`` says."""
 
     @property
-    def keys(self) -> int:
+    def key_count(self) -> int:
         return self.namespaces * self.keys_per_namespace
 
 

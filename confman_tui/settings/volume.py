@@ -46,9 +46,11 @@ def peak_volume(settings: Settings) -> SeedVolume:
     tier = TIERS[settings.tier]
     usual = tier.value_bytes or settings.payload_bytes
     if settings.command == SWEEP:
-        return SeedVolume(max(tier.keys, settings.entries[-1]), usual)
+        return SeedVolume(max(tier.key_count, settings.entries[-1]), usual)
     reads = any(settings.scenario(name).write_share < 1 for name in settings.scenario_names)
-    return SeedVolume(tier.keys, max(usual, *settings.payload_steps) if settings.payload_steps and reads else usual)
+    return SeedVolume(
+        tier.key_count, max(usual, *settings.payload_steps) if settings.payload_steps and reads else usual
+    )
 
 
 def check(settings: Settings, confirmed_bytes: int = 0) -> None:

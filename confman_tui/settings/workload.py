@@ -14,9 +14,9 @@ MAX_LIST_SIZE = 500
 MAX_WATCHERS = 1000
 MAX_LEASES = 10_000
 MAX_SEEDED_BYTES = 512 * MB
-MAX_LISTED_VALUE = 32 * KB
+MAX_LISTED_VALUE_BYTES = 32 * KB
 """The max value size in bytes with list operations. A list is one response, from which Confman omits 64 KB values."""
-MIN_UNIQUE_VALUE = 16
+MIN_UNIQUE_VALUE_BYTES = 16
 """The minimum size in bytes at which each written value can be unique."""
 
 

@@ -33,7 +33,7 @@ def load_workload(source: str) -> Scenario:
     if source.lower() in presets:
         return presets[source.lower()]
     try:
-        path = values.file(source)
+        path = values.parse_file_path(source)
     except ValueError as error:
         raise UsageError(f"--workload: {error}") from None
     document = read_toml(path, "workload file", 'users = 10 or duration = "30s"')
@@ -112,7 +112,9 @@ def _count_parser(low: int, high: int) -> Callable[[object], int]:
 def _parse_weight(value: object) -> float:
     text = _scalar_text(value)
     weight = (
-        value if isinstance(value, float) else values.number(values.normalise_input(text).removesuffix("%").strip())
+        value
+        if isinstance(value, float)
+        else values.parse_number(values.normalise_input(text).removesuffix("%").strip())
     )
     if weight is None or not 0 <= weight <= _MAX_WEIGHT:
         raise ValueError(f"{values.quote_input(text)} must be a weight from 0 to {_MAX_WEIGHT:,}")
@@ -141,7 +143,7 @@ def _parse_value_sizes(value: object) -> tuple[tuple[int, float], ...]:
         raise ValueError(f"must have 1 to {MAX_VALUE_SIZES} sizes")
     weights: dict[int, float] = {}
     for written, weight in pairs:
-        size = values.payload(_scalar_text(written))
+        size = values.parse_payload_size(_scalar_text(written))
         weights[size] = weights.get(size, 0.0) + _parse_field(values.quote_input(str(written)), _parse_weight, weight)
     return tuple(sorted(_positive_weights(weights).items()))
 
@@ -149,9 +151,9 @@ def _parse_value_sizes(value: object) -> tuple[tuple[int, float], ...]:
 def _parse_think_time(value: object) -> tuple[float, float]:
     texts = [_scalar_text(part) for part in (value if isinstance(value, list) else [value])]
     for text in texts:
-        if values.number(values.normalise_input(text)):
+        if values.parse_number(values.normalise_input(text)):
             raise ValueError(f'{values.quote_input(text)} needs a unit, as in "10ms" or "1s"')
-    times = list(map(values.seconds(0.0, 60.0, "0 to 60 s", zero=True), texts))
+    times = list(map(values.seconds(0.0, 60.0, "0 to 60 s", allow_zero=True), texts))
     if len(times) not in (1, 2) or times[0] > times[-1]:
         raise ValueError('must be one time, or a minimum and a maximum such as ["10ms", "50ms"]')
     return times[0], times[-1]
@@ -189,7 +191,7 @@ PARSER_BY_FIELD: Mapping[str, Callable[[object], Any]] = {
     "value_size": _parse_value_sizes,
     "list_size": _count_parser(1, MAX_LIST_SIZE),
     "users": _count_parser(1, values.MAX_USERS),
-    "rate": _scalar_parser(values.rate),
+    "rate": _scalar_parser(values.parse_rate),
     "think_time": _parse_think_time,
     "duration": _scalar_parser(values.seconds(0.0, 86_400.0, "more than 0 and at most 24 h")),
     "watchers": _count_parser(0, MAX_WATCHERS),

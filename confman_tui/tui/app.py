@@ -38,7 +38,7 @@ from confman_tui.session.events import (
     ThresholdsChanged,
     VerificationEnded,
 )
-from confman_tui.tui.actions.dialogs import ActionProvider, DialogActions
+from confman_tui.tui.actions.dialogs import CommandPaletteProvider, DialogActions
 from confman_tui.tui.actions.faults import FaultActions
 from confman_tui.tui.actions.history import HistoryActions
 from confman_tui.tui.actions.quitting import QuitActions
@@ -47,7 +47,7 @@ from confman_tui.tui.actions.view import ViewActions
 from confman_tui.tui.base_app import GRAPH_WAIT_S, Panes
 from confman_tui.tui.keys.availability import why_unavailable
 from confman_tui.tui.keys.hints import CHOOSE_RUN
-from confman_tui.tui.keys.table import DASHBOARD_KEYS, RUN_PREFIX, Action, KeyTable, display
+from confman_tui.tui.keys.table import DASHBOARD_KEYS, RUN_ACTION_PREFIX, Action, KeyTable, format_key
 from confman_tui.tui.lag import LagMeter
 from confman_tui.tui.mailbox import EventsArrived, QuitRequested
 from confman_tui.tui.start_options import UiOptions
@@ -87,7 +87,7 @@ class ConfmanApp(
 ):
     """The dashboard app for a session. `run` returns the exit code; ``crash`` holds an unexpected exception."""
 
-    COMMANDS: ClassVar[set[type[Provider] | Callable[[], type[Provider]]]] = {ActionProvider}
+    COMMANDS: ClassVar[set[type[Provider] | Callable[[], type[Provider]]]] = {CommandPaletteProvider}
     BINDINGS: ClassVar[list[BindingType]] = bindings(DASHBOARD_KEYS)
 
     def __init__(self, session: SessionCommands, options: UiOptions, *, lag: LagMeter | None = None) -> None:
@@ -97,7 +97,7 @@ class ConfmanApp(
         self._actions_by_command = actions_by_command(self.KEY_TABLE)
         for action in self.KEY_TABLE.actions:
             # the actions of locustfiles are not in BINDINGS
-            if action.key and action.id.startswith(RUN_PREFIX) and action.id not in DASHBOARD_KEYS.by_id:
+            if action.key and action.id.startswith(RUN_ACTION_PREFIX) and action.id not in DASHBOARD_KEYS.by_id:
                 self.bind(action.key, action.command, description=action.label, show=False)
         self._ticks = 0
         self.window_fitter = WindowFitter(self.window)
@@ -114,7 +114,7 @@ class ConfmanApp(
         self.session.start(self.mailbox.put)
         for action in self.KEY_TABLE.actions:
             if self.options.keymap.get(action.id) == "":
-                key = display(action.key)
+                key = format_key(action.key)
                 text = f"{action.label}: no key, since [keys] gives {key} to another action; {action.id} there sets one"
                 self.mailbox.put(NoticeGiven(Level.INFO, text, self.options.clock()))
         self._loop_of_app = asyncio.get_running_loop()
@@ -287,7 +287,7 @@ class ConfmanApp(
 
     async def on_scenario_table_row_started(self, message: ScenarioTable.RowStarted) -> None:
         name, known = message.scenario, self.KEY_TABLE.by_id
-        action = "suite" if name is None else name if name in known else f"{RUN_PREFIX}{name}"
+        action = "suite" if name is None else name if name in known else f"{RUN_ACTION_PREFIX}{name}"
         if action in known:
             await self.run_action(known[action].command)
         elif "workload" in known:

@@ -21,9 +21,9 @@ from confman_tui.tui.charts.axis import TimeWindow
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.history.history import History
 from confman_tui.tui.keys.availability import KeyContext
-from confman_tui.tui.keys.hints import KeyHint, hints, scenario_keys_text
+from confman_tui.tui.keys.hints import KeyHint, available_key_hints, scenario_keys_text
 from confman_tui.tui.keys.keymap import check_keymap
-from confman_tui.tui.keys.table import DASHBOARD_KEYS, RUN_PREFIX, KeyTable, with_locustfiles
+from confman_tui.tui.keys.table import DASHBOARD_KEYS, RUN_ACTION_PREFIX, KeyTable, with_locustfiles
 from confman_tui.tui.lag import LagMeter
 from confman_tui.tui.mailbox import Mailbox
 from confman_tui.tui.screens.dashboard import Dashboard
@@ -38,7 +38,7 @@ MIN_REDRAW_GAP_S = 0.05
 GRAPH_WAIT_S = 0.1
 """Longest delay of the text panes' redraw after a new sample, so that they update together with the graphs."""
 
-STYLES = Path(__file__).parent / "styles"
+STYLESHEET_DIR = Path(__file__).parent / "styles"
 
 
 class Panes(Flag):
@@ -55,7 +55,7 @@ class BaseApp(CrashRecordingApp):
     """Holds the UI state, the chart history and the dashboard showing both. Raises `UsageError` for a bad keymap."""
 
     TITLE = "confman-tui"
-    CSS_PATH: ClassVar[CSSPathType | None] = [STYLES / "dashboard.tcss", STYLES / "dialogs.tcss"]
+    CSS_PATH: ClassVar[CSSPathType | None] = [STYLESHEET_DIR / "dashboard.tcss", STYLESHEET_DIR / "dialogs.tcss"]
     ALLOW_SELECT = False
     KEY_TABLE: KeyTable = DASHBOARD_KEYS
 
@@ -93,13 +93,15 @@ class BaseApp(CrashRecordingApp):
 
     def initial_state(self) -> UiState:
         scenarios = (*self.options.locustfiles, *CATALOGUE)
-        catalogue = [replace(scenario, key=self.shown_key(f"{RUN_PREFIX}{scenario.name}")) for scenario in scenarios]
+        catalogue = [
+            replace(scenario, key=self.shown_key(f"{RUN_ACTION_PREFIX}{scenario.name}")) for scenario in scenarios
+        ]
         if self.options.workload is not None:
             # first, so that it is selected, and visible in a table that scrolls
             catalogue.insert(0, replace(self.options.workload, key=self.shown_key("workload")))
         state = initial_state(catalogue)
         state.keymap = self.options.keymap
-        state.watched = WatchSummary() if self.options.read_only else None
+        state.watch_summary = WatchSummary() if self.options.read_only else None
         state.drill_row.scenario = replace(state.drill_row.scenario, key=self.shown_key("drill"))
         return state
 
@@ -108,7 +110,7 @@ class BaseApp(CrashRecordingApp):
         return self.KEY_TABLE.shown_key(action, self.options.keymap)
 
     def key_hints(self) -> tuple[KeyHint, ...]:
-        return hints(self.key_context(), self.options.keymap, self.KEY_TABLE)
+        return available_key_hints(self.key_context(), self.options.keymap, self.KEY_TABLE)
 
     def toast(self, text: str, severity: SeverityLevel = "information") -> None:
         self.notify(clean(text, 300), severity=severity, timeout=5, markup=False)
@@ -172,7 +174,7 @@ class BaseApp(CrashRecordingApp):
                 dashboard.show_timeline(shown, axis)
             if Panes.GRAPHS in panes:
                 for graph in dashboard.visible_graphs():
-                    graph.show(graph.builder_for(axis, shown.history, shown.state.names))
+                    graph.show(graph.spec_builder(axis, shown.history, shown.state.names))
                 dashboard.show_histogram(shown)
 
     @staticmethod

@@ -55,7 +55,7 @@ def _step_color(glyph: str, look: ThemeStyles) -> str:
     return look.good if glyph == STEPS[-1][1] else look.downtime_color
 
 
-def bar(
+def steps_bar(
     election: Election, width: int, look: ThemeStyles, *, full_bar_s: float = 0.0, now: float | None = None
 ) -> Content:
     """Draw the steps as a bar, until ``now`` if ongoing. ``width`` spans ``full_bar_s`` (default: the election)."""
@@ -76,16 +76,16 @@ def bar(
 
 
 def step_lines(
-    election: Election, width: int, look: ThemeStyles, *, ongoing: bool = False, last: tuple[str, str] = ("", "")
+    election: Election, width: int, look: ThemeStyles, *, ongoing: bool = False, suffix: tuple[str, str] = ("", "")
 ) -> list[Content]:
-    """Return each step's name and seconds, wrapped to ``width``. ``last`` is a (text, style) to append."""
+    """Return each step's name and seconds, wrapped to ``width``. ``suffix`` is a (text, style) to append."""
     parts = [(step.glyph, f"{step.label} {numbers.short_seconds(step.after_s)}") for step in observed_steps(election)]
     if ongoing:
         word, glyph = awaited_step(election)
         parts.append((glyph, f"{word} …"))
     pieces = [Content.assemble((f"{glyph} ", _step_color(glyph, look)), (text, look.text)) for glyph, text in parts]
-    if last[0]:
-        pieces.append(Content.assemble(last))
+    if suffix[0]:
+        pieces.append(Content.assemble(suffix))
     return wrap_pieces(pieces, width)
 
 
@@ -93,7 +93,7 @@ def cause_label(election: Election, names: Mapping[str, str]) -> str:
     return election_text.short_cause(election, lambda node: name_of(node, names))
 
 
-def outcome(election: Election, names: Mapping[str, str], *, ongoing: bool = False) -> str:
+def outcome_text(election: Election, names: Mapping[str, str], *, ongoing: bool = False) -> str:
     """Return the outcome as text: the new leader and term, no leader yet, or that the old leader stayed."""
     if election.new_leader is None:
         return "→ electing" if ongoing else "→ no winner"
@@ -117,7 +117,7 @@ def election_summary_text(election: Election, names: Mapping[str, str], *, ongoi
     head = ("" if election.stalled else "election after ") + cause_label(election, names)
     if election.cause is ElectionCause.SPURIOUS:
         head = f"spurious election, {name_of(election.old_leader, names)}"
-    head += f" {outcome(election, names, ongoing=ongoing)}"
+    head += f" {outcome_text(election, names, ongoing=ongoing)}"
     if details := ", ".join(filter(None, (downtime_and_stall_text(election), steps))):
         head += f": {details}"
     return clean("; ".join(filter(None, (head, _evidence_text(election, names)))))
@@ -128,23 +128,23 @@ def _evidence_text(election: Election, names: Mapping[str, str]) -> str:
     return "; ".join(filter(None, ("" if election.fault is not None else election.evidence, stalled)))
 
 
-def card(
+def card_lines(
     election: Election,
     names: Mapping[str, str],
     width: int,
     look: ThemeStyles,
     *,
-    head: Content | None = None,
+    prefix: Content | None = None,
     now: float | None = None,
 ) -> list[Content]:
     """Return the card's lines: cause and outcome, then the bar and the steps' seconds, indented. ``names`` maps base
-    URLs to short names, ``head`` starts the first line, ``now`` marks an ongoing election."""
+    URLs to short names, ``prefix`` starts the first line, ``now`` marks an ongoing election."""
     ongoing = now is not None
     gap = _downtime_text(election)
     if now is not None and election.first_write_s is None:
         gap = f"for {numbers.short_seconds(now - election.origin)}"
-    before = head or Content("")
-    wording = clean(f"{cause_label(election, names)} {outcome(election, names, ongoing=ongoing)}")
+    before = prefix or Content("")
+    wording = clean(f"{cause_label(election, names)} {outcome_text(election, names, ongoing=ongoing)}")
     first, *others = wrap(wording, width - before.cell_length, 2) or [""]
     lines = [before + Content.assemble((first, look.strong))]
     lines += [Content.assemble(" " * before.cell_length, (part, look.strong)) for part in others]
@@ -159,8 +159,8 @@ def card(
         both = [f"{gap} · {stall}"] if gap and len(f"{gap} · {stall}") <= room else [gap, str(stall)]
         style = f"bold {look.alarm}" if stall.users else loud
         below, gap = [Content.assemble((fit(part, room), style)) for part in both if part], ""
-    below.append(bar(election, min(room, MAX_BAR_WIDTH), look, now=now))
-    below += step_lines(election, room, look, ongoing=ongoing, last=(gap, loud))
+    below.append(steps_bar(election, min(room, MAX_BAR_WIDTH), look, now=now))
+    below += step_lines(election, room, look, ongoing=ongoing, suffix=(gap, loud))
     below += [
         Content.assemble((part, look.dim))
         for part in wrap(clean(_evidence_text(election, names)), room, _MAX_EVIDENCE_LINES)
@@ -180,12 +180,12 @@ def one_line_card(
     """Return time, cause, bar and steps in one line. A full-width bar stands for ``full_bar_s`` seconds."""
     ongoing = now is not None
     clock = numbers.time_of_day(election.origin, 0)
-    head = clean(f"{cause_label(election, names)} {outcome(election, names, ongoing=ongoing)}").ljust(36)
+    head = clean(f"{cause_label(election, names)} {outcome_text(election, names, ongoing=ongoing)}").ljust(36)
     room = width - len(clock) - len(head) - 6
     cells = min(max(room - _STEPS_WIDTH, 8), MAX_BAR_WIDTH)
     wording = step_lines(election, room - cells, look, ongoing=ongoing)
     tail = wording[0] if wording else Content("")
-    shown = bar(election, cells, look, full_bar_s=full_bar_s, now=now)
+    shown = steps_bar(election, cells, look, full_bar_s=full_bar_s, now=now)
     shown = shown.pad_right(cells - shown.cell_length)
     line = Content.assemble((f"{clock}  ", look.dim), (f"{head}  ", look.strong)) + shown + Content("  ") + tail
     return line.truncate(width) if line.cell_length > width else line
@@ -200,7 +200,7 @@ def bars_on_common_scale(
     left = min(max(len(name) for name, _ in labelled_elections), width // 3)
     lines = [Content.assemble(("Elections, on one time scale", f"bold {look.accent}"))]
     for name, election in labelled_elections:
-        drawn = bar(election, max(width - left - 12, 10), look, full_bar_s=whole)
+        drawn = steps_bar(election, max(width - left - 12, 10), look, full_bar_s=whole)
         seconds = f" {numbers.short_seconds(election_duration_s(election))}"
         lines.append(Content.assemble((fit(clean(name), left).ljust(left + 2), look.text), drawn, seconds))
     keys = "  ".join(f"{glyph} {word}" for word, glyph, _ in STEPS)

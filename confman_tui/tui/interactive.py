@@ -15,7 +15,7 @@ from confman_tui.load.locust_support.locust_setup import prepare_locust
 from confman_tui.session.cluster_access.connection import MakeDemo
 from confman_tui.session.session_thread import SessionThread
 from confman_tui.settings import ResolvedSettings, check_key_bindings, themes
-from confman_tui.settings.options.load import TRIAL_S
+from confman_tui.settings.options.load import CAPACITY_TRIAL_S
 from confman_tui.settings.setting import WATCH
 
 if TYPE_CHECKING:
@@ -50,14 +50,14 @@ def run_interactive(resolved: ResolvedSettings, make_demo: MakeDemo) -> int:
             output_dir=settings.output_dir,
             theme=settings.theme,
             keymap=settings.keys,
-            remember_theme=themes.remember,
+            remember_theme=themes.save_chosen_theme,
             drill_fault=settings.fault,
             drill_rounds=settings.rounds,
             workload=settings.workload_scenario,
             locustfiles=settings.locustfile_scenarios,
             thresholds=settings.thresholds,
             max_rate=settings.max_rate,
-            trial_s=settings.step_s if resolved.origins["step"].rank else TRIAL_S,
+            trial_s=settings.step_s if resolved.origins["step"].rank else CAPACITY_TRIAL_S,
             sweep_sizes=settings.entries,
             read_only=settings.command == WATCH,
             ends_after_s=settings.watch_s,

@@ -15,15 +15,15 @@ SIDE_BY_SIDE_WIDTH = 110
 FULL_CARD_WIDTH = 26
 LINE_CARD_WIDTH = 52
 CHIP_CARD_WIDTH = 19
-ROOMY_WIDTH, ROOMY_HEIGHT = 160, 46
+LARGE_WIDTH, LARGE_HEIGHT = 160, 46
 """From this terminal size on, the latency histogram and the recent elections get panes of their own."""
 ELECTION_ROWS = 5
 """Height of the pane of the last elections, border included."""
 MIN_LOG_ROWS = 4
 """Minimum height of the event log, border included."""
 MIN_GRAPH_ROWS = 6
-TABLE_ROWS, GOOD_GRAPH_ROWS = 6, 13
-"""The table scrolls beyond `TABLE_ROWS` scenarios, unless the graphs can keep `GOOD_GRAPH_ROWS` rows."""
+TABLE_ROWS, PREFERRED_GRAPH_ROWS = 6, 13
+"""The table scrolls beyond `TABLE_ROWS` scenarios, unless the graphs can keep `PREFERRED_GRAPH_ROWS` rows."""
 TWO_GRAPHS_MIN_WIDTH = 80
 
 CARD_METRICS_MIN_WIDTH = 120
@@ -40,7 +40,7 @@ class CardStyle(StrEnum):
 
 
 @dataclass(frozen=True, slots=True)
-class Plan:
+class LayoutPlan:
     """The dashboard's layout. An int field named after a pane is its height in rows, border included; 0 hides it."""
 
     header: int
@@ -69,11 +69,11 @@ class Plan:
     thresholds: int = 0
 
     @property
-    def table_and_log(self) -> int:
+    def table_and_log_rows(self) -> int:
         return max(self.table, self.log) if self.log_beside else self.table + self.log
 
 
-def plan(width: int, height: int, node_count: int, scenario_count: int) -> Plan:
+def plan_layout(width: int, height: int, node_count: int, scenario_count: int) -> LayoutPlan:
     node_count = max(1, node_count)
     if width < MIN_WIDTH or height < MIN_HEIGHT:
         return _tiny_plan(height, node_count)
@@ -90,38 +90,38 @@ def plan(width: int, height: int, node_count: int, scenario_count: int) -> Plan:
     min_log = 0 if beside else 5
     if height - fixed - table - min_log >= min_graph + 1:
         left = height - fixed - table - min_log
-        roomy = width >= ROOMY_WIDTH and height >= ROOMY_HEIGHT and left - ELECTION_ROWS >= 2 * MIN_GRAPH_ROWS
+        roomy = width >= LARGE_WIDTH and height >= LARGE_HEIGHT and left - ELECTION_ROWS >= 2 * MIN_GRAPH_ROWS
         elections = ELECTION_ROWS if roomy else 0
         left -= elections
-        grown = max(0, (left - 18) // 3, min(scenario_count - TABLE_ROWS, left - GOOD_GRAPH_ROWS))
+        grown = max(0, (left - 18) // 3, min(scenario_count - TABLE_ROWS, left - PREFERRED_GRAPH_ROWS))
         if not beside:
             extra = max(0, min(grown, scenario_count - TABLE_ROWS))
             table, left, grown = table + extra, left - extra, grown - extra
         graphs = left - grown
         log = table + grown if beside else min_log + grown
         count = 2 if beside or graphs >= 2 * (min_graph + 2) else 1
-        return Plan(
+        return LayoutPlan(
             header, cards, style, columns, card_lines, timeline, framed, graphs, count, beside,
             table + grown if beside else table, 0, log, beside, 0, keys, elections, roomy,
         )  # fmt: skip
     running = 2
     left = height - fixed - running - 1
     if left >= min_graph:
-        return Plan(
+        return LayoutPlan(
             header, cards, style, columns, card_lines, timeline, framed, left, 2 if beside else 1, beside,
             0, running, 0, False, 1, keys,
         )  # fmt: skip
     log = left + 1 if left >= 4 else 0
     last_event = 0 if log else 1
-    return Plan(
+    return LayoutPlan(
         header, cards, style, columns, card_lines, timeline, framed, 0, 0, beside,
         0, running, log, False, last_event, keys,
     )  # fmt: skip
 
 
-def watch_plan(width: int, height: int, nodes: int, members: int = 0) -> Plan:
+def watch_plan(width: int, height: int, nodes: int, members: int = 0) -> LayoutPlan:
     """Return the ``watch`` command's layout. If ``members`` is 0 (unknown), node cards replace the member table."""
-    base = plan(width, height, nodes, 0)
+    base = plan_layout(width, height, nodes, 0)
     if not base.cards:
         return replace(base, running_row=0, last_event=min(base.running_row, 1))
     left = height - base.header - base.key_bar - 1
@@ -150,13 +150,13 @@ def watch_plan(width: int, height: int, nodes: int, members: int = 0) -> Plan:
     )
 
 
-def with_table(base: Plan) -> Plan:
+def with_table(base: LayoutPlan) -> LayoutPlan:
     """Return the layout with the scenario table in place of the graphs, for a small terminal."""
     rows = base.graphs + base.running_row + base.last_event
     return replace(base, graphs=0, graph_count=0, table=rows, running_row=0, last_event=0)
 
 
-def with_reads(base: Plan) -> Plan:
+def with_reads(base: LayoutPlan) -> LayoutPlan:
     """Return the layout with a timeline row for checked reads, if the graphs or the log can spare a row."""
     if base.graph_count and base.graphs > MIN_GRAPH_ROWS:
         return replace(base, graphs=base.graphs - 1, timeline=base.timeline + 1)
@@ -165,14 +165,14 @@ def with_reads(base: Plan) -> Plan:
     return base
 
 
-def with_metrics(base: Plan, width: int) -> Plan:
+def with_metrics(base: LayoutPlan, width: int) -> LayoutPlan:
     """Return the layout with a metrics line on the node cards, if ``width`` allows and they are in one row."""
     if width < CARD_METRICS_MIN_WIDTH or base.cards != base.card_lines or base.graphs < CARD_METRICS_MIN_GRAPH_ROWS:
         return base
     return replace(base, cards=base.cards + 1, card_lines=base.card_lines + 1, graphs=base.graphs - 1)
 
 
-def with_thresholds(base: Plan) -> Plan:
+def with_thresholds(base: LayoutPlan) -> LayoutPlan:
     """Return the layout with a row for thresholds, taken from the graphs, the log or the last-event line."""
     if base.graph_count:
         return replace(base, graphs=base.graphs - 1, thresholds=1)
@@ -183,10 +183,10 @@ def with_thresholds(base: Plan) -> Plan:
     return replace(base, last_event=0, thresholds=1) if base.last_event else base
 
 
-def with_readable_graphs(base: Plan, taken_rows: int) -> Plan:
+def with_readable_graphs(base: LayoutPlan, taken_rows: int) -> LayoutPlan:
     """Move spare table rows to graphs that are too low; ``taken_rows`` of the graphs' rows go to other panes."""
     spare = base.table - (TABLE_ROWS + 4) if base.log_beside else 0
-    moved = max(0, min(spare, GOOD_GRAPH_ROWS - 1 + taken_rows - base.graphs))
+    moved = max(0, min(spare, PREFERRED_GRAPH_ROWS - 1 + taken_rows - base.graphs))
     return replace(base, graphs=base.graphs + moved, table=base.table - moved, log=base.log - moved)
 
 
@@ -209,10 +209,10 @@ def _balanced_columns(nodes: int, max_columns: int) -> int:
     return ceil(nodes / ceil(nodes / min(max_columns, nodes)))
 
 
-def _tiny_plan(height: int, nodes: int) -> Plan:
+def _tiny_plan(height: int, nodes: int) -> LayoutPlan:
     header = 2 if height >= nodes + 5 else 1
     timeline = max(0, min(nodes + 2, height - header - 1))
     left = height - header - timeline
     running = min(2, left)
     keys = 1 if left - running >= 1 else 0
-    return Plan(header, 0, CardStyle.NONE, 1, 0, timeline, False, 0, 0, False, 0, running, 0, False, 0, keys)
+    return LayoutPlan(header, 0, CardStyle.NONE, 1, 0, timeline, False, 0, 0, False, 0, running, 0, False, 0, keys)

@@ -49,7 +49,7 @@ def per_cent(fraction: float) -> str:
     return f"{fraction * 100:.0f} %"
 
 
-def bar(fraction: float, width: int) -> str:
+def progress_bar(fraction: float, width: int) -> str:
     """Return a progress bar of heavy and light strokes, with half steps: readable without colour."""
     halves = round(max(0.0, min(1.0, fraction)) * width * 2)
     full, half = divmod(halves, 2)

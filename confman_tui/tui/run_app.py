@@ -27,7 +27,7 @@ def run_and_report(app: ConfmanApp) -> None:
         sys.stderr.write(f"confman-tui: internal error in the TUI: {reason}\n")
         app.state.exit_reasons.add(EXIT_CRASH, reason, printed=True)
         return
-    if not app.state.replayed and (summary := app.summary()):
+    if not app.state.is_replay and (summary := app.summary()):
         try_print(summary)
     if message := app.exit_message():
         try_print(f"confman-tui: {message}")

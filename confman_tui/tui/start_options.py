@@ -9,7 +9,7 @@ from types import MappingProxyType
 
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.core import clock
-from confman_tui.settings.options.load import TRIAL_S
+from confman_tui.settings.options.load import CAPACITY_TRIAL_S
 from confman_tui.settings.scenarios import Scenario
 
 
@@ -29,11 +29,11 @@ class UiOptions:
     locustfiles: tuple[Scenario, ...] = ()
     thresholds: tuple[str, ...] = ()
     max_rate: float | None = None
-    trial_s: float = TRIAL_S
+    trial_s: float = CAPACITY_TRIAL_S
     """``thresholds``, ``max_rate`` (req/s) and ``trial_s`` (seconds per trial): the capacity form's defaults."""
     read_only: bool = False
     """Whether the TUI only monitors the cluster, as in ``confman-tui watch``."""
     ends_after_s: float | None = None
     """The TUI quits by itself after this many seconds; None for no limit."""
-    quit_limit_s: float = 5.0
+    quit_timeout_s: float = 5.0
     """This long after quitting began, the TUI closes without waiting for the session."""

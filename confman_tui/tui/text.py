@@ -138,7 +138,7 @@ class Part:
         return self.rank if shortened or not self.short or self.short_rank is None else self.short_rank
 
 
-def line(width: int, left: Sequence[Part], right: Sequence[Part] = (), gap: str = GAP) -> Content:
+def fit_line(width: int, left: Sequence[Part], right: Sequence[Part] = (), gap: str = GAP) -> Content:
     """Lay out ``left`` and ``right`` in one line, shortening and then dropping the highest ranks until it fits."""
     pieces = [(part, side, False) for side, parts in enumerate((left, right)) for part in parts if part.text]
     while pieces and _needed_width(pieces, gap) > width:

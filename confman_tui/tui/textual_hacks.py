@@ -108,7 +108,7 @@ class ScreenUnderDialogs(Screen[ScreenResultType]):
 class DirectCellsWidget(Widget):
     """A widget whose changed cells come straight from `render_line`; it must have no opacity, tint or hatch."""
 
-    def styled(self, content: Content, base: VisualStyle) -> list[Segment]:
+    def render_content_line(self, content: Content, base: VisualStyle) -> list[Segment]:
         """Render one line of text in this widget's styles, without a line break. Textual 8.2 resolves theme colours
         only in the private `Widget._get_style`, and its own text layout is slow."""
         parse = self._get_style if _partial_updates_possible() else self._parse_style_publicly

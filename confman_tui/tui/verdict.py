@@ -20,31 +20,31 @@ _GLYPH_BY_STATE = {
 }
 
 
-def mark(verdict: Verdict) -> str:
+def verdict_glyph(verdict: Verdict) -> str:
     """Return the glyph: ``✓`` passed, ``✗`` failed, ``▲`` warnings or inconclusive, ``■`` stopped, ``↑`` over limit."""
     return (
         STOPPED_GLYPH if verdict.main_reason in (STOPPED_EARLY, STOPPED_IN_WARMUP) else _GLYPH_BY_STATE[verdict.state]
     )
 
 
-def style(verdict: Verdict, look: ThemeStyles) -> str:
+def verdict_style(verdict: Verdict, look: ThemeStyles) -> str:
     if verdict.state is State.FAILED:
         return f"bold {look.alarm}"
     return look.good if verdict.state is State.PASSED else f"bold {look.warn}"
 
 
-def parts(result: ScenarioResult | DrillEnded | RunSeries, name: str, look: ThemeStyles) -> list[Part]:
+def verdict_parts(result: ScenarioResult | DrillEnded | RunSeries, name: str, look: ThemeStyles) -> list[Part]:
     """Return verdict and headline metrics as line pieces. If narrow, verdict and lost-write count are dropped last."""
     verdict = verdict_of(result)
-    head = " ".join(filter(None, (mark(verdict), clean(name), verdict_prefix(verdict))))
+    head = " ".join(filter(None, (verdict_glyph(verdict), clean(name), verdict_prefix(verdict))))
     hit = not isinstance(result, RunSeries) and result.stall is not None and result.stall.users > 0
     # a warning's reason is dropped before write downtime and client stall are; a failure's reason never is
     short = (
-        f"{mark(verdict)} {clean(name)} passed (warnings)"
+        f"{verdict_glyph(verdict)} {clean(name)} passed (warnings)"
         if hit and verdict.state is State.PASSED_WITH_WARNINGS
         else ""
     )
-    found = [Part(head, style(verdict, look), 0, short, HeadlineTopic.LOST_WRITES + 1)]
+    found = [Part(head, verdict_style(verdict, look), 0, short, HeadlineTopic.LOST_WRITES + 1)]
     for metric in headline_metrics(result):
         # after an incident, these matter more than throughput and latency
         urgent = hit and metric.topic in (HeadlineTopic.CLIENT_STALL, HeadlineTopic.DOWNTIME)
@@ -55,7 +55,7 @@ def parts(result: ScenarioResult | DrillEnded | RunSeries, name: str, look: Them
     return found
 
 
-def sentence(result: ScenarioResult | DrillEnded | RunSeries) -> tuple[str, Tone]:
+def verdict_sentence(result: ScenarioResult | DrillEnded | RunSeries) -> tuple[str, Tone]:
     """Return the verdict and headline metrics as one sentence with its tone, for the top of a dialog."""
     verdict = verdict_of(result)
-    return f"{mark(verdict)} {headline(result)}", TONE_BY_STATE[verdict.state]
+    return f"{verdict_glyph(verdict)} {headline(result)}", TONE_BY_STATE[verdict.state]

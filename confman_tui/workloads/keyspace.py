@@ -27,7 +27,7 @@ class KeySpace:
     token: str
     """Six hex digits in every key name, unique to the run, so that a delayed write can't change a later run's keys."""
     count: int
-    listed: int = 0
+    listed_count: int = 0
     """The number of keys, the highest-numbered, that are in the namespace read by ``list`` operations."""
 
     def name(self, number: int) -> str:
@@ -35,7 +35,7 @@ class KeySpace:
 
     def key(self, number: int) -> tuple[str, str]:
         """Return a key's namespace and name."""
-        in_list = number >= self.count - self.listed
+        in_list = number >= self.count - self.listed_count
         return self.namespaces.listed if in_list else self.namespaces.items, self.name(number)
 
     def contains(self, namespace: str, name: str) -> bool:

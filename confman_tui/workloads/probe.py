@@ -83,7 +83,7 @@ class WriteProbe:
         self._max_in_flight = max_in_flight
         self._clock = clock
         self._run_id = run_id if run_id is not None else secrets.token_hex(3)
-        self.sent = 0
+        self.sent_count = 0
         self._in_flight: dict[asyncio.Task[None], str] = {}
         self._hanging_gap_s = hanging_gap_s
         self._last_write_by_node: dict[str, tuple[asyncio.Task[None], float]] = {}
@@ -154,8 +154,8 @@ class WriteProbe:
     def _start_write(self, node: str, at: float) -> None:
         # Counted here, because the loop would otherwise be due again before the task's first step.
         self._operation_sink.started(at)
-        task = asyncio.get_running_loop().create_task(self._attempt_write(node, self.sent, at))
-        self.sent += 1
+        task = asyncio.get_running_loop().create_task(self._attempt_write(node, self.sent_count, at))
+        self.sent_count += 1
         self._in_flight[task] = node
         self._last_write_by_node[node] = task, at
         task.add_done_callback(self._on_task_done)

@@ -18,7 +18,7 @@ from confman_tui.history.register import INVALID_VALUE, READER, WRITER, Register
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.settings.tiers import REGISTER_NAMESPACE
 
-TIMEOUT_S = 2.0
+REQUEST_TIMEOUT_S = 2.0
 MAX_VALUE_BYTES = 256
 
 
@@ -113,7 +113,7 @@ class RegisterWorkload:
         start = self._clock()
         try:
             text = register_value(self._run_id, value)
-            attempt = await self._client.attempt_put(node, REGISTER_NAMESPACE, key, text, TIMEOUT_S)
+            attempt = await self._client.attempt_put(node, REGISTER_NAMESPACE, key, text, REQUEST_TIMEOUT_S)
             node, outcome = attempt.node, attempt.outcome
         finally:
             # cancelled at the end, but it may have happened
@@ -134,7 +134,7 @@ class RegisterWorkload:
         start = self._clock()
         value, outcome = NO_VALUE, WriteOutcome.ACKNOWLEDGED
         try:
-            async with asyncio.timeout(TIMEOUT_S):
+            async with asyncio.timeout(REQUEST_TIMEOUT_S):
                 entry = await self._client.get_entry(node, REGISTER_NAMESPACE, key, MAX_VALUE_BYTES)
         except (TimeoutError, ClusterError) as error:
             if isinstance(error, UnreachableError) and error.kind is PollKind.NOT_SENT:

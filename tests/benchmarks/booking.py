@@ -80,7 +80,7 @@ def memory(writes: int) -> bool:
 
     book_writes(book, writes, 5000.0, drain)
     after = process.memory_info().rss
-    print(f"memory: {writes:,} writes, {book.log.count() * RECORD.size / 1e6:.0f} MB of records")
+    print(f"memory: {writes:,} writes, {book.log.read_back_write_count() * RECORD.size / 1e6:.0f} MB of records")
     print(f"  resident memory grew by {(after - before) / 1e6:.0f} MB, at its peak {(peak - before) / 1e6:.0f} MB")
     kept = (peak - before) / writes <= 60
     print(f"  limit 600 MB for ten million: {'kept' if kept else 'BROKEN'}")

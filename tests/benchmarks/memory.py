@@ -233,7 +233,7 @@ def watch_of(cluster: Any) -> Callable[[float, bool], None]:
     from confman_tui.load.metrics.saturation import GeneratorSample
 
     def each_second(at: float, whole: bool) -> None:
-        cluster.monitor.drain()
+        cluster.monitor.drain_writes()
         if not whole:
             return
         cpu = dict.fromkeys(NODES, 0.2)
@@ -281,9 +281,9 @@ async def feed(kind: str, seconds: int, rate: int, verified: int) -> dict[str, A
         used["after_run"], used["peak_run"] = now_mb(), peak_mb()
         used["requests"] = outcome.requests
         log = monitor.stop_recording()
-        used["writes"], used["log"] = log.count(), log.count() * RECORD.size / 1e6
+        used["writes"], used["log"] = log.read_back_write_count(), log.read_back_write_count() * RECORD.size / 1e6
         verification = None
-        if verified and log.count():
+        if verified and log.read_back_write_count():
             stop = asyncio.Event()
             verification = await verify(
                 MadeUp(engine.block, log), log, NODES, payload_bytes=1024, entries_before=100, reread_s=0.0,

@@ -18,7 +18,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from confman_tui.clients.metrics.activity import NodeScrape
-from confman_tui.cluster.polling_mode import WatchPace
+from confman_tui.cluster.polling_mode import MonitoringIntervals
 from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.cluster.watch_summary import WatchSummary
 from confman_tui.results.store.manifest import Manifest
@@ -57,13 +57,13 @@ def watched(seconds: int) -> Iterator[tuple[float, Event]]:
         every = 20 if second in BAD_NIGHT else 7_200
         if second and second % every == 0:
             term, origin = term + 1, at
-            yield at, WatchModeChanged(True, at, "no answer yet", WatchPace())
+            yield at, WatchModeChanged(True, at, "no answer yet", MonitoringIntervals())
             yield at, FactObserved(Fact(FactKind.LEADER_LOST, at, NODES[(term - 1) % 3], term - 1))
             yield at + 1, FactObserved(Fact(FactKind.LEADER_SERVING, at + 1, NODES[term % 3], term))
             yield at + 1, ElectionMeasured(result_samples.election(origin=at, fault=None))
         trouble = second > 8 and at - origin < 8
         if at - origin == 8:
-            yield at, WatchModeChanged(False, at, "", WatchPace())
+            yield at, WatchModeChanged(False, at, "", MonitoringIntervals())
         for turn in range(20 if trouble else 1):
             moment = at + turn / 20
             view = screen_story.view(moment, leader=term % 3, term=term, since=origin)
@@ -79,7 +79,7 @@ def main() -> int:
     parser.add_argument("--days", type=float, default=7.0)
     days = parser.parse_args().days
     state, history = initial_state(CATALOGUE), History()
-    state.watched = WatchSummary()
+    state.watch_summary = WatchSummary()
     with tempfile.TemporaryDirectory() as folder:
         manifest = Manifest(id="week", kind="watch", started=START, scenario="watch", tier="")
         recording = Recording(RunFolder(Path(folder), manifest), START, (), sys.exit, sparse=True)
@@ -92,7 +92,7 @@ def main() -> int:
         peak, took = peak_mb(), time.process_time() - began
         file = recording.folder.path / EVENT_LOG_NAME
         disk = file.stat().st_size / 1e6
-        seen = sum(state.watched.election_counts.values())
+        seen = sum(state.watch_summary.election_counts.values())
         began = time.process_time()
         recorded = RecordedEvents(file)
         kept = sum(isinstance(event, ElectionMeasured) for _, event in recorded.events(0, len(recorded)))

@@ -234,7 +234,7 @@ def test_agreement_is_not_earlier_than_the_claim_that_it_is_about():
     meter.on_fact(Fact(FactKind.ELECTED, EPOCH + 2.008, B, 2, uncertainty_s=0.01))
     meter.on_fact(Fact(FactKind.LEADER_SERVING, EPOCH + 2.008, B, 2, uncertainty_s=0.01))
     meter.on_agreement(B, EPOCH + 2.0)
-    election = meter.unfinished()
+    election = meter.unfinished_election()
     assert election is not None
     assert election.claim_s is not None
     assert election.agree_s == election.claim_s
@@ -350,8 +350,8 @@ def test_an_election_without_an_end_is_given_as_far_as_it_is_known():
     replay.faults = [Fault(FaultKind.KILL, A, EPOCH + 5.0)]
     cluster(replay, [(0.0, led_by(A, 1)), (5.0, {A: "ConnectError"})], 13.0)
     assert replay.run() == []
-    assert replay.meter.unfinished() is not None
-    unfinished = replay.meter.unfinished()
+    assert replay.meter.unfinished_election() is not None
+    unfinished = replay.meter.unfinished_election()
     assert unfinished is not None
     assert unfinished.lost_s is not None
     assert unfinished.new_leader is None

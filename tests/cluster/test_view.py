@@ -159,7 +159,7 @@ def test_an_elected_node_is_no_leader_until_it_claims_to_be(settled):
     assert rows_of(facts) == [("elected", "6200", 4)]
     assert (settled.view(0).leader, states(settled)[1]) == (None, NodeState.ELECTED)
     feed(settled, answer(C, 12.1, "follower", B, 4))
-    assert (settled.agreed_on, settled.agreed_since) == (B, 12.1)
+    assert (settled.agreed_leader, settled.agreed_since) == (B, 12.1)
     facts = feed(settled, answer(B, 12.3, "leader", B, 4))
     assert rows_of(facts) == [("leader_serving", "6200", 4), ("all_agree", "6200", 4)]
 
@@ -387,7 +387,7 @@ def test_terms_after_a_reset_are_not_compared_with_earlier_terms(settled):
     assert FactKind.STALE_LEADER not in kinds(facts)
     view = settled.view(0)
     assert (view.leader, view.term, settled.leader_term) == (B, 1, 1)
-    assert settled.agreed_on == B
+    assert settled.agreed_leader == B
     facts = feed(settled, answer(A, 14.0, "follower", None, 2))
     assert rows_of(facts) == [("term_advanced", "6100", 2)]
 
@@ -427,7 +427,7 @@ def test_members_that_are_named_by_id_are_understood_from_their_own_answers():
     ids = {A: "8e9e05c5", B: "91bc3c39", C: "fd422379"}
     feed(machine, *(replace(poll, leader=ids[B], own_name=ids[poll.node]) for poll in round_of(1.0, B, 2)))
     assert states(machine) == [NodeState.FOLLOWER, NodeState.LEADER, NodeState.FOLLOWER]
-    assert (machine.view(0).leader, machine.agreed_on) == (B, B)
+    assert (machine.view(0).leader, machine.agreed_leader) == (B, B)
     assert machine.names.aliases == {name: node for node, name in ids.items()}
 
 

@@ -178,7 +178,7 @@ def test_the_steps_of_each_recorded_election_are_timed_right(trial, every_s):
     agreed: float | None = None
     for poll in polls:
         facts += machine.apply(poll)
-        if agreed is None and machine.agreed_on == new:
+        if agreed is None and machine.agreed_leader == new:
             agreed = machine.agreed_since
         assert machine.view(poll.answered).leader in (None, old if poll.answered < 0.5 else None, new)
 

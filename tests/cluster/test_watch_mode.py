@@ -9,9 +9,9 @@ from hypothesis import strategies as st
 from confman_tui.cluster.polling_mode import (
     FAST_PROBE_INTERVAL_S,
     PROBE_IDLE_S,
+    MonitoringIntervals,
+    MonitoringLoad,
     PollingMode,
-    WatchPace,
-    WatchUse,
     all_follow_leader,
     late_write_s,
 )
@@ -133,23 +133,23 @@ def test_nodes_agree_when_all_that_answer_follow_the_leader_in_its_term():
 
 
 def test_the_probe_is_off_in_healthy_runs_and_writes_once_a_second_when_idle():
-    pace = WatchPace(0.25, 0.05, None)
-    assert pace.probes_every(fast=False, running=True) == 0.0
-    assert pace.probes_every(fast=False, running=False) == PROBE_IDLE_S
+    pace = MonitoringIntervals(0.25, 0.05, None)
+    assert pace.probe_interval_s(fast=False, running=True) == 0.0
+    assert pace.probe_interval_s(fast=False, running=False) == PROBE_IDLE_S
     assert (
-        pace.probes_every(fast=True, running=True)
-        == pace.probes_every(fast=True, running=False)
+        pace.probe_interval_s(fast=True, running=True)
+        == pace.probe_interval_s(fast=True, running=False)
         == FAST_PROBE_INTERVAL_S
     )
     for said in (0.0, 0.1):
-        held = WatchPace(0.25, 0.05, said)
-        assert {held.probes_every(alert, running) for alert in (True, False) for running in (True, False)} == {said}
+        held = MonitoringIntervals(0.25, 0.05, said)
+        assert {held.probe_interval_s(alert, running) for alert in (True, False) for running in (True, False)} == {said}
 
 
 @given(st.floats(0.02, 10), st.floats(0.02, 10))
 def test_fast_mode_is_never_slower_than_normal_mode(calm, alert):
-    pace = WatchPace(calm, alert)
-    assert pace.polls_every(fast=True) <= pace.polls_every(fast=False) == calm
+    pace = MonitoringIntervals(calm, alert)
+    assert pace.poll_interval_s(fast=True) <= pace.poll_interval_s(fast=False) == calm
 
 
 def test_a_write_is_late_by_the_last_seconds_p99():
@@ -159,7 +159,7 @@ def test_a_write_is_late_by_the_last_seconds_p99():
 
 
 def test_a_runs_share_is_the_difference_since_its_start():
-    pace = WatchPace()
-    added = WatchUse(pace, 70, 8, 4.5).since(WatchUse(pace, 50, 5, 1.5))
-    assert added == WatchUse(pace, 20, 3, 3.0)
-    assert added.plus(added) == WatchUse(pace, 40, 6, 6.0)
+    pace = MonitoringIntervals()
+    added = MonitoringLoad(pace, 70, 8, 4.5).since(MonitoringLoad(pace, 50, 5, 1.5))
+    assert added == MonitoringLoad(pace, 20, 3, 3.0)
+    assert added.plus(added) == MonitoringLoad(pace, 40, 6, 6.0)

@@ -20,7 +20,7 @@ from pysyncobj.config import SERIALIZER_STATE
 from confman_tui.demo.storage import journal_file, log_entries, meta
 from confman_tui.demo.storage.disk import DamagedError
 from confman_tui.demo.storage.journal import NodeJournal
-from confman_tui.demo.storage.journal_file import HEAD_BYTES, MAGIC, encode_mark, encode_record
+from confman_tui.demo.storage.journal_file import FILE_HEADER_BYTES, MAGIC, encode_mark, encode_record
 from confman_tui.demo.storage.meta import Meta
 from confman_tui.demo.storage.snapshot import Snapshots
 from confman_tui.demo.storage.snapshot_file import MAGIC as SNAPSHOT_MAGIC
@@ -65,7 +65,7 @@ def test_any_damaged_byte_of_a_journal_is_named(values, by, data):
         assert str(file) in str(error.value)
         assert error.value.at is not None
         assert f"at byte {error.value.at}:" in str(error.value)
-        ends = [0, len(MAGIC), HEAD_BYTES, *(record_ends(values))]
+        ends = [0, len(MAGIC), FILE_HEADER_BYTES, *(record_ends(values))]
         assert max(end for end in ends if end <= at) == error.value.at, "the record that begins before the byte"
         assert file.read_bytes() == damaged, "what is damaged stays as it is"
         file.write_bytes(whole)
@@ -73,7 +73,7 @@ def test_any_damaged_byte_of_a_journal_is_named(values, by, data):
 
 
 def record_ends(values):
-    ends, at = [], HEAD_BYTES
+    ends, at = [], FILE_HEADER_BYTES
     for entry in log_of(values):
         at += len(encode_record(entry))
         ends.append(at)
@@ -138,10 +138,10 @@ def test_damage_that_whole_records_follow_is_damage_whatever_the_mark_says():
         whole = file.read_bytes()
         second, third, _ = record_ends([5, 6, 7])
         old_mark = MAGIC + encode_mark(second).to_bytes(8, "little")
-        file.write_bytes(old_mark + whole[HEAD_BYTES:])
+        file.write_bytes(old_mark + whole[FILE_HEADER_BYTES:])
         assert len(NodeJournal(folder)) == 4, "what is whole counts"
         for at in (second + 5, third - 1):  # in the head, in the command
-            file.write_bytes(old_mark + flip(whole, at, 1)[HEAD_BYTES:])
+            file.write_bytes(old_mark + flip(whole, at, 1)[FILE_HEADER_BYTES:])
             with pytest.raises(DamagedError, match=rf"at byte {second}: .*further records follow at byte {third}"):
                 NodeJournal(folder)
 
@@ -184,7 +184,7 @@ class Canary:
 def journal_with(folder, content):
     """A journal with right checksums, as only somebody who knows its form makes it."""
     data = encode_record((content, 1, 0))
-    head = MAGIC + encode_mark(HEAD_BYTES + len(data)).to_bytes(8, "little")
+    head = MAGIC + encode_mark(FILE_HEADER_BYTES + len(data)).to_bytes(8, "little")
     (folder / "journal").write_bytes(head + data)
 
 
@@ -231,7 +231,7 @@ def test_a_crafted_folder_runs_no_code(tmp_path, kind):
 )
 def test_only_the_stores_commands_pass(wrong):
     with pytest.raises(ValueError, match="no command of the store"):
-        log_entries.check(bytes([log_entries.REGULAR]) + log_entries.encoded(wrong))
+        log_entries.check(bytes([log_entries.REGULAR]) + log_entries.encode_msgpack(wrong))
 
 
 @pytest.mark.parametrize(

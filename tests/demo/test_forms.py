@@ -79,7 +79,7 @@ def test_any_body_is_read_or_refused_with_errors(data):
     fields: dict[str, str | None] = {}
     errors: body.ErrorsByField = {}
     try:
-        fields = body.read(data, body.ENTRY_SCHEMA)
+        fields = body.parse_fields(data, body.ENTRY_SCHEMA)
     except body.InvalidBodyError as error:
         errors = error.errors
     assert bool(fields) != bool(errors)

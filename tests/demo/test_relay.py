@@ -28,7 +28,7 @@ def network(tmp_path, monkeypatch):
         links.start_relay()
         for member in MEMBERS:
             (tmp_path / member).mkdir()
-            links.connect(member)
+            links.create_peer_symlinks(member)
             listeners[member] = stack.enter_context(socket.socket(socket.AF_UNIX))
             listeners[member].bind(f"{member}/{member}:0")
             listeners[member].listen()

@@ -184,7 +184,7 @@ def test_auto_keeps_the_gateway_for_the_default_scenarios_only(tmp_path):
 async def test_ports_with_only_one_protocol_are_told_apart():
     gateway = f"http://127.0.0.1:{server_port()}"
     with running(1, {"listen-client-http-urls": gateway}) as cluster:
-        assert (await etcd_protocols(cluster.urls, None)).lacking == {"http": cluster.urls[0]}
-        assert (await etcd_protocols([gateway], None)).lacking == {"grpc": gateway}
+        assert (await etcd_protocols(cluster.urls, None)).unsupported == {"http": cluster.urls[0]}
+        assert (await etcd_protocols([gateway], None)).unsupported == {"grpc": gateway}
     with etcd_members(1) as cluster:
         assert (await etcd_protocols([cluster.members[0].peer_url], None)).version is None

@@ -18,7 +18,7 @@ from confman_tui.history.log import OperationLog
 from confman_tui.history.operation import Kind
 from confman_tui.history.stream_records import client_count_marker
 from confman_tui.systems.interface import Access
-from confman_tui.workloads.streams.calls import Caller
+from confman_tui.workloads.streams.calls import StreamCaller
 from confman_tui.workloads.streams.watchers import Watchers
 from tests.support.program import run
 from tests.support.streams import findings, running, workload
@@ -169,7 +169,7 @@ async def test_a_tampered_stream_is_caught(etcd, tampering):
                         yield line
 
     async with Tampering("", access=Access("etcd")) as client:
-        watchers = Watchers(Caller(client, etcd.urls[:1], operations.append, now), client, "a/b", 1, "")
+        watchers = Watchers(StreamCaller(client, etcd.urls[:1], operations.append, now), client, "a/b", 1, "")
         with pytest.raises(ExceptionGroup) as ended:  # noqa: PT012
             async with asyncio.TaskGroup() as tasks:
                 await watchers.start(tasks)

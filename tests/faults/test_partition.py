@@ -77,7 +77,7 @@ def test_two_partitions_of_one_node_are_healed_separately(injector):
 @pytest.mark.parametrize(("ends", "blamed"), [((B, A), True), ((A, B), True), ((B, C), False)])
 def test_it_explains_the_loss_of_a_leader_at_either_end(injector, ends, blamed):
     fault = injector.inject(PARTITION, ends[0], peer=ends[1])
-    assert injector.log.blame(A, fault.at + 1) == (fault if blamed else None)
+    assert injector.log.attribute_leader_loss(A, fault.at + 1) == (fault if blamed else None)
 
 
 @pytest.mark.parametrize(

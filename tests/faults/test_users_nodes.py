@@ -11,8 +11,8 @@ import pytest
 
 from confman_tui.faults import external_nodes, local_process
 from confman_tui.faults.control import FaultRefusedError, NodeControl
-from confman_tui.faults.external_nodes import LOOKUP_VALID_S, ExternalNodes
-from confman_tui.faults.local_process import Listener, find_listener, format_command
+from confman_tui.faults.external_nodes import PROCESS_LOOKUP_VALID_S, ExternalNodes
+from confman_tui.faults.local_process import ListeningProcess, find_listener, format_command
 from confman_tui.settings.fault_injection import FAULT_CMD_KINDS as COMMANDED_KINDS
 from confman_tui.settings.fault_injection import FaultInjectionMethods
 from confman_tui.settings.fault_kinds import FaultKind
@@ -65,7 +65,7 @@ def test_a_prepared_fault_needs_no_search(control, monkeypatch):
         return find_listener(node)
 
     monkeypatch.setattr(external_nodes, "find_listener", search)
-    times = iter([100.0, 100.0 + LOOKUP_VALID_S, 200.0, 200.1 + LOOKUP_VALID_S, 300.0])
+    times = iter([100.0, 100.0 + PROCESS_LOOKUP_VALID_S, 200.0, 200.1 + PROCESS_LOOKUP_VALID_S, 300.0])
     monkeypatch.setattr(external_nodes, "monotonic", lambda: next(times))
     with listener() as (node, process):
         for searches in (1, 3):
@@ -173,7 +173,7 @@ def test_killed_and_started_again_by_the_restart_command(tmp_path, monkeypatch):
             assert "listening" in log.read_text()
             assert log.stat().st_mode & 0o077 == 0
         finally:
-            assert found.send(signal.SIGKILL)
+            assert found.send_signal(signal.SIGKILL)
     control.close()
 
 
@@ -308,12 +308,12 @@ def test_the_process_changed_since_it_was_shown(control):
 def test_a_signal_never_hits_a_process_that_took_over_the_pid():
     with listener() as (node, process):
         found = find_listener(node)
-        imposter = Listener(found.pid, found.created - 10.0, found.command)
-        assert not imposter.send(signal.SIGKILL)
+        imposter = ListeningProcess(found.pid, found.created - 10.0, found.command)
+        assert not imposter.send_signal(signal.SIGKILL)
         assert process.is_running()
         process.kill()
         process.wait(DEADLINE_S)
-        assert not found.send(signal.SIGKILL)
+        assert not found.send_signal(signal.SIGKILL)
 
 
 def test_isolating_is_for_the_demo_cluster(control):

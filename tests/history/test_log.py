@@ -10,7 +10,7 @@ from hypothesis import strategies as st
 
 from confman_tui.checks.recorder import HistoryRecorder
 from confman_tui.history import log as log_module
-from confman_tui.history.log import OperationLog, Spilled, SpillFile
+from confman_tui.history.log import OperationLog, SpilledBlock, SpillFile
 from confman_tui.history.operation import READ_BACK, Kind, Operation, OperationSink
 from confman_tui.history.write_outcome import WriteOutcome, value_digest
 from tests.support.operations import log_of, put
@@ -49,7 +49,7 @@ def test_operations_of_every_kind_come_back_as_they_were(added):
         theirs = [one for one in added if one.namespace == namespace]
         writes = [one for one in theirs if one.kind in READ_BACK]
         assert list(log.writes(namespace)) == writes
-        assert log.count(namespace) == len(writes)
+        assert log.read_back_write_count(namespace) == len(writes)
         assert log.outcome_counts(namespace) == tuple(sum(one.outcome is kind for one in writes) for kind in OUTCOMES)
         for kind in Kind:
             assert list(log.of_kinds(kind, namespace=namespace)) == [one for one in theirs if one.kind is kind]
@@ -88,7 +88,7 @@ def test_a_full_disk_keeps_the_writes_in_memory(monkeypatch):
     log = OperationLog()
     fill(log, 0)
     kinds = {type(chunk) for chunk in log.parts[True, "shared"]}
-    assert kinds == {bytearray, Spilled}
+    assert kinds == {bytearray, SpilledBlock}
     assert [write.value for write in log.writes("shared")] == list(range(10_000))
     assert log.outcome_counts() == (10_000, 0, 0)
 
@@ -115,7 +115,7 @@ def test_a_write_can_be_logged_while_the_log_is_read():
     next(reading)
     log.extend([put("shared", "key-0000ffffffff", 1, 1.0, 2.0, NODES[0], WriteOutcome.UNKNOWN)])
     assert sum(1 for _ in reading) >= 9_999
-    assert log.count() == 10_001
+    assert log.read_back_write_count() == 10_001
 
 
 def test_the_recorder_feeds_stream_and_log_and_starts_a_new_log():

@@ -61,7 +61,7 @@ def test_a_runs_percentiles_are_within_a_thousandth_of_the_exact_ones(values, pe
     assert exact <= found <= exact * 1.001 + 1
     assert found <= max(values)
     assert counts.total == len(values)
-    assert counts.greatest == max(values)
+    assert counts.max_us == max(values)
 
 
 @given(st.lists(st.integers(0, 70_000_000) | st.integers(2_000, 9_000), max_size=80))
@@ -72,7 +72,7 @@ def test_counts_are_to_the_digit_what_an_hdr_histogram_records(values):
     for value in values:
         recorded.record_value(min(max(value, 1), 60_000_000))
     assert encode(counts.histogram()) == encode(recorded)
-    assert (counts.total, counts.greatest) == (len(values), max(values, default=None))
+    assert (counts.total, counts.max_us) == (len(values), max(values, default=None))
 
 
 def test_a_run_keeps_few_counts_whatever_its_latencies():
@@ -100,7 +100,7 @@ def test_counts_that_are_merged_are_the_counts_of_all():
 def test_longer_than_a_minute_is_a_minute_in_the_histogram_and_itself_as_the_greatest():
     counts = LatencyCounts()
     counts.add(Counter([1, 75_000_000]))
-    assert counts.greatest == 75_000_000
+    assert counts.max_us == 75_000_000
     again = decode(encode(counts.histogram()))
     assert again.get_total_count() == 2
     assert abs(again.get_max_value() - 60_000_000) <= 60_000

@@ -15,7 +15,7 @@ from hypothesis import strategies as st
 
 from confman_tui.checks.recorder import HistoryRecorder
 from confman_tui.clients.client import ClusterClient
-from confman_tui.cluster.polling_mode import WatchPace
+from confman_tui.cluster.polling_mode import MonitoringIntervals
 from confman_tui.cluster.states import Poll, PollKind
 from confman_tui.core.child_process.pipes import encode_message
 from confman_tui.core.clock import now
@@ -59,7 +59,7 @@ def test_a_poll_survives_serialization(poll):
     assert msgspec.json.decode(encode_message(message), type=ToProgram) == message
 
 
-paces = st.builds(WatchPace, st.floats(0.01, 10), st.floats(0.01, 10), st.none() | st.floats(0, 10))
+paces = st.builds(MonitoringIntervals, st.floats(0.01, 10), st.floats(0.01, 10), st.none() | st.floats(0, 10))
 
 
 @given(st.lists(texts, min_size=1, max_size=9), texts, paces, st.floats(-1e9, 2e9))
@@ -71,7 +71,7 @@ def test_options_survive_serialization(nodes, key, pace, offset):
 
 
 def test_options_do_not_show_the_key():
-    options = ObserverOptions(("http://127.0.0.1:1",), "swordfish", WatchPace(), "abcdef", 0.0, 7)
+    options = ObserverOptions(("http://127.0.0.1:1",), "swordfish", MonitoringIntervals(), "abcdef", 0.0, 7)
     assert "swordfish" not in repr(options)
 
 
@@ -112,7 +112,7 @@ class Watched:
         self.stamp = SharedWriteTimes()
         self.book = HistoryRecorder(self.stamp)
         self.observer = Observer(
-            ObserverOptions(nodes, ADMIN, WatchPace(0.05, 0.05, probe_s)),
+            ObserverOptions(nodes, ADMIN, MonitoringIntervals(0.05, 0.05, probe_s)),
             self.book,
             self.stamp,
             self.polls.append,
@@ -285,7 +285,7 @@ def test_it_ends_when_the_program_is_killed():
 def test_shared_write_times_are_visible_to_both_sides():
     stamp = SharedWriteTimes()
     other = SharedWriteTimes(os.dup(stamp.descriptor))
-    assert (other.started, other.acknowledged, other.acknowledged_start) == (0.0, 0.0, 0.0)
+    assert (other.last_started_at, other.last_acknowledged_at, other.acknowledged_start) == (0.0, 0.0, 0.0)
     stamp.set_started(1234.5)
     stamp.set_acknowledged(3.5, 2.5)
-    assert (other.started, other.acknowledged, other.acknowledged_start) == (1234.5, 3.5, 2.5)
+    assert (other.last_started_at, other.last_acknowledged_at, other.acknowledged_start) == (1234.5, 3.5, 2.5)

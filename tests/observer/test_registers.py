@@ -2,7 +2,7 @@
 
 import asyncio
 
-from confman_tui.cluster.polling_mode import WatchPace
+from confman_tui.cluster.polling_mode import MonitoringIntervals
 from confman_tui.core.clock import now
 from confman_tui.history.operation import Kind
 from confman_tui.observer.messages import ObserverOptions
@@ -19,7 +19,7 @@ async def test_a_redirect_to_the_name_that_the_leader_calls_itself_is_followed()
         there = "Location: http://leader.internal:8080/api/v1/namespaces/n/config/k"
         async with answering(http(307, "", there)) as follower:
             nodes = (follower.url, leader.url)
-            options = ObserverOptions(nodes, ADMIN, WatchPace(), "run", 0.0, -1)
+            options = ObserverOptions(nodes, ADMIN, MonitoringIntervals(), "run", 0.0, -1)
             registers = RegisterWorkloads(
                 options,
                 lambda: nodes[:1],

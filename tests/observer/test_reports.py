@@ -4,7 +4,7 @@ import pytest
 
 from confman_tui.core.shared_times import SharedWriteTimes
 from confman_tui.history.write_outcome import WriteOutcome
-from confman_tui.observer.reports import RECENT_WRITES, Outbox, ProbeWriteReporter
+from confman_tui.observer.reports import LATENCY_SAMPLE_COUNT, Outbox, ProbeWriteReporter
 from tests.support.operations import put
 
 
@@ -22,6 +22,6 @@ async def test_what_is_a_late_probe_write_depends_on_how_long_they_take():
     write(2.0, 2.0, WriteOutcome.UNKNOWN)
     assert writes.stall_threshold_s == pytest.approx(1.2)
     assert signs == ["a probe write failed"]
-    for number in range(RECENT_WRITES):
+    for number in range(LATENCY_SAMPLE_COUNT):
         write(5.0 + number, 0.01)
     assert writes.stall_threshold_s == 0.2

@@ -7,7 +7,7 @@ from contextlib import asynccontextmanager
 import pytest
 
 from confman_tui.checks.recorder import HistoryRecorder
-from confman_tui.cluster.polling_mode import WatchPace
+from confman_tui.cluster.polling_mode import MonitoringIntervals
 from confman_tui.core.clock import now
 from confman_tui.core.shared_times import SharedWriteTimes
 from confman_tui.observer.client import Observer
@@ -66,7 +66,7 @@ class Watched:
 @asynccontextmanager
 async def watching(pace=None):
     async with CountingCluster() as cluster:
-        watched = Watched(cluster, pace or WatchPace())
+        watched = Watched(cluster, pace or MonitoringIntervals())
         await watched.observer.start()
         watched.observer.start_probe()
         try:
@@ -187,12 +187,12 @@ async def test_one_suspicious_poll_starts_fast_polling(change, words):
 
 @pytest.mark.heavy
 async def test_switched_off_it_never_writes_and_an_explicit_interval_always_holds():
-    async with watching(WatchPace(probe_s=0.0)) as watched:
+    async with watching(MonitoringIntervals(probe_s=0.0)) as watched:
         watched.observer.poll_faster("trouble")
         await watched.requests(12, alert=True)
         await watched.requests(2, alert=False)
         assert watched.cluster.writes == 0
-    async with watching(WatchPace(probe_s=0.1)) as watched:
+    async with watching(MonitoringIntervals(probe_s=0.1)) as watched:
         watched.observer.set_write_logging(True)
         _, writes = await watched.requests(5, alert=False)
         assert len(writes) >= 5

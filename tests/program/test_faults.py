@@ -68,7 +68,7 @@ def test_each_outage_has_its_own_cause_and_time_in_all_views(tmp_path):
         assert f"write downtime {length}; {fault.text}" in " ".join(done.stdout.split())
     shown = load_graph_data(RunStore(tmp_path / "results").find(held.id), data.result, threading.Event()).history
     for outage in outages:
-        under_cursor = shown.moment(outage.start + 0.05, outage.end + 1).outage
+        under_cursor = shown.moment_at(outage.start + 0.05, outage.end + 1).outage
         assert outage_text(under_cursor) == outage_text(outage)
         assert under_cursor.start == pytest.approx(outage.start, abs=0.001)
     # the events of the run say the same as its result

@@ -4,7 +4,7 @@ has a test of its own (`tests/core/test_child_process.py`); what takes long to s
 import pytest
 
 from confman_tui.checks.recorder import HistoryRecorder
-from confman_tui.cluster.polling_mode import WatchPace
+from confman_tui.cluster.polling_mode import MonitoringIntervals
 from confman_tui.cluster.states import Poll
 from confman_tui.core.shared_times import SharedWriteTimes
 from confman_tui.faults.guard import Guard, Task
@@ -48,7 +48,7 @@ async def test_the_observer(taken):
     times = SharedWriteTimes()
     polls: list[Poll] = []
     observer = Observer(
-        ObserverOptions(("http://127.0.0.1:1",), ADMIN, WatchPace()),
+        ObserverOptions(("http://127.0.0.1:1",), ADMIN, MonitoringIntervals()),
         HistoryRecorder(times),
         times,
         polls.append,

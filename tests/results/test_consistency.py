@@ -104,7 +104,7 @@ def test_a_drill(tmp_path_factory, drawn):
         assert max(gaps.values()) <= (plan.max_unavailable_s or 30)
     if not gaps:
         return
-    if ended.rolling:
+    if ended.is_rolling_restart:
         assert document["rolling_restart"]["without_writes_s"] == pytest.approx(sum(gaps.values()))
         assert cells["total"] == f"{document['rolling_restart']['without_writes_s']:.2f}"
         claim = f"total write downtime {cells['total']} s"

@@ -13,7 +13,7 @@ from confman_tui.results.files.summary import read_summary, save_result
 from confman_tui.results.findings import findings_of
 from confman_tui.results.tables.result_notes import read_distribution_notes
 from confman_tui.results.tables.results_table import results_table
-from confman_tui.results.tables.run_tables import members_table
+from confman_tui.results.tables.run_tables import member_requests_table
 from confman_tui.settings.scenarios import ReadRouting
 from tests.support import result_samples
 
@@ -23,8 +23,11 @@ def test_the_members_behind_a_balancer_are_saved_and_tabulated(tmp_path):
     assert [(one["member"], one["failed"]) for one in scenario_document(saved)["by_member"]] == [(None, 12), ("n1", 0)]
     save_result(saved, result_samples.settings_for(tmp_path), result_samples.CLUSTER)
     back = read_summary(tmp_path / "small-write-10u_summary.json")[0]
-    assert [row[:4] for row in members_table(back).rows] == [("(unknown)", "0", "12", "12"), ("n1", "0", "1,320", "0")]
-    assert not members_table(result_samples.result())
+    assert [row[:4] for row in member_requests_table(back).rows] == [
+        ("(unknown)", "0", "12", "12"),
+        ("n1", "0", "1,320", "0"),
+    ]
+    assert not member_requests_table(result_samples.result())
 
 
 def test_each_node_has_its_metrics_and_they_add_up():

@@ -86,7 +86,7 @@ def test_every_percentile_is_that_of_a_sort(values):
     assert document["max_us"] == max(values)
     row = next(line.split() for line in results_table([result]).splitlines() if line.startswith("read-10u"))
     assert row[4:8] == [milliseconds(document[name]) for name in ("p50_us", "p95_us", "p99_us", "max_us")]
-    for mark in histogram_graph([Latencies.read(outcome.histogram)]).marks:
+    for mark in histogram_graph([Latencies.decode(outcome.histogram)]).marks:
         name, value = mark.text, round(mark.x * 1000)
         exact = by_sort(values, name.removeprefix("p"))
         assert exact <= value <= exact * 1.001, name

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from confman_tui.cluster.polling_mode import WatchPace, WatchUse
+from confman_tui.cluster.polling_mode import MonitoringIntervals, MonitoringLoad
 from confman_tui.core.errors import EXIT_NO_CLUSTER, ExitReason
 from confman_tui.history.finding import Evidence, Finding, FindingStatus
 from confman_tui.history.write_verdict import Verification
@@ -22,7 +22,7 @@ BOUND = GeneratorBound(12, "the load thread used 97 % of a core", "--workers 1 o
 def suite(**changes):
     """Five healthy scenarios; the changes apply to write-10u."""
     healthy = {"outcome": OUTCOME, "verification": VERIFIED, "elections": (), "outages": (), "fsync": False}
-    healthy["watch"] = WatchUse(WatchPace(), polls=180, probe_writes=0, alert_s=0.0, scrapes=9)
+    healthy["watch"] = MonitoringLoad(MonitoringIntervals(), polls=180, probe_writes=0, alert_s=0.0, scrapes=9)
     return [result_samples.result(name, **healthy | (changes if name == "write-10u" else {})) for name in GROUPS["all"]]
 
 

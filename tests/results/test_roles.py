@@ -13,11 +13,11 @@ def roles_after(*serving):
 
 def test_a_transfer_first_reported_with_the_old_term_is_one_change():
     roles = roles_after(("a", 2), ("b", 2), ("b", 3))
-    assert roles.changes(0, 9) == (LeadershipStart(1.0, "b", 3),)
+    assert roles.leader_changes(0, 9) == (LeadershipStart(1.0, "b", 3),)
     assert roles.leader_of == {2: "a", 3: "b"}
 
 
 def test_a_leader_that_wins_again_is_another_change():
     roles = roles_after(("a", 2), ("b", 3), ("b", 4), ("b", 4))
-    assert roles.changes(0, 9) == (LeadershipStart(1.0, "b", 3), LeadershipStart(2.0, "b", 4))
+    assert roles.leader_changes(0, 9) == (LeadershipStart(1.0, "b", 3), LeadershipStart(2.0, "b", 4))
     assert roles.leader_of == {2: "a", 3: "b", 4: "b"}

@@ -57,7 +57,7 @@ def test_variables_of_etcdctl_are_used_only_on_request():
     asked = resolved("--from-env", CONFMAN_BENCH_NODES="other.test:1", **environ)
     got = asked.settings
     assert (got.nodes, got.system, got.user, got.password) == ("https://a.test:2379", "etcd", "root", "se:cret")
-    assert "se:cret" not in asked.explain() + str(got.public())
+    assert "se:cret" not in asked.explain() + str(got.to_redacted_dict())
     assert settings("--from-env --nodes b.test:1", **environ).nodes == "https://b.test:1"
 
 
@@ -100,7 +100,7 @@ def test_a_context_does_not_inherit_what_belongs_to_another_cluster(config):
     got = settings(f"--config {config} --context prod", CONFMAN_BENCH_NODES="other.test:1")
     assert (got.nodes, got.context, got.tier) == ("https://a.test:2379,https://b.test:2379", "prod", "large")
     assert got.api_key != "old-key"
-    assert "kill-old" not in str(got.public())
+    assert "kill-old" not in str(got.to_redacted_dict())
     assert settings(f"--config {config} --context prod", CONFMAN_BENCH_API_KEY="mine").api_key == "mine"
     assert settings(f"--config {config} --context lab").demo
 
@@ -148,4 +148,4 @@ def test_a_malformed_context_names_the_file(config, text):
 
 def test_a_comma_in_a_rate_is_decimal_or_separates_steps():
     texts = ("2,5", "500/s", "100,200,400", "50,100", "500,1000", "1, 2")
-    assert list(map(values.rates, texts)) == [(2.5,), (500,), (100, 200, 400), (50, 100), (500, 1000), (1, 2)]
+    assert list(map(values.parse_rates, texts)) == [(2.5,), (500,), (100, 200, 400), (50, 100), (500, 1000), (1, 2)]

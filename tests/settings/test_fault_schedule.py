@@ -19,8 +19,8 @@ from confman_tui.settings.fault_schedule import (
     ScheduleError,
     check,
     format_schedule,
-    from_setting,
     parse,
+    parse_faults_option,
     random_schedule,
 )
 
@@ -193,9 +193,9 @@ def test_a_file_holds_steps_by_line_with_comments(tmp_path):
         "# a morning in the cloud\nkill leader @10s for 8s\npause follower @20s for 5s; revive all @30s # x\n"
     )
     read = "kill leader @10s for 8s; pause follower @20s for 5s; revive all @30s"
-    assert from_setting(f"@{file}") == read
+    assert parse_faults_option(f"@{file}") == read
     with pytest.raises(ValueError, match="can't be read: No such file"):
-        from_setting(f"@{tmp_path / 'none'}")
+        parse_faults_option(f"@{tmp_path / 'none'}")
     assert parse("random:6") == RandomFaults(6)
 
 

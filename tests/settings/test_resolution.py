@@ -454,7 +454,12 @@ def test_clean_removes_one_tier_only_when_it_was_typed():
 
 def test_the_key_is_shown_nowhere(tmp_path):
     resolved = _bench({"api-key": _SECRET, "allow-faults": True, "restart-cmd": f"x {_SECRET} {{port}}"})
-    for text in (repr(resolved), repr(resolved.settings), str(resolved.settings.public()), resolved.explain()):
+    for text in (
+        repr(resolved),
+        repr(resolved.settings),
+        str(resolved.settings.to_redacted_dict()),
+        resolved.explain(),
+    ):
         assert _SECRET not in text
     assert ["api-key", "(set)", "flag"] in [line.split() for line in resolved.explain().splitlines()]
 
@@ -479,14 +484,14 @@ def test_unknown_actions_in_the_keys_table(tmp_path):
 def test_the_theme_chosen_last_is_kept_and_yields_to_the_file(tmp_path):
     kept = tmp_path / "state" / "theme"
     assert themes.last_chosen_theme(kept) is None
-    themes.remember("nord", kept)
+    themes.save_chosen_theme("nord", kept)
     assert themes.last_chosen_theme(kept) == "nord"
     assert resolve("bench", {}, {}, None, "nord").settings.theme == "nord"
     file = _file(tmp_path, 'theme = "dracula"')
     assert resolve("bench", {}, {}, file, "nord").settings.theme == "dracula"
     kept.write_text("[red]no theme", encoding="utf-8")
     assert themes.last_chosen_theme(kept) is None
-    themes.remember("nord", tmp_path / "config.toml" / "theme")
+    themes.save_chosen_theme("nord", tmp_path / "config.toml" / "theme")
 
 
 def test_demo_fsync_is_off_unless_flag_environment_or_file_turn_it_on(tmp_path):

@@ -12,7 +12,7 @@ from confman_tui.settings.themes import THEMES
 from confman_tui.settings.values import MAX_PAYLOAD, VerifyMode
 
 _duration = values.seconds(0.0, 86_400.0, "more than 0 and at most 24 h")
-_poll = values.seconds(0.02, 10.0, "20 ms to 10 s", bare="ms")
+_poll = values.seconds(0.02, 10.0, "20 ms to 10 s", default_unit="ms")
 
 
 def _tried(parse, text):
@@ -27,7 +27,7 @@ def _tried(parse, text):
     ("text", "rate"), [("500", 500.0), ("0.5", 0.5), ("500/s", 500.0), (" 12.25 / S ", 12.25), ("100000", 100_000.0)]
 )
 def test_rates(text, rate):
-    assert values.rate(text) == rate
+    assert values.parse_rate(text) == rate
 
 
 @pytest.mark.parametrize(
@@ -35,7 +35,7 @@ def test_rates(text, rate):
 )
 def test_wrong_rates_name_the_range(text):
     with pytest.raises(ValueError, match=r"from 0\.5 to 100000, such as 500"):
-        values.rate(text)
+        values.parse_rate(text)
 
 
 @pytest.mark.parametrize(
@@ -52,7 +52,7 @@ def test_wrong_rates_name_the_range(text):
     ],
 )
 def test_sizes(text, size):
-    assert values.payload(text) == size
+    assert values.parse_payload_size(text) == size
 
 
 @pytest.mark.parametrize(
@@ -61,12 +61,12 @@ def test_sizes(text, size):
 )
 def test_wrong_sizes_name_the_range(text):
     with pytest.raises(ValueError, match="1 byte to 50 MB"):
-        values.payload(text)
+        values.parse_payload_size(text)
 
 
 @given(st.sets(st.integers(1, 1000), min_size=1, max_size=32))
 def test_steps_in_ascending_order_are_taken_and_in_any_other_refused(steps):
-    parse = values.ascending(values.integer_parser(1, 1000), "1,10")
+    parse = values.ascending_list_parser(values.integer_parser(1, 1000), "1,10")
     ordered = sorted(steps)
     assert parse(", ".join(map(str, ordered))) == tuple(ordered)
     if len(ordered) > 1:
@@ -77,7 +77,7 @@ def test_steps_in_ascending_order_are_taken_and_in_any_other_refused(steps):
 @pytest.mark.heavy
 @given(st.text(max_size=40))
 def test_steps_of_any_text_give_numbers_or_one_sentence(text):
-    value, error = _tried(values.ascending(values.payload, "10,1KB"), text)
+    value, error = _tried(values.ascending_list_parser(values.parse_payload_size, "10,1KB"), text)
     assert (value is None) == bool(error)
     assert "\n" not in error
 
@@ -85,19 +85,19 @@ def test_steps_of_any_text_give_numbers_or_one_sentence(text):
 @settings(deadline=None)
 @given(st.integers(1, MAX_PAYLOAD))
 def test_every_size_in_bytes_is_taken_as_it_is(size):
-    assert values.payload(str(size)) == values.payload(f"{size}B") == size
+    assert values.parse_payload_size(str(size)) == values.parse_payload_size(f"{size}B") == size
 
 
 @settings(deadline=None)
 @given(st.integers(1, 50 * 1024))
 def test_every_size_in_kilobytes(size):
-    assert values.payload(f"{size}KB") == size * 1024
+    assert values.parse_payload_size(f"{size}KB") == size * 1024
 
 
 @settings(deadline=None)
 @given(st.text(max_size=30))
 def test_any_text_is_a_size_in_range_or_refused(text):
-    size, message = _tried(values.payload, text)
+    size, message = _tried(values.parse_payload_size, text)
     if size is None:
         assert "50 MB" in message
         assert message.isprintable()
@@ -177,8 +177,8 @@ def test_users_out_of_range_name_the_range(text):
         (values.address(1), "[::1]:0", "from 1 to 65535"),
         (values.parse_verify, "sample:0", "sample:N"),
         (values.parse_verify, "some", "all, off"),
-        (values.folder, "", "folder"),
-        (values.folder, "a\0b", "folder"),
+        (values.parse_folder_path, "", "folder"),
+        (values.parse_folder_path, "a\0b", "folder"),
         (values.text, "  ", "empty"),
         (values.text, "a\x1b[2J", "printed"),
         (values.key_list, "ctrl+k", "f1 to f24"),
@@ -204,7 +204,7 @@ def test_right_values():
     assert str(values.parse_verify("sample:50")) == "sample:50"
     assert str(values.parse_verify("off")) == "off"
     assert values.key_list("a, f5") == "a,f5"
-    assert values.folder("~/x") == Path.home() / "x"
+    assert values.parse_folder_path("~/x") == Path.home() / "x"
     assert values.boolean("ON")
     assert not values.boolean("no")
 

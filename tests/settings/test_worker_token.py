@@ -48,7 +48,9 @@ def test_a_malformed_token_is_refused_and_not_repeated(text, why):
 def test_the_token_is_never_shown(tmp_path):
     resolved = resolve("worker", {"master": "here:1"}, {TOKEN_VARIABLE: TOKEN}, tmp_path / "config.toml")
     assert resolved.settings.worker_token == TOKEN
-    assert TOKEN not in resolved.explain() + repr(resolved) + repr(resolved.settings) + str(resolved.settings.public())
+    assert TOKEN not in resolved.explain() + repr(resolved) + repr(resolved.settings) + str(
+        resolved.settings.to_redacted_dict()
+    )
     assert "worker-token" in resolved.explain()
 
 

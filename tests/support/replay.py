@@ -73,7 +73,7 @@ class Replay:
                     self.facts.append(fact)
                     reported += self.meter.on_fact(fact)
                 self.meter.record_poll(what)
-                self.meter.on_agreement(view.agreed_on, view.agreed_since)
+                self.meter.on_agreement(view.agreed_leader, view.agreed_since)
                 self.meter.on_view(view.view(at))
             elif kind == 4:
                 self.meter.add_reads(*what)

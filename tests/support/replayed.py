@@ -68,7 +68,7 @@ async def open_replay(
     """A running replay of that file, at its start."""
     passed = [0.0]
     made = UiOptions(path.parent, **options)  # type: ignore[arg-type]
-    app = ReplayApp(RecordedEvents(path), made, real=lambda: passed[0], lag=lag)
+    app = ReplayApp(RecordedEvents(path), made, wall_clock=lambda: passed[0], lag=lag)
     app.renderer.start = lambda: None  # type: ignore[method-assign]
     notify = app.notify
     app.notify = lambda message, **options: notify(message, **{**options, "timeout": NOTES_STAY_S})  # type: ignore[method-assign]

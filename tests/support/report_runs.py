@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from confman_tui.cluster.elections import Election, Fault, FaultKind
-from confman_tui.cluster.polling_mode import WatchPace, WatchUse
+from confman_tui.cluster.polling_mode import MonitoringIntervals, MonitoringLoad
 from confman_tui.cluster.states import ClusterView, NodeState, NodeView
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.metrics.generator_use import GeneratorUse, MeanAndMax
@@ -151,7 +151,7 @@ def figures(took: Counter[int], reads: int, writes: int, seconds: int = 60, **ch
         error_texts={"refused": 73, "reset: closed unanswered": 4, "503 no leader: No leader available": 9},
         reads_ok=reads,
         writes_ok=writes,
-        max_us=held.greatest,
+        max_us=held.max_us,
         histogram=encoded,
         write_histogram=encoded if not reads else "",
         read_histogram="",
@@ -180,7 +180,7 @@ def figures(took: Counter[int], reads: int, writes: int, seconds: int = 60, **ch
         duration_s=float(seconds),
         fsync=False,
         generator=GeneratorUse(gauges, {}, {node: MeanAndMax(0.2, 0.4) for node in NODES}),
-        watch=WatchUse(WatchPace(), polls=900, probe_writes=40, alert_s=6.0),
+        watch=MonitoringLoad(MonitoringIntervals(), polls=900, probe_writes=40, alert_s=6.0),
     )
 
 

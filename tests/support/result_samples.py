@@ -15,7 +15,7 @@ from confman_tui.history.write_verdict import Verification
 from confman_tui.load.run_model import Cause, NodeOutcome, OpeningSeconds, RunOutcome, SecondSample
 from confman_tui.results.model import RunSeries, ScenarioResult, SeriesKind, SeriesPoint
 from confman_tui.results.statistics.repeats import merge_repeats
-from confman_tui.results.timeline.run_timeline import outages_by_elections
+from confman_tui.results.timeline.run_timeline import outages_from_elections
 from confman_tui.settings import Settings, resolve
 
 NODES = ("http://127.0.0.1:6100", "http://127.0.0.1:6200", "http://127.0.0.1:6300")
@@ -164,7 +164,7 @@ def result(name: str = "write-10u", tier: str = "small", **changes: Any) -> Scen
         files=("results/small-write-10u_stats.csv",),
     )
     made = replace(base, **changes)
-    return made if "outages" in changes else replace(made, outages=outages_by_elections(made.elections))
+    return made if "outages" in changes else replace(made, outages=outages_from_elections(made.elections))
 
 
 def sample(second: int = 0, **changes: Any) -> SecondSample:

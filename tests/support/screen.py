@@ -135,4 +135,4 @@ async def open_screen(
 def total_rows(plan):
     """Return the rows that all panes of a layout plan take together."""
     above = plan.header + plan.cards + plan.timeline + plan.thresholds + plan.graphs + plan.elections
-    return above + plan.table_and_log + plan.running_row + plan.last_event + plan.key_bar
+    return above + plan.table_and_log_rows + plan.running_row + plan.last_event + plan.key_bar

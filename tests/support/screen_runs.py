@@ -25,7 +25,7 @@ from confman_tui.results.store.manifest import (
     write_manifest,
 )
 from confman_tui.results.store.run_folder import RunFolder, id_for
-from confman_tui.results.timeline.run_timeline import outages_by_elections
+from confman_tui.results.timeline.run_timeline import outages_from_elections
 from confman_tui.session.event_log.event_file import EventsWriter
 from confman_tui.session.events import ClusterChanged, Event
 from confman_tui.session.monitors.health_monitor import HealthMonitor
@@ -84,7 +84,7 @@ def result(
     outcome = replace(outcome, histogram=histogram(slower), write_histogram=histogram(slower), **latencies, **counts)
     fault = Fault(FaultKind.KILL, screen_story.NODES[0], started + 4.3)
     elections = (screen_story.election(fault, started - 46),) if election else ()
-    return replace(made, outcome=outcome, elections=elections, outages=outages_by_elections(elections))
+    return replace(made, outcome=outcome, elections=elections, outages=outages_from_elections(elections))
 
 
 def keep(

@@ -83,7 +83,7 @@ class SimulatedHost:
         self.commands: dict[FaultKind, Command] = {FaultKind.STOP: Command(0.1, 0.05)}
         self.events: list[Event] = []
         self.most_down = 0
-        self.open_downtime = None
+        self.ongoing_downtime = None
         self.observer = SimpleNamespace(poll_faster=lambda reason: None, track_recovery=lambda node: None)
         injector = FaultInjector(self.log, cast(Any, self), means, clock=self.now)
         self.tracker = FaultTracker(cast(Any, self), injector, self.returns, self.events.append)
@@ -105,7 +105,7 @@ class SimulatedHost:
         return next((one for one in reversed(self.elections) if one.fault == fault), None)
 
     def current_election(self) -> Election | None:
-        return self.meter.unfinished()
+        return self.meter.unfinished_election()
 
     def recovery_after(self, ended: Fault) -> NodeRecovery | None:
         return next((one for one in reversed(self.node_returns) if (one.node, one.at) == (ended.node, ended.at)), None)
@@ -199,7 +199,7 @@ class SimulatedHost:
             for node in NODES:
                 self._poll(node)
         if self.steps % 20 == 0:
-            self.open_downtime = self.writes.drain(self.clock).open_window
+            self.ongoing_downtime = self.writes.drain(self.clock).open_window
             self._record(self.meter.tick(self.clock))
             self.node_returns += self.returns.tick(self.clock)
 
@@ -218,7 +218,7 @@ class SimulatedHost:
         self.meter.on_view(self.view)
         for fact in facts:
             self._record(self.meter.on_fact(fact))
-        self.meter.on_agreement(self.machine.agreed_on, self.machine.agreed_since)
+        self.meter.on_agreement(self.machine.agreed_leader, self.machine.agreed_since)
         self.returns.record_poll(poll, self.view)
         if poll.ready and self.leader is not None:
             self._read(node, self.leader)

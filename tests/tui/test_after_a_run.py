@@ -7,7 +7,7 @@ import pytest
 from confman_tui.cluster.elections import Fault, FaultKind
 from confman_tui.core.errors import EXIT_DATA_LOSS
 from confman_tui.history.write_verdict import Breach, BrokenKey, Verification
-from confman_tui.results.timeline.run_timeline import outages_by_elections
+from confman_tui.results.timeline.run_timeline import outages_from_elections
 from confman_tui.session.events import (
     DrillEnded,
     FaultCaused,
@@ -21,7 +21,7 @@ from confman_tui.tui import verdict
 from confman_tui.tui.charts.axis import TimeWindow
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.run_app import run_and_report
-from confman_tui.tui.text import line
+from confman_tui.tui.text import fit_line
 from tests.support import screen_story
 from tests.support.fake_session import FakeSession
 from tests.support.screen import TestClock, make_app, open_screen
@@ -37,7 +37,7 @@ def ended(name="write-10u"):
     result = screen_story.result(name, 10, START + 46, END, failures=12)
     fault = Fault(FaultKind.KILL, screen_story.NODES[0], START + 50.3)
     elections = (screen_story.election(fault, START),)
-    return ScenarioEnded(replace(result, elections=elections, outages=outages_by_elections(elections)))
+    return ScenarioEnded(replace(result, elections=elections, outages=outages_from_elections(elections)))
 
 
 async def after(board, seconds):
@@ -227,6 +227,6 @@ def test_at_80_columns_a_warning_leaves_room_for_downtime_and_stall():
     election = screen_story.election(Fault(FaultKind.KILL, screen_story.NODES[0], START + 50.3), START)
     made = screen_story.result("write-10u", 10, START + 46, END)
     outcome = replace(made.outcome, client_stall_s=23.39, stalled_users=10, stopped_early=True)
-    made = replace(made, outcome=outcome, elections=(election,), outages=outages_by_elections((election,)))
-    said = line(78, verdict.parts(made, made.name, ThemeStyles(True)), gap=" · ").plain
+    made = replace(made, outcome=outcome, elections=(election,), outages=outages_from_elections((election,)))
+    said = fit_line(78, verdict.verdict_parts(made, made.name, ThemeStyles(True)), gap=" · ").plain
     assert said.strip() == "■ write-10u passed (warnings) · 1.62 s write downtime · client stall 23.39 s"

@@ -6,7 +6,7 @@ import pytest
 
 from confman_tui.cluster.elections import Fault, FaultKind
 from confman_tui.history.write_verdict import Verification
-from confman_tui.results.timeline.run_timeline import outages_by_elections
+from confman_tui.results.timeline.run_timeline import outages_from_elections
 from confman_tui.session.events import Phase, PhaseChanged, ScenarioEnded, ScenarioStarted
 from confman_tui.settings.scenarios import CATALOGUE, default_scenarios
 from confman_tui.systems import CONFMAN, ETCD
@@ -14,7 +14,7 @@ from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.state import updates
 from confman_tui.tui.state.ui_state import initial_state
 from confman_tui.tui.widgets.last_run import batch_parts
-from confman_tui.workloads.support import unsupported_scenarios
+from confman_tui.workloads.compatibility import unsupported_scenarios
 from tests.support import screen_story
 from tests.support.screen import open_screen
 
@@ -36,7 +36,7 @@ def banner(count=5, **first):
 
 def test_the_banner_has_the_elections_of_earlier_scenarios():
     elections = (screen_story.election(Fault(FaultKind.KILL, screen_story.NODES[0], START + 5), START),)
-    text = banner(elections=elections, outages=outages_by_elections(elections))
+    text = banner(elections=elections, outages=outages_from_elections(elections))
     assert text.startswith("✓ all 5 scenarios passed · 1 election · write downtime max ")
 
 

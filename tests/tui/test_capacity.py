@@ -14,7 +14,7 @@ from confman_tui.results.thresholds.grammar import parse
 from confman_tui.session.events import Phase, PhaseChanged, ScenarioEnded, SeriesEnded, SeriesStepEnded
 from confman_tui.tui import verdict
 from confman_tui.tui.colours import ThemeStyles
-from confman_tui.tui.text import line
+from confman_tui.tui.text import fit_line
 from tests.support import result_samples
 from tests.support.screen import open_screen
 from tests.support.waiting import until
@@ -72,5 +72,5 @@ def test_its_report_begins_with_the_rate():
 
 def test_a_narrow_line_keeps_the_rate_and_drops_what_follows_it():
     ended = search([100, 100, 200], None)
-    said = line(58, verdict.parts(ended, "capacity", ThemeStyles(True)), gap=" · ").plain
+    said = fit_line(58, verdict.verdict_parts(ended, "capacity", ThemeStyles(True)), gap=" · ").plain
     assert said.strip() == "✓ capacity passed · sustains 100 writes/s at p99 < 50 ms"

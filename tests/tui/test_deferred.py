@@ -34,7 +34,7 @@ async def test_a_run_that_waits_stays_in_its_row_when_its_turn_comes(tmp_path):
         assert board.asked("run_scenarios")
         await board.emit(RunDeferred(("read-1u", "read-10u"), board.clock.now), *screen_story.found())
         assert board.app.state.queued_scenarios == ["read-1u", "read-10u"]
-        assert board.app.state.deferred is None
+        assert board.app.state.deferred_run is None
         await board.emit(PhaseChanged(Phase.IDLE, board.clock.now))
         assert board.app.state.queued_scenarios == []
         assert board.app.state.rows["read-1u"].status is RowStatus.NOT_RUN

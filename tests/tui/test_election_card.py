@@ -37,7 +37,7 @@ def played(until=1e12):
 
 def test_the_bar_is_to_scale_and_each_step_has_its_seconds():
     election = measured()
-    bar = election_card.bar(election, 48, LOOK)
+    bar = election_card.steps_bar(election, 48, LOOK)
     runs = {glyph: bar.plain.count(glyph) for glyph in "░▒▓█▃"}
     assert bar.plain == "░" * 2 + "▒" * 24 + "▓" * 4 + "█" * 2 + "▃" * 16
     assert sum(runs.values()) == 48
@@ -45,12 +45,12 @@ def test_the_bar_is_to_scale_and_each_step_has_its_seconds():
     assert (
         words == "░ leader lost 0.10 s  ▒ leader named 1.30 s  ▓ elected 1.50 s  █ write ok 1.62 s  ▃ 90 % rate 2.40 s"
     )
-    assert election_card.bar(election, 48, LOOK, full_bar_s=4.8).cell_length == 24, "to the scale of others"
+    assert election_card.steps_bar(election, 48, LOOK, full_bar_s=4.8).cell_length == 24, "to the scale of others"
 
 
 def test_a_step_that_polls_showed_after_the_first_write_does_not_lengthen_the_outage():
     late = replace(measured(), serving_s=2.0, recover90_s=None, first_write_s=1.6)
-    bar = election_card.bar(late, 32, LOOK)
+    bar = election_card.steps_bar(late, 32, LOOK)
     assert "█" not in bar.plain
     assert bar.plain == "░" * 2 + "▒" * 24 + "▓" * 6
     assert "elected 2.00 s" in election_card.step_lines(late, 200, LOOK)[0].plain
@@ -61,7 +61,7 @@ def test_an_election_in_progress_grows_and_names_its_next_step():
         measured(), new_leader=None, claim_s=None, serving_s=None, agree_s=None, first_write_s=None, recover90_s=None,
         without_writes_s=None,
     )  # fmt: skip
-    lines = election_card.card(so_far, NAMES, 60, LOOK, now=so_far.origin + 1.0)
+    lines = election_card.card_lines(so_far, NAMES, 60, LOOK, now=so_far.origin + 1.0)
     assert lines[0].plain == "kill :6100 → electing · for 1.00 s"
     assert lines[1].plain.strip() == "░" * 6 + "▒" * 52
     assert lines[2].plain.strip() == "░ leader lost 0.10 s  ▒ leader named …"
@@ -70,19 +70,21 @@ def test_an_election_in_progress_grows_and_names_its_next_step():
 def test_an_election_without_an_injected_fault_shows_its_cause():
     why = "the old leader answered all 12 polls of the 3 s before, the slowest after 2 ms"
     spurious = replace(measured(), fault=None, cause=ElectionCause.SPURIOUS, evidence=why)
-    lines = [line.plain.strip() for line in election_card.card(spurious, NAMES, 60, LOOK)]
+    lines = [line.plain.strip() for line in election_card.card_lines(spurious, NAMES, 60, LOOK)]
     assert lines[0] == "spurious, :6100 → :6200, term 7 · 1.62 s write downtime"
     assert " ".join(lines[-2:]) == why
     words = election_card.election_summary_text(spurious, NAMES)
     assert words.startswith("spurious election, :6100 → :6200, term 7: 1.62 s write downtime,")
     assert words.endswith(f"; {why}")
     gone = replace(spurious, cause=ElectionCause.NODE_GONE)
-    assert election_card.card(gone, NAMES, 60, LOOK)[0].plain.startswith(":6100 gone → :6200, term 7")
+    assert election_card.card_lines(gone, NAMES, 60, LOOK)[0].plain.startswith(":6100 gone → :6200, term 7")
 
 
 def test_a_leader_that_was_lost_for_a_while_and_leads_on_is_no_election():
     stall = replace(measured(), fault=None, new_leader=NODES[0], term_after=6)
-    assert election_card.card(stall, NAMES, 60, LOOK)[0].plain.startswith(":6100 lost → still leader, term 6 · 1.62 s")
+    assert election_card.card_lines(stall, NAMES, 60, LOOK)[0].plain.startswith(
+        ":6100 lost → still leader, term 6 · 1.62 s"
+    )
     assert election_card.election_summary_text(stall, NAMES).startswith(
         ":6100 lost → still leader, term 6: 1.62 s write downtime"
     )
@@ -90,14 +92,14 @@ def test_a_leader_that_was_lost_for_a_while_and_leads_on_is_no_election():
 
 def test_no_line_of_a_card_is_wider_than_its_place():
     for width in range(24, 130):
-        for line in election_card.card(measured(), NAMES, width, LOOK):
+        for line in election_card.card_lines(measured(), NAMES, width, LOOK):
             assert line.cell_length <= width
         assert election_card.one_line_card(measured(), NAMES, width, LOOK).cell_length <= width
 
 
 def test_the_steps_are_distinct_without_colour():
     assert len({glyph for _, glyph, _ in election_card.STEPS}) == len(election_card.STEPS)
-    spans = {str(style) for _, _, style in election_card.bar(measured(), 48, LOOK).spans}
+    spans = {str(style) for _, _, style in election_card.steps_bar(measured(), 48, LOOK).spans}
     assert spans == {role_colors(True)["band"], role_colors(True)["good"]}
 
 
@@ -216,14 +218,14 @@ async def test_the_panes_of_a_large_screen_are_only_drawn_after_a_change(tmp_pat
 
         board.app.renderer.request = note  # type: ignore[method-assign]
         built = 0
-        build = board.app.dashboard.elections.build
+        build = board.app.dashboard.elections.build_lines
 
         def count(*arguments):
             nonlocal built
             built += 1
             return build(*arguments)  # type: ignore[arg-type]
 
-        board.app.dashboard.elections.build = count  # type: ignore[method-assign, assignment]
+        board.app.dashboard.elections.build_lines = count  # type: ignore[method-assign, assignment]
         board.clock.now += 0.5
         await board.drawn()
         assert histogram._key not in asked

@@ -28,7 +28,7 @@ from confman_tui.settings.fault_kinds import ALL_FAULTS
 from confman_tui.settings.scenarios import CATALOGUE, default_scenarios
 from confman_tui.tui.app import ConfmanApp
 from confman_tui.tui.keys.availability import FAULTS_NOT_ALLOWED_TEXT
-from confman_tui.tui.keys.table import ACTIONS, BY_ID, binding_ids
+from confman_tui.tui.keys.table import ACTIONS, ACTIONS_BY_ID, binding_ids
 from confman_tui.tui.screens.choice import ChoiceDialog, TierDialog
 from confman_tui.tui.screens.confirm import ConfirmDialog
 from confman_tui.tui.screens.details import DetailsDialog
@@ -550,7 +550,7 @@ async def test_keys_and_rows_are_clicked(tmp_path):
 def test_no_two_actions_share_a_key_and_none_needs_ctrl():
     keys = [action.key for action in ACTIONS if action.id != "retry"]
     assert len(keys) == len(set(keys))
-    assert BY_ID["retry"].key == BY_ID["revive"].key
+    assert ACTIONS_BY_ID["retry"].key == ACTIONS_BY_ID["revive"].key
     assert not any("ctrl" in key for key in keys)
     assert binding_ids() == {action.id for action in ACTIONS}
 

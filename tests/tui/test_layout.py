@@ -9,7 +9,7 @@ from confman_tui.tui.layout import (
     MIN_HEIGHT,
     MIN_WIDTH,
     CardStyle,
-    plan,
+    plan_layout,
     with_metrics,
     with_readable_graphs,
     with_reads,
@@ -20,7 +20,7 @@ from tests.support.screen import total_rows
 
 @given(st.integers(20, 300), st.integers(6, 120), st.integers(1, 9), st.integers(1, 12))
 def test_no_plan_exceeds_the_screen(width, height, nodes, scenarios):
-    made = plan(width, height, nodes, scenarios)
+    made = plan_layout(width, height, nodes, scenarios)
     assert total_rows(made) <= height
     assert made.header >= 1
     if height >= nodes + 4:
@@ -34,7 +34,7 @@ def test_no_plan_exceeds_the_screen(width, height, nodes, scenarios):
 
 @given(st.integers(20, 300), st.integers(6, 120), st.integers(1, 9), st.integers(1, 12))
 def test_the_row_of_thresholds_takes_no_more_than_there_is(width, height, nodes, scenarios):
-    without = plan(width, height, nodes, scenarios)
+    without = plan_layout(width, height, nodes, scenarios)
     made = with_thresholds(without)
     assert total_rows(made) <= height
     assert made.thresholds == (1 if without.cards else 0)
@@ -44,7 +44,7 @@ def test_the_row_of_thresholds_takes_no_more_than_there_is(width, height, nodes,
 
 @given(st.integers(MIN_WIDTH, 300), st.integers(MIN_HEIGHT, 120), st.integers(1, 3))
 def test_essential_panes_are_shown_from_the_minimum_size(width, height, nodes):
-    made = plan(width, height, nodes, 6)
+    made = plan_layout(width, height, nodes, 6)
     assert made.cards >= 1
     assert made.graph_count >= 1
     assert made.key_bar >= 1
@@ -53,14 +53,14 @@ def test_essential_panes_are_shown_from_the_minimum_size(width, height, nodes):
 
 @pytest.mark.parametrize("nodes", range(1, 10))
 def test_every_node_has_a_card_and_a_lane_on_the_least_screen(nodes):
-    made = plan(MIN_WIDTH, MIN_HEIGHT, nodes, 6)
+    made = plan_layout(MIN_WIDTH, MIN_HEIGHT, nodes, 6)
     assert made.card_style in (CardStyle.LINE, CardStyle.CHIP)
     assert made.cards * made.card_columns >= nodes
     assert made.timeline == nodes + 2
 
 
 def test_the_sketch_of_120_columns():
-    made = plan(120, 40, 3, 6)
+    made = plan_layout(120, 40, 3, 6)
     assert (made.card_style, made.card_columns) == (CardStyle.FULL, 3)
     assert made.graph_count == 2
     assert made.graphs_side_by_side
@@ -69,15 +69,15 @@ def test_the_sketch_of_120_columns():
 
 
 def test_the_sketch_of_80_columns():
-    made = plan(80, 24, 3, 6)
+    made = plan_layout(80, 24, 3, 6)
     assert (made.card_style, made.cards) == (CardStyle.LINE, 3)
     assert (made.graph_count, made.table, made.running_row, made.last_event) == (1, 0, 2, 1)
     assert total_rows(made) == 24
 
 
 def test_the_table_scrolls_before_the_graphs_get_flat():
-    crowded = with_metrics(with_reads(plan(120, 40, 3, 10)), 120)
+    crowded = with_metrics(with_reads(plan_layout(120, 40, 3, 10)), 120)
     made = with_readable_graphs(crowded, taken_rows=1)
     assert (crowded.graphs, made.graphs) == (11, 13)
     assert total_rows(made) == total_rows(crowded)
-    assert with_readable_graphs(plan(200, 60, 3, 10), taken_rows=1) == plan(200, 60, 3, 10)
+    assert with_readable_graphs(plan_layout(200, 60, 3, 10), taken_rows=1) == plan_layout(200, 60, 3, 10)

@@ -187,7 +187,7 @@ async def test_what_comes_too_late_to_be_shown_is_no_defect(tmp_path):
         board.session.emit(rounds[-1], ended, *screen_story.found(screen_story.nodes_of(5)))
         board.app.exit(EXIT_OK)
         board.app.on_events_arrived(EventsArrived(draw_gauges=True))
-        dialog.call_later(dialog.show)
+        dialog.call_later(dialog.update_content)
         board.app.toast("too late")
         board.app.action_help()
     assert board.app.crash is None
@@ -231,7 +231,7 @@ def test_remaining_data_is_reported_after_the_end(tmp_path, monkeypatch, capsys)
     session = FakeSession()
     session.closes_at_once = False
     session.behind = "5 namespaces"
-    app = make_app(tmp_path, session, TestClock(), quit_limit_s=0.0)
+    app = make_app(tmp_path, session, TestClock(), quit_timeout_s=0.0)
     run = app.run
 
     def headless():

@@ -11,7 +11,7 @@ from confman_tui.session.events import (
     FaultCaused,
     LeftoversFound,
 )
-from confman_tui.tui.state.event_log import MAX_LINES, EventLog, LogLine, Topic, describe
+from confman_tui.tui.state.event_log import MAX_LINES, EventLog, LogLine, Topic, log_line_for
 from tests.support import screen_story
 
 
@@ -44,7 +44,7 @@ def test_a_resumed_node_is_back_when_it_answers_and_not_when_it_was_asked():
     back = Fact(FactKind.NODE_BACK, 100.25, screen_story.NODES[0], 7, seen=100.31)
     log = EventLog()
     for event in (FaultCaused(fault), FactObserved(back)):
-        said = describe(event, {}, (), 101.0)
+        said = log_line_for(event, {}, (), 101.0)
         assert said is not None
         log.add(said)
     assert [entry.glyph for entry in log.lines] == ["⚑", "○"]
@@ -52,9 +52,9 @@ def test_a_resumed_node_is_back_when_it_answers_and_not_when_it_was_asked():
 
 def test_text_from_a_server_is_made_safe_and_the_way_out_is_a_key():
     fact = Fact(FactKind.NODE_WRONG, 100.0, screen_story.NODES[0], detail="\x1b[31m answered\nnonsense")
-    said = describe(FactObserved(fact), {screen_story.NODES[0]: ":6100"}, (), 101.0)
+    said = log_line_for(FactObserved(fact), {screen_story.NODES[0]: ":6100"}, (), 101.0)
     assert said is not None
     assert said.text == ":6100 is not recognised (␛[31m answered nonsense)"
-    left = describe(LeftoversFound(("a", "b")), {}, (), 101.0)
+    left = log_line_for(LeftoversFound(("a", "b")), {}, (), 101.0)
     assert left is not None
     assert left.text == "leftovers of an earlier run: 2 namespaces; 'remove leftovers' deletes them"

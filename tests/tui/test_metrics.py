@@ -9,7 +9,7 @@ from confman_tui.session.events import ClusterChanged, MetricsScraped
 from confman_tui.tui.charts.axis import TimeWindow
 from confman_tui.tui.charts.health import HeartbeatPlot
 from confman_tui.tui.history.history import History
-from confman_tui.tui.layout import plan, with_metrics
+from confman_tui.tui.layout import plan_layout, with_metrics
 from tests.support.screen import open_screen, total_rows
 from tests.support.screen_story import NODES, START, view
 
@@ -80,7 +80,7 @@ def test_the_graph_has_a_level_for_each_span_and_marks_elections():
     ("size", "more"), [((80, 24), 0), ((100, 40), 0), ((120, 30), 0), ((120, 40), 1), ((200, 60), 1)]
 )
 def test_cards_get_a_line_more_where_there_is_room(size, more):
-    before = plan(*size, 3, 6)
+    before = plan_layout(*size, 3, 6)
     made = with_metrics(before, size[0])
     assert made.cards - before.cards == more
     assert total_rows(made) == total_rows(before)

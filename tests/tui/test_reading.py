@@ -16,7 +16,7 @@ from confman_tui.session.events import (
     ScenarioStarted,
 )
 from confman_tui.tui.charts.palette import role_colors
-from confman_tui.tui.layout import plan
+from confman_tui.tui.layout import plan_layout
 from confman_tui.tui.state.latency_buckets import LatencyBuckets, sum_buckets
 from confman_tui.tui.widgets.scenario_table import columns_for
 from tests.support import screen_story
@@ -212,11 +212,11 @@ async def test_the_details_hold_the_elections_card(tmp_path):
 def test_large_screens_have_more_columns_and_panes():
     large, usual = ({column.title for column in columns_for(width)} for width in (110, 72))
     assert large - usual >= {"p99.9", "requests"}
-    roomy = plan(200, 50, 3, 6)
+    roomy = plan_layout(200, 50, 3, 6)
     assert roomy.histogram
     assert roomy.elections == 5
     assert total_rows(roomy) <= 50
-    assert not plan(120, 40, 3, 6).histogram
+    assert not plan_layout(120, 40, 3, 6).histogram
 
 
 def test_latency_buckets_are_accurate_to_three_per_cent():

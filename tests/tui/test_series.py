@@ -183,7 +183,7 @@ async def test_the_graphs_follow_a_series_that_goes_on(tmp_path):
         await board.press("g")
         assert "1 of 4 steps done" in board.text()
         await board.emit(SeriesStepEnded(replace(series, points=series.points[:3])))
-        board.app.screen.show()
+        board.app.screen.update_content()
         await board.pilot.pause()
         assert "3 of 4 steps done" in board.text()
 

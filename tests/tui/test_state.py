@@ -50,7 +50,7 @@ def test_a_session_ends_with_the_results_of_both_scenarios():
     assert state.running_scenario == "write-10u"
     assert state.view is not None
     assert state.view.leader == screen_story.NODES[1]
-    assert state.last_fault[screen_story.NODES[0]].kind is FaultKind.KILL
+    assert state.last_fault_by_node[screen_story.NODES[0]].kind is FaultKind.KILL
 
 
 def test_each_change_is_logged_once():

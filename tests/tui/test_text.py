@@ -8,7 +8,7 @@ from hypothesis import strategies as st
 from rich.cells import cell_len
 from textual.content import Content
 
-from confman_tui.tui.text import MAX_CHARACTERS, Part, clean, fit, line, wrap
+from confman_tui.tui.text import MAX_CHARACTERS, Part, clean, fit, fit_line, wrap
 from confman_tui.tui.widgets.lines import changed_cells
 
 
@@ -72,15 +72,15 @@ def test_wrap_keeps_every_word_when_there_is_room():
 def test_a_line_drops_whole_pieces_by_rank():
     left = [Part("name", rank=0), Part("detail detail", rank=2), Part("term 7", rank=1, short="t7")]
     right = [Part("right", rank=0)]
-    assert line(36, left, right).plain == "name  detail detail  term 7    right"
-    assert line(19, left, right).plain == "name  term 7  right"
-    assert line(15, left, right).plain == "name  t7  right"
-    assert line(12, left, right).plain == "name   right"
+    assert fit_line(36, left, right).plain == "name  detail detail  term 7    right"
+    assert fit_line(19, left, right).plain == "name  term 7  right"
+    assert fit_line(15, left, right).plain == "name  t7  right"
+    assert fit_line(12, left, right).plain == "name   right"
 
 
 @given(st.integers(1, 80))
 def test_a_line_fills_exactly_its_width_when_it_has_a_right_side(width):
-    made = line(width, [Part("left", rank=1)], [Part("right", rank=0)])
+    made = fit_line(width, [Part("left", rank=1)], [Part("right", rank=0)])
     assert cell_len(made.plain) <= max(width, 0)
     if width >= 5:
         assert cell_len(made.plain) == width
@@ -108,5 +108,5 @@ def test_a_change_of_style_is_a_change():
 
 def test_a_piece_may_be_shortened_long_before_it_goes():
     left = [Part("the leader is :6200", rank=0, short=":6200", short_rank=9), Part("progress", rank=5)]
-    assert line(16, left).plain == ":6200  progress"
-    assert line(10, left).plain == ":6200"
+    assert fit_line(16, left).plain == ":6200  progress"
+    assert fit_line(10, left).plain == ":6200"

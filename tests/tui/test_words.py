@@ -6,7 +6,7 @@ import pytest
 from textual.geometry import Region
 
 from confman_tui.cluster.elections import WriteWindow
-from confman_tui.cluster.polling_mode import WatchPace
+from confman_tui.cluster.polling_mode import MonitoringIntervals
 from confman_tui.cluster.states import STATE_TEXT, Fact, FactKind, NodeState
 from confman_tui.history.write_verdict import Verification
 from confman_tui.session.events import (
@@ -133,9 +133,9 @@ async def test_waits_show_their_progress_and_the_way_out(tmp_path):
 async def test_the_header_shows_the_polling_interval(tmp_path):
     async with open_screen(tmp_path, size=(160, 40)) as board:
         now = board.clock.now
-        await board.emit(WatchModeChanged(False, now, "", WatchPace()))
+        await board.emit(WatchModeChanged(False, now, "", MonitoringIntervals()))
         assert "polling every 250 ms" in board.text()
-        await board.emit(WatchModeChanged(True, now, "a request failed: refused", WatchPace()))
+        await board.emit(WatchModeChanged(True, now, "a request failed: refused", MonitoringIntervals()))
         assert "polling every 50 ms" in board.text()
 
 

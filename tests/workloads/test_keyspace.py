@@ -11,8 +11,8 @@ from confman_tui.settings.tiers import is_benchmark_namespace, is_of_tier, workl
 from confman_tui.settings.workload import Distribution
 from confman_tui.settings.workload_file import parse_workload
 from confman_tui.systems import SYSTEMS
+from confman_tui.workloads.compatibility import check_workload
 from confman_tui.workloads.keyspace import KeySpace, key_chooser
-from confman_tui.workloads.support import check_workload
 
 
 @pytest.mark.parametrize(("distribution", "exponent"), [(Distribution.UNIFORM, 0), (Distribution.ZIPFIAN, 0.99)])
@@ -25,7 +25,7 @@ def test_keys_are_drawn_by_their_distribution(monkeypatch, distribution, exponen
 
 def test_keys_are_ours_and_belong_to_one_run():
     names = workload_namespaces("small")
-    space, other = KeySpace(names, "abcdef", 30, listed=4), KeySpace(names, "abcde0", 30)
+    space, other = KeySpace(names, "abcdef", 30, listed_count=4), KeySpace(names, "abcde0", 30)
     keys = set(map(space.key, range(30)))
     assert Counter(namespace for namespace, _ in keys) == {names.items: 26, names.listed: 4}
     assert all(space.contains(*key) and not other.contains(*key) for key in keys)

@@ -26,15 +26,15 @@ async def test_each_node_gets_its_turn_and_every_write_is_recorded():
         probe = WriteProbe(http, book, lambda: book.stream.last_started, lambda: trio.urls, probe_s=0.02)
         begun = now()
         probe.start()
-        await until(lambda: probe.sent >= 30 and all(node.puts >= 9 for node in trio.nodes))
+        await until(lambda: probe.sent_count >= 30 and all(node.puts >= 9 for node in trio.nodes))
         took = now() - begun
         await probe.stop()
         assert probe.in_flight == 0
         assert took >= 29 * 0.02
         writes = list(book.log.writes(PROBE_NAMESPACE))
-        assert len(writes) == probe.sent
-        assert book.log.outcome_counts() == (probe.sent, 0, 0)
-        assert len({write.key for write in writes}) == probe.sent
+        assert len(writes) == probe.sent_count
+        assert book.log.outcome_counts() == (probe.sent_count, 0, 0)
+        assert len({write.key for write in writes}) == probe.sent_count
         for node in trio.nodes:
             for write in writes:
                 assert value_digest(node.entries[PROBE_NAMESPACE, write.key]) == write.value
@@ -48,7 +48,7 @@ async def test_outside_of_runs_the_probe_overwrites_one_key_and_records_nothing(
             http, book, lambda: book.stream.last_started, lambda: trio.urls, probe_s=0.02, recording=False
         )
         probe.start()
-        await until(lambda: probe.sent >= 10)
+        await until(lambda: probe.sent_count >= 10)
         await probe.stop()
         assert len(trio.nodes[0].entries) == 1
         assert len(book.log) == 0
@@ -66,10 +66,10 @@ def test_it_is_silent_while_others_write_and_wakes_when_they_stop():
             for _ in range(120):
                 book.started(now())
                 await asyncio.sleep(0.01)
-            assert probe.sent == 0
+            assert probe.sent_count == 0
             stopped = book.stream.last_started
             assert stopped is not None
-            await until(lambda: probe.sent == 1)
+            await until(lambda: probe.sent_count == 1)
             assert book.stream.last_started == pytest.approx(stopped + 0.5, abs=0.001)
             await probe.stop()
 
@@ -93,7 +93,7 @@ async def test_it_goes_on_while_earlier_ones_hang_but_not_beyond_its_bound():
         assert probe.in_flight == 8
         await probe.stop()
         assert probe.in_flight == 0
-        assert book.log.outcome_counts() == (0, 0, probe.sent)
+        assert book.log.outcome_counts() == (0, 0, probe.sent_count)
 
 
 def test_a_node_with_a_write_in_flight_is_skipped():
@@ -116,7 +116,7 @@ async def one_owes_an_answer():
     now = asyncio.get_running_loop().time
     probe = WriteProbe(fake, book, lambda: book.stream.last_started, lambda: nodes, probe_s=0.02, clock=now)
     probe.start()
-    await until(lambda: probe.sent >= 12)
+    await until(lambda: probe.sent_count >= 12)
     await probe.stop()
     assert fake.asked[:3] == list(nodes)
     assert set(fake.asked[3:9]) == {nodes[0], nodes[2]}
@@ -136,14 +136,14 @@ async def test_no_live_node_no_write_and_off_means_off():
         probe = WriteProbe(http, book, lambda: book.stream.last_started, nodes, probe_s=0.01)
         probe.start()
         await until(lambda: asked > 5)
-        assert probe.sent == 0
+        assert probe.sent_count == 0
         live.append(trio.urls[2])
-        await until(lambda: probe.sent > 2)
+        await until(lambda: probe.sent_count > 2)
         await probe.stop()
         off = WriteProbe(http, book, lambda: None, lambda: trio.urls, probe_s=0)
         off.start()
         await off.stop()
-        assert off.sent == 0
+        assert off.sent_count == 0
 
 
 async def test_a_cancelled_stop_records_the_writes_in_flight():
@@ -156,7 +156,7 @@ async def test_a_cancelled_stop_records_the_writes_in_flight():
     probe.start()
     await until(lambda: probe.in_flight > 0)
     await probe.stop()
-    assert book.log.outcome_counts() == (0, 0, probe.sent)
+    assert book.log.outcome_counts() == (0, 0, probe.sent_count)
 
 
 @pytest.mark.parametrize("nobody_leads", [True, False])
@@ -166,9 +166,9 @@ async def test_outcomes_are_recorded_as_the_node_reports_them(nobody_leads):
         book = HistoryRecorder()
         probe = WriteProbe(http, book, lambda: book.stream.last_started, lambda: trio.urls, probe_s=0.01)
         probe.start()
-        await until(lambda: probe.sent > 5)
+        await until(lambda: probe.sent_count > 5)
         await probe.stop()
-        assert book.log.outcome_counts() == ((0, probe.sent, 0) if nobody_leads else (0, 0, probe.sent))
+        assert book.log.outcome_counts() == ((0, probe.sent_count, 0) if nobody_leads else (0, 0, probe.sent_count))
 
 
 async def test_a_node_that_was_just_seen_to_lead_is_written_to_at_once():
@@ -176,7 +176,7 @@ async def test_a_node_that_was_just_seen_to_lead_is_written_to_at_once():
         book = HistoryRecorder()
         probe = WriteProbe(http, book, lambda: book.stream.last_started, lambda: trio.urls, probe_s=30.0)
         probe.write_now(trio.urls[0])
-        assert probe.sent == 0, "it was not started"
+        assert probe.sent_count == 0, "it was not started"
         book.started(now())
         probe.start()
         probe.write_now(trio.urls[0])

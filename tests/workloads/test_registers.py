@@ -11,12 +11,12 @@ from msgspec.structs import replace
 from confman_tui.checks.reads.analysis import ReadGuarantee, analyse_reads
 from confman_tui.checks.recorder import HistoryRecorder
 from confman_tui.clients.client import ClusterClient
-from confman_tui.cluster.polling_mode import WatchPace
+from confman_tui.cluster.polling_mode import MonitoringIntervals
 from confman_tui.core.clock import now
 from confman_tui.core.shared_times import SharedWriteTimes
 from confman_tui.history.linearizability import Search
 from confman_tui.history.operation import Kind, Operation
-from confman_tui.history.register import RegisterPace, apply, reader_name, register_history
+from confman_tui.history.register import RegisterPace, apply_to_register, reader_name, register_history
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.observer.client import Observer
 from confman_tui.observer.messages import ObserverOptions
@@ -66,7 +66,7 @@ class Registers:
             ObserverOptions(
                 nodes,
                 ADMIN,
-                WatchPace(0.25, 0.25, 0.0),
+                MonitoringIntervals(0.25, 0.25, 0.0),
                 registers=RegisterPace(registers=2, reads_per_s=25, writes_per_s=25),
             ),
             HistoryRecorder(times),
@@ -176,7 +176,7 @@ async def test_over_thirty_pauses_of_leaders_each_verdict_is_that_of_trying_ever
                     history = register_history([*writes, *seen])
                     # On a busy machine requests may overlap so much that there are too many orders to try.
                     with contextlib.suppress(TooManyOrders):
-                        verdicts.append(fits_in_some_order(history, 0, apply))
-                        assert Search(history, 0, apply).run() is verdicts[-1]
+                        verdicts.append(fits_in_some_order(history, 0, apply_to_register))
+                        assert Search(history, 0, apply_to_register).run() is verdicts[-1]
     assert len(verdicts) >= 60
     assert set(verdicts) == {True, False}

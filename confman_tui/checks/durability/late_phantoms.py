@@ -13,7 +13,7 @@ from msgspec.structs import replace
 
 from confman_tui.checks.durability.node_reader import EntryReader, NodeReader
 from confman_tui.checks.durability.rules import KeyState, broken_key
-from confman_tui.checks.durability.slices import KeySlice, cooperatively, slices_of
+from confman_tui.checks.durability.slices import KeySlice, iterate_cooperatively, slices_of
 from confman_tui.history.log import OperationLog
 from confman_tui.history.operation import Kind
 from confman_tui.history.write_outcome import WriteOutcome
@@ -37,12 +37,12 @@ class RefusedWrites:
         self._known_phantoms: set[str] = set()
         """The phantoms that were already reported, as ``namespace/key``."""
         self._payload_bytes = self._max_cluster_keys = 1
-        self.unread = 0
-        self.last_ended = 0.0
+        self.unread_count = 0
+        self.last_write_ended_at = 0.0
         """When the last refused write ended, on the program's clock."""
 
     def __len__(self) -> int:
-        return self._log.count()
+        return self._log.read_back_write_count()
 
     async def add_run(
         self, run: str, log: OperationLog, payload_bytes: int, entries_before: int, phantoms: Collection[str]
@@ -52,17 +52,19 @@ class RefusedWrites:
         of the phantoms that are already known."""
         self._known_phantoms |= set(phantoms)
         self._payload_bytes = max(self._payload_bytes, payload_bytes)
-        self._max_cluster_keys = max(self._max_cluster_keys, entries_before + log.count())
+        self._max_cluster_keys = max(self._max_cluster_keys, entries_before + log.read_back_write_count())
         for namespace in log.namespaces:
-            async for write in cooperatively(log.writes(namespace, WriteOutcome.REFUSED, WriteOutcome.NOT_SENT)):
+            async for write in iterate_cooperatively(
+                log.writes(namespace, WriteOutcome.REFUSED, WriteOutcome.NOT_SENT)
+            ):
                 if write.kind is Kind.DELETE:  # it has no value that could appear
                     continue
                 # the field of the node holds the run, so that a phantom can be attributed to it
                 self._log.extend([replace(write, node=run)])
-                self.unread += 1
-                self.last_ended = max(self.last_ended, write.end)
+                self.unread_count += 1
+                self.last_write_ended_at = max(self.last_write_ended_at, write.end)
 
-    async def read(
+    async def reread(
         self,
         client: EntryReader,
         nodes: Sequence[str],
@@ -71,7 +73,7 @@ class RefusedWrites:
         result: LatePhantomResult,
     ) -> None:
         """Read all refused writes again from the responding ``nodes``, and fill in ``result`` as results arrive."""
-        result.write_count = self._log.count()
+        result.write_count = self._log.read_back_write_count()
         reader = NodeReader(client, nodes, self._payload_bytes, stop)
         others = self._max_cluster_keys // max(1, len(self._log.namespaces))
         for namespace in self._log.namespaces:
@@ -79,13 +81,13 @@ class RefusedWrites:
                 async for key_slice in key_slices:
                     await self._read_slice(reader, key_slice, all_nodes, result)
         if result.read_count == result.write_count:
-            self.unread = 0
+            self.unread_count = 0
 
     async def _read_slice(
         self, reader: NodeReader, key_slice: KeySlice, all_nodes: Sequence[str], result: LatePhantomResult
     ) -> None:
         await asyncio.gather(*(reader.read(key_slice, node, key_slice.expectations) for node in reader.nodes))
-        async for key, expected in cooperatively(key_slice.expectations.items()):
+        async for key, expected in iterate_cooperatively(key_slice.expectations.items()):
             states = {
                 node: expected.classify(digest)
                 for node, digest in key_slice.digests_of(key, key_slice.digests_by_node).items()

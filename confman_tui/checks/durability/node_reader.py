@@ -55,7 +55,7 @@ class NodeReader:
         self._client = client
         self._payload = payload_bytes
         self._stop = stop
-        self.on_found: Callable[[int], None] = lambda count: None
+        self.on_keys_read: Callable[[int], None] = lambda count: None
         """Called with the number of keys of the current slice that were read from the first node so far."""
         self._request_slots = asyncio.Semaphore(CONCURRENCY)
 
@@ -99,7 +99,7 @@ class NodeReader:
                     if self._stop.is_set():
                         raise _ReadAbortedError
                     if self.nodes and node == self.nodes[0]:
-                        self.on_found(found)
+                        self.on_keys_read(found)
         return absent
 
     async def _read_key_by_key(
@@ -112,7 +112,7 @@ class NodeReader:
                 )
             digests[key] = NO_VALUE if entry is None else value_digest(entry.value)
             if len(digests) % KEYS_PER_PROGRESS_REPORT == 0 and self.nodes and node == self.nodes[0]:
-                self.on_found(len(digests))
+                self.on_keys_read(len(digests))
 
     async def _with_retries(self, node: str, read: Callable[[], Awaitable[_T]]) -> _T:
         for attempt in range(_ATTEMPTS):
@@ -125,9 +125,9 @@ class NodeReader:
                     self.nodes.remove(node)
                     self.unreadable[node] = str(error)
                     raise _ReadAbortedError from error
-            await self.pause(RETRY_DELAYS_S[min(attempt, len(RETRY_DELAYS_S) - 1)])
+            await self.sleep_unless_stopped(RETRY_DELAYS_S[min(attempt, len(RETRY_DELAYS_S) - 1)])
         raise _ReadAbortedError
 
-    async def pause(self, seconds: float) -> None:
+    async def sleep_unless_stopped(self, seconds: float) -> None:
         with suppress(TimeoutError):
             await asyncio.wait_for(self._stop.wait(), seconds)

@@ -49,7 +49,9 @@ def verify_again(log: OperationLog, recorded: Verification, violations: Violatio
     for wanted, reads in read_back_keys(log):
         states = {node: wanted.classify(read.value) for read in reads for node in read.node.split()}
         behind = [node for read in reads if read.revision & BEHIND for node in read.node.split()]
-        counts.count(reads[0].namespace, reads[0].key, wanted, states, behind, healed=bool(reads[0].revision & HEALED))
+        counts.count_key(
+            reads[0].namespace, reads[0].key, wanted, states, behind, healed=bool(reads[0].revision & HEALED)
+        )
     counts.phantom += recorded.late
     unread = recorded.unread + max(0, recorded.checked - counts.checked)
     return replace(counts.apply_to(recorded, log.outcome_counts()), unread=unread, broken=recorded.broken)

@@ -148,7 +148,7 @@ class VerificationCounts:
     """The running key counts of a verification, mostly by `WriteFate`. ``stale`` counts keys that were correct only
     when read again, and ``recovered`` counts indeterminate writes that were applied."""
 
-    configured: Sequence[str]
+    configured_nodes: Sequence[str]
     checked: int = 0
     lost: int = 0
     diverged: int = 0
@@ -157,7 +157,7 @@ class VerificationCounts:
     unproven: int = 0
     recovered: int = 0
     phantom: int = 0
-    broken: list[BrokenKey] = field(default_factory=list)
+    broken_keys: list[BrokenKey] = field(default_factory=list)
     phantoms: set[str] = field(default_factory=set)
     """The keys that have the value of a refused write, as ``namespace/key``."""
     violations: Violations = field(default_factory=Violations)
@@ -168,9 +168,9 @@ class VerificationCounts:
         names = ("checked", "lost", "diverged", "stale", "not_caught_up", "unproven", "recovered", "phantom")
         counts = {name: getattr(self, name) for name in names}
         counts.update(zip(("acknowledged", "refused", "unknown"), outcomes, strict=True))
-        return replace(verification, broken=tuple(self.broken), **counts)
+        return replace(verification, broken=tuple(self.broken_keys), **counts)
 
-    def count(
+    def count_key(
         self,
         namespace: str,
         key: str,
@@ -184,7 +184,7 @@ class VerificationCounts:
         ``healed``: the key was wrong on a node at first. Returns None unless a write to the key was acknowledged."""
         self.checked += 1
         states = node_states.values()
-        fate = write_fate(len(self.configured), node_states, behind) if expected.must_exist else None
+        fate = write_fate(len(self.configured_nodes), node_states, behind) if expected.must_exist else None
         breach = _BREACHES.get(fate) if fate is not None else None
         if KeyState.PHANTOM in states:
             self.phantom += 1
@@ -199,6 +199,6 @@ class VerificationCounts:
             self.recovered += 1
         if breach is not None:
             self.violations.add(breach, expected.write)
-        if breach is not None and len(self.broken) < MAX_LISTED_KEYS:
-            self.broken.append(broken_key(namespace, key, breach, self.configured, node_states, behind))
+        if breach is not None and len(self.broken_keys) < MAX_LISTED_KEYS:
+            self.broken_keys.append(broken_key(namespace, key, breach, self.configured_nodes, node_states, behind))
         return fate

@@ -25,7 +25,7 @@ ITEMS_PER_YIELD = 500
 _T = TypeVar("_T")
 
 
-async def cooperatively(items: Iterable[_T]) -> AsyncGenerator[_T, None]:
+async def iterate_cooperatively(items: Iterable[_T]) -> AsyncGenerator[_T, None]:
     """Yield the items, and let the event loop run after every `ITEMS_PER_YIELD`."""
     for number, item in enumerate(items):
         if number % ITEMS_PER_YIELD == 0:
@@ -81,16 +81,16 @@ async def slices_of(
     """Yield a namespace's keys in slices of at most `MAX_SLICE_KEYS`, which bounds memory use. ``sampled_positions``
     comes from `sample_writes` (None: all writes). ``unlogged_key_count`` estimates the keys that the log lacks."""
     several, repeats = await _rewritten_keys(log, namespace)
-    key_slice = KeySlice(namespace, unlogged_key_count + log.count(namespace) - repeats)
+    key_slice = KeySlice(namespace, unlogged_key_count + log.read_back_write_count(namespace) - repeats)
     chosen = None
     if sampled_positions is not None:
         chosen = {
             write.key
-            async for place, write in cooperatively(enumerate(log.writes(namespace)))
+            async for place, write in iterate_cooperatively(enumerate(log.writes(namespace)))
             if place in sampled_positions
         }
     once = ([] if write.key in several else [write] for write in log.writes(namespace))
-    async for writes in cooperatively(chain(several.values(), once)):
+    async for writes in iterate_cooperatively(chain(several.values(), once)):
         if writes and (chosen is None or writes[0].key in chosen):
             key_slice.expectations[writes[0].key] = expectation_of(writes)
         if len(key_slice.expectations) >= MAX_SLICE_KEYS:
@@ -104,9 +104,9 @@ async def _rewritten_keys(log: OperationLog, namespace: str) -> tuple[dict[str, 
     """Return (the still relevant writes of each key that may have been written twice, the number of overwrites). Runs
     usually write each key once, so a set of all keys would take hundreds of bytes per key to find nothing. A bitmap of
     the keys' hashes, with 32 bits per write, finds the same keys, and some 3 % of the others by chance."""
-    bits = 1 << max(10, (32 * log.count(namespace)).bit_length())
+    bits = 1 << max(10, (32 * log.read_back_write_count(namespace)).bit_length())
     bitmap, again = bytearray(bits >> 3), set[str]()
-    async for write in cooperatively(log.writes(namespace)):
+    async for write in iterate_cooperatively(log.writes(namespace)):
         place = hash(write.key) & (bits - 1)
         mask = 1 << (place & 7)
         if bitmap[place >> 3] & mask:
@@ -116,7 +116,7 @@ async def _rewritten_keys(log: OperationLog, namespace: str) -> tuple[dict[str, 
     del bitmap
     found: dict[str, list[Operation]] = {key: [] for key in again}
     repeats = -len(again)
-    async for write in cooperatively(log.writes(namespace) if again else ()):
+    async for write in iterate_cooperatively(log.writes(namespace) if again else ()):
         if (writes := found.get(write.key)) is not None:
             repeats += 1
             if write.ok:  # a hot key has millions of writes, nearly all replaced by later ones

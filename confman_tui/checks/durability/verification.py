@@ -15,8 +15,14 @@ from confman_tui.checks.durability.evidence import Violations
 from confman_tui.checks.durability.node_reader import RETRY_DELAYS_S, EntryReader, NodeReader
 from confman_tui.checks.durability.read_back import read_back_operations
 from confman_tui.checks.durability.rules import VerificationCounts
-from confman_tui.checks.durability.slices import MAX_SLICE_KEYS, KeySlice, cooperatively, sample_writes, slices_of
-from confman_tui.clients.leader_requests import Progress
+from confman_tui.checks.durability.slices import (
+    MAX_SLICE_KEYS,
+    KeySlice,
+    iterate_cooperatively,
+    sample_writes,
+    slices_of,
+)
+from confman_tui.clients.leader_requests import ProgressCallback
 from confman_tui.clients.node_names import short_names
 from confman_tui.core.clock import Clock, now
 from confman_tui.history.log import MAX_SAVED_OPERATIONS, OperationLog
@@ -33,7 +39,7 @@ class CatchUpStatus(Protocol):
     def why_behind(self, node: str) -> str:
         """Return why the node lags; empty if it is ready, names the leader and is in the leader's term."""
 
-    def worth_waiting(self, node: str) -> bool: ...
+    def is_expected_to_catch_up(self, node: str) -> bool: ...
 
 
 class _AllCaughtUp:
@@ -42,7 +48,7 @@ class _AllCaughtUp:
     def why_behind(self, node: str) -> str:
         return ""
 
-    def worth_waiting(self, node: str) -> bool:
+    def is_expected_to_catch_up(self, node: str) -> bool:
         return False
 
 
@@ -55,7 +61,7 @@ async def verify(
     sample: int = 0,
     payload_bytes: int = 1024,
     entries_before: int = 0,
-    progress: Progress = lambda done, total: None,
+    progress: ProgressCallback = lambda done, total: None,
     stop: asyncio.Event | None = None,
     reread_s: float = REREAD_S,
     wait_s: float = 0.0,
@@ -79,7 +85,7 @@ async def verify(
     """
     begun = clock()
     counts, by_probe = log.outcome_counts(), log.outcome_counts(PROBE_NAMESPACE)[0]
-    if mode == "off" or not log.count():
+    if mode == "off" or not log.read_back_write_count():
         note = "not verified (--verify off)" if mode == "off" else "nothing to check: no write was recorded"
         configured = len(nodes) + len(skipped_nodes)
         return Verification(*counts, note=note, asked=mode != "off", by_probe=by_probe, nodes=configured)
@@ -95,7 +101,7 @@ async def verify(
     )
     run.counts.violations = violations or Violations()
     chosen = sample_writes(log, sample) if mode == "sample" else None
-    run.total_writes = sum(len(some) for some in chosen.values()) if chosen is not None else log.count()
+    run.total_writes = sum(len(some) for some in chosen.values()) if chosen is not None else log.read_back_write_count()
     await run.check_all(chosen, entries_before // max(1, len(log.namespaces)))
     await run.recheck_mismatches()
     if phantoms is not None:
@@ -113,7 +119,7 @@ class _ReadBack:
         catch_up_status: CatchUpStatus,
         reread_s: float,
         catch_up_wait_s: float,
-        progress: Progress,
+        progress: ProgressCallback,
         log: OperationLog,
         clock: Clock,
     ) -> None:
@@ -135,7 +141,7 @@ class _ReadBack:
         self._lagging: dict[str, str] = {}
         """The nodes that lacked writes while they lagged, with the reason for the lag."""
         self._reported_progress = 0
-        reader.on_found = lambda found: self._report_progress(self._keys_read + found)
+        reader.on_keys_read = lambda found: self._report_progress(self._keys_read + found)
 
     @property
     def _keys_read(self) -> int:
@@ -157,7 +163,7 @@ class _ReadBack:
         """Read one slice from all nodes and count the correct keys; the rest wait for `recheck_mismatches`."""
         reader = self._reader
         await reader.gather(reader.read(key_slice, node, key_slice.expectations) for node in reader.nodes)
-        async for key, expected in cooperatively(key_slice.expectations.items()):
+        async for key, expected in iterate_cooperatively(key_slice.expectations.items()):
             observed = key_slice.digests_of(key, reader.nodes)
             # After a stop within a slice, keys that were not read from all nodes are not checked.
             if not observed or len(observed) != len(reader.nodes):
@@ -180,7 +186,7 @@ class _ReadBack:
         mismatched, firsts = self._mismatched, self._first_wrong_nodes
         self._mismatched, self._first_wrong_nodes = {}, {}
         late = await self._reread_until_settled(mismatched.values())
-        async for (namespace, key), first in cooperatively(firsts.items()):
+        async for (namespace, key), first in iterate_cooperatively(firsts.items()):
             part = mismatched[namespace]
             expected, observed = part.expectations[key], part.digests_of(key, self._reader.nodes)
             wrong = [node for node, digest in observed.items() if expected.violated_by(digest)]
@@ -206,7 +212,7 @@ class _ReadBack:
         if self.counts.checked <= self._log_capacity:
             self._log.extend(read_back_operations(batch.namespace, key, digests, behind, healed, self._clock()))
         observed = {node: expected.classify(digest) for node, digest in digests.items()}
-        self.counts.count(batch.namespace, key, expected, observed, behind, healed=healed)
+        self.counts.count_key(batch.namespace, key, expected, observed, behind, healed=healed)
 
     async def _reread_until_settled(self, mismatched: Collection[KeySlice]) -> dict[str, str] | None:
         """Reread with back-off while a mismatch may resolve. Return each lagging node's reason; None if aborted."""
@@ -220,7 +226,7 @@ class _ReadBack:
             for node in wrong - diverged:
                 if why := self._catch_up_status.why_behind(node):
                     since.pop(node, None)
-                    if at < until and self._catch_up_status.worth_waiting(node):
+                    if at < until and self._catch_up_status.is_expected_to_catch_up(node):
                         left[node] = until - at
                     else:
                         late[node] = why
@@ -230,7 +236,7 @@ class _ReadBack:
                     diverged.add(node)
             if not left:
                 return late
-            await reader.pause(min(next(pauses, RETRY_DELAYS_S[-1]), *left.values()))
+            await reader.sleep_unless_stopped(min(next(pauses, RETRY_DELAYS_S[-1]), *left.values()))
             for part in mismatched:
                 await reader.gather(
                     reader.read(part, node, keys) for node in left if (keys := part.mismatched_keys(node))
@@ -257,7 +263,7 @@ class _ReadBack:
     def result(self, outcomes: tuple[int, int, int], seconds: float) -> Verification:
         """Build the result. ``outcomes`` counts (acknowledged, refused, indeterminate) writes; ``seconds``:
         duration."""
-        counts, nodes = self.counts, len(self.counts.configured)
+        counts, nodes = self.counts, len(self.counts.configured_nodes)
         read = nodes - len(self.excluded_nodes) if counts.checked else 0
         found = Verification(
             seconds=seconds, without=self.excluded_nodes, unread=self._unread_count, nodes_read=read, nodes=nodes
@@ -271,7 +277,7 @@ class _ReadBack:
 
     def _result_notes(self, result: Verification) -> list[str]:
         notes, reader = list[str](), self._reader
-        names = short_names(self.counts.configured)
+        names = short_names(self.counts.configured_nodes)
         if not result.acknowledged:
             notes.append("nothing to check: no write was acknowledged")
         if reader.nodes and self._unread_count:

@@ -23,7 +23,14 @@ from enum import StrEnum
 from confman_tui.cluster.elections import Fault
 from confman_tui.history.linearizability import MAX_STEPS, Search
 from confman_tui.history.operation import Operation
-from confman_tui.history.register import INVALID_VALUE, NOT_READY, WRITER, apply, reader_name, register_history
+from confman_tui.history.register import (
+    INVALID_VALUE,
+    NOT_READY,
+    WRITER,
+    apply_to_register,
+    reader_name,
+    register_history,
+)
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.settings.fault_kinds import ALL_FAULTS
 
@@ -135,7 +142,7 @@ def analyse_reads(
             register.add(write)
         successful = sorted((read for read in of_reads if read.ok), key=lambda read: read.start)
         broken += [one for read in successful if (one := register.check_read(read, faults)) is not None]
-        search = Search(register_history([*of_writes, *successful]), 0, apply)
+        search = Search(register_history([*of_writes, *successful]), 0, apply_to_register)
         if (verdict := search.run(max_steps // len(by_key))) is False:
             on_not_linearizable(search.culprit)
         # a violation counts however few reads there were

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 
 from confman_tui.history.finding import Bar, Evidence
-from confman_tui.history.jepsen import JEPSEN_FUNCTIONS
+from confman_tui.history.jepsen import JEPSEN_FUNCTION_BY_KIND
 from confman_tui.history.operation import NO_VALUE, Kind, Operation
 from confman_tui.history.register import INVALID_VALUE
 from confman_tui.history.write_outcome import WriteOutcome
@@ -25,7 +25,7 @@ def violation_evidence(
     def label(one: Operation) -> str:
         expected = f"{value_text(one.revision)}→" if one.kind is Kind.CAS else ""
         outcome = "" if one.ok else " (indeterminate)" if one.outcome is WriteOutcome.UNKNOWN else " (failed)"
-        return f"{JEPSEN_FUNCTIONS[one.kind]} {expected}{value_text(one.value)}{outcome}"
+        return f"{JEPSEN_FUNCTION_BY_KIND[one.kind]} {expected}{value_text(one.value)}{outcome}"
 
     seen = culprit.revision if culprit.kind is Kind.CAS else culprit.value
     others = [one for one in operations if one.key == culprit.key and one.start <= culprit.end and one != culprit]

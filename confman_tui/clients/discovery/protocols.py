@@ -28,7 +28,7 @@ PEER_PORT_REQUEST = Request("GET", "/raft/probing")
 class EtcdProtocolSupport:
     version: str | None = None
     """None if no endpoint responded as etcd; empty if the version needs a login."""
-    lacking: dict[str, str] = field(default_factory=dict)
+    unsupported: dict[str, str] = field(default_factory=dict)
     """The unsupported protocols, each mapped to the URL of one endpoint that does not serve the protocol."""
 
 
@@ -63,7 +63,7 @@ async def _record_endpoint_protocols(node: str, tls: ssl.SSLContext | None, supp
             HTTP in lacking and (UNSUPPORTED_ETCD_VERSION.match(version) or await _is_peer_port(http, node))
         ):
             support.version = support.version or version
-            support.lacking |= lacking
+            support.unsupported |= lacking
 
 
 def _client_for_protocol(protocol: str, tls: ssl.SSLContext | None) -> ClusterClient:

@@ -51,13 +51,13 @@ class Route:
         if status.code and not (self.streaming and channel.body):
             return _HTTP_STATUS.get(status.code, 500), _error_json(status)
         if self.streaming:
-            return 200, self.lines(channel)
+            return 200, self.take_json_lines(channel)
         message = channel.take_message()
         if message is None or channel.body:
             raise MalformedError("not exactly one response message")
         return 200, to_json(self.decode(message))
 
-    def lines(self, channel: Channel) -> bytes:
+    def take_json_lines(self, channel: Channel) -> bytes:
         """Return a streaming call's new messages and final error as JSON lines, or raise MalformedError."""
         lines = [b'{"result":%b}\n' % to_json(self.decode(message)) for message in iter(channel.take_message, None)]
         if channel.status is not None and channel.status.code:

@@ -134,14 +134,14 @@ class GrpcTransport(LightTransport):
         connection.send(channel.start(route.headers, message, keep_open=route.streaming))
         while channel.status is None:
             if route.one_reply:
-                if reply := route.lines(channel):
+                if reply := route.take_json_lines(channel):
                     connection.send(channel.finish())
                     self._release(origin, connection)
                     return httpx.Response(200, stream=httpx.ByteStream(reply))
             elif (route.streaming and channel.body) or (
                 route.is_range and len(channel.body) > STREAMING_THRESHOLD_BYTES
             ):
-                more = route.lines if route.streaming else RangeStreamTranslator(route, channel).next_part
+                more = route.take_json_lines if route.streaming else RangeStreamTranslator(route, channel).next_part
                 return httpx.Response(
                     200, stream=_StreamedBody(connection, more, lambda: self._release(origin, connection))
                 )

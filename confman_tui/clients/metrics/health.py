@@ -53,7 +53,7 @@ class HealthReader:
         )
 
 
-def responder_of(body: bytes, metrics: Metrics) -> str:
+def member_id_in_metrics(body: bytes, metrics: Metrics) -> str:
     """Return the ID of the member that served the metrics in ``body``; empty if the metrics have no ID."""
     labels = (_OWN_ID_LABEL.search(labels) for labels, _ in _samples(body, metrics.health.member))
     return next((found[1].decode() for found in labels if found), "")

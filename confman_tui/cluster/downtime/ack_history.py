@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from math import floor
 
-from confman_tui.cluster.downtime.outage_bounds import Bounds
+from confman_tui.cluster.downtime.outage_bounds import DowntimeEstimate
 from confman_tui.cluster.elections import WriteWindow
 
 BINS_PER_SECOND = 10
@@ -21,7 +21,7 @@ class Gap:
 
     start: float
     end: float | None
-    bounds: Bounds
+    bounds: DowntimeEstimate
     intended: int
     """The number of writes started within the gap."""
     is_downtime: bool
@@ -31,7 +31,7 @@ class Gap:
     def duration_s(self) -> float:
         return 0.0 if self.end is None else self.end - self.start
 
-    def window(self) -> WriteWindow:
+    def to_write_window(self) -> WriteWindow:
         bounds = self.bounds
         return WriteWindow(
             self.start,
@@ -90,4 +90,4 @@ class AckHistory:
                 continue
             if found is None or gap.duration_s > found.duration_s:
                 found = gap
-        return None if found is None else (found.window(), found.is_downtime)
+        return None if found is None else (found.to_write_window(), found.is_downtime)

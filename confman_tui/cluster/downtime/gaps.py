@@ -14,7 +14,7 @@ from math import floor
 from operator import sub
 
 from confman_tui.cluster.downtime.ack_history import AckHistory, Gap
-from confman_tui.cluster.downtime.outage_bounds import Bounds, OutageBounds
+from confman_tui.cluster.downtime.outage_bounds import DowntimeEstimate, OutageBounds
 from confman_tui.cluster.downtime.usual_gap import MIN_WINDOW_S, UsualGap
 from confman_tui.cluster.elections import WriteWindow
 
@@ -110,7 +110,7 @@ class WriteStream:
         self.last_ack = at
         self._report_ack((at, started, started if intended is None else intended, node))
 
-    def acknowledged_all(self, acks: Sequence[_Ack]) -> None:
+    def record_acknowledgements(self, acks: Sequence[_Ack]) -> None:
         if acks:
             self.last_ack = acks[-1][0]
             self._ack_queue.extend(acks)
@@ -136,13 +136,13 @@ class WriteStream:
             at=now,
             counts=tuple((slot / SLOTS_PER_SECOND, slots[slot]) for slot in sorted(slots)),
             open_window=self._window_in_progress(now),
-            closed=tuple(gap.window() for gap in closed),
+            closed=tuple(gap.to_write_window() for gap in closed),
         )
 
     @property
     def windows(self) -> tuple[WriteWindow, ...]:
         """The last 256 periods of write downtime. A period has no end if attempts stopped before writes resumed."""
-        return tuple(gap.window() for gap in self._windows)
+        return tuple(gap.to_write_window() for gap in self._windows)
 
     def last_ack_before(self, at: float) -> float | None:
         """Return the time (±20 ms) of the last acknowledgement up to the recent time ``at``, even if unprocessed."""
@@ -234,7 +234,13 @@ class WriteStream:
         """Record an outage whose end is unknown, because the load ended first."""
         if self._gap_start is not None and self.usual_gap.exceeds_threshold(last_attempt_at - self._gap_start):
             self._windows.append(
-                Gap(self._gap_start, None, Bounds(0.0, self._attempt_spacing_s), self._starts_in_gap, is_downtime=True)
+                Gap(
+                    self._gap_start,
+                    None,
+                    DowntimeEstimate(0.0, self._attempt_spacing_s),
+                    self._starts_in_gap,
+                    is_downtime=True,
+                )
             )
 
     def _on_ack(self, acked_at: float, sent_at: float, scheduled_at: float, node: str) -> Gap | None:

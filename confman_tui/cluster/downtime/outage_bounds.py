@@ -38,7 +38,7 @@ _OUTLIER_S, _OUTLIER_MEDIAN_FACTOR = 0.5, 4.0
 
 
 @dataclass(frozen=True, slots=True)
-class Bounds:
+class DowntimeEstimate:
     """The duration of a write outage in seconds: best estimate ± uncertainty."""
 
     likely_s: float
@@ -63,7 +63,7 @@ class GapStart:
     from_poll: bool = False
 
 
-class UsualWait:
+class UsualLatency:
     """Estimates the cluster's normal write latency from the last acknowledged writes."""
 
     def __init__(self) -> None:
@@ -80,7 +80,7 @@ class UsualWait:
             self._samples.append(wait)
 
     @property
-    def known(self) -> bool:
+    def has_enough_samples(self) -> bool:
         return len(self._samples) >= _MIN_SAMPLES
 
     @property
@@ -96,13 +96,13 @@ class OutageBounds:
 
     def __init__(self) -> None:
         self.evidence = ServiceEvidence()
-        self.usual_latency = UsualWait()
+        self.usual_latency = UsualLatency()
 
     def is_overdue(self, waited_s: float) -> bool:
         """Return whether a write that has waited this long proves an outage by itself."""
         usual_s = self.usual_latency.longest_s
         return waited_s > usual_s + max(
-            SLOW_WRITE_S if self.usual_latency.known else SLOW_FIRST_WRITE_S, SLOW_WRITE_FACTOR * usual_s
+            SLOW_WRITE_S if self.usual_latency.has_enough_samples else SLOW_FIRST_WRITE_S, SLOW_WRITE_FACTOR * usual_s
         )
 
     def find_gap_start(
@@ -141,7 +141,7 @@ class OutageBounds:
 
     def bounds(
         self, beginning: GapStart, at: float, last_write_sent: float, node: str, attempt_before: float | None
-    ) -> Bounds:
+    ) -> DowntimeEstimate:
         """Return the bounds of the gap that ``node`` ended by an acknowledgement at ``at``.
 
         ``last_write_sent`` is when the acknowledged write was sent, and ``attempt_before`` when the previous write was.
@@ -155,8 +155,10 @@ class OutageBounds:
         uncertainty = (longest - shortest) / 2
         # The very first write has nothing to be compared with.
         overdue = (
-            not self.usual_latency.known and self.usual_latency.longest_s > 0 and self.is_overdue(at - last_write_sent)
+            not self.usual_latency.has_enough_samples
+            and self.usual_latency.longest_s > 0
+            and self.is_overdue(at - last_write_sent)
         )
-        comparable = self.usual_latency.known and not (beginning.cold and longest < SLOW_FIRST_WRITE_S)
+        comparable = self.usual_latency.has_enough_samples and not (beginning.cold and longest < SLOW_FIRST_WRITE_S)
         proven = shortest > EDGE_MARGIN_S and (comparable or denied is not None or overdue)
-        return Bounds((longest + shortest) / 2, uncertainty, beginning.from_poll, proven)
+        return DowntimeEstimate((longest + shortest) / 2, uncertainty, beginning.from_poll, proven)

@@ -135,7 +135,7 @@ class _Silence:
         return any(poll.kind is PollKind.REFUSED for poll in self.failed_polls)
 
     @property
-    def gone(self) -> bool:
+    def is_node_dead_or_hung(self) -> bool:
         return self.refused or (self.seconds >= GONE_AFTER_SILENCE_S and self.confirmed_by_polls)
 
 
@@ -146,14 +146,14 @@ def diagnose_cause(evidence: ElectionEvidence) -> CauseDiagnosis:
         return _unknown_cause_diagnosis("the old leader was not polled before the election")
     if own.refused or _exited_before_new_term(evidence):
         return CauseDiagnosis(ElectionCause.NODE_GONE, "the old leader refused connections: its process had ended")
-    if own.gone and not _others_responded_during(evidence, own):
+    if own.is_node_dead_or_hung and not _others_responded_during(evidence, own):
         silent = f"the old leader {_format_silence(evidence, own)}"
         return _unknown_cause_diagnosis(f"no node answered the polls, which may have been held up themselves: {silent}")
-    if own.gone:
+    if own.is_node_dead_or_hung:
         return CauseDiagnosis(ElectionCause.NODE_GONE, f"the old leader {_format_silence(evidence, own)}")
     if evidence.old_leader_left:
         return CauseDiagnosis(ElectionCause.NODE_GONE, "the old leader stepped down and left the cluster")
-    gone = [silence for silence in silences.values() if silence is not None and silence.gone]
+    gone = [silence for silence in silences.values() if silence is not None and silence.is_node_dead_or_hung]
     away = len(gone) if gone and not _had_quorum_during(evidence, gone) else 0
     if evidence.voter_count - away < quorum_of(evidence.voter_count):
         text = f"{away} of {evidence.voter_count} nodes did not answer: the old leader had no majority"
@@ -239,7 +239,7 @@ def _worst_silence(evidence: ElectionEvidence, node: str) -> _Silence | None:
             for one in _silences(replies, failed, ends)
             if one.until > begins and one.since <= evidence.campaigned_at - MIN_SILENCE_BEFORE_CAMPAIGN_S
         ),
-        key=lambda one: (one.refused, one.gone, one.seconds),
+        key=lambda one: (one.refused, one.is_node_dead_or_hung, one.seconds),
         default=None,
     )
 

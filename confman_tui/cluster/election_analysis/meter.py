@@ -33,10 +33,10 @@ class InjectedFaults(Protocol):
     def isolated(self) -> frozenset[str]:
         """The nodes that an injected fault cuts off from Raft traffic. They respond, but can't agree on a leader."""
 
-    def blame(self, old_leader: str, lost: float) -> Fault | None:
+    def attribute_leader_loss(self, old_leader: str, lost: float) -> Fault | None:
         """Return the injected fault that explains losing ``old_leader`` at time ``lost``; no fault is used twice."""
 
-    def suspect(self, lost: float) -> str:
+    def describe_suspected_action(self, lost: float) -> str:
         """Describe any other action of this program that may have deposed a leader at time ``lost``, or return ""."""
 
 
@@ -153,7 +153,7 @@ class ElectionMeter:
             return self._finish_election(opened, now) if self._is_over(opened, now) else ()
         return self._measure_recovery(opened, now)
 
-    def unfinished(self) -> Election | None:
+    def unfinished_election(self) -> Election | None:
         """Return the election in progress as far as it is known, for a run that ends during the election."""
         opened = self._open_election
         return self._measure(opened) if opened is not None and opened.ended is None else None
@@ -161,7 +161,7 @@ class ElectionMeter:
     def _measure(self, open_election: OpenElection) -> Election:
         election = open_election.measure(self._writes, self._reads)
         voters = [] if self._view is None else [member.label for member in self._view.membership.voters]
-        suspect = self._faults.suspect(open_election.lost.at)
+        suspect = self._faults.describe_suspected_action(open_election.lost.at)
         return open_election.with_cause(election, voters, self._responses, suspect, transfers=self._supports_transfer)
 
     # Steps of an election
@@ -191,7 +191,7 @@ class ElectionMeter:
         return min(last_reported_at, max(written, last_reported_at - self._election_timeout_s, self._leading_since))
 
     def _attribute_to_fault(self, election: OpenElection) -> None:
-        election.fault = self._faults.blame(election.old_leader, election.lost.at)
+        election.fault = self._faults.attribute_leader_loss(election.old_leader, election.lost.at)
         if election.fault is not None and election.fault.command is None:
             # a command takes effect at some later time, so the leader's last sign of life stays the origin
             election.origin = election.fault.at

@@ -15,7 +15,7 @@ Conflict = tuple[Problem, str]
 """The kind and the description of a contradiction between members."""
 
 
-class ListComparison:
+class MemberListComparison:
     """Compares the nodes' member lists. A mere difference proves nothing: lagging or cut-off members differ too."""
 
     def __init__(self) -> None:
@@ -78,7 +78,7 @@ class ContradictionFinder:
     their data can't be compared under load."""
 
     def __init__(self) -> None:
-        self.member_lists = ListComparison()
+        self.member_lists = MemberListComparison()
         self.hashes: Mapping[str, int] = {}
         """Each member's hash of the data at one revision, by member name."""
         self._revisions: dict[tuple[str, str], tuple[int | None, int | None, int | None]] = {}

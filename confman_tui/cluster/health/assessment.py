@@ -117,7 +117,7 @@ def _member_findings(member: MemberHealth, has_leader: bool) -> Iterator[HealthF
         return
     elif False in (evidence.serves, evidence.progresses):
         advice = "Check its disk, its connection to the leader, and whether it is being defragmented."
-        yield HealthFinding(Problem.MEMBER_STALLED, Severity.DEGRADED, f"{name} is {member.shortfall}", advice, name)
+        yield HealthFinding(Problem.MEMBER_STALLED, Severity.DEGRADED, f"{name} is {member.problem_text}", advice, name)
     elif member.error:
         text = f"{name} is not ready ({member.error})"
         advice = "Wait if it has just started. Otherwise check its load, and its connection to the other members."

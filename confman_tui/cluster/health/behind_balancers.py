@@ -78,7 +78,7 @@ def balancer_finding(url: str) -> HealthFinding:
     return HealthFinding(Problem.BALANCER, Severity.INFO, text, advice, full_name(url))
 
 
-def with_responses(
+def health_through_balancer(
     member: MemberHealth, reports: EndpointReports, view: ClusterView, commits: CommitCounter
 ) -> MemberHealth:
     """Return the health of a member without its own endpoint, updated with its responses through a balancer.

@@ -153,7 +153,7 @@ class MemberHealth:
         return True if observed and self.role is not Role.UNKNOWN else None
 
     @property
-    def shortfall(self) -> str:
+    def problem_text(self) -> str:
         """The member's problem as text, such as "down" or "not serving"; empty if `works` is true."""
         evidence = self.evidence
         labels = {"serves": "serving", "progresses": "applying the log", "agrees": "in agreement with the others"}

@@ -18,7 +18,7 @@ FAILURE_GRACE_S: Final = 1.5
 STALLED_S: Final = 4.0
 """A lagging member that applies nothing for this long counts as stalled."""
 
-MIN_RATE_PERIOD_S: Final = 0.9
+MIN_COMMIT_RATE_PERIOD_S: Final = 0.9
 SAME_ROUND_S: Final = 0.015
 """Polls this close together count as simultaneous."""
 _MAX_COMMIT_READINGS: Final = 256
@@ -40,7 +40,7 @@ class CommitCounter:
         """Return the commits per second up to the latest reading."""
         for at, count in reversed(self._readings):
             latest_at, latest = self._readings[-1]
-            if latest_at - at >= MIN_RATE_PERIOD_S:
+            if latest_at - at >= MIN_COMMIT_RATE_PERIOD_S:
                 return (latest - count) / (latest_at - at)
         return None
 
@@ -164,7 +164,7 @@ class EndpointReports:
             return True
         return False if still_s >= STALLED_S else None
 
-    def reaches(self, peer_id: str, now: float, peer_failed_at: float) -> bool | None:
+    def is_connected_to(self, peer_id: str, now: float, peer_failed_at: float) -> bool | None:
         """Return whether the metrics show a link to the peer; None if they predate either node's last failure."""
         up_since = max(self.poll_failed_at, peer_failed_at)
         if self.metrics.live_peers is None or self.metrics_at < max(up_since, now - STALE_S):

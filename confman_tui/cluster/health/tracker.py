@@ -15,7 +15,7 @@ from confman_tui.clients.node_names import short_names
 from confman_tui.cluster.health import rules
 from confman_tui.cluster.health.agreement import ContradictionFinder
 from confman_tui.cluster.health.assessment import assess
-from confman_tui.cluster.health.behind_balancers import BalancedMembers, balancer_finding, with_responses
+from confman_tui.cluster.health.behind_balancers import BalancedMembers, balancer_finding, health_through_balancer
 from confman_tui.cluster.health.model import (
     HEALTH_SIGNALS,
     ClusterHealth,
@@ -270,7 +270,7 @@ class HealthTracker:
             role = Role.LEARNER
         name, alarms = view.membership.names_by_id[member.id], self._alarms_of(member) or None
         known = MemberHealth(name, None, role, member.voter, member.id, alarms=alarms, error=error, evidence=evidence)
-        return with_responses(known, behind[member], view, commits) if member in behind else known
+        return health_through_balancer(known, behind[member], view, commits) if member in behind else known
 
     def _with_link_evidence(
         self, member: MemberHealth, voters: Sequence[MemberHealth], cut_links: set[frozenset[str]], now: float
@@ -281,7 +281,10 @@ class HealthTracker:
                 (one, self._reports.get(one.endpoint or "", EndpointReports(scraped=True))) for one in (member, peer)
             ]
             said = [
-                (own.reaches(other.id, now, others.poll_failed_at), own.link_down_s(other.id, others.poll_failed_at))
+                (
+                    own.is_connected_to(other.id, now, others.poll_failed_at),
+                    own.link_down_s(other.id, others.poll_failed_at),
+                )
                 for (_, own), (other, others) in (ends, ends[::-1])
                 if other.id and other.id != other.endpoint  # without a member list, the IDs are not known
             ]

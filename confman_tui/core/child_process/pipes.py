@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 
 _T = TypeVar("_T")
 
-READ_BYTES = 1 << 18
+READ_CHUNK_BYTES = 1 << 18
 
 log = logging.getLogger(__name__)
 _encoder = msgspec.json.Encoder()
@@ -38,9 +38,9 @@ def send(sink: int, message: object) -> None:
         line = line[os.write(sink, line) :]
 
 
-def receive(source: int, kind: type[_T], within_s: float | None = None) -> _T:
-    """Return the next message of type ``kind`` without reading beyond it. Raises EOFError, OSError, TimeoutError after
-    ``within_s`` seconds, or ValueError for a message of another type."""
+def receive(source: int, message_type: type[_T], within_s: float | None = None) -> _T:
+    """Return the next message of type ``message_type`` without reading beyond it. Raises EOFError, OSError,
+    TimeoutError after ``within_s`` seconds, or ValueError for a message of another type."""
     deadline = time.monotonic() + within_s if within_s is not None else None
     poll = select.poll()
     poll.register(source, select.POLLIN)
@@ -52,21 +52,21 @@ def receive(source: int, kind: type[_T], within_s: float | None = None) -> _T:
         if not byte:
             raise EOFError
         line += byte
-    return msgspec.json.decode(line, type=kind)
+    return msgspec.json.decode(line, type=message_type)
 
 
-def receive_all(source: int, kind: Any) -> Iterator[Any]:
+def receive_all(source: int, message_type: Any) -> Iterator[Any]:
     """Yield the messages from a descriptor until its end. Raises OSError."""
-    decoder = MessageDecoder(kind)
-    while data := os.read(source, READ_BYTES):
+    decoder = MessageDecoder(message_type)
+    while data := os.read(source, READ_CHUNK_BYTES):
         yield from decoder.feed(data)
 
 
 class MessageDecoder:
     """Splits the bytes from a pipe into messages of the type or union ``kind``."""
 
-    def __init__(self, kind: Any) -> None:
-        self._decode = msgspec.json.Decoder(kind).decode
+    def __init__(self, message_type: Any) -> None:
+        self._decode = msgspec.json.Decoder(message_type).decode
         self._incomplete_line = b""
 
     def feed(self, data: bytes) -> Iterator[Any]:
@@ -89,11 +89,12 @@ class MessagePipe:
         loop: AbstractEventLoop,
         source: int,
         sink: int | None,
-        kind: Any,
+        message_type: Any,
         on_message: Callable[[Any], None],
         on_end: Callable[[], None],
     ) -> None:
-        """Read messages of the type or union ``kind`` from the descriptor ``source``; write to ``sink`` unless None.
+        """Read messages of the type or union ``message_type`` from the descriptor ``source``; write to ``sink`` unless
+        None.
 
         Errors of ``on_message`` go to the loop's exception handler, and reading continues. ``on_end`` is called at the
         end of the source. Neither is called after `close`.
@@ -101,7 +102,7 @@ class MessagePipe:
         self._loop = loop
         self._source = source
         self._sink = sink
-        self._decoder = MessageDecoder(kind)
+        self._decoder = MessageDecoder(message_type)
         self._on_message = on_message
         self._on_end = on_end
         self._unsent = bytearray()
@@ -144,7 +145,7 @@ class MessagePipe:
 
     def _read(self) -> None:
         try:
-            data = os.read(self._source, READ_BYTES)
+            data = os.read(self._source, READ_CHUNK_BYTES)
         except BlockingIOError:
             return
         except OSError:

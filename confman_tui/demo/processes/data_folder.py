@@ -180,10 +180,10 @@ def remove_abandoned_folders() -> None:
         owner = _OWNER_PID_PATTERN.match(path.name)
         if owner is not None and not exists(int(owner[1])):
             with contextlib.suppress(OSError):
-                remove_unused(path)
+                remove_folder_if_unused(path)
 
 
-def remove_unused(path: Path) -> None:
+def remove_folder_if_unused(path: Path) -> None:
     """Remove a temporary folder that belongs to this user; raise OSError if a process still holds its lock. The lock
     decides, because the owner's pid means nothing in another pid namespace."""
     if path.is_symlink() or path.stat().st_uid != os.getuid():

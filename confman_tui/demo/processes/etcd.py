@@ -74,7 +74,7 @@ class EtcdCluster(ProcessCluster):
             self._links.heal(node.name)
         except FaultRefusedError as error:
             raise UsageError(f"{node.name} can't be started: {error}.") from None
-        self._links.connect(node.name)
+        self._links.create_peer_symlinks(node.name)
         arguments = (f"--{name}={value}" for name, value in self._etcd_flags(node).items())
         return start(
             "confman_tui.demo.processes.etcd_node",

@@ -14,7 +14,7 @@ from pathlib import Path
 
 from confman_tui.core.child_process.pipes import receive
 from confman_tui.core.child_process.start import ChildProcess, start
-from confman_tui.demo.processes.relay import Network, socket_name
+from confman_tui.demo.processes.relay import LinkStates, socket_name
 from confman_tui.faults.control import FaultRefusedError
 
 _RELAY_FOLDER = "relay"
@@ -41,7 +41,7 @@ class EtcdLinks:
         self.relay = start("confman_tui.demo.processes.relay", str(sockets), own_session=True)
         self._update_relay()
 
-    def connect(self, member: str) -> None:
+    def create_peer_symlinks(self, member: str) -> None:
         """Create the symbolic links through which a member reaches its peers' sockets."""
         for peer in self._members:
             link = self._folder / member / f"{peer}:0"
@@ -77,7 +77,7 @@ class EtcdLinks:
             raise FaultRefusedError("this demo cluster was started without the relay that link faults on etcd need")
         delays = {member: self._base_delay_s + self._extra_delay_s.get(member, 0.0) for member in self._members}
         try:
-            self.relay.send(Network(delays, frozenset(self._cut_pairs)))
+            self.relay.send(LinkStates(delays, frozenset(self._cut_pairs)))
             receive(self.relay.stdout.fileno(), bool, _RELAY_TIMEOUT_S)
         except (OSError, EOFError):
             raise FaultRefusedError(f"the demo cluster's relay has failed: {self.relay.exit_status_text()}") from None

@@ -28,7 +28,7 @@ _CHUNK_OVERHEAD_BYTES = 128
 """The memory that a buffered chunk needs besides its data."""
 
 
-class Network(msgspec.Struct, frozen=True):
+class LinkStates(msgspec.Struct, frozen=True):
     """A message to the relay with the state of all links. The relay responds with ``true`` once it is applied."""
 
     delay_s: dict[str, float]
@@ -129,7 +129,7 @@ class _MemberConnection(asyncio.Protocol):
 class Relay:
     """All connections between the members. Member NAME listens on ``../NAME/NAME:0``."""
 
-    def __init__(self, network: Network) -> None:
+    def __init__(self, network: LinkStates) -> None:
         self.network = network
         self.open_sides: set[_MemberConnection] = set()
         self._servers: list[asyncio.Server] = []
@@ -141,7 +141,7 @@ class Relay:
             accept = partial(self._accept, *pair)
             self._servers.append(await asyncio.get_running_loop().create_unix_server(accept, socket_name(*pair)))
 
-    def apply(self, network: Network) -> None:
+    def apply(self, network: LinkStates) -> None:
         self.network = network
         for end in tuple(self.open_sides):
             end.apply_link_states()
@@ -162,15 +162,15 @@ class Relay:
             callee_side.close()
 
 
-async def _serve(network: Network) -> None:
+async def _serve(network: LinkStates) -> None:
     relay, ended = Relay(network), asyncio.Event()
     await relay.listen(tuple(network.delay_s))
 
-    def on_network(changed: Network) -> None:
+    def on_network(changed: LinkStates) -> None:
         relay.apply(changed)
         pipe.send(True)
 
-    pipe = MessagePipe(asyncio.get_running_loop(), STDIN, STDOUT, Network, on_network, ended.set)
+    pipe = MessagePipe(asyncio.get_running_loop(), STDIN, STDOUT, LinkStates, on_network, ended.set)
     pipe.send(True)
     await ended.wait()
 
@@ -178,7 +178,7 @@ async def _serve(network: Network) -> None:
 def main() -> None:
     (folder,) = end_with_program()
     os.chdir(folder)  # a socket's path may have only about a hundred characters
-    event_loop.run(_serve(receive(STDIN, Network)))
+    event_loop.run(_serve(receive(STDIN, LinkStates)))
 
 
 if __name__ == "__main__":

@@ -29,7 +29,7 @@ def main() -> None:
     # slow to import, and hardly ever needed
     import psutil
 
-    from confman_tui.demo.processes.data_folder import remove_unused
+    from confman_tui.demo.processes.data_folder import remove_folder_if_unused
 
     for _ in range(MAX_ATTEMPTS):
         for process in psutil.process_iter(["cmdline"]):
@@ -37,7 +37,7 @@ def main() -> None:
                 with suppress(psutil.Error):
                     process.kill()
         with suppress(OSError):  # still in use
-            remove_unused(folder)
+            remove_folder_if_unused(folder)
         if not folder.exists():
             return
         time.sleep(RETRY_INTERVAL_S)

@@ -17,7 +17,7 @@ from confman_tui.demo.raft.log_matching import Message
 MAX_DELAYED_MESSAGES = 10_000
 """Beyond this, messages with log entries are dropped; the follower requests the entries again."""
 
-Send = Callable[[Message], None]
+SendFunction = Callable[[Message], None]
 
 
 class Impairment:
@@ -30,7 +30,7 @@ class Impairment:
         self._drops_incoming = False
         self._delay_s = 0.0
         self._loss_probability = 0.0
-        self._delayed: deque[tuple[float, Send, Message]] = deque()
+        self._delayed: deque[tuple[float, SendFunction, Message]] = deque()
         """Due time, send function and message, in order."""
         self._timer: asyncio.TimerHandle | None = None
 
@@ -57,7 +57,7 @@ class Impairment:
         """Whether so many messages are delayed that messages with log entries should be dropped."""
         return len(self._delayed) >= MAX_DELAYED_MESSAGES
 
-    def send(self, transmit: Send, message: Message) -> None:
+    def send(self, transmit: SendFunction, message: Message) -> None:
         """Pass an outgoing message to ``transmit`` after the current delay, or drop it if the node is muted."""
         if self._drops_outgoing:
             return

@@ -241,7 +241,7 @@ class Links(Transport):  # type: ignore[misc]  # the library has no types
         """The nodes that are connected and have sent something recently."""
         return frozenset(self._connected)
 
-    def ping(self) -> None:
+    def ping_peers(self) -> None:
         for node in self.peers.values():
             self.send(node, {"type": "ping"})
 

@@ -179,7 +179,7 @@ class RaftNode:
         if not self._accepts_writes:
             return False
         since = clock() - self._settings.election_timeout_s[0]
-        fresh = sum(1 for at in self._internals.last_response.values() if at > since)
+        fresh = sum(1 for at in self._internals.last_response_at.values() if at > since)
         return 1 + fresh > (1 + len(self._links.peers)) / 2
 
     @property
@@ -323,21 +323,21 @@ class RaftNode:
         if now >= self._next_ping or stalled:
             self._next_ping = now + self._ping_every
             self._links.disconnect_silent_peers(reset_timers=stalled)
-            self._links.ping()
+            self._links.ping_peers()
         if self._may_start_first_election:
             self._start_first_election(now)
         if not self.leads:
             self._pre_vote.before_tick(now)
         self._core.conf.logCompactionMinEntries = self._entries_before_compaction()
         self._heap_trimmer.tick(self._internals.log.file_size_bytes + self._store.total_value_chars, now)
-        sent_at = self._internals.next_heartbeat
+        sent_at = self._internals.next_heartbeat_at
         # A leader counts itself for every entry in its log, so they must be stored first. Those of the last tick are
         # already in transit to the others.
         self._journal.sync()
         self._internals.tick(may_start_election=self._internals.election_deadline <= now)
         if self._internals.is_leader:
-            if self._internals.next_heartbeat != sent_at:
-                self._replicator.note_sent()
+            if self._internals.next_heartbeat_at != sent_at:
+                self._replicator.record_entries_sent()
             self._replicator.tick(now)
         else:
             self._writes.abandon_all()
@@ -370,7 +370,7 @@ class RaftNode:
         now = clock()
         due = [min(self._heartbeat_interval_s, DEFAULT_HEARTBEAT_S), self._next_ping - now]
         if self._internals.is_leader:
-            due.append(self._internals.next_heartbeat - now)
+            due.append(self._internals.next_heartbeat_at - now)
             if self._replicator.commit_notice_at is not None:
                 due.append(self._replicator.commit_notice_at - now)
         else:

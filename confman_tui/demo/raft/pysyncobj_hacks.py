@@ -105,7 +105,7 @@ class SyncObjInternals:
         return index
 
     @property
-    def last_response(self) -> dict[Node, float]:
+    def last_response_at(self) -> dict[Node, float]:
         """On a leader, the `clock` time of each peer's last response."""
         times: dict[Node, float] = self._core._SyncObj__lastResponseTime
         return times
@@ -117,7 +117,7 @@ class SyncObjInternals:
         return index
 
     @property
-    def next_heartbeat(self) -> float:
+    def next_heartbeat_at(self) -> float:
         """On a leader, the `clock` time of the next heartbeat."""
         at: float = self._core._SyncObj__newAppendEntriesTime
         return at

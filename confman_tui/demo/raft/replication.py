@@ -12,7 +12,8 @@ COMMIT_NOTICE_DELAY_S = 0.002
 
 
 class Replicator:
-    """Sends entries and the commit index while the node leads. Call `note_sent` after PySyncObj's own sends."""
+    """Sends entries and the commit index while the node leads. Call `record_entries_sent` after PySyncObj's own
+    sends."""
 
     def __init__(self, core: SyncObj, internals: SyncObjInternals, links: Links) -> None:
         self._core = core
@@ -45,11 +46,11 @@ class Replicator:
             self._send_entries()
         return self._sent_commit
 
-    def note_sent(self) -> None:
+    def record_entries_sent(self) -> None:
         """Record that entries, and with them the commit index, were sent to the followers."""
         self._sent_commit = self._core.raftCommitIndex
         self.commit_notice_at = None
 
     def _send_entries(self) -> None:
         self._internals.send_entries()
-        self.note_sent()
+        self.record_entries_sent()

@@ -17,8 +17,8 @@ from confman_tui.demo.server.responses import AsgiResponse, StreamedList
 from confman_tui.demo.storage.store import Store, StoredEntry, StoredNamespace
 from confman_tui.systems.confman_metrics import PATH as METRICS_PATH
 
-ENTRY_NOT_REPLICATED = "Replication failed"
-NAMESPACE_NOT_REPLICATED = "The namespace change could not be replicated to the cluster"
+ENTRY_NOT_REPLICATED_TEXT = "Replication failed"
+NAMESPACE_NOT_REPLICATED_TEXT = "The namespace change could not be replicated to the cluster"
 
 
 class Api:
@@ -44,7 +44,7 @@ class Api:
                 Route("/api/v1/configs", Resource(open_to_all=True, GET=self._list_all_entries)),
             ],
             redirect_slashes=False,
-            default=responses.empty(404),
+            default=responses.empty_response(404),
         )
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
@@ -72,7 +72,7 @@ class Api:
     # -- health
 
     async def _health(self, request: AsgiRequest) -> AsgiResponse:
-        return responses.ok({"status": "healthy", "timestamp": dotnet.format_time(dotnet.now_ticks())})
+        return responses.json_response({"status": "healthy", "timestamp": dotnet.format_time(dotnet.now_ticks())})
 
     async def _ready(self, request: AsgiRequest) -> AsgiResponse:
         status = self._raft.status
@@ -88,22 +88,28 @@ class Api:
             "timestamp": dotnet.format_time(dotnet.now_ticks()),
             "cluster": cluster,
         }
-        return responses.ok(data, 200 if known else 503)
+        return responses.json_response(data, 200 if known else 503)
 
     async def _metrics(self, request: AsgiRequest) -> AsgiResponse:
-        return responses.metrics(self._raft.prometheus_text(self._addresses))
+        return responses.metrics_response(self._raft.prometheus_text(self._addresses))
 
     # -- reads
 
     async def _list_namespaces(self, request: AsgiRequest) -> AsgiResponse:
         await self._raft.read_barrier()
-        return responses.ok([_namespace_json(path, namespace) for path, namespace in self._store.namespaces()])
+        return responses.json_response(
+            [_namespace_json(path, namespace) for path, namespace in self._store.namespaces()]
+        )
 
     async def _get_namespace(self, request: AsgiRequest) -> AsgiResponse:
         await self._raft.read_barrier()
         path = request.path_params["ns"]
         namespace = self._store.namespace(path)
-        return _namespace_not_found(path) if namespace is None else responses.ok(_namespace_json(path, namespace))
+        return (
+            _namespace_not_found(path)
+            if namespace is None
+            else responses.json_response(_namespace_json(path, namespace))
+        )
 
     async def _list_entries(self, request: AsgiRequest) -> StreamedList:
         await self._raft.read_barrier()
@@ -116,7 +122,11 @@ class Api:
         await self._raft.read_barrier()
         ns, key = request.path_params["ns"], request.path_params["key"]
         entry = self._store.entry(ns, key)
-        return _entry_not_found(ns, key) if entry is None else responses.ok(_entry_json(ns, key, entry, entry.value))
+        return (
+            _entry_not_found(ns, key)
+            if entry is None
+            else responses.json_response(_entry_json(ns, key, entry, entry.value))
+        )
 
     async def _list_all_entries(self, request: AsgiRequest) -> StreamedList:
         await self._raft.read_barrier()
@@ -128,7 +138,7 @@ class Api:
             int(limit)
         except ValueError:
             return responses.validation_failed({"limit": [f"The value '{limit}' is not valid."]})
-        return responses.ok([])  # audit is off by default
+        return responses.json_response([])  # audit is off by default
 
     # -- writes
 
@@ -140,16 +150,16 @@ class Api:
         made = StoredNamespace(fields["description"], fields["owner"] or request.user, dotnet.format_time(ticks))
         refused = await self._write(
             request,
-            NAMESPACE_NOT_REPLICATED,
+            NAMESPACE_NOT_REPLICATED_TEXT,
             None,
             ("put_namespace", path, made.description, made.owner, dotnet.format_time_ms(ticks)),
         )
-        return refused or responses.ok(_namespace_json(path, made))
+        return refused or responses.json_response(_namespace_json(path, made))
 
     async def _delete_namespace(self, request: AsgiRequest) -> AsgiResponse:
         path = request.path_params["ns"]
         refused = await self._write(
-            request, NAMESPACE_NOT_REPLICATED, lambda: _namespace_not_found(path), ("delete_namespace", path)
+            request, NAMESPACE_NOT_REPLICATED_TEXT, lambda: _namespace_not_found(path), ("delete_namespace", path)
         )
         return refused or responses.no_content()
 
@@ -163,16 +173,16 @@ class Api:
         made = StoredEntry(value, type_, 0, dotnet.format_time(ticks), request.user)
         refused = await self._write(
             request,
-            ENTRY_NOT_REPLICATED,
+            ENTRY_NOT_REPLICATED_TEXT,
             None,
             ("put_entry", ns, key, value, type_, dotnet.format_time_ms(ticks), request.user),
         )
-        return refused or responses.ok(_entry_json(ns, key, made, value))
+        return refused or responses.json_response(_entry_json(ns, key, made, value))
 
     async def _delete_entry(self, request: AsgiRequest) -> AsgiResponse:
         ns, key = request.path_params["ns"], request.path_params["key"]
         refused = await self._write(
-            request, ENTRY_NOT_REPLICATED, lambda: _entry_not_found(ns, key), ("delete_entry", ns, key)
+            request, ENTRY_NOT_REPLICATED_TEXT, lambda: _entry_not_found(ns, key), ("delete_entry", ns, key)
         )
         return refused or responses.no_content()
 
@@ -182,9 +192,9 @@ class Api:
             return responses.unsupported_media_type()
         data = await request.body()
         if data is None:
-            return responses.empty(413)
+            return responses.empty_response(413)
         try:
-            return body.read(data, schema)
+            return body.parse_fields(data, schema)
         except body.InvalidBodyError as error:
             return responses.validation_failed(error.errors)
 
@@ -202,7 +212,7 @@ class Api:
             if status.leader is None:
                 return responses.no_leader()
             address = dotnet.redirect_location(self._addresses[status.leader], request.path, request.query)
-            return responses.empty(500) if address is None else responses.redirect(address)
+            return responses.empty_response(500) if address is None else responses.redirect(address)
         result = await self._raft.write(*command)
         if result is WriteResult.UNKNOWN:
             return responses.replication_failed(failure_detail)

@@ -38,7 +38,7 @@ class InvalidBodyError(Exception):
         self.errors = errors
 
 
-def read(body: bytes, schema: BodySchema) -> dict[str, str | None]:
+def parse_fields(body: bytes, schema: BodySchema) -> dict[str, str | None]:
     """Return the body's fields by name, with None for an absent field. Raises InvalidBodyError."""
     try:
         data = json.loads(body) if body.strip() else None

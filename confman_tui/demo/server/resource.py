@@ -91,10 +91,10 @@ class Resource:
         if not self._open_to_all:
             who = _authenticate(request.header(b"x-api-key"))
             if who is None:
-                return responses.empty(401)
+                return responses.empty_response(401)
             request.user, may_write = who
             if method != "GET" and not may_write:
-                return responses.empty(403)
+                return responses.empty_response(403)
         try:
             return await handler(request)
         except LogGapError:

@@ -38,11 +38,11 @@ class AsgiResponse:
         await send({"type": "http.response.body", "body": self._body})
 
 
-def metrics(text: str) -> AsgiResponse:
+def metrics_response(text: str) -> AsgiResponse:
     return AsgiResponse(200, [(b"content-type", names.CONTENT_TYPE.encode())], text.encode())
 
 
-def ok(data: Any, status: int = 200) -> AsgiResponse:
+def json_response(data: Any, status: int = 200) -> AsgiResponse:
     return AsgiResponse(status, [_JSON_HEADER], _encode(data).encode("utf-8", "replace"))
 
 
@@ -71,7 +71,7 @@ def no_content() -> AsgiResponse:
     return AsgiResponse(204, [])
 
 
-def empty(status: int, *headers: tuple[bytes, bytes]) -> AsgiResponse:
+def empty_response(status: int, *headers: tuple[bytes, bytes]) -> AsgiResponse:
     return AsgiResponse(status, [_ZERO_LENGTH_HEADER, *headers])
 
 
@@ -94,7 +94,7 @@ def preflight(headers: Iterable[tuple[bytes, bytes]]) -> AsgiResponse | None:
 
 def redirect(address: str) -> AsgiResponse:
     """Return a 307, so that the client repeats the request at the leader with the same method and body."""
-    return empty(307, (b"location", address.encode("ascii")))
+    return empty_response(307, (b"location", address.encode("ascii")))
 
 
 def problem_details(

@@ -21,7 +21,7 @@ from typing import overload
 from pysyncobj.journal import Journal
 
 from confman_tui.demo.storage import disk, journal_file, meta
-from confman_tui.demo.storage.journal_file import HEAD_BYTES, EndMark, encode_record
+from confman_tui.demo.storage.journal_file import FILE_HEADER_BYTES, EndMark, encode_record
 from confman_tui.demo.storage.journal_file import RaftEntry as RaftEntry
 
 log = logging.getLogger(__name__)
@@ -90,14 +90,14 @@ class NodeJournal(Journal):  # type: ignore[misc]  # the library has no types
 
     @property
     def file_size_bytes(self) -> int:
-        return self._record_end_offsets[-1] if self._record_end_offsets else HEAD_BYTES
+        return self._record_end_offsets[-1] if self._record_end_offsets else FILE_HEADER_BYTES
 
     def _set_largest_command_bytes(self, size: int) -> None:
         self.largest_command_bytes = size
         self.on_largest_command(size)
 
     def clear(self) -> None:
-        self._truncate(HEAD_BYTES, 1)
+        self._truncate(FILE_HEADER_BYTES, 1)
         self._entries.clear()
         self._record_end_offsets.clear()
 
@@ -106,7 +106,7 @@ class NodeJournal(Journal):  # type: ignore[misc]  # the library has no types
             return
         first = self._entries[0][1]
         self._truncate(
-            self._record_end_offsets[entryFrom - 1] if entryFrom else HEAD_BYTES, max(1, first + entryFrom - 1)
+            self._record_end_offsets[entryFrom - 1] if entryFrom else FILE_HEADER_BYTES, max(1, first + entryFrom - 1)
         )
         del self._entries[entryFrom:]
         del self._record_end_offsets[entryFrom:]
@@ -131,7 +131,7 @@ class NodeJournal(Journal):  # type: ignore[misc]  # the library has no types
         fresh = self._path.with_suffix(".new")
         fd = disk.create(fresh, os.O_APPEND)
         disk.write_all(fd, journal_file.encode_file_header())
-        ends, part, size = [], bytearray(), HEAD_BYTES
+        ends, part, size = [], bytearray(), FILE_HEADER_BYTES
         for entry in remaining:
             part += encode_record(entry)
             ends.append(size + len(part))
@@ -142,7 +142,7 @@ class NodeJournal(Journal):  # type: ignore[misc]  # the library has no types
         mark = EndMark(fresh, fd)
         if self._fsync:
             disk.sync_file(fd)
-        mark.set(ends[-1] if ends else HEAD_BYTES)
+        mark.set(ends[-1] if ends else FILE_HEADER_BYTES)
         disk.rename(fresh, self._path, fsync=self._fsync)
         self._close_file()
         before = self.file_size_bytes

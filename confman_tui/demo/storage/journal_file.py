@@ -31,7 +31,7 @@ RaftEntry = tuple[bytes, int, int]
 
 MAGIC = b"confman-demo-journal-2\n\0"
 _MAGIC_PREFIX = b"confman-demo-journal-"
-HEAD_BYTES = len(MAGIC) + 8
+FILE_HEADER_BYTES = len(MAGIC) + 8
 """The size of the file's header: the magic bytes and the end mark."""
 
 _RECORD_TAG = b"\xc5REC"
@@ -53,7 +53,7 @@ class EndMark:
         self._words: memoryview | None = None
         self._fd = -1
         try:
-            self._words = memoryview(mmap.mmap(fd, HEAD_BYTES)).cast("Q")
+            self._words = memoryview(mmap.mmap(fd, FILE_HEADER_BYTES)).cast("Q")
         except OSError:
             # Some network file systems don't support mapping. Not through `fd`, which only appends.
             self._fd = disk.open_regular_file(path, os.O_WRONLY)
@@ -73,7 +73,7 @@ class EndMark:
 
 def encode_file_header(record_bytes: int = 0) -> bytes:
     """Return the header of a journal that has ``record_bytes`` bytes of complete records."""
-    return MAGIC + struct.pack("=Q", encode_mark(HEAD_BYTES + record_bytes))
+    return MAGIC + struct.pack("=Q", encode_mark(FILE_HEADER_BYTES + record_bytes))
 
 
 def encode_record(entry: RaftEntry) -> bytes:
@@ -104,7 +104,7 @@ def read(data: bytes, path: Path) -> JournalContents:
     mark = _read_end_mark(data, path)
     entries: list[RaftEntry] = []
     ends: list[int] = []
-    at = HEAD_BYTES
+    at = FILE_HEADER_BYTES
     while at < len(data):
         try:
             entry, end = _read_record_and_end(data, at)
@@ -130,7 +130,7 @@ def _read_end_mark(data: bytes, path: Path) -> int:
         if data.startswith(_MAGIC_PREFIX):
             raise DamagedError(path, "another version of this program wrote it, and this one does not read it", 0)
         raise DamagedError(path, "it does not begin as a journal of the demo cluster does", 0)
-    if len(data) < HEAD_BYTES:
+    if len(data) < FILE_HEADER_BYTES:
         raise DamagedError(path, "it ends within its head", len(data))
     (word,) = struct.unpack_from("=Q", data, len(MAGIC))
     mark: int = word >> 16

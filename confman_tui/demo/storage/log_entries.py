@@ -50,7 +50,7 @@ _NO_OP_ENTRY = bytes([NO_OP])
 _REGULAR_PREFIX = bytes([REGULAR])
 
 
-def encoded(data: Any) -> bytes:
+def encode_msgpack(data: Any) -> bytes:
     """Encode plain data as MessagePack. A lone surrogate, valid in JSON but not in UTF-8, becomes ``?``."""
     try:
         return _encode(data)
@@ -71,7 +71,7 @@ def dumps(call: tuple[int, tuple[Any, ...]]) -> bytes:
     number, arguments = call
     if number != _APPLY_METHOD_ID:
         raise ValueError(f"method {number} is no command of the store")
-    return encoded(arguments)
+    return encode_msgpack(arguments)
 
 
 def loads(data: bytes) -> tuple[int, tuple[Any, ...]]:

@@ -36,7 +36,7 @@ TRANSFER_CHUNK_BYTES = 1024 * 1024
 RETRY_INTERVAL_S = 10.0
 """Seconds until the next attempt after a failed snapshot; the journal just grows in the meantime."""
 
-Part = tuple[bytes, int, bool]
+SnapshotChunk = tuple[bytes, int, bool]
 """A chunk of a snapshot in transfer: (bytes, file offset, is end of file). The final chunk has no bytes."""
 
 
@@ -161,7 +161,7 @@ class Snapshots:
 
     def _load(self, file: Path) -> LastEntries:
         reader = SnapshotReader(file)
-        head = reader.head
+        head = reader.header
         self._store.load(head.namespaces, reader.entries())
         return LastEntries(head.previous, head.last)
 
@@ -175,7 +175,7 @@ class Snapshots:
 
     # -- sending and receiving
 
-    def getTransmissionData(self, transmissionID: Hashable) -> Part | None:
+    def getTransmissionData(self, transmissionID: Hashable) -> SnapshotChunk | None:
         """Return the snapshot's next chunk for a follower. PySyncObj itself reads only the end-of-file flag."""
         file = self._outgoing.get(transmissionID)
         if file is None:
@@ -194,7 +194,7 @@ class Snapshots:
         if file is not None:
             file.close()
 
-    def setTransmissionData(self, data: Part | None) -> bool:
+    def setTransmissionData(self, data: SnapshotChunk | None) -> bool:
         """Store a snapshot chunk from the leader. Return True once the snapshot is complete and in use."""
         if data is None:
             return False

@@ -43,17 +43,17 @@ _decode_slice = msgspec.msgpack.Decoder(list[EntryRow]).decode
 class SnapshotWriter:
     """Writes a snapshot into an open file. Raises OSError."""
 
-    def __init__(self, file: BinaryIO, head: SnapshotHeader) -> None:
+    def __init__(self, file: BinaryIO, header: SnapshotHeader) -> None:
         self._file = file
         self._crc = zlib.crc32(MAGIC)
         file.write(MAGIC)
-        self._write_frame(head)
+        self._write_frame(header)
 
     def write_slice(self, rows: Sequence[Any]) -> None:
         self._write_frame(rows)
 
     def _write_frame(self, data: Any) -> None:
-        payload = log_entries.encoded(data)
+        payload = log_entries.encode_msgpack(data)
         size = len(payload).to_bytes(4, "little")
         self._crc = zlib.crc32(payload, zlib.crc32(size, self._crc))
         self._file.write(_FRAME_HEADER.pack(len(payload), self._crc))
@@ -76,8 +76,8 @@ class SnapshotReader:
                 raise DamagedError(
                     path, "another version of this program wrote it" if other else "it is no snapshot", 0
                 )
-            self.head: SnapshotHeader = self._read_frame(_decode_header)
-            for command, index, _ in (self.head.previous, self.head.last):
+            self.header: SnapshotHeader = self._read_frame(_decode_header)
+            for command, index, _ in (self.header.previous, self.header.last):
                 self._validate_log_entry(command, index)
         except BaseException:
             self._file.close()
@@ -91,13 +91,13 @@ class SnapshotReader:
 
     def entries(self) -> Iterator[EntryRow]:
         with self._file:
-            missing = self.head.row_count
+            missing = self.header.row_count
             while missing:
                 rows: list[EntryRow] = self._read_frame(_decode_slice)
                 missing -= len(rows)
                 if missing < 0 or not rows:
                     raise DamagedError(
-                        self._path, f"it holds other entries than the {self.head.row_count} of its head", self._offset
+                        self._path, f"it holds other entries than the {self.header.row_count} of its head", self._offset
                     )
                 yield from rows
             if self._unread_bytes:

@@ -51,7 +51,7 @@ class LatencyCounts:
                 counts[bucket] = count_of(bucket, 0) + count
 
     @property
-    def greatest(self) -> int | None:
+    def max_us(self) -> int | None:
         """The exact maximum latency in µs; None if nothing was counted."""
         return self._max_us if self.total else None
 

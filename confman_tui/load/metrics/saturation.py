@@ -83,7 +83,7 @@ class GeneratorLimit(StrEnum):
     MASTER = "master"
     WORKER = "worker"
     LAG = "lag"
-    LACK = "lack"
+    LOCAL_RESOURCE = "lack"
     """A request could not be sent for lack of file descriptors, ports, memory or threads."""
 
 
@@ -158,7 +158,11 @@ class _SaturatedPeriod:
         return bool(self.unsent_requests) or self.seconds >= MIN_DURATION_S - _DURATION_TOLERANCE_S
 
     def to_generator_bound(self, plan: RunPlan, cores: int) -> GeneratorBound:
-        limit = GeneratorLimit.LACK if self.unsent_requests else max(GeneratorLimit, key=lambda one: self.sums[one])
+        limit = (
+            GeneratorLimit.LOCAL_RESOURCE
+            if self.unsent_requests
+            else max(GeneratorLimit, key=lambda one: self.sums[one])
+        )
         reason = self._format_reason(limit)
         by, instead = self._explain_cpu_wait(limit)
         machine = self._mean_machine_gauge("machine")
@@ -184,7 +188,7 @@ class _SaturatedPeriod:
     def _explain_cpu_wait(self, limit: GeneratorLimit) -> tuple[str, str]:
         """Return (why the generator got too little CPU, advice); both empty if there is no known shortage."""
         if (
-            limit is GeneratorLimit.LACK
+            limit is GeneratorLimit.LOCAL_RESOURCE
             or not self.sums["known"]
             or not (limit is GeneratorLimit.LAG or self._often_waited_for_core)
         ):
@@ -201,7 +205,7 @@ class _SaturatedPeriod:
         return max(self.unsent_requests, key=lambda local: self.unsent_requests[local], default=None)
 
     def _format_reason(self, limit: GeneratorLimit) -> str:
-        if limit is GeneratorLimit.LACK:
+        if limit is GeneratorLimit.LOCAL_RESOURCE:
             count = self.unsent_requests.total()
             some = "1 request" if count == 1 else f"{count:,} requests"
             return f"{self._main_local_limit}: {some} could not open a connection"
@@ -228,7 +232,7 @@ def engine_cpu_wait(generator: GeneratorSample | None) -> float:
 def exceeded_limit(sample: SecondSample, generator: GeneratorSample | None = None) -> GeneratorLimit | None:
     """Return the first limit that a second exceeds (local limit, worker CPU, thread CPU, lag), or None."""
     if any(cause in LOCAL_CAUSES for cause in sample.failed):
-        return GeneratorLimit.LACK
+        return GeneratorLimit.LOCAL_RESOURCE
     if any(cpu + sample.worker_wait.get(name, 0.0) > CPU_LIMIT for name, cpu in sample.worker_cpu.items()):
         return GeneratorLimit.WORKER
     if sample.engine_cpu + engine_cpu_wait(generator) > CPU_LIMIT:

@@ -246,7 +246,7 @@ class RunTotals:
             reads_failed=sum(node_outcome.reads_failed for node_outcome in by_node),
             writes_failed=sum(node_outcome.writes_failed for node_outcome in by_node),
             redirect_p50_us=percentiles_us(sums.redirects, (50.0,))[50.0],
-            redirect_max_us=sums.redirects.greatest,
+            redirect_max_us=sums.redirects.max_us,
             opening=self._opening_metrics(ended, is_warmup=left_out),
             uncorrected=_latency_summary(sums.uncorrected) if self._open_loop else None,
             not_started=self._not_started,
@@ -271,7 +271,7 @@ class RunTotals:
             failures=self._opening_sums.nodes.failed.total(),
             p50_us=first_percents[50.0],
             p99_us=first_percents[99.0],
-            max_us=first.greatest,
+            max_us=first.max_us,
             left_out=is_warmup,
             rest_rps=rest.total / rest_s,
             rest_p50_us=rest_percents[50.0],
@@ -281,7 +281,7 @@ class RunTotals:
 
 def _operation_outcome(counts: LatencyCounts, failed: int) -> OperationOutcome:
     p50, p95, p99, p999 = percentiles_us(counts, (50.0, 95.0, 99.0, 99.9)).values()
-    return OperationOutcome(counts.total, failed, p50, p95, p99, p999, counts.greatest, encode(counts.histogram()))
+    return OperationOutcome(counts.total, failed, p50, p95, p99, p999, counts.max_us, encode(counts.histogram()))
 
 
 def _operation_sample(counts: OperationCounts, p50_and_p99: tuple[int | None, int | None] | None) -> OperationSample:
@@ -302,4 +302,4 @@ def _failures_by_cause_and_text(failures: Mapping[FailureKey, int]) -> tuple[dic
 
 def _latency_summary(counts: LatencyCounts) -> UncorrectedLatencies:
     p50, p90, p95, p99, p999, p9999 = percentiles_us(counts, _RUN_PERCENTS).values()
-    return UncorrectedLatencies(p50, p90, p95, p99, p999, p9999, counts.greatest, encode(counts.histogram()))
+    return UncorrectedLatencies(p50, p90, p95, p99, p999, p9999, counts.max_us, encode(counts.histogram()))

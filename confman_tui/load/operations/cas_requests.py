@@ -43,7 +43,7 @@ class CasRequests:
         self._system: Swaps = system
         self._read = system.read
         self._keys = keys
-        self._payload = writes.payload
+        self._payload = writes.make_payload
         self._choose_key_number = key_chooser(keys.count, plan.workload.distribution)
         self._cached_states: dict[int, _CounterState | None] = {}
 

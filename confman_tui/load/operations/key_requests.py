@@ -38,7 +38,7 @@ class KeyRequests:
 
     def list(self) -> _ListRequest:
         keys = self._keys
-        counts = range(0 if self._workload_deletes else keys.listed, keys.listed + 1)
+        counts = range(0 if self._workload_deletes else keys.listed_count, keys.listed_count + 1)
         return _ListRequest(self._system.entries(keys.namespaces.listed), keys, counts)
 
 

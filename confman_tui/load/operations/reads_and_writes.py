@@ -118,7 +118,7 @@ class WriteMaker:
         sizes = plan.workload.size_weights(plan.payload_bytes)
         makers = [payload_factory(plan.payload_kind, size) for size in sizes]
         draw = weighted_chooser(makers, sizes.values())
-        self.payload = makers[0] if len(makers) == 1 else lambda digits: draw()(digits)
+        self.make_payload = makers[0] if len(makers) == 1 else lambda digits: draw()(digits)
         self._encoded = system.encoded
         self._computes_digests = digests
         self._constant_value = (
@@ -142,7 +142,7 @@ class WriteMaker:
         return self._value_and_digest(f"{self._token}{self._sequence:07x}".encode())
 
     def _value_and_digest(self, unique_digits: bytes) -> tuple[bytes, int]:
-        value = self.payload(unique_digits)
+        value = self.make_payload(unique_digits)
         return self._encoded(value), bytes_digest(value) if self._computes_digests else 0
 
 

@@ -17,7 +17,7 @@ class RequestClient(Protocol):
     """Sends requests over HTTP or gRPC. ``node`` is a base URL, and ``deadline`` a `time.perf_counter` value."""
 
     def send_request(
-        self, node: str, request: Request, identity: Mapping[str, str], deadline: float
+        self, node: str, request: Request, auth_headers: Mapping[str, str], deadline: float
     ) -> RawResponse: ...
 
     def close(self) -> None: ...
@@ -30,11 +30,13 @@ class ClientPool:
         self._make_client, self._options = make_client, options
         self._idle = defaultdict[str, list[RequestClient]](list)
 
-    def send_request(self, node: str, request: Request, identity: Mapping[str, str], deadline: float) -> RawResponse:
+    def send_request(
+        self, node: str, request: Request, auth_headers: Mapping[str, str], deadline: float
+    ) -> RawResponse:
         idle = self._idle[node]
         client = idle.pop() if idle else self._make_client(self._options)
         try:
-            return client.send_request(node, request, identity, deadline)
+            return client.send_request(node, request, auth_headers, deadline)
         finally:
             idle.append(client)
 

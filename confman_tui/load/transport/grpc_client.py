@@ -89,11 +89,13 @@ class GrpcClient:
         self._options = replace(options, tls=lambda: http2_context(options.tls()))
         self._connections: dict[str, _GrpcConnection] = {}
 
-    def send_request(self, node: str, request: Request, identity: Mapping[str, str], deadline: float) -> RawResponse:
+    def send_request(
+        self, node: str, request: Request, auth_headers: Mapping[str, str], deadline: float
+    ) -> RawResponse:
         connection = self._connections.get(node)
         if connection is None:
             connection = self._connections[node] = _GrpcConnection(node, self._options)
-        return connection.send_request(request, identity, deadline)
+        return connection.send_request(request, auth_headers, deadline)
 
     def close(self) -> None:
         for connection in self._connections.values():

@@ -153,14 +153,16 @@ class Http1Client:
         """Cached encoded headers, keyed by the ``id()`` of both header mappings. Each value also holds those mappings,
         so that Python can't reuse their ids."""
 
-    def send_request(self, node: str, request: Request, identity: Mapping[str, str], deadline: float) -> RawResponse:
+    def send_request(
+        self, node: str, request: Request, auth_headers: Mapping[str, str], deadline: float
+    ) -> RawResponse:
         """Send a request once to a base URL and read the response by ``deadline`` (`time.perf_counter`). Without a
         response within the limits, close the connection and raise OSError or HTTPParseError."""
         connection = self._connections.get(node)
         if connection is None:
             connection = self._connections[node] = _HttpConnection(node, self._options)
-        lines = self._header_lines.get((id(identity), id(request.headers))) or self._encode_headers(
-            identity, request.headers
+        lines = self._header_lines.get((id(auth_headers), id(request.headers))) or self._encode_headers(
+            auth_headers, request.headers
         )
         return connection.send_request(request, lines[0], deadline)
 

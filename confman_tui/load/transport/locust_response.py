@@ -30,9 +30,9 @@ class LocustResponse(FastResponse):
     history = ()
 
     def __init__(
-        self, node: str, request: Request, identity: Mapping[str, str], raw_response: RawResponse | None
+        self, node: str, request: Request, auth_headers: Mapping[str, str], raw_response: RawResponse | None
     ) -> None:
-        self._request_parts = node, request, identity
+        self._request_parts = node, request, auth_headers
         self._raw_response = raw_response
         if raw_response is not None:
             self.status_code = raw_response.status_code

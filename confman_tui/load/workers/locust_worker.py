@@ -18,7 +18,7 @@ from locust import __version__ as _locust_version
 from locust.exception import RPCError
 from locust.runners import WorkerRunner
 
-from confman_tui.clients.tls import TlsOptions, make_context, needs_tls, tls_failure
+from confman_tui.clients.tls import TlsOptions, describe_tls_failure, make_context, needs_tls
 from confman_tui.core.clock import now
 from confman_tui.core.errors import ClusterError, ConfmanTuiError, UsageError
 from confman_tui.load.locust_support import locust_hacks
@@ -286,6 +286,6 @@ def _certificate_error(node: str, context: Any) -> str:
         ):
             return ""
     except ssl.SSLCertVerificationError as error:
-        return tls_failure(error)
+        return describe_tls_failure(error)
     except OSError:
         return ""

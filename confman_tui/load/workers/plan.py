@@ -72,10 +72,11 @@ class WorkerConfig:
 
 @dataclass(frozen=True, slots=True)
 class WaitProgress:
-    """The wait for workers: ``present`` of ``wanted`` have joined at ``address``, with ``left_s`` until the timeout."""
+    """The wait for workers: ``joined`` of ``expected`` have joined at ``address``, with ``left_s`` until the
+    timeout."""
 
-    present: int
-    wanted: int
+    joined: int
+    expected: int
     address: str
     left_s: float
 

@@ -19,7 +19,7 @@ from confman_tui.results.comparison.model import (
     RunComparison,
     Side,
 )
-from confman_tui.results.comparison.text import comparison_markdown, comparison_text, summary, worse_metrics_text
+from confman_tui.results.comparison.text import comparison_markdown, comparison_text, summary_line, worse_metrics_text
 from confman_tui.results.formatting import iso, one_line, rounded
 from confman_tui.results.store.manifest import Manifest
 from confman_tui.results.store.related_runs import SERIES_KINDS, RelatedRuns
@@ -186,7 +186,7 @@ def comparison_document(comparison: RunComparison) -> dict[str, Any]:
         "new": _side_json(comparison.new),
         "not_comparable": list(comparison.not_comparable),
         "experiment": list(comparison.cluster_differences),
-        "summary": summary(comparison),
+        "summary": summary_line(comparison),
         "worse": [one.metric.name for one in comparison.metrics_with_verdict(ComparisonVerdict.WORSE)],
         "better": [one.metric.name for one in comparison.metrics_with_verdict(ComparisonVerdict.BETTER)],
         "metrics": [_metric_json(one) for one in comparison.metrics],

@@ -15,9 +15,9 @@ from confman_tui.results.comparison.metrics import (
     WRITE_LATENCIES,
     Sample,
     compare_metrics,
+    latest_run_sample,
     repetition_samples,
     round_sample,
-    run_sample,
 )
 from confman_tui.results.comparison.model import (
     ComparedMetric,
@@ -26,7 +26,7 @@ from confman_tui.results.comparison.model import (
     RunComparison,
     Side,
 )
-from confman_tui.results.files.output_folder import LeftOutError
+from confman_tui.results.files.output_folder import SkippedFileError
 from confman_tui.results.formatting import one_line
 from confman_tui.results.model import DrillRound, ScenarioResult
 from confman_tui.results.statistics.joint_test import has_enough_runs
@@ -97,8 +97,8 @@ def _failed_runs_note(side_name: str, runs: Sequence[StoredRun]) -> list[str]:
 def _validate_sides(old: Sequence[StoredRun], new: Sequence[StoredRun]) -> None:
     if not old or not new:
         raise UsageError("a comparison needs a run on each side")
-    earlier = {(run.id, run.manifest.origin) for run in old}  # directories of different runs may have one name
-    if twice := [run.id for run in new if (run.id, run.manifest.origin) in earlier]:
+    earlier = {(run.id, run.manifest.copy_identity) for run in old}  # directories of different runs may have one name
+    if twice := [run.id for run in new if (run.id, run.manifest.copy_identity) in earlier]:
         raise UsageError(f"{min(twice)} is on both sides; a run can't be compared with itself")
     for run in (*old, *new):
         if run.manifest.kind in SERIES_KINDS and not run.manifest.objective:
@@ -119,7 +119,7 @@ def _pool_runs(runs: Sequence[StoredRun]) -> _PooledSamples:
         except UsageError as error:
             if len(runs) == 1:
                 raise
-            why = error.problem if isinstance(error, LeftOutError) else str(error)
+            why = error.problem if isinstance(error, SkippedFileError) else str(error)
             left_out.append(f"left out: {why.replace(f'{run.folder}/', f'{run.id}: ')}")
     if not pooled.manifests:
         raise UsageError("; ".join(left_out))
@@ -142,7 +142,7 @@ def _add_scenario(pooled: _PooledSamples, run: StoredRun) -> None:
         why = "its summary is missing" if run.manifest.complete else "it was aborted"
         raise UsageError(f"{run.id} has no results: {why}")
     # if each repeat has its own folder, its metrics are those of that run alone
-    samples = (run_sample(result),) if run.manifest.group else repetition_samples(result)
+    samples = (latest_run_sample(result),) if run.manifest.group else repetition_samples(result)
     pooled.manifests.append(run.manifest)
     pooled.samples += samples
     pooled.latency_histograms.append(result.outcome.histogram)

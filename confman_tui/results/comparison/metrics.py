@@ -111,7 +111,7 @@ class Sample:
     completed: bool = True
 
 
-def run_sample(result: ScenarioResult) -> Sample:
+def latest_run_sample(result: ScenarioResult) -> Sample:
     """Return the sample of the result's latest run."""
     outcome = result.outcome
     elections = [one for one in result.elections if outcome.started - result.warmup_s <= one.origin <= outcome.ended]
@@ -128,7 +128,7 @@ def run_sample(result: ScenarioResult) -> Sample:
 
 def repetition_samples(result: ScenarioResult) -> tuple[Sample, ...]:
     """Return a sample per repeat. Earlier repeats have fewer percentiles than the last, because fewer are saved."""
-    return (*(_repetition_sample(result, run) for run in result.repeats[:-1]), run_sample(result))
+    return (*(_repetition_sample(result, run) for run in result.repeats[:-1]), latest_run_sample(result))
 
 
 def _repetition_sample(result: ScenarioResult, run: Repetition) -> Sample:
@@ -166,7 +166,7 @@ def _read_write_latencies(outcome: RunOutcome) -> dict[str, float | None]:
         return {}
     values: dict[str, float | None] = {}
     for kind, text in (("reads", outcome.read_histogram), ("writes", outcome.write_histogram)):
-        if not (slots := Latencies.read(text).buckets):
+        if not (slots := Latencies.decode(text).buckets):
             return {}  # the overall latencies can still be compared
         found = histogram_percentiles(slots, _PERCENTILES.values())
         for (name, percent), value in zip(_PERCENTILES.items(), found, strict=True):

@@ -35,7 +35,7 @@ _TONES: dict[ComparisonVerdict, Tone] = {ComparisonVerdict.BETTER: "good", Compa
 NOT_COMPARABLE_WARNING = "NOT COMPARABLE, compared anyway"
 
 
-def metric_with_unit(compared: MetricComparison) -> str:
+def metric_label_with_unit(compared: MetricComparison) -> str:
     return f"{compared.metric.label} {DISPLAY_UNITS[compared.metric.unit]}"
 
 
@@ -67,7 +67,7 @@ def _signed_percent(share: float) -> str:
     return text if value else "0.0"
 
 
-def summary(comparison: RunComparison) -> str:
+def summary_line(comparison: RunComparison) -> str:
     if comparison.metrics and all(one.verdict is ComparisonVerdict.TOO_FEW for one in comparison.metrics):
         main = [one for one in comparison.metrics if one.metric.name in _MAIN_METRICS] or comparison.metrics[:3]
         changes = ", ".join(f"{one.metric.label} {change_text(one)}" for one in main)
@@ -125,7 +125,7 @@ def _text_block(comparison: RunComparison) -> str:
 
 def intro_lines(comparison: RunComparison) -> list[str]:
     """Return the lines above the table: the summary, a description of the old and new runs, and warnings."""
-    return [summary(comparison), *side_lines(comparison), *warning_lines(comparison)]
+    return [summary_line(comparison), *side_lines(comparison), *warning_lines(comparison)]
 
 
 def side_lines(comparison: RunComparison) -> list[str]:
@@ -144,7 +144,11 @@ def comparison_table(comparison: RunComparison) -> Table:
     columns = 4 if all(one.verdict is ComparisonVerdict.TOO_FEW for one in comparison.metrics) else len(_HEADING)
     rows = [
         (
-            *(metric_with_unit(one), format_value(one.old, one.metric.unit), format_value(one.new, one.metric.unit)),
+            *(
+                metric_label_with_unit(one),
+                format_value(one.old, one.metric.unit),
+                format_value(one.new, one.metric.unit),
+            ),
             *(change_text(one), interval_text(one), str(one.verdict)),
         )[:columns]
         for one in comparison.metrics

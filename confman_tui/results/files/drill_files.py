@@ -25,7 +25,7 @@ from confman_tui.results.files.formats import (
     write_json,
     write_rows,
 )
-from confman_tui.results.files.output_folder import LeftOutError
+from confman_tui.results.files.output_folder import SkippedFileError
 from confman_tui.results.files.scenario_json import verdict_document
 from confman_tui.results.formatting import from_iso, iso, rounded
 from confman_tui.results.model import DrillEnded, DrillRound
@@ -139,7 +139,7 @@ def read_drill(path: Path) -> DrillEnded:
         }
         return from_json(fields, DrillEnded)
     except INVALID_DOCUMENT_ERRORS as error:
-        raise LeftOutError(f"{path} is not a drill of confman-tui") from error
+        raise SkippedFileError(f"{path} is not a drill of confman-tui") from error
 
 
 def _round_fields(row: Mapping[str, Any], is_rolling_restart: bool) -> dict[str, Any]:

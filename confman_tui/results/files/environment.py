@@ -21,8 +21,8 @@ def environment_document(settings: Settings, cluster: Mapping[str, Any]) -> dict
     return {
         "version": __version__,
         "cluster": cluster_document(cluster),
-        "settings": settings.public(),
-        "versions": versions(),
+        "settings": settings.to_redacted_dict(),
+        "versions": software_versions(),
         "machine": machine(),
     }
 
@@ -36,7 +36,7 @@ def cluster_document(cluster: Mapping[str, Any]) -> dict[str, Any]:
 
 
 @cache
-def versions() -> dict[str, str]:
+def software_versions() -> dict[str, str]:
     found = {"confman-tui": __version__, "python": platform.python_version()}
     for name in _PACKAGES:
         try:

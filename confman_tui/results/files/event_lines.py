@@ -120,7 +120,7 @@ class EventLines:
         return self.version > FORMAT_VERSION
 
     @property
-    def remark(self) -> str:
+    def skipped_parts_warning(self) -> str:
         """A warning that says which parts of the file were skipped; empty if none were."""
         parts = []
         if self.has_newer_format:

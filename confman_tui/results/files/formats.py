@@ -14,7 +14,7 @@ import msgspec
 
 from confman_tui.core.errors import ExitReason
 from confman_tui.core.text_encoding import decode_text
-from confman_tui.faults.report import NOT_RECOVERED
+from confman_tui.faults.report import NOT_RECOVERED_LABEL
 from confman_tui.results.files.output_folder import ResultsError, os_error_text, replacing
 from confman_tui.results.formatting import rounded
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, SeriesPoint
@@ -33,7 +33,7 @@ _MAX_FILE_BYTES = 32 * 1024 * 1024
 _MAX_PLAUSIBLE_NUMBER = 1e15
 _SHORT_REASONS_BY_OLD_TEXT = {
     "no round could be judged": NO_ROUND_CHECKED,
-    " did not come back: ": NOT_RECOVERED,
+    " did not come back: ": NOT_RECOVERED_LABEL,
     " holds could not be shown": "downtime limit not checked",
     " s was broken in ": "unavailable too long",
     "the program was ended while it ran": "interrupted",
@@ -94,25 +94,25 @@ def read_json(path: Path, file_kind: str) -> Any:
 
 def from_json(fields: object, model_class: type[_T]) -> _T:
     """Build a model value from its fields. Raises ValueError for a wrong type or an implausible number."""
-    value: _T = with_corrected_reasons(msgspec.convert(fields, model_class))
+    value: _T = with_legacy_reasons_fixed(msgspec.convert(fields, model_class))
     _check_numbers(msgspec.to_builtins(value))
     return value
 
 
-def with_corrected_reasons(loaded: Any) -> Any:
+def with_legacy_reasons_fixed(loaded: Any) -> Any:
     """Fix the short labels of a loaded result's exit reasons, which releases up to 0.2.0 omitted or saved wrongly."""
     match loaded:
         case ExitReason(text=text, word=saved) if saved in ("", NO_SUCCESS, "unavailable too long"):
             word = next((word for part, word in _SHORT_REASONS_BY_OLD_TEXT.items() if part in text), saved)
             return replace(loaded, word=word)
         case DrillEnded():
-            return replace(loaded, reasons=tuple(map(with_corrected_reasons, loaded.reasons)))
+            return replace(loaded, reasons=tuple(map(with_legacy_reasons_fixed, loaded.reasons)))
         case ScenarioResult():
-            return replace(loaded, troubles=tuple(map(with_corrected_reasons, loaded.troubles)))
+            return replace(loaded, troubles=tuple(map(with_legacy_reasons_fixed, loaded.troubles)))
         case SeriesPoint():
-            return replace(loaded, results=tuple(map(with_corrected_reasons, loaded.results)))
+            return replace(loaded, results=tuple(map(with_legacy_reasons_fixed, loaded.results)))
         case RunSeries():
-            return replace(loaded, points=tuple(map(with_corrected_reasons, loaded.points)))
+            return replace(loaded, points=tuple(map(with_legacy_reasons_fixed, loaded.points)))
     return loaded
 
 

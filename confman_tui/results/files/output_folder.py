@@ -26,7 +26,7 @@ class ResultsError(UsageError):
     """A results file can't be written or read; the message names the file."""
 
 
-class LeftOutError(ResultsError):
+class SkippedFileError(ResultsError):
     """A results file that is skipped; ``problem`` names the file and what is wrong with it."""
 
     def __init__(self, problem: str) -> None:
@@ -89,12 +89,12 @@ def _process_is_gone(pid: str) -> bool:
     return pid.isascii() and pid.isdecimal() and len(pid) < 10 and not exists(int(pid))
 
 
-def partial_of(path: Path) -> Path:
+def partial_path_of(path: Path) -> Path:
     """Return the temporary path under which this process writes the file."""
     return path.with_name(f".{path.name}.{os.getpid()}{_PARTIAL_SUFFIX}")
 
 
-def sync_file(path: Path) -> None:
+def fsync_file(path: Path) -> None:
     with path.open("rb") as stream:
         os.fsync(stream.fileno())
 
@@ -124,7 +124,7 @@ def replacing(path: Path) -> Iterator[TextIO]:
     folder, or mounted into a container) are written in place.
     """
     target = Path(os.path.realpath(path))
-    partial = partial_of(target)
+    partial = partial_path_of(target)
     try:
         if _is_stream(path):
             with path.open("a", encoding="utf-8", newline="") as stream:
@@ -170,11 +170,11 @@ def publish(target_by_source: Mapping[Path, Path]) -> tuple[Path, ...]:
     (Hard links would let stock Locust's ``--csv``, or an editor, change the saved run.)"""
     placed = []
     for file, target in target_by_source.items():
-        copy = partial_of(target)
+        copy = partial_path_of(target)
         try:
-            sync_file(file)
+            fsync_file(file)
             shutil.copyfile(file, copy)
-            sync_file(copy)
+            fsync_file(copy)
             copy_permissions(target, copy)
             copy.replace(target)
             placed.append(target)

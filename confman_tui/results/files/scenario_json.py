@@ -9,7 +9,7 @@ from typing import Any
 
 from confman_tui.clients.metrics.activity import Durations
 from confman_tui.cluster.elections import cause_counts
-from confman_tui.cluster.polling_mode import WatchUse
+from confman_tui.cluster.polling_mode import MonitoringLoad
 from confman_tui.load.metrics.generator_use import GAUGES, GeneratorUse
 from confman_tui.load.run_model import Cause, NodeOutcome, OperationOutcome, RunOutcome
 from confman_tui.results.files.election_files import (
@@ -27,7 +27,7 @@ from confman_tui.results.formatting import from_iso, iso, rounded
 from confman_tui.results.model import DrillEnded, NodeMetrics, RunSeries, ScenarioResult
 from confman_tui.results.statistics.repeats import spread_by_metric
 from confman_tui.results.tables.result_notes import first_seconds_differ
-from confman_tui.results.timeline.run_timeline import outages_by_elections
+from confman_tui.results.timeline.run_timeline import outages_from_elections
 from confman_tui.results.verdict import short_reason, verdict_of
 
 _DEFAULTS_FOR_EARLY_VERSIONS = {"error_texts": {}, "per_node": {}, "redirected": 0, "stopped_early": False}
@@ -254,7 +254,7 @@ def _generator_fields(document: Mapping[str, Any]) -> dict[str, Any]:
     return {**document, "gauges": {name: document[name] for name in GAUGES if document.get(name) is not None}}
 
 
-def _monitoring_document(usage: WatchUse | None) -> dict[str, Any] | None:
+def _monitoring_document(usage: MonitoringLoad | None) -> dict[str, Any] | None:
     if usage is None:
         return None
     probe_s = usage.pace.probe_s
@@ -282,7 +282,7 @@ def _monitoring_fields(document: Mapping[str, Any]) -> dict[str, Any]:
 def result_from(document: Mapping[str, Any]) -> ScenarioResult:
     """Parse a document of `scenario_document`. Raises one of `formats.INVALID_DOCUMENT_ERRORS`."""
     result = from_json(result_fields(document), ScenarioResult)
-    return result if "outages" in document else replace(result, outages=outages_by_elections(result.elections))
+    return result if "outages" in document else replace(result, outages=outages_from_elections(result.elections))
 
 
 def result_fields(document: Mapping[str, Any]) -> dict[str, Any]:

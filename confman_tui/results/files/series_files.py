@@ -17,7 +17,7 @@ from confman_tui.results.files.formats import (
     write_json,
     write_rows,
 )
-from confman_tui.results.files.output_folder import LeftOutError
+from confman_tui.results.files.output_folder import SkippedFileError
 from confman_tui.results.files.scenario_json import result_fields, scenario_document, verdict_document
 from confman_tui.results.formatting import iso, rounded
 from confman_tui.results.model import RunSeries, ScenarioResult, SeriesKind
@@ -123,7 +123,7 @@ def read_series(path: Path) -> RunSeries:
         ]
         return from_json({**document, "kind": document["series"], "points": points}, RunSeries)
     except INVALID_DOCUMENT_ERRORS as error:
-        raise LeftOutError(f"{path} is not a series of confman-tui") from error
+        raise SkippedFileError(f"{path} is not a series of confman-tui") from error
 
 
 def _csv_rows(series: RunSeries) -> list[dict[str, Any]]:
@@ -140,7 +140,7 @@ def _csv_rows(series: RunSeries) -> list[dict[str, Any]]:
                     series.kind,
                     point.value,
                     result.name,
-                    iso(runs[0].started, first=first),
+                    iso(runs[0].started, utc_offset_at=first),
                     result.users,
                     result.payload_bytes,
                 ),

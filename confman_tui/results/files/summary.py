@@ -19,7 +19,7 @@ from confman_tui.results.files.election_files import (
 )
 from confman_tui.results.files.environment import cluster_document, environment_document
 from confman_tui.results.files.formats import INVALID_DOCUMENT_ERRORS, is_wrong_schema_error, read_json, write_json
-from confman_tui.results.files.output_folder import LeftOutError, path_of
+from confman_tui.results.files.output_folder import SkippedFileError, path_of
 from confman_tui.results.files.scenario_json import result_from, scenario_document
 from confman_tui.results.model import ScenarioResult
 from confman_tui.settings import Settings
@@ -102,4 +102,4 @@ def read_summary(path: Path) -> tuple[ScenarioResult, dict[str, Any]]:
             why = "is broken"
         else:
             why = "is not a summary of confman-tui" if is_wrong_schema_error(error) else "contains invalid values"
-        raise LeftOutError(f"{path} {why}") from error
+        raise SkippedFileError(f"{path} {why}") from error

@@ -92,7 +92,7 @@ class TimelineWriter:
         """Append one second's row, with any server ``metrics`` that were just scraped, by node."""
         self._first_row_start = self._first_row_start or sample.start
         cells: dict[str, object] = {
-            "time": iso(sample.start, first=self._first_row_start),
+            "time": iso(sample.start, utc_offset_at=self._first_row_start),
             "users": sample.users,
             "ok": sample.ok,
             "reads_ok": sample.reads_ok,

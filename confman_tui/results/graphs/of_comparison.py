@@ -62,5 +62,5 @@ def _bar_graph(comparison: MetricComparison, sides: list[tuple[str, str, Side]])
 def _merged_histogram(side: Side) -> dict[int, int]:
     """Merge the histograms of all old or all new runs into request counts keyed by latency in µs."""
     return dict(
-        sorted(sum((Counter(Latencies.read(text).buckets) for text in side.histograms), Counter[int]()).items())
+        sorted(sum((Counter(Latencies.decode(text).buckets) for text in side.histograms), Counter[int]()).items())
     )

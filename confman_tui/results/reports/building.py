@@ -118,8 +118,8 @@ def _metric_tables(result: ScenarioResult | None, name_of: NodeNamer) -> list[Ta
     outcome = result.outcome
     failed = tables.failures_table(outcome.failures_by_cause, outcome.error_texts, outcome.requests)
     others = (
-        tables.nodes_table(result, name_of),
-        tables.members_table(result),
+        tables.node_requests_table(result, name_of),
+        tables.member_requests_table(result),
         tables.repeats_table(result),
         tables.repeat_statistics_table(result),
     )

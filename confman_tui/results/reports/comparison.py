@@ -7,7 +7,13 @@ from dataclasses import dataclass, replace
 
 from confman_tui.results.comparison.comparability import DifferenceKind, differing_properties
 from confman_tui.results.comparison.model import ComparisonVerdict, RunComparison
-from confman_tui.results.comparison.text import LEGEND, NOT_COMPARABLE_WARNING, comparison_table, side_text, summary
+from confman_tui.results.comparison.text import (
+    LEGEND,
+    NOT_COMPARABLE_WARNING,
+    comparison_table,
+    side_text,
+    summary_line,
+)
 from confman_tui.results.formatting import one_line
 from confman_tui.results.headline import TONE_BY_STATE
 from confman_tui.results.tables.model import NO_TABLE, Table, Tone
@@ -56,7 +62,7 @@ def comparison_report(comparisons: Sequence[RunComparison], problems: Sequence[s
         title=one_line(titles.pop() if len(titles) == 1 else "", 200) or "Compared",
         verdict=verdict,
         tone="warn" if tone == "good" and (warnings or problems) else tone,
-        summaries=tuple(map(summary, comparisons)),
+        summaries=tuple(map(summary_line, comparisons)),
         warnings=tuple(one_line(text, 600) for text in dict.fromkeys((*warnings, *problems))),
         parts=tuple(parts),
         runs=_runs_table(comparisons) if comparisons else NO_TABLE,

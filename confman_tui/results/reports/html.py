@@ -130,11 +130,11 @@ def _latencies_to_plot(report: RunReport) -> list[Latencies]:
         return []
     outcome = report.result.outcome
     texts = {"reads": outcome.read_histogram, "writes": outcome.write_histogram}
-    found = [Latencies.read(text, name, name) for name, text in texts.items() if text]
+    found = [Latencies.decode(text, name, name) for name, text in texts.items() if text]
     if len(found) < 2:
-        found = [Latencies.read(outcome.histogram, "all", "all requests")]
+        found = [Latencies.decode(outcome.histogram, "all", "all requests")]
     if outcome.uncorrected is not None:
-        found.append(Latencies.read(outcome.uncorrected.histogram, "uncorrected", "uncorrected"))
+        found.append(Latencies.decode(outcome.uncorrected.histogram, "uncorrected", "uncorrected"))
     return found
 
 

@@ -8,7 +8,7 @@ from confman_tui import __version__
 from confman_tui.results.reports.comparison import ComparisonReport
 from confman_tui.results.reports.model import RunReport
 from confman_tui.results.tables.findings import evidence_table, findings_table
-from confman_tui.results.tables.model import Tone, as_markdown, escaped
+from confman_tui.results.tables.model import Tone, as_markdown, escape_markdown
 
 MAX_BYTES = 64 * 1024 - 512
 _MAX_TABLE_ROWS_TO_TRY = (60, 20, 8, 3)
@@ -22,7 +22,7 @@ def render_markdown(reports: Sequence[RunReport], comparison: ComparisonReport |
     for rows in _MAX_TABLE_ROWS_TO_TRY:
         parts = [_comparison_section(comparison, rows)] if comparison else []
         parts += [_run_section(report, rows) for report in reports]
-        parts.append(f"<sub>confman-tui {escaped(__version__)}</sub>")
+        parts.append(f"<sub>confman-tui {escape_markdown(__version__)}</sub>")
         text = "\n\n".join(part for part in parts if part) + "\n"
         if len(text.encode()) <= MAX_BYTES:
             return text
@@ -31,28 +31,39 @@ def render_markdown(reports: Sequence[RunReport], comparison: ComparisonReport |
 
 
 def _comparison_section(report: ComparisonReport, max_rows: int) -> str:
-    blocks = [f"## {escaped(report.title)}", f"**{_EMOJI[report.tone]}{report.verdict}**"]
-    blocks += [*map(escaped, report.summaries), *(f"> ⚠️ {escaped(text)}" for text in report.warnings[:max_rows])]
+    blocks = [f"## {escape_markdown(report.title)}", f"**{_EMOJI[report.tone]}{report.verdict}**"]
+    blocks += [
+        *map(escape_markdown, report.summaries),
+        *(f"> ⚠️ {escape_markdown(text)}" for text in report.warnings[:max_rows]),
+    ]
     tables = [*(table for differed, metrics, _ in report.parts for table in (differed, metrics)), report.runs]
     return "\n\n".join([*blocks, *(as_markdown(table.first(max_rows)) for table in tables if table)])
 
 
 def _run_section(report: RunReport, max_rows: int) -> str:
-    label = f" ({escaped(report.label)})" if report.label else ""
-    about = " · ".join(escaped(words) for words in (*report.about, report.id) if words)
-    blocks = [f"## {escaped(report.name)}{label}", f"**{_EMOJI[report.tone]}{escaped(report.headline)}**", about]
+    label = f" ({escape_markdown(report.label)})" if report.label else ""
+    about = " · ".join(escape_markdown(words) for words in (*report.about, report.id) if words)
+    blocks = [
+        f"## {escape_markdown(report.name)}{label}",
+        f"**{_EMOJI[report.tone]}{escape_markdown(report.headline)}**",
+        about,
+    ]
     if report.facts:
         cells = [
-            (fact.name, f"{_EMOJI[fact.tone]}**{escaped(f'{fact.value} {fact.unit}'.strip())}**", escaped(fact.about))
+            (
+                fact.name,
+                f"{_EMOJI[fact.tone]}**{escape_markdown(f'{fact.value} {fact.unit}'.strip())}**",
+                escape_markdown(fact.about),
+            )
             for fact in report.facts
         ]
         blocks.append("\n".join(["| | | |", "|---|--:|---|", *(f"| {a} | {b} | {c} |" for a, b, c in cells)]))
-    blocks += [f"> ⚠️ {escaped(text)}" for text in report.warnings[:max_rows]]
+    blocks += [f"> ⚠️ {escape_markdown(text)}" for text in report.warnings[:max_rows]]
     checks = (findings_table(report.findings), *map(evidence_table, report.findings))
     shown = (*checks, report.thresholds, *report.wide_tables, *report.tables)
     blocks += [as_markdown(table.first(max_rows)) for table in shown if table]
     if report.limits:
-        lines = "\n".join(f"- {escaped(text)}" for text in report.limits[:max_rows])
+        lines = "\n".join(f"- {escape_markdown(text)}" for text in report.limits[:max_rows])
         blocks.append(f"### Caveats\n\n{lines}")
     if report.small_tables:
         inside = "\n\n".join(as_markdown(table.first(max_rows)) for table in report.small_tables)

@@ -27,7 +27,7 @@ from confman_tui.results.graphs.over_time import (
 from confman_tui.results.reports.chart_data import Lane, Span, TimeChartData
 from confman_tui.results.reports.drawing import SvgChart, draw_graph, draw_lanes
 from confman_tui.results.reports.svg import format_elapsed
-from confman_tui.results.tables.election_text import CHARTED_PHASES, phase_end_times, short_cause, term_text
+from confman_tui.results.tables.election_text import CHARTED_PHASES, phase_end_times, short_cause, term_change_text
 from confman_tui.results.tables.findings import lane_name
 from confman_tui.results.timeline.run_timeline import IncidentKind, NodeNamer
 
@@ -167,7 +167,7 @@ def _phase_and_downtime_lanes(election: Election, name_of: NodeNamer) -> tuple[L
     if gap is not None:
         text, end = f"{gap:.2f} s ± {election.write_uncertainty_s:.2f} s write downtime", max(end or gap, gap)
         spans.append(Span(end - gap, end, "no-writes", text, "write downtime"))
-    term = "" if election.term_after is None else f", term {term_text(election)}"
+    term = "" if election.term_after is None else f", term {term_change_text(election)}"
     names = (one_line(short_cause(election, name_of), 34), one_line(f"→ {leader}{term}", 34))
     return Lane(names[0], tuple(_election_phase_spans(election))), Lane(names[1], tuple(spans))
 

@@ -138,7 +138,7 @@ def _runs_of_this_process(runs: Sequence[Manifest]) -> list[Manifest]:
 def load_run_data(run: StoredRun, earlier: Sequence[StoredRun] = ()) -> RunData:
     """Read a saved run, merging in the results of its ``earlier`` repeats (``--repeat``)."""
     manifest, opened = run.manifest, open_run(run)
-    result, drill, series, timeline = opened.result, opened.drill, opened.series, opened.timeline()
+    result, drill, series, timeline = opened.result, opened.drill, opened.series, opened.per_second_timeline()
     is_watch, metrics = manifest.kind == "watch", manifest.figures
     events = opened.run_timeline() if timeline.rows or is_watch else RunTimeline()
     if result is not None and events.roles.nodes and "outages" not in (run.document("summary.json") or {}):

@@ -56,7 +56,7 @@ def restart_progress(rounds: Sequence[DrillRound]) -> tuple[int, float]:
     return len(done), (done[-1].ended or 0.0) - (done[0].began or 0.0) if done else 0.0
 
 
-def drill_metrics(rounds: Sequence[DrillRound]) -> list[HeadlineMetric]:
+def drill_headline_metrics(rounds: Sequence[DrillRound]) -> list[HeadlineMetric]:
     total, gaps = rounds[0].total if rounds else 0, downtimes(rounds)
     if any(round_.rolling for round_ in rounds):
         count, took_s = restart_progress(rounds)

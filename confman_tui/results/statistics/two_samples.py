@@ -46,13 +46,13 @@ class MeanError:
     degrees_of_freedom: float
 
 
-def t_tails(t: float, dof: float) -> float:
+def t_two_sided_p(t: float, dof: float) -> float:
     """Return the probability that Student's t with ``dof`` degrees of freedom lies outside ±t (NIST DLMF 8.17.1)."""
     return _incomplete_beta(dof / 2, 0.5, t * t / (dof + t * t))
 
 
-def t_probability_within(t: float, dof: float) -> float:
-    return 1 - t_tails(t, dof)
+def t_central_probability(t: float, dof: float) -> float:
+    return 1 - t_two_sided_p(t, dof)
 
 
 def _incomplete_beta(a: float, b: float, one_minus_x: float) -> float:
@@ -93,11 +93,11 @@ def t_quantile(dof: float, confidence: float = CONFIDENCE) -> float:
     if dof < 1 or not 0 < confidence < 1:
         raise ValueError("at least one degree of freedom, and a probability between 0 and 1")
     low, high = 0.0, 1.0
-    while t_probability_within(high, dof) < confidence:
+    while t_central_probability(high, dof) < confidence:
         high *= 2
     while high - low > 1e-9 * max(1.0, high):
         middle = (low + high) / 2
-        if t_probability_within(middle, dof) < confidence:
+        if t_central_probability(middle, dof) < confidence:
             low = middle
         else:
             high = middle
@@ -132,7 +132,7 @@ def welch(old: Sequence[float], new: Sequence[float]) -> Shift:
     if known.error == 0:
         return Shift(size, size, size, 1.0 if size == 0 else 0.0)
     half = t_quantile(known.degrees_of_freedom) * known.error
-    return Shift(size, size - half, size + half, t_tails(size / known.error, known.degrees_of_freedom))
+    return Shift(size, size - half, size + half, t_two_sided_p(size / known.error, known.degrees_of_freedom))
 
 
 def mann_whitney(old: Sequence[float], new: Sequence[float]) -> Shift:

@@ -28,7 +28,7 @@ from confman_tui.results.store.manifest import (
     with_verdict_of,
     write_manifest,
 )
-from confman_tui.results.store.process_info import machine_of, package_versions
+from confman_tui.results.store.process_info import machine_of, without_python_and_platform
 from confman_tui.results.store.run_folder import RUNS_FOLDER, id_for
 from confman_tui.settings.scenarios import DRILL_NAME
 
@@ -143,7 +143,7 @@ def _environment_fields(document: dict[str, Any]) -> dict[str, Any]:
     return {
         "workers": settings["workers"] + settings["expect_workers"],
         "watch": MonitoringInfo(poll_s=poll_s, alert_s=poll_s, probe_s=settings["probe_s"]),
-        "versions": package_versions(versions),
+        "versions": without_python_and_platform(versions),
         "machine": machine_of(document["machine"], versions),
         "cluster": ClusterInfo(
             nodes=tuple(document["cluster"]["nodes"]), entry=settings["host"], demo=demo, fsync=False if demo else None

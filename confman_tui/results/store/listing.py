@@ -16,7 +16,7 @@ from confman_tui.results.formatting import count, iso, milliseconds, one_line, r
 from confman_tui.results.monitoring_text import polling_text
 from confman_tui.results.store.loader import OpenedRun, open_run
 from confman_tui.results.store.manifest import Manifest
-from confman_tui.results.store.related_runs import collapsed_steps, step_count_text, step_value
+from confman_tui.results.store.related_runs import collapsed_steps, step_count_text, step_setting_text
 from confman_tui.results.store.run_store import RunStore, StoredRun, is_in_progress
 from confman_tui.results.tables.drill_table import drill_table
 from confman_tui.results.tables.model import Table
@@ -72,7 +72,7 @@ def _table_lines(
 
 
 def steps_list_text(series: Manifest, steps: Sequence[Manifest]) -> str:
-    rows = ((one_line(one.id, 200), step_value(one, series), *_table_row(one)[3:]) for one in steps)
+    rows = ((one_line(one.id, 200), step_setting_text(one, series), *_table_row(one)[3:]) for one in steps)
     return "\n".join(_table_lines(steps, ("trial" if series.objective else "step", "at"), rows, {}))
 
 

@@ -36,7 +36,7 @@ class OpenedRun:
             self.problems += (str(error),)
             return default
 
-    def timeline(self) -> Timeline:
+    def per_second_timeline(self) -> Timeline:
         """Read the per-second metrics; empty if the run has none, as for a series, whose steps each have their own."""
         path, outcome = self.stored.path_or_none("timeline.csv"), self.result.outcome if self.result else None
         end = outcome.ended if outcome else None

@@ -161,7 +161,7 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
     """The run's main metrics and its verdict."""
 
     @property
-    def origin(self) -> tuple[str, str, float, int | None]:
+    def copy_identity(self) -> tuple[str, str, float, int | None]:
         """(kind, scenario, start time, writer's PID), which the run shares only with copies of its folder."""
         return self.kind, self.scenario, self.started, self.writer_pid
 

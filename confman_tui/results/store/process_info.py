@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any
 
 from confman_tui.core.processes import started_at
-from confman_tui.results.files.environment import machine, versions
+from confman_tui.results.files.environment import machine, software_versions
 from confman_tui.results.store.manifest import Machine
 
 _MAX_SYMBOLIC_REFS = 5
@@ -34,8 +34,8 @@ class RunEnvironment:
 def collect_environment() -> RunEnvironment:
     commit, branch = commit_of(Path())
     return RunEnvironment(
-        versions=package_versions(versions()),
-        machine=machine_of(machine(), versions()),
+        versions=without_python_and_platform(software_versions()),
+        machine=machine_of(machine(), software_versions()),
         git_commit=commit,
         git_branch=branch,
         pid=os.getpid(),
@@ -43,7 +43,7 @@ def collect_environment() -> RunEnvironment:
     )
 
 
-def package_versions(versions: Mapping[str, str]) -> dict[str, str]:
+def without_python_and_platform(versions: Mapping[str, str]) -> dict[str, str]:
     return {name: version for name, version in versions.items() if name not in ("python", "platform")}
 
 

@@ -32,7 +32,7 @@ def step_count_text(series: Manifest, count: int) -> str:
     return f"{count:,} {'trial' if series.objective else 'step'}{'s' * (count != 1)}"
 
 
-def step_value(step: Manifest, series: Manifest) -> str:
+def step_setting_text(step: Manifest, series: Manifest) -> str:
     """Return the key count, payload size or rate of a step as text; empty if only the number of users varies."""
     if series.kind == "sweep":
         return f"{step.entries_before or 0:,} keys"
@@ -44,7 +44,7 @@ def step_value(step: Manifest, series: Manifest) -> str:
 def without_copies(runs: Iterable[Manifest]) -> list[Manifest]:
     """Drop runs whose folder is a copy of another run's folder; among duplicates, the shortest ID is the original."""
     longest_first = sorted(runs, key=lambda run: (len(run.id), run.id), reverse=True)
-    return list({run.origin: run for run in longest_first}.values())
+    return list({run.copy_identity: run for run in longest_first}.values())
 
 
 class RelatedRuns:

@@ -156,8 +156,8 @@ class RunStore:
             raise ResultsError(f"--output-dir: {self.output_dir} {what}")
         problems = list(migrate_early_results(self.output_dir))
         manifests, damaged = _manifests_in(self.folder, problems)
-        originals = {one.origin: one.id for one in without_copies(manifests)}
-        copies = [one.id for one in manifests if originals[one.origin] != one.id]
+        originals = {one.copy_identity: one.id for one in without_copies(manifests)}
+        copies = [one.id for one in manifests if originals[one.copy_identity] != one.id]
         problems += [f"{id} is a copy of another run, and is not compared beside it" for id in copies]
         self.problems, self.damaged = (*problems, *damaged.values()), damaged
         return manifests

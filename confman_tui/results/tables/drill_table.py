@@ -11,10 +11,10 @@ from confman_tui.results.findings import findings_of
 from confman_tui.results.formatting import (
     UNKNOWN_TEXT,
     count,
-    hundredths,
     node_display_name,
     one_line,
     rounded,
+    two_decimals,
     wrap_for_terminal,
 )
 from confman_tui.results.model import DrillEnded, DrillRound
@@ -25,7 +25,7 @@ from confman_tui.results.statistics.drill_rounds import (
     round_metrics,
     statistic_names_to_show,
 )
-from confman_tui.results.tables.election_text import PHASE_NAMES, term_text
+from confman_tui.results.tables.election_text import PHASE_NAMES, term_change_text
 from confman_tui.results.tables.findings import finding_lines
 from confman_tui.results.tables.model import Table, Tone
 from confman_tui.results.tables.result_notes import read_outage_text
@@ -93,7 +93,7 @@ def _election_table(rounds: Sequence[DrillRound], name_of: NodeNamer) -> Table:
     if (checked := len(downtimes(rounds))) > 1:
         spread = distributions(rounds)
         for key in statistic_names_to_show(checked):
-            rows.append((key, "", "", *(hundredths(spread[measure][key]) for measure in measures), ""))
+            rows.append((key, "", "", *(two_decimals(spread[measure][key]) for measure in measures), ""))
     heading = ("round", "fault", "node", *_ELECTION_PHASE_TITLES, *_CLIENT_IMPACT_COLUMNS, "term")
     spare = ("agreed", "term", "detected", "90 % rate", "write ok", "elected")
     return Table(
@@ -119,11 +119,11 @@ def _rolling_restart_table(rounds: Sequence[DrillRound], name_of: NodeNamer) -> 
                 role,
                 change,
                 *_metric_cells(one, _CLIENT_IMPACT_COLUMNS.values()),
-                hundredths(one.votes_s),
+                two_decimals(one.votes_s),
             )
         )
     if gaps := downtimes(rounds):
-        rows.append(("total", "", "", "", hundredths(rounded(sum(gaps))), *[""] * len(_CLIENT_IMPACT_COLUMNS)))
+        rows.append(("total", "", "", "", two_decimals(rounded(sum(gaps))), *[""] * len(_CLIENT_IMPACT_COLUMNS)))
     note = "rejoined: seconds from the restart until the member had caught up and was a voter"
     return Table(
         "Rounds",
@@ -145,12 +145,12 @@ def _faulted_node_name(round_: DrillRound, name_of: NodeNamer) -> str:
 
 def _metric_cells(round_: DrillRound, fields: Iterable[str]) -> list[str]:
     metrics = round_metrics(round_)
-    return [hundredths(metrics[measure]) for measure in fields]
+    return [two_decimals(metrics[measure]) for measure in fields]
 
 
 def _term_change(round_: DrillRound) -> str:
     election = round_.election
-    return term_text(election, "→") if election else UNKNOWN_TEXT
+    return term_change_text(election, "→") if election else UNKNOWN_TEXT
 
 
 def _round_notes(round_: DrillRound, name_of: NodeNamer) -> Iterator[str]:

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from math import inf
 
 from confman_tui.cluster.elections import Election, ElectionCause, cause_counts
-from confman_tui.results.formatting import UNKNOWN_TEXT, clock_time, hundredths, node_display_name
+from confman_tui.results.formatting import UNKNOWN_TEXT, clock_time, node_display_name, two_decimals
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.tables.model import NO_TABLE, Table
 from confman_tui.results.timeline.run_timeline import Incident, NodeNamer, election_cause_text, incidents_of
@@ -25,7 +25,7 @@ CHARTED_PHASES = tuple((field, name) for field, name in PHASE_NAMES.items() if f
 """The (`Election` field, display name) of each phase that is drawn in an election's bar chart."""
 
 
-def term_text(election: Election, separator: str = " to ") -> str:
+def term_change_text(election: Election, separator: str = " to ") -> str:
     """Return the term change, such as ``6 to 7``, or only the term if the leader did not change."""
     if election.term_after is None:
         return UNKNOWN_TEXT
@@ -76,10 +76,10 @@ def elections_table(elections: Sequence[Election], name_of: NodeNamer = node_dis
     rows = [
         (
             *(clock_time(one.origin, "%a %H:%M:%S"), short_cause(one, name_of)),
-            *(name_of(one.new_leader) + " again" * one.stalled, term_text(one, " → ")),
-            *(hundredths(getattr(one, field)) for field in fields.values()),
+            *(name_of(one.new_leader) + " again" * one.stalled, term_change_text(one, " → ")),
+            *(two_decimals(getattr(one, field)) for field in fields.values()),
             UNKNOWN_TEXT if (gap := one.without_writes_s) is None else f"{gap:.2f} ± {one.write_uncertainty_s:.2f}",
-            hundredths(one.client_stall_s),
+            two_decimals(one.client_stall_s),
             UNKNOWN_TEXT if one.writes_missed is None else f"{one.writes_missed:,.0f}",
         )
         for one in elections

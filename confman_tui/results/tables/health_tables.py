@@ -108,7 +108,7 @@ def _member_row_tone(member: MemberHealth, health: ClusterHealth) -> Tone:
     return "good" if member.role is Role.LEADER else "plain"
 
 
-def findings_table(health: ClusterHealth) -> Table:
+def health_findings_table(health: ClusterHealth) -> Table:
     pairs = [(one.severity, f"{one.text}. {one.advice}", SEVERITY_TONES[one.severity]) for one in health.findings]
     if health.not_checked:
         pairs.append((Severity.INFO, f"not checked: {'; '.join(health.not_checked)}.", "plain"))

@@ -12,7 +12,7 @@ MAX_TABLE_WIDTH = 100
 """In terminal columns."""
 
 Tone = Literal["good", "bad", "warn", "plain"]
-Pair = tuple[str, object] | tuple[str, object, Tone]
+NameValueRow = tuple[str, object] | tuple[str, object, Tone]
 """A row of a two-column table: (name, value) or (name, value, colour tone)."""
 _SAFE_CHARACTERS = frozenset(" ,.;:/%()=+'\"?±µ·→–…✓✔✖◀-")
 """Characters besides letters and digits that need no escaping. ``://`` is escaped to prevent links."""
@@ -44,7 +44,7 @@ class Table:
         return bool(self.rows or self.notes)
 
     @classmethod
-    def of_pairs(cls, title: str, *pairs: Pair, notes: Sequence[str] = ()) -> Table:
+    def of_pairs(cls, title: str, *pairs: NameValueRow, notes: Sequence[str] = ()) -> Table:
         """Build a two-column table, omitting the pairs with a falsy value."""
         known = [pair for pair in pairs if pair[1]]
         tones: list[Tone] = [pair[2] if len(pair) == 3 else "plain" for pair in known]
@@ -78,7 +78,7 @@ class Table:
 NO_TABLE = Table("", (), ())
 
 
-def escaped(text: str) -> str:
+def escape_markdown(text: str) -> str:
     """Escape text for Markdown: each character that could be markup becomes a character reference (CommonMark, 2.5)."""
     found = "".join(c if c.isalnum() or c in _SAFE_CHARACTERS else f"&#{ord(c)};" for c in text)
     found = found.replace("://", "&#58;//").replace("www.", "www&#46;")
@@ -89,9 +89,15 @@ def escaped(text: str) -> str:
 def as_markdown(table: Table) -> str:
     """Render a table with its title and notes. The last cell is bold in rows whose tone is ``good`` or ``bad``."""
     heading = table.heading or ("", "")
-    rows = [list(map(escaped, row)) for row in table.rows]
+    rows = [list(map(escape_markdown, row)) for row in table.rows]
     for row, tone in zip(rows, table.tones, strict=False):
         row[-1] = f"**{row[-1]}**" if tone in ("good", "bad") else row[-1]
     sides = "|".join("---" if place < table.texts else "--:" for place in range(len(heading)))
-    lines = [f"| {' | '.join(map(escaped, heading))} |", f"|{sides}|", *(f"| {' | '.join(row)} |" for row in rows)]
-    return "\n\n".join([f"### {escaped(table.title)}", *["\n".join(lines)] * bool(rows), *map(escaped, table.notes)])
+    lines = [
+        f"| {' | '.join(map(escape_markdown, heading))} |",
+        f"|{sides}|",
+        *(f"| {' | '.join(row)} |" for row in rows),
+    ]
+    return "\n\n".join(
+        [f"### {escape_markdown(table.title)}", *["\n".join(lines)] * bool(rows), *map(escape_markdown, table.notes)]
+    )

@@ -11,7 +11,7 @@ from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.load.run_model import CAUSE_TEXT, Cause, NodeOutcome
 from confman_tui.results.formatting import milliseconds, node_display_name, per_cent, rate, seconds, three_digits
 from confman_tui.results.model import Change, ScenarioResult
-from confman_tui.settings.payload_kinds import KIND_TEXT, PayloadKind
+from confman_tui.settings.payload_kinds import PAYLOAD_KIND_LABELS, PayloadKind
 from confman_tui.settings.scenarios import ReadRouting
 
 READ_TARGET_LABELS = {
@@ -75,7 +75,7 @@ def users_note(result: ScenarioResult) -> str:
 
 def payload_kind_note(result: ScenarioResult) -> str:
     kind = result.payload_kind
-    return KIND_TEXT[kind] if result.outcome.writes_ok and kind not in (None, PayloadKind.RANDOM) else ""
+    return PAYLOAD_KIND_LABELS[kind] if result.outcome.writes_ok and kind not in (None, PayloadKind.RANDOM) else ""
 
 
 def timeout_note(result: ScenarioResult) -> str:

@@ -23,7 +23,7 @@ from confman_tui.results.formatting import (
 from confman_tui.results.latencies import Latencies
 from confman_tui.results.model import ScenarioResult, ThresholdResult, ThresholdState
 from confman_tui.results.statistics.repeats import repetitions_of, spread_by_metric
-from confman_tui.results.tables.model import NO_TABLE, Pair, Table, Tone
+from confman_tui.results.tables.model import NO_TABLE, NameValueRow, Table, Tone
 from confman_tui.results.tables.result_notes import METRIC_LABELS, READ_TARGET_LABELS, read_outage_text, users_note
 from confman_tui.results.thresholds.text import THRESHOLD_GLYPHS, threshold_state_text
 from confman_tui.results.timeline.run_timeline import NodeNamer
@@ -92,7 +92,7 @@ def latency_table(result: ScenarioResult) -> Table:
         return NO_TABLE
     columns = {"all": [getattr(outcome, field) for _, _, field in _PERCENTILES]}
     for name, text in (("reads", outcome.read_histogram), ("writes", outcome.write_histogram)):
-        if outcome.reads_ok and outcome.writes_ok and (buckets := Latencies.read(text).buckets):
+        if outcome.reads_ok and outcome.writes_ok and (buckets := Latencies.decode(text).buckets):
             columns[name] = list(histogram_percentiles(buckets, [percent for _, percent, _ in _PERCENTILES]))
     notes = []
     if outcome.uncorrected is not None:
@@ -164,7 +164,7 @@ def failures_table(cause_counts: Mapping[Cause, int], error_counts: Mapping[str,
     return Table("Failures by cause", heading, rows, notes[:_MAX_DETAIL_LINES], tones=["bad"] * len(rows))
 
 
-def nodes_table(result: ScenarioResult, name_of: NodeNamer = node_display_name) -> Table:
+def node_requests_table(result: ScenarioResult, name_of: NodeNamer = node_display_name) -> Table:
     outcome = result.outcome
     if not outcome.by_node:
         return requests_per_node_table(outcome.per_node, name_of)
@@ -173,7 +173,7 @@ def nodes_table(result: ScenarioResult, name_of: NodeNamer = node_display_name) 
     return _request_metrics_table("node", [(name_of(one.node), one) for one in outcome.by_node], outcome, notes)
 
 
-def members_table(result: ScenarioResult) -> Table:
+def member_requests_table(result: ScenarioResult) -> Table:
     """Tabulate the requests to load balancers by the member that responded; empty without a load balancer."""
     members = {one.node or _UNKNOWN_MEMBER: one for one in result.outcome.by_member}
     notes = [f"{_UNKNOWN_MEMBER}: no response, or one that does not name its member."] * (_UNKNOWN_MEMBER in members)
@@ -218,7 +218,7 @@ def verification_table(v: Verification | None, name_of: NodeNamer = node_display
     """Tabulate the durability check ``v``, which read the acknowledged writes back after the run."""
     if v is None:
         return NO_TABLE
-    broken: list[Pair] = [
+    broken: list[NameValueRow] = [
         (str(one.breach), "; ".join([one.key, *(f"{name_of(at)}: {what}" for at, what in one.holds.items())]), "bad")
         for one in v.broken[:_MAX_DETAIL_LINES]
     ]

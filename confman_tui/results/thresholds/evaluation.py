@@ -20,7 +20,7 @@ from confman_tui.results.thresholds.grammar import Threshold, ThresholdError, pa
 from confman_tui.results.thresholds.metrics import (
     ALWAYS_KNOWN_COUNTS,
     ELECTION_CAUSES,
-    Family,
+    MetricFamily,
     NamedRequests,
     RequestGroup,
     Selection,
@@ -107,16 +107,16 @@ def check_against_result(threshold: Threshold, result: ScenarioResult) -> Thresh
     if threshold.window_s is not None:
         return check_value(threshold, None, "windows are only checked during a run")
     outcome, watch, family = result.outcome, result.watch, threshold.definition.family
-    if family is Family.WRITE_VERIFICATION:
+    if family is MetricFamily.WRITE_VERIFICATION:
         return check_value(threshold, *_verification_value(threshold, result.verification))
-    if family is Family.STALE_READS:
+    if family is MetricFamily.STALE_READS:
         return check_value(threshold, *_stale_reads_value(threshold, result.reads_verdict))
-    if family is Family.CLIENT_STALL:
+    if family is MetricFamily.CLIENT_STALL:
         return check_value(
             threshold, outcome.client_stall_s if outcome.requests else None, "client stall was not measured"
         )
     wrote = outcome.writes_ok + outcome.writes_failed > 0 and not outcome.named  # a locustfile's are not recorded
-    if family is Family.WRITE_DOWNTIME and not wrote and watch is not None and watch.pace.probe_s == 0.0:
+    if family is MetricFamily.WRITE_DOWNTIME and not wrote and watch is not None and watch.pace.probe_s == 0.0:
         return check_value(
             threshold,
             None,
@@ -129,7 +129,7 @@ def check_against_result(threshold: Threshold, result: ScenarioResult) -> Thresh
 
 
 def _missing_value_reason(threshold: Threshold, requests: RequestStatistics) -> str:
-    if threshold.definition.family is Family.ELECTIONS:
+    if threshold.definition.family is MetricFamily.ELECTIONS:
         by_cause = threshold.aggregation in ELECTION_CAUSES
         return "the causes of its elections were not checked" if by_cause else "no election showed this step"
     what = _REQUEST_NOUNS.get(threshold.definition.selection, f"{threshold.definition.selection} request")
@@ -149,13 +149,13 @@ def threshold_value(
     """Return the measured value of the threshold's metric; None without data. ``outages`` are write downtimes in
     seconds, ``not_started`` counts scheduled requests that were never sent, and ``late_s`` is the max send delay."""
     match threshold.definition.family:
-        case Family.LATENCY | Family.FAILURES if requests is not None:
+        case MetricFamily.LATENCY | MetricFamily.FAILURES if requests is not None:
             return _request_value(threshold, requests)
-        case Family.WRITE_DOWNTIME:
+        case MetricFamily.WRITE_DOWNTIME:
             return aggregate(outages, threshold.aggregation, threshold.as_percentile) or 0.0
-        case Family.ELECTIONS:
+        case MetricFamily.ELECTIONS:
             return election_value(threshold, elections)
-        case Family.SCHEDULE:
+        case MetricFamily.SCHEDULE:
             return float(not_started) if threshold.metric == "not_started" else late_s
     return None
 
@@ -165,7 +165,7 @@ def _request_value(threshold: Threshold, requests: RequestStatistics) -> float |
     if threshold.request and not ok + failed and threshold.window_s is None:
         return None  # a mistyped name must not pass
     if threshold.aggregation == "count":
-        return float(failed if threshold.definition.family is Family.FAILURES else ok)
+        return float(failed if threshold.definition.family is MetricFamily.FAILURES else ok)
     if threshold.aggregation == "rate":
         return failed / (ok + failed) if ok + failed else None
     if threshold.aggregation == "rps":
@@ -255,7 +255,7 @@ def recheck_verification(before: Sequence[ThresholdResult], verification: Verifi
     for known in before:
         with suppress(ThresholdError):  # from a file of another version
             demanded = parse_saved(known.expression)
-            if demanded.definition.family is Family.WRITE_VERIFICATION:
+            if demanded.definition.family is MetricFamily.WRITE_VERIFICATION:
                 known = _worse_result(known, check_value(demanded, *_verification_value(demanded, verification)))
         thresholds.append(known)
     return tuple(thresholds)

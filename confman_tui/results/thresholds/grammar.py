@@ -274,7 +274,7 @@ class _Parser:
     def _parse_amount_and_unit(self, measured_in: Unit) -> tuple[Decimal, str]:
         start, number = self._skip_spaces(), self._take(_NUMBER_RE)
         try:
-            amount = numbers.number(number, whole=measured_in is Unit.COUNT)
+            amount = numbers.parse_number(number, whole=measured_in is Unit.COUNT)
         except ValueError as error:
             raise self._error(str(error), start) from None
         if amount is None:

@@ -21,7 +21,13 @@ from confman_tui.results.thresholds.evaluation import (
     threshold_value,
 )
 from confman_tui.results.thresholds.grammar import Threshold
-from confman_tui.results.thresholds.metrics import ELECTION_CAUSES, Family, NamedRequests, Selection, operation_kinds_of
+from confman_tui.results.thresholds.metrics import (
+    ELECTION_CAUSES,
+    MetricFamily,
+    NamedRequests,
+    Selection,
+    operation_kinds_of,
+)
 from confman_tui.results.thresholds.text import format_threshold_value
 
 WINDOW_TOLERANCE_S = 0.5
@@ -294,7 +300,7 @@ class LiveThresholds:
         value = threshold_value(
             threshold, tracker.requests, outages, elections, sample.not_started, self._max_send_delay_s
         )
-        if threshold.definition.family is Family.CLIENT_STALL:
+        if threshold.definition.family is MetricFamily.CLIENT_STALL:
             value = self._longest_client_stall_s
         if value is None or not self._is_result_meaningful_yet(threshold, value):
             return threshold_result(threshold, ThresholdState.PENDING, value)
@@ -305,7 +311,7 @@ class LiveThresholds:
             may_come = threshold.operator in (">", ">=", "!=")
             may_come = may_come or (threshold.operator == "==" and value < threshold.limit)
             return threshold.passes(value) or not may_come
-        if threshold.definition.family not in (Family.LATENCY, Family.FAILURES):
+        if threshold.definition.family not in (MetricFamily.LATENCY, MetricFamily.FAILURES):
             return True
         if threshold.aggregation == "min":
             # it can only decrease

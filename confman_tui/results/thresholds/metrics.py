@@ -57,7 +57,7 @@ def operation_kinds_of(selection: Selection) -> frozenset[OperationKind]:
     }[selection]
 
 
-class Family(Enum):
+class MetricFamily(Enum):
     """The source of a metric's values."""
 
     LATENCY = "latency"
@@ -78,7 +78,7 @@ class Family(Enum):
 class Metric:
     name: str
     description: str
-    family: Family
+    family: MetricFamily
     selection: Selection
     """The requests that the metric covers."""
     units: Mapping[str, Unit]
@@ -88,7 +88,7 @@ class Metric:
 
     @property
     def supports_windows(self) -> bool:
-        return self.family in (Family.LATENCY, Family.FAILURES)
+        return self.family in (MetricFamily.LATENCY, MetricFamily.FAILURES)
 
     @property
     def aggregation_labels(self) -> tuple[str, ...]:
@@ -101,21 +101,26 @@ def _units_by_aggregation(unit: Unit, **extra_aggregations: Unit) -> dict[str, U
 
 def _latency_metric(name: str, selection: RequestGroup | OperationKind, description: str) -> Metric:
     units = _units_by_aggregation(Unit.MICROSECONDS, rps=Unit.PER_SECOND, count=Unit.COUNT)
-    return Metric(name, f"{description}: latency, rate (rps) and count", Family.LATENCY, selection, units)
+    return Metric(name, f"{description}: latency, rate (rps) and count", MetricFamily.LATENCY, selection, units)
 
 
 def _failure_metric(name: str, selection: RequestGroup | OperationKind, description: str) -> Metric:
-    return Metric(name, description, Family.FAILURES, selection, {"rate": Unit.SHARE, "count": Unit.COUNT})
+    return Metric(name, description, MetricFamily.FAILURES, selection, {"rate": Unit.SHARE, "count": Unit.COUNT})
 
 
 def _election_phase_metric(name: str, field: str, description: str) -> Metric:
     return Metric(
-        f"elections.{name}", description, Family.ELECTIONS, RequestGroup.ALL, _units_by_aggregation(Unit.SECONDS), field
+        f"elections.{name}",
+        description,
+        MetricFamily.ELECTIONS,
+        RequestGroup.ALL,
+        _units_by_aggregation(Unit.SECONDS),
+        field,
     )
 
 
 def _write_verification_metric(name: str, field: str, description: str) -> Metric:
-    return Metric(name, description, Family.WRITE_VERIFICATION, RequestGroup.WRITES, {"count": Unit.COUNT}, field)
+    return Metric(name, description, MetricFamily.WRITE_VERIFICATION, RequestGroup.WRITES, {"count": Unit.COUNT}, field)
 
 
 METRICS: tuple[Metric, ...] = (
@@ -128,21 +133,21 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "unavailable",
         "write downtime: periods with no acknowledged write (0 s if none)",
-        Family.WRITE_DOWNTIME,
+        MetricFamily.WRITE_DOWNTIME,
         RequestGroup.ALL,
         _units_by_aggregation(Unit.SECONDS, total=Unit.SECONDS, count=Unit.COUNT),
     ),
     Metric(
         "stall",
         "client stall: the longest that one user went without a success",
-        Family.CLIENT_STALL,
+        MetricFamily.CLIENT_STALL,
         RequestGroup.ALL,
         {"max": Unit.SECONDS},
     ),
     Metric(
         "elections",
         "number of elections, in total and by cause",
-        Family.ELECTIONS,
+        MetricFamily.ELECTIONS,
         RequestGroup.ALL,
         dict.fromkeys(("count", *ELECTION_CAUSES), Unit.COUNT),
     ),
@@ -160,21 +165,21 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "reads.stale",
         "stale reads found by --check-reads: age of the oldest (max; 0 s if none) and count",
-        Family.STALE_READS,
+        MetricFamily.STALE_READS,
         RequestGroup.ALL,
         {"max": Unit.SECONDS, "count": Unit.COUNT},
     ),
     Metric(
         "not_started",
         "requests of an open loop that were never sent",
-        Family.SCHEDULE,
+        MetricFamily.SCHEDULE,
         RequestGroup.ALL,
         {"count": Unit.COUNT},
     ),
     Metric(
         "late",
         "how far an open loop fell behind its schedule",
-        Family.SCHEDULE,
+        MetricFamily.SCHEDULE,
         RequestGroup.ALL,
         {"max": Unit.SECONDS},
     ),

@@ -11,7 +11,7 @@ from confman_tui.results.capacity import Trial, TrialOutcome
 from confman_tui.results.model import ScenarioResult, Unit
 from confman_tui.results.thresholds.evaluation import check_against_result
 from confman_tui.results.thresholds.grammar import Threshold, parse
-from confman_tui.results.thresholds.metrics import Family, operation_kinds_of
+from confman_tui.results.thresholds.metrics import MetricFamily, operation_kinds_of
 from confman_tui.results.thresholds.text import current_value_text, format_threshold_value, threshold_failure_text
 from confman_tui.settings.scenarios import Scenario
 
@@ -25,7 +25,7 @@ _MAX_BUSY_CONNECTIONS_SHARE = 0.8
 
 
 @dataclass(frozen=True, slots=True)
-class Objective:
+class CapacityObjective:
     """The thresholds that a rate must pass in a capacity search."""
 
     thresholds: tuple[Threshold, ...]
@@ -36,7 +36,7 @@ class Objective:
     """The requirements as shown to the user, such as ``p99 < 50 ms``."""
 
     @classmethod
-    def of(cls, thresholds: Iterable[Threshold], scenario: Scenario, step_s: float) -> Objective:
+    def of(cls, thresholds: Iterable[Threshold], scenario: Scenario, step_s: float) -> CapacityObjective:
         """Build the objective from the scenario's thresholds, with defaults for latency and failures. Raises UsageError
         for a sliding window on throughput, or longer than a trial's ``step_s`` seconds."""
         given = [replace(one, scenario=None) for one in thresholds if applies_to_trials(one, scenario)]
@@ -48,7 +48,7 @@ class Objective:
         if not any(map(_is_latency, each)):
             each.insert(0, parse(DEFAULT_LATENCY_THRESHOLD))
         text = " and ".join(_requirement_text(one, scenario) for one in each)
-        failures = (one for one in each if one.definition.family is Family.FAILURES)
+        failures = (one for one in each if one.definition.family is MetricFamily.FAILURES)
         if not any(_covers_all_operations(one, scenario.workload.mix) for one in failures):
             each.append(parse(DEFAULT_FAILURE_THRESHOLD))
         return cls((*each, parse(_NO_ELECTION_THRESHOLD)), tuple(filter(_is_throughput, given)), text)
@@ -104,7 +104,7 @@ def applies_to_trials(threshold: Threshold, scenario: Scenario) -> bool:
     """Return whether a threshold can be checked in the scenario's trials; thresholds on election timings can't."""
     metric = threshold.definition
     has_requests = not operation_kinds_of(metric.selection).isdisjoint(scenario.workload.mix)
-    of_election = metric.family is Family.ELECTIONS and bool(metric.field)
+    of_election = metric.family is MetricFamily.ELECTIONS and bool(metric.field)
     return threshold.scenario in (None, scenario.name) and has_requests and not of_election
 
 
@@ -135,11 +135,11 @@ def _workers_advice(result: ScenarioResult) -> str:
 
 
 def _is_latency(threshold: Threshold) -> bool:
-    return threshold.definition.family is Family.LATENCY and threshold.measured_in is Unit.MICROSECONDS
+    return threshold.definition.family is MetricFamily.LATENCY and threshold.measured_in is Unit.MICROSECONDS
 
 
 def _is_throughput(threshold: Threshold) -> bool:
-    return threshold.definition.family is Family.LATENCY and not _is_latency(threshold)
+    return threshold.definition.family is MetricFamily.LATENCY and not _is_latency(threshold)
 
 
 def _covers_all_operations(threshold: Threshold, operations: Iterable[str]) -> bool:

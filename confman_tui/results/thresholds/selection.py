@@ -6,7 +6,7 @@ from collections.abc import Iterable, Sequence
 
 from confman_tui.core.errors import UsageError
 from confman_tui.results.thresholds.grammar import Threshold, ThresholdError, parse
-from confman_tui.results.thresholds.metrics import Family, RequestGroup, operation_kinds_of
+from confman_tui.results.thresholds.metrics import MetricFamily, RequestGroup, operation_kinds_of
 from confman_tui.results.thresholds.objective import applies_to_trials
 from confman_tui.settings import Rank, ResolvedSettings, Settings
 from confman_tui.settings.scenarios import DRILL_NAME, PRESETS, SWEEP_SCENARIOS, builtin_names, name_with_users
@@ -66,7 +66,7 @@ def thresholds_for_watch(settings: Settings) -> tuple[Threshold, ...]:
 def _can_check_without_load(threshold: Threshold) -> bool:
     of = threshold.definition
     needs_writes = of.field in ("first_write_s", "recover90_s")
-    return of.family is Family.ELECTIONS and threshold.scenario is None and not needs_writes
+    return of.family is MetricFamily.ELECTIONS and threshold.scenario is None and not needs_writes
 
 
 def planned_scenarios(settings: Settings) -> tuple[str, ...]:

@@ -55,7 +55,7 @@ class Track(Generic[V]):
         return result
 
     @property
-    def last(self) -> V | None:
+    def latest_value(self) -> V | None:
         return self._values[-1] if self._values else None
 
     def at(self, moment: float) -> V | None:
@@ -144,17 +144,17 @@ class Roles:
         since = view.leader_since
         for node in view.nodes:
             track = self.nodes.setdefault(node.node, Track())
-            if node.state is not NodeState.UNKNOWN and (last := track.last) != (node.state, node.term):
+            if node.state is not NodeState.UNKNOWN and (last := track.latest_value) != (node.state, node.term):
                 # If the state changed, the time when it began; if only the term changed, now.
                 began = node.since if last is None or last[0] is not node.state else None
                 track.set(min(began or view.at, view.at), (node.state, node.term))
-                if view.leader is None and node.node == self.leader.last:
+                if view.leader is None and node.node == self.leader.latest_value:
                     since = began  # the poll that showed the loss may have ended much later
-        if self.leader.last != view.leader or not self.leader:
+        if self.leader.latest_value != view.leader or not self.leader:
             self.leader.set(min(since or view.at, view.at), view.leader)
         if view.leader is not None and self._last_leader_and_term is None:
             self._set_leader(view.leader, view.term)  # a saved run begins long after its first leader was seen to serve
-        if view.term is not None and self.term.last != view.term:
+        if view.term is not None and self.term.latest_value != view.term:
             self.term.set(view.at, view.term)
         self.known_until = max(self.known_until or view.at, view.at)
 
@@ -169,6 +169,6 @@ class Roles:
         """Return (start, end, (state, term)) of a node within the interval, as far as known."""
         return self.nodes[node].between(start, min(end, self.known_until or start)) if node in self.nodes else []
 
-    def changes(self, start: float, end: float) -> tuple[LeadershipStart, ...]:
+    def leader_changes(self, start: float, end: float) -> tuple[LeadershipStart, ...]:
         """Return the leader changes within the interval, without the first leader seen."""
         return tuple(change for change in self._changes if start <= change.at < end)

@@ -182,7 +182,7 @@ def elected_at(election: Election) -> float:
     return election.origin + next((after for after in steps if after is not None), 0.0)
 
 
-def outages_by_elections(elections: Sequence[Election]) -> tuple[Outage, ...]:
+def outages_from_elections(elections: Sequence[Election]) -> tuple[Outage, ...]:
     """Derive outages for results of early versions, which measured write downtime only during elections."""
     return tuple(
         Outage(
@@ -241,7 +241,7 @@ def _unsorted_incidents(result: ScenarioResult, name_of: NodeNamer) -> Iterator[
                         fault.at - one.offset_s + after_s, IncidentKind.OTHER, f"the command {text}: {ran.line}"
                     )
     for changed in result.rate_changes:
-        yield Incident(started + changed.after_s, IncidentKind.LOAD, rate_text(changed.rate))
+        yield Incident(started + changed.after_s, IncidentKind.LOAD, rate_change_text(changed.rate))
     if (bound := result.generator_bound) is not None and bound.since is not None:
         yield Incident(bound.since, IncidentKind.LOAD, generator_bound_text(bound))
     yield from cluster_incidents(result.elections, result.outages, result.returns, name_of)
@@ -278,7 +278,7 @@ def cluster_incidents(
         yield Incident(back.at + (back.total_s or 0.0), IncidentKind.RECOVERY, recovery_text(back, name_of))
 
 
-def rate_text(rate: float) -> str:
+def rate_change_text(rate: float) -> str:
     return f"rate {rate:g}/s"
 
 

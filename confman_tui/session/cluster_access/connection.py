@@ -15,7 +15,7 @@ from confman_tui.clients.key_by_key import KeyByKeyClient, WrittenKeys
 from confman_tui.clients.leader_requests import LeaderRequests, StoppedError, unless_stopped
 from confman_tui.clients.tls import TlsOptions, context_for, needs_tls
 from confman_tui.cluster.member_changes import limitations
-from confman_tui.cluster.polling_mode import PROBE_TIMEOUT_S, WatchPace
+from confman_tui.cluster.polling_mode import PROBE_TIMEOUT_S, MonitoringIntervals
 from confman_tui.cluster.states import ClusterView, NodeState
 from confman_tui.core import paths
 from confman_tui.core.clock import Clock
@@ -37,7 +37,7 @@ from confman_tui.session.events import ConfigurationChanged, Level, NoticeGiven,
 from confman_tui.session.monitors.cluster_monitor import Monitor
 from confman_tui.session.monitors.cpu_monitor import CpuMeter, GeneratorMonitor
 from confman_tui.session.monitors.incidents import IncidentTracker
-from confman_tui.session.monitors.read_check import ReadCheck, register_request_rates
+from confman_tui.session.monitors.read_check import ReadCheck, request_rates_for_registers
 from confman_tui.settings import Settings
 from confman_tui.settings.fault_injection import FaultInjectionMethods
 from confman_tui.settings.fault_kinds import ALL_FAULTS, FaultKind
@@ -45,7 +45,7 @@ from confman_tui.settings.scenarios import ReadRouting
 from confman_tui.settings.setting import MONITORING_COMMANDS
 from confman_tui.systems import CONFMAN, SYSTEMS
 from confman_tui.systems.interface import System
-from confman_tui.workloads.support import unsupported_scenarios
+from confman_tui.workloads.compatibility import unsupported_scenarios
 
 MakeDemo = Callable[[Settings], DemoControl]
 """Creates the demo cluster without starting it; raises UsageError. Passed in, so that only `cli` imports the demo."""
@@ -134,10 +134,10 @@ class ClusterConnection:
         polling = ObserverOptions(
             nodes,
             self.api_key,
-            WatchPace(settings.poll_s, settings.poll_alert_s, settings.probe_s, settings.poll_timeout_s),
+            MonitoringIntervals(settings.poll_s, settings.poll_alert_s, settings.probe_s, settings.poll_timeout_s),
             probe_timeout_s=min(max(PROBE_TIMEOUT_S, settings.request_timeout_s or 0.0), MAX_PROBE_TIMEOUT_S),
             tls=options,
-            registers=register_request_rates(settings),
+            registers=request_rates_for_registers(settings),
             metrics=not settings.no_metrics,
             access=found.access,
             membership=found.membership,
@@ -188,7 +188,7 @@ class ClusterConnection:
         return CpuMeter(
             self.nodes,
             demo_pids=(lambda: demo.pids) if demo is not None else None,
-            responding=self.monitor.responding,
+            responding=self.monitor.responding_nodes,
             load_thread=lambda: engine.thread_id,
         )
 
@@ -255,7 +255,7 @@ class ClusterConnection:
         await asyncio.gather(self.monitor.wait_all_polled(FIRST_POLLS_TIMEOUT_S), self._read_certificates())
         await require_one_cluster(self.monitor, writing=self._settings.command not in MONITORING_COMMANDS)
         await self._refuse_wrong_endpoints()
-        if self.monitor.responding():
+        if self.monitor.responding_nodes():
             for text in limitations(self.monitor.membership, discover=self._settings.discover):
                 self._emit(NoticeGiven(Level.WARNING, text, self._clock()))
         if self._settings.command in MONITORING_COMMANDS:
@@ -307,7 +307,7 @@ class ClusterConnection:
             waited = self._clock() - began
             if waited >= wait_s:
                 more = await why_no_leader(self._settings, self.system, monitor.view) if phase is Phase.FINDING else ""
-                raise ClusterError(f"no leader within {wait_s:g} s: {monitor.describe()}{more}")
+                raise ClusterError(f"no leader within {wait_s:g} s: {monitor.describe_cluster_state()}{more}")
             if waited > PROGRESS_EVERY_S:
                 if not announced:
                     self._emit(PhaseChanged(phase, self._clock()))

@@ -240,7 +240,7 @@ class Dataset:
         """Write the tier's keys and the file that lists them. After a stop the tier counts as unseeded. Raises
         UsageError if the keys would exceed the storage quota."""
         size = payload_bytes or self.default_value_bytes
-        (await self.fetch_free_quota()).check("seeding", self.tier.keys, size)
+        (await self.fetch_free_quota()).check("seeding", self.tier.key_count, size)
         await check_value_size(self._client, self._leader(), size)
         self.dirty = True
         self._keys_before_fill = ()

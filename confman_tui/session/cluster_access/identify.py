@@ -122,11 +122,11 @@ async def _detect_system(
 def _pick_protocol(settings: Settings, system: System, served: EtcdProtocolSupport) -> str:
     """Choose the protocol for polls, seeding, verification, and workloads without a preference."""
     if settings.protocol != GRPC:
-        return GRPC if HTTP in served.lacking else HTTP
+        return GRPC if HTTP in served.unsupported else HTTP
     if system is not ETCD:
         raise UsageError(f"--protocol grpc is for etcd; {system.facts.title} takes http or auto")
-    if GRPC in served.lacking:
-        raise ClusterError(f"{served.lacking[GRPC]} serves etcd's JSON gateway but not gRPC: use --protocol http")
+    if GRPC in served.unsupported:
+        raise ClusterError(f"{served.unsupported[GRPC]} serves etcd's JSON gateway but not gRPC: use --protocol http")
     return GRPC
 
 
@@ -168,20 +168,20 @@ async def find_cluster(settings: Settings, demo: tuple[str, ...] = ()) -> Identi
         ),
         found.version if found is not None else "",
         assumed=found is None and known in (None, ETCD) and not demo,
-        offers_grpc=system is ETCD and settings.protocol != HTTP and GRPC not in served.lacking,
+        offers_grpc=system is ETCD and settings.protocol != HTTP and GRPC not in served.unsupported,
     )
     listed = await _with_members(cluster, settings)
     discovered = tuple(node for node in listed.nodes if node not in nodes)
     if system is not ETCD or not discovered:
         return listed
     # With --listen-client-http-urls, the advertised ports serve only one protocol, and the given ones maybe the other.
-    lacking = (await etcd_protocols(discovered, make_context(TlsOptions.of(settings)))).lacking
+    lacking = (await etcd_protocols(discovered, make_context(TlsOptions.of(settings)))).unsupported
     protocol = listed.access.protocol
     if protocol not in lacking:
         return replace(listed, offers_grpc=listed.offers_grpc and GRPC not in lacking)
     if settings.protocol == protocol:
         raise ClusterError(f"--discover: {lacking[protocol]} does not serve {protocol}: leave --protocol out")
     other = HTTP if protocol == GRPC else GRPC
-    nodes = discovered if other in served.lacking else nodes
+    nodes = discovered if other in served.unsupported else nodes
     access = replace(cluster.access, protocol=other)
     return await _with_members(replace(cluster, nodes=nodes, access=access, offers_grpc=other == GRPC), settings)

@@ -15,7 +15,7 @@ from confman_tui.load.run_model import SecondSample
 from confman_tui.results.files.event_lines import EventLineError as EventLineError
 from confman_tui.results.files.event_lines import LineDecoder
 from confman_tui.results.files.event_lines import UnknownEventError as UnknownEventError
-from confman_tui.results.files.formats import with_corrected_reasons
+from confman_tui.results.files.formats import with_legacy_reasons_fixed
 from confman_tui.session.events import Event, SampleRecorded, ScenarioEnded, SeriesEnded
 
 EVENT_TYPES: Mapping[str, type[Event]] = {kind.__name__: kind for kind in get_args(Event)}
@@ -44,10 +44,10 @@ class EventCodec(LineDecoder):
     def decode(self, name: str, fields: msgspec.Raw | bytes) -> Any:
         match event := super().decode(name, fields):
             case ScenarioEnded(result):
-                return replace(event, result=with_corrected_reasons(result))
+                return replace(event, result=with_legacy_reasons_fixed(result))
             case SeriesEnded(series):
-                return replace(event, series=with_corrected_reasons(series))
-        return with_corrected_reasons(event)
+                return replace(event, series=with_legacy_reasons_fixed(series))
+        return with_legacy_reasons_fixed(event)
 
 
 def _with_bucketed_latencies(sample: SecondSample) -> SecondSample:

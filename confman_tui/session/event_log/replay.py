@@ -56,7 +56,7 @@ class RecordedEvents:
     @property
     def skipped_events_text(self) -> str:
         """A message about skipped events, or "". It is final only after all events have been decoded."""
-        return self._reader.remark
+        return self._reader.skipped_parts_warning
 
     def event_count_until(self, at: float) -> int:
         return bisect_right(self._times, at)

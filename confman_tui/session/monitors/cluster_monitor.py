@@ -18,7 +18,7 @@ from confman_tui.cluster.health.model import ClusterHealth
 from confman_tui.cluster.member_changes import membership_changes
 from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.metrics.history import MetricsHistory
-from confman_tui.cluster.polling_mode import WatchUse
+from confman_tui.cluster.polling_mode import MonitoringLoad
 from confman_tui.cluster.states import STATE_TEXT, ClusterView, Fact, NodeState, Poll, PollKind
 from confman_tui.cluster.view import ViewMachine
 from confman_tui.core.clock import Clock, now
@@ -78,7 +78,7 @@ class Monitor:
     """Receives the observations; must be set before `start`."""
     recording_writes = False
     """Whether the probe's writes have their own keys and are recorded."""
-    open_downtime: WriteWindow | None = None
+    ongoing_downtime: WriteWindow | None = None
     loop_lag_s = 0.0
     ended_downtimes: list[WriteWindow]
     """Periods of write downtime that ended since the last run began."""
@@ -105,7 +105,7 @@ class Monitor:
         """The state machine that derives the view of the cluster from the polls."""
         write_times = SharedWriteTimes()
         self.recorder = HistoryRecorder(write_times, threadsafe(self._poll_faster))
-        self.pace = options.pace
+        self.polling_intervals = options.pace
         self.metrics = MetricsHistory()
         links = options.metrics and bool(system.metrics.health.peers)
         self.health = HealthMonitor(self.facts.limits, emit, checks=signs_of(system) is not None, links=links)
@@ -163,17 +163,21 @@ class Monitor:
     def _on_polling_mode(self, fast: bool, at: float, reason: str) -> None:
         if fast:
             self._fast_polling_began.set()
-        self._emit(WatchModeChanged(fast, at, reason, self.pace))
+        self._emit(WatchModeChanged(fast, at, reason, self.polling_intervals))
 
     def _on_scrape(self, scrape: NodeScrape) -> None:
         self.metrics.add(scrape)
         self.health.tracker.record_scrape(scrape)
         self._emit(MetricsScraped(scrape))
 
-    def monitoring_overhead(self) -> WatchUse:
+    def monitoring_overhead(self) -> MonitoringLoad:
         observer = self.observer
-        return WatchUse(
-            self.pace, observer.polls, observer.probe_writes, observer.fast_polling_seconds(), observer.scrapes
+        return MonitoringLoad(
+            self.polling_intervals,
+            observer.polls,
+            observer.probe_writes,
+            observer.fast_polling_seconds(),
+            observer.scrapes,
         )
 
     # -- what is known
@@ -193,13 +197,13 @@ class Monitor:
 
     def responding_or_all_nodes(self) -> tuple[str, ...]:
         """Return the responding nodes or, if there are none, all nodes, so that a recovery is noticed."""
-        return self.responding() or self.nodes
+        return self.responding_nodes() or self.nodes
 
-    def responding(self) -> tuple[str, ...]:
+    def responding_nodes(self) -> tuple[str, ...]:
         """Return the nodes whose last response was valid. Thread-safe."""
         return self.view.responding
 
-    def describe(self) -> str:
+    def describe_cluster_state(self) -> str:
         """Describe the cluster's state in one line, for a user who waits for a leader."""
         view = self.view
         parts = []
@@ -214,10 +218,10 @@ class Monitor:
         slow = "; --poll-timeout gives slow nodes more time" * all(one.state is NodeState.SILENT for one in view.nodes)
         return f"{local_limit}{term}{', '.join(parts)}{stranger}{slow}"
 
-    async def wait_for(self, condition: Callable[[ClusterView], bool], deadline_s: float) -> bool:
+    async def wait_for(self, condition: Callable[[ClusterView], bool], timeout_s: float) -> bool:
         """Wait until the cluster view meets the condition; return False on timeout."""
         try:
-            async with asyncio.timeout(deadline_s):
+            async with asyncio.timeout(timeout_s):
                 while not condition(self.view):
                     self._poll_processed.clear()
                     await self._poll_processed.wait()
@@ -229,11 +233,11 @@ class Monitor:
     def fast_polling(self) -> bool:
         return self.observer.polling_fast
 
-    async def wait_for_normal_polling(self, deadline_s: float, stopped: Callable[[], bool]) -> None:
-        await self.wait_for(lambda view: not self.fast_polling or stopped(), deadline_s)
+    async def wait_for_normal_polling(self, timeout_s: float, stopped: Callable[[], bool]) -> None:
+        await self.wait_for(lambda view: not self.fast_polling or stopped(), timeout_s)
 
-    async def wait_all_polled(self, deadline_s: float) -> None:
-        await self.wait_for(lambda view: all(node.state is not NodeState.UNKNOWN for node in view.nodes), deadline_s)
+    async def wait_all_polled(self, timeout_s: float) -> None:
+        await self.wait_for(lambda view: all(node.state is not NodeState.UNKNOWN for node in view.nodes), timeout_s)
 
     async def wait_for_conclusive_health(self, stopped: Callable[[], bool] = bool) -> ClusterHealth:
         """Return the health once its checks are conclusive, ``stopped()`` is true, or some seconds have passed."""
@@ -245,7 +249,7 @@ class Monitor:
                 self.observer.poll_faster("evidence about a member is outstanding")
             return settled or stopped()
 
-        await self.wait_for(is_settled, HEALTH_CONCLUSIVE_TIMEOUT_S + 3 * self.pace.poll_timeout_s)
+        await self.wait_for(is_settled, HEALTH_CONCLUSIVE_TIMEOUT_S + 3 * self.polling_intervals.poll_timeout_s)
         return self.health.refresh(self.view)
 
     def reject_wrong_nodes(self) -> None:
@@ -318,8 +322,8 @@ class Monitor:
         self.health.tracker.record_acknowledged_writes(
             {node: sent for node, (sent, _) in self.recorder.stream.latest_write_by_node.items()}
         )
-        was_open = self.open_downtime
-        self.open_downtime = drained.open_window
+        was_open = self.ongoing_downtime
+        self.ongoing_downtime = drained.open_window
         if drained.counts or drained.open_window is not None or was_open is not None:
             self._emit(WritesAcknowledged(drained.counts, drained.at, drained.open_window))
         for window in drained.closed:
@@ -329,7 +333,7 @@ class Monitor:
         self.listener.on_writes(drained)
 
     def _is_undisturbed_run(self) -> bool:
-        return self.recording_writes and not self.observer.polling_fast and self.open_downtime is None
+        return self.recording_writes and not self.observer.polling_fast and self.ongoing_downtime is None
 
     async def _drain_forever(self) -> None:
         while True:

@@ -22,7 +22,7 @@ class ElectionOverloadExplainer:
         self._metrics = metrics
         self._awaiting_metrics_by_start_time: dict[float, Election] = {}
 
-    def with_strain_evidence(self, election: Election) -> Election:
+    def with_overload_evidence(self, election: Election) -> Election:
         """Return the election, with the leaders' signs of overload added if it is spurious and metrics have arrived."""
         if election.cause is not ElectionCause.SPURIOUS or election.old_leader is None:
             return election
@@ -46,7 +46,7 @@ class ElectionOverloadExplainer:
         for election in tuple(self._awaiting_metrics_by_start_time.values()):
             if now - _term_advanced_at(election) > METRICS_TIMEOUT_S:
                 del self._awaiting_metrics_by_start_time[election.origin]
-            elif (whole := self.with_strain_evidence(election)) != election:
+            elif (whole := self.with_overload_evidence(election)) != election:
                 ready.append(whole)
         return tuple(ready)
 

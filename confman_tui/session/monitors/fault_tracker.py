@@ -85,7 +85,7 @@ class FaultTracker:
     def _undo_if_leaderless(self, view: ClusterView) -> None:
         """Undo the active faults if they unintentionally leave no leader, or a leader that completes no writes."""
         active = [cycle for cycle in self.log.awaiting_undo() if cycle.ended_at is None]
-        working = view.leader is not None and self._monitor.open_downtime is None
+        working = view.leader is not None and self._monitor.ongoing_downtime is None
         if working or not active or any(cycle.may_lose_quorum for cycle in active):
             self._leaderless_since = None
             return
@@ -113,7 +113,7 @@ class FaultTracker:
             ExitReason(
                 EXIT_UNAVAILABLE if report.failed_to_recover(cycle) else EXIT_OK,
                 report.left_down_text(cycle, self.injector.recovery_advice),
-                report.NOT_RECOVERED,
+                report.NOT_RECOVERED_LABEL,
             )
             for cycle in self.log.unrecovered()
             if cycle.fault.kind in ENDS_PROCESS and not cycle.in_verdict
@@ -146,14 +146,14 @@ class FaultTracker:
                     how = fault.command.problem or f"returned after {cycle.finished_at - fault.at:.2f} s"
                     self._emit_notice(f"{fault.kind} {name}: the command {how}", warn=bool(fault.command.problem))
                 case FaultTransition.CONFIRMED:
-                    self._on_fault_took_effect(cycle.observed)
+                    self._on_fault_took_effect(cycle.observed_fault)
                 case FaultTransition.NO_EFFECT:
                     self._emit_notice(report.no_effect_text(cycle), warn=True)
                     self.injector.undo_unconfirmed(cycle)
                 case FaultTransition.UNDONE if cycle.undo is not None:
                     self._emit(FaultCaused(cycle.undo))
                 case FaultTransition.UNDO_FAILED if cycle.undo is not None:
-                    self._emit_notice(f"{cycle.undo.kind} {name}: {cycle.undo_problem}", warn=True)
+                    self._emit_notice(f"{cycle.undo.kind} {name}: {cycle.undo_error}", warn=True)
                 case FaultTransition.RETURNED_EARLY if (undo := external_undo(cycle)) is not None:
                     self._on_fault_took_effect(undo)
                     self._emit_notice(report.external_undo_text(cycle), warn=True)

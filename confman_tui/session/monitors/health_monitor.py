@@ -11,7 +11,7 @@ from confman_tui.session.events import HealthChanged, Sink
 from confman_tui.systems.vitals import HealthLimits
 
 EMIT_INTERVAL_S = 1.0
-INCONCLUSIVE_HEALTH_INTERVAL_S = 0.25
+INCONCLUSIVE_HEALTH_EMIT_INTERVAL_S = 0.25
 UNDER_LOAD_EMIT_INTERVAL_S = 5.0
 """The interval during an undisturbed run: longer, because any work on this thread delays the load's requests."""
 
@@ -35,7 +35,7 @@ class HealthMonitor:
             due = due and (view.at - self._first_poll_at >= EMIT_INTERVAL_S or self.tracker.assess(view).settled)
         else:
             usual_s = UNDER_LOAD_EMIT_INTERVAL_S if under_load else EMIT_INTERVAL_S
-            every_s = usual_s if self.current.settled else INCONCLUSIVE_HEALTH_INTERVAL_S
+            every_s = usual_s if self.current.settled else INCONCLUSIVE_HEALTH_EMIT_INTERVAL_S
             due = urgent or view.at - self.current.at >= every_s
         if due:
             self.refresh(view)

@@ -76,13 +76,15 @@ class IncidentTracker:
 
     def on_view(self, view: ClusterView) -> None:
         self.fault_tracker.on_view(view)
-        self._election_meter.on_agreement(self._monitor.view_machine.agreed_on, self._monitor.view_machine.agreed_since)
+        self._election_meter.on_agreement(
+            self._monitor.view_machine.agreed_leader, self._monitor.view_machine.agreed_since
+        )
         self._election_meter.on_view(view)
 
     def on_fact(self, fact: Fact) -> None:
         """Pass a single observed change of the cluster, such as a lost leader, to the election measurement."""
         self._report_elections(self._election_meter.on_fact(fact))
-        if (election := self._election_meter.unfinished()) is not None:
+        if (election := self._election_meter.unfinished_election()) is not None:
             self._recovery_timer.on_election(election, finished=False)
             self._emit(ElectionAdvanced(election))
 
@@ -115,12 +117,12 @@ class IncidentTracker:
         at = self._clock()
         self._election_meter.load_changed(at)
         self._stalled_write_counter.load_ended = True
-        self.stalls.load_ended()
+        self.stalls.mark_load_ended()
         self._report_stalls(final=True)
         self._recovery_timer.load_changed(at)
 
     def current_election(self) -> Election | None:
-        return self._election_meter.unfinished()
+        return self._election_meter.unfinished_election()
 
     def _report_elections(
         self, elections: Sequence[Election], *, overload_added: bool = False, stalled_writes_added: bool = False
@@ -128,7 +130,7 @@ class IncidentTracker:
         for measured in elections:
             known = overload_added or stalled_writes_added
             election = self._stalled_write_counter.with_stalled_writes(
-                measured if known else self._overload_explainer.with_strain_evidence(measured)
+                measured if known else self._overload_explainer.with_overload_evidence(measured)
             )
             if (text := graceful_kill_text(election)) and all(one.origin != election.origin for one in self.elections):
                 self._emit(NoticeGiven(Level.WARNING, text, self._clock()))

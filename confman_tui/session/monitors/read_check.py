@@ -28,7 +28,7 @@ STALE_PERIOD_GAP_S = 5.0
 """A stale read after this many seconds without any is reported as the start of a new period of stale reads."""
 
 
-def register_request_rates(settings: Settings) -> RegisterPace:
+def request_rates_for_registers(settings: Settings) -> RegisterPace:
     return RegisterPace(reads_per_s=settings.register_reads, writes_per_s=settings.register_writes)
 
 

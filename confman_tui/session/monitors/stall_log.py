@@ -43,7 +43,7 @@ class StallLog:
         settled = sample.users > 0 and not sample.still_stalled  # without users, no worker reported in time
         self._seconds.append(_StallsInSecond(sample.start, sample.end, sample.client_stall_s or 0.0, mask, settled))
 
-    def load_ended(self) -> None:
+    def mark_load_ended(self) -> None:
         self.idle = True
         if self._seconds:
             self._seconds[-1] = self._seconds[-1]._replace(settled=True)

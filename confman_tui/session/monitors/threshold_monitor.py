@@ -45,7 +45,7 @@ class ThresholdMonitor:
         if self._warmup_ended_at is None:
             self._warmup_ended_at = sample.start
         downtimes_s = downtime_durations(
-            self._monitor.ended_downtimes, self._monitor.open_downtime, self._warmup_ended_at, sample.end, sample.end
+            self._monitor.ended_downtimes, self._monitor.ongoing_downtime, self._warmup_ended_at, sample.end, sample.end
         )
         broken = live.add_sample(sample, downtimes_s, elections)
         if broken or live.current_results != self._last_reported_results:

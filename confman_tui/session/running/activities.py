@@ -80,7 +80,7 @@ class ActivityRunner:
         after = "" if self._latest_activity.prepares_data else self._latest_activity.name
         self._sink(RunDeferred(self._queued_scenarios, now(), after))
 
-    def begin_cancelling_connect(self, activity: Activity) -> None:
+    def cancel_connect_and_begin(self, activity: Activity) -> None:
         """Start an activity, first stopping the search for a cluster if one is in progress."""
         if not self.busy or self._session.is_open:
             self.begin(activity)

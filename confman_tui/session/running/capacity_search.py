@@ -14,9 +14,9 @@ from confman_tui.clients.errors import RETRYABLE
 from confman_tui.clients.leader_requests import StoppedError, unless_stopped
 from confman_tui.core.errors import EXIT_DATA_LOSS, EXIT_WORKER_FAILED, ConfmanTuiError
 from confman_tui.results.capacity import Capacity, TrialOutcome
-from confman_tui.results.late_phantoms import step_stem
+from confman_tui.results.late_phantoms import step_file_stem
 from confman_tui.results.model import RunSeries, ScenarioResult, SeriesKind, SeriesPoint, ThresholdState
-from confman_tui.results.thresholds.objective import Objective
+from confman_tui.results.thresholds.objective import CapacityObjective
 from confman_tui.results.thresholds.selection import configured_thresholds
 from confman_tui.results.thresholds.text import threshold_failure_text
 from confman_tui.results.verdict import verdict_of
@@ -55,7 +55,7 @@ async def run_capacity_search(
     refuse_writes(session.settings.read_only, (scenario_name,))
     scenario = session.settings.scenario(scenario_name)
     configured = configured_thresholds(replace(session.settings, thresholds=tuple(thresholds)))
-    search = _CapacitySearch(session, scenario, Objective.of(configured, scenario, step_s), step_s, max_rate)
+    search = _CapacitySearch(session, scenario, CapacityObjective.of(configured, scenario, step_s), step_s, max_rate)
     session.begin_activity()
     await search.prepare()
     for number in range(1, session.settings.repeat + 1):
@@ -68,7 +68,7 @@ async def run_capacity_search(
 
 class _CapacitySearch:
     def __init__(
-        self, session: Session, scenario: Scenario, objective: Objective, step_s: float, max_rate: float | None
+        self, session: Session, scenario: Scenario, objective: CapacityObjective, step_s: float, max_rate: float | None
     ) -> None:
         self._session = session
         self._scenario = scenario
@@ -179,7 +179,7 @@ class _CapacitySearch:
         settings, scenario = self._session.settings, self._scenario
         step = SeriesStep(
             f"trial {number}",
-            step_stem(SeriesKind.CAPACITY, scenario.name, rate),
+            step_file_stem(SeriesKind.CAPACITY, scenario.name, rate),
             self._step_s,
             faults=False,
             rate=rate,

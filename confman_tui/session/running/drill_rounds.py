@@ -183,7 +183,7 @@ class _RoundRunner:
 
         def resumed() -> bool:
             if plan.members:
-                down_since = max(cycle.observed.at, cycle.finished_at or host.now())
+                down_since = max(cycle.observed_fault.at, cycle.finished_at or host.now())
                 return (
                     host.current_election() is None
                     and (host.writes.last_processed_ack or 0.0) > down_since + ROLLING_RESTART_DOWN_S
@@ -228,7 +228,7 @@ class _RoundRunner:
         ended = external_undo(cycle) or cycle.undo
         if ended is None or cycle.no_effect_reason:
             return None
-        if cycle.recovered_at is not None and not cycle.undo_problem:
+        if cycle.recovered_at is not None and not cycle.undo_error:
             left_s = max(RECOVERY_IMPACT_WAIT_S, ended.at + limit_s - host.now()) if cycle.was_voter else 0.0
             await self._wait_for(lambda: (back := host.recovery_after(ended)) is not None and back.over, left_s)
             back = host.recovery_after(ended)
@@ -242,7 +242,7 @@ class _RoundRunner:
     def _round_result(
         self, number: int, cycle: FaultCycle, writes_resumed: bool, recovery: NodeRecovery | None
     ) -> DrillRound:
-        host, fault = self._host, cycle.observed
+        host, fault = self._host, cycle.observed_fault
         election = host.election_of(cycle.fault) or host.current_election()
         if election is not None and election.fault != cycle.fault:
             election = None

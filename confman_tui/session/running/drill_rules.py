@@ -12,10 +12,10 @@ from confman_tui.cluster.downtime.gaps import WriteStream
 from confman_tui.cluster.elections import Election, FaultKind
 from confman_tui.cluster.states import HEALTHY_STATES, NO_RESPONSE_STATES, STATE_TEXT, ClusterView, NodeView
 from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_NO_SUCCESS, EXIT_OK, EXIT_UNAVAILABLE, ExitReason
-from confman_tui.faults.report import NOT_RECOVERED
+from confman_tui.faults.report import NOT_RECOVERED_LABEL
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.write_verdict import Verification
-from confman_tui.results.statistics.drill_rounds import downtimes, drill_metrics
+from confman_tui.results.statistics.drill_rounds import downtimes, drill_headline_metrics
 from confman_tui.results.verdict import NO_ROUND_CHECKED
 from confman_tui.session.events import DrillRound
 from confman_tui.settings.scenarios import DRILL_NAME
@@ -101,7 +101,7 @@ def drill_verdict(
 ) -> tuple[str, list[ExitReason]]:
     """Return (the verdict as one sentence, its exit reasons). ``lost_node_text`` describes a node that failed without
     an injected fault and stayed down; ``unrecovered_rounds`` counts the rounds in which writes did not resume."""
-    progress, *parts = (metric.text for metric in drill_metrics(rounds))
+    progress, *parts = (metric.text for metric in drill_headline_metrics(rounds))
     limit, unchecked = (
         downtime_limit_finding(rounds, plan, unrecovered_rounds),
         sum(not round_.judged for round_ in rounds),
@@ -112,7 +112,7 @@ def drill_verdict(
         if finding is not None and finding.exit_reason is not None
     ]
     if lost_node_text is not None:
-        reasons.insert(0, ExitReason(EXIT_UNAVAILABLE, lost_node_text, NOT_RECOVERED))
+        reasons.insert(0, ExitReason(EXIT_UNAVAILABLE, lost_node_text, NOT_RECOVERED_LABEL))
     if limit is not None and limit.exit_reason is None:
         parts.append(limit.summary)
     parts += [reason.text for reason in reasons]

@@ -22,9 +22,9 @@ from confman_tui.settings.fault_kinds import LINK_FAULTS, REMOVES_NODE, FaultKin
 from confman_tui.settings.fault_schedule import MAJORITY, FaultStep, Schedule
 from confman_tui.settings.scenarios import DRILL_NAME
 from confman_tui.settings.workload import OperationKind
+from confman_tui.workloads.compatibility import check_workload
 from confman_tui.workloads.data.space import check_value_size, stored_bytes
 from confman_tui.workloads.streams.calls import stream_connections
-from confman_tui.workloads.support import check_workload
 
 _FAULTS_THAT_HANG_REQUESTS = frozenset((FaultKind.PAUSE, *LINK_FAULTS))
 
@@ -116,7 +116,7 @@ async def _check_quota(session: Session, plans: Sequence[RunPlan]) -> None:
     """Check that all runs fit into the quota together, because deleting keys frees no space."""
     dataset = session.cluster.dataset
     space = await dataset.fetch_free_quota()
-    seeding = 0 if dataset.seeded else stored_bytes(dataset.tier.keys, dataset.default_value_bytes)
+    seeding = 0 if dataset.seeded else stored_bytes(dataset.tier.key_count, dataset.default_value_bytes)
     space.check_bytes("seeding", seeding)
     runs = sum(stored_bytes(planned_writes(plan) + plan.workload.seeded_key_count, plan.value_bytes) for plan in plans)
     space.check_bytes(", ".join(dict.fromkeys(plan.scenario for plan in plans)), seeding + runs)

@@ -238,7 +238,7 @@ async def new_run(
         stem=step.stem if step is not None else "",
         thresholds=step.objective if step is not None and step.objective else thresholds,
         schedule=schedule,
-        space=space,
+        free_quota=space,
         is_trial=step is not None and bool(step.objective),
     )
 

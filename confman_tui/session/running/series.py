@@ -8,7 +8,7 @@ from dataclasses import replace
 from typing import Any
 
 from confman_tui.core.errors import ClusterError, UsageError
-from confman_tui.results.late_phantoms import step_stem
+from confman_tui.results.late_phantoms import step_file_stem
 from confman_tui.results.model import RunSeries, ScenarioResult, SeriesKind, SeriesPoint
 from confman_tui.results.statistics.repeats import repetitions_of
 from confman_tui.results.tables.series_table import step_value_text
@@ -148,7 +148,7 @@ def _steps_by_value(session: Session, scenario: Scenario) -> dict[int, SeriesSte
     return {
         value: SeriesStep(
             label=_step_label(number, len(wanted), step_value_text(kind, value) if of_payloads else ""),
-            stem=step_stem(kind, scenario.name, value),
+            stem=step_file_stem(kind, scenario.name, value),
             duration_s=settings.duration_s or settings.step_s,
             users=value if kind is SeriesKind.USERS else settings.users,
             rate=value if kind is SeriesKind.RATE else None,
@@ -166,7 +166,7 @@ def _make_reseed_callback(session: Session, scenario: Scenario, payload_bytes: i
     async def prepare() -> None:
         if scenario.write_share == 0 and session.cluster.dataset.seeded_value_bytes == size:
             return
-        session.report_phase(Phase.SEEDING, str(SeedVolume(session.cluster.dataset.tier.keys, size)))
+        session.report_phase(Phase.SEEDING, str(SeedVolume(session.cluster.dataset.tier.key_count, size)))
         await session.cluster.dataset.reseed(size)
 
     return prepare
@@ -284,7 +284,7 @@ async def _measure_sweep_step(
             # the probe writes while there is no other load
             await (session.cluster.dataset.reset() if writes else session.cluster.dataset.remove_spent_probe_keys())
 
-        stem = step_stem(SeriesKind.ENTRIES, name, key_count)
+        stem = step_file_stem(SeriesKind.ENTRIES, name, key_count)
         result = await run_scenario(
             session, scenario, SeriesStep(label, stem, duration_s, prepare=prepare, faults=False)
         )

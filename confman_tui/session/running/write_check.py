@@ -29,8 +29,8 @@ async def verify_run(session: Session, run: ScenarioRun, history: RunHistory) ->
     cluster, settings, phantoms = session.cluster, session.settings, set[str]()
     log, violations = history.log, Violations()
     status = _CatchUpStatus(cluster, settings.wait_s, run.outcome.started if run.outcome is not None else 0.0)
-    wanted = settings.verify.mode != "off" and log.count()
-    absent = await _wait_for_all_caught_up(session, status, f"{log.count()} writes") if wanted else ()
+    wanted = settings.verify.mode != "off" and log.read_back_write_count()
+    absent = await _wait_for_all_caught_up(session, status, f"{log.read_back_write_count()} writes") if wanted else ()
     reader = ReplicaReader(cluster.client)
     nodes = [node for node in cluster.monitor.view.readable if node not in {one.node for one in absent}]
     # A client agent or a balancer has no copy of its own, so it is read only if no server can be.
@@ -139,5 +139,5 @@ class _CatchUpStatus:
         behind = next((one for one in self._lagging_nodes if one.node == node), None)
         return behind.describe(view.at, self._check_began_at) if behind is not None else ""
 
-    def worth_waiting(self, node: str) -> bool:
+    def is_expected_to_catch_up(self, node: str) -> bool:
         return any(one.node == node for one in self.update(self._monitor.view))

@@ -50,14 +50,16 @@ class LateWriteCheck:
 
     async def check_before_removal(self) -> None:
         """Read the remaining rejected writes now, because the runs' data is about to be removed."""
-        if self._rejected_writes.unread:
+        if self._rejected_writes.unread_count:
             await self._reread_rejected_writes()
 
     async def check_at_shutdown(self, late_s: float) -> None:
         """Re-read all rejected writes for the last time, at least ``late_s`` seconds after the last rejection."""
         if not len(self._rejected_writes):
             return
-        if (wait_s := self._rejected_writes.last_ended + late_s - self._clock()) > 0 and not self._user_quit.is_set():
+        if (
+            wait_s := self._rejected_writes.last_write_ended_at + late_s - self._clock()
+        ) > 0 and not self._user_quit.is_set():
             self._report_phase(f"waiting {wait_s:.0f} s for late effects of rejected writes")
             await sleep_or_until_set(wait_s, self._user_quit)
         count = len(self._rejected_writes)
@@ -73,8 +75,12 @@ class LateWriteCheck:
         nodes = monitor.view.readable
         reading, stop = LatePhantomResult(write_count=len(writes)), asyncio.Event()
         task = asyncio.create_task(
-            writes.read(
-                self._cluster.client, [node for node in monitor.responding() if node in nodes], nodes, stop, reading
+            writes.reread(
+                self._cluster.client,
+                [node for node in monitor.responding_nodes() if node in nodes],
+                nodes,
+                stop,
+                reading,
             )
         )
         leaving = asyncio.create_task(self._user_quit.wait())
@@ -116,7 +122,7 @@ class SessionResults(Protocol):
 def add_late_phantoms(session: SessionResults, run: ScenarioRun, keys: Sequence[BrokenKey]) -> None:
     """Add the late phantoms ``keys`` to the results and files of the run and of its series or drill. With ``--repeat``,
     ``run`` is the last repeat, and the phantoms of all repeats are saved in its folder."""
-    own = result_with_phantoms(run.own_result, keys) if run.own_result is not None else None
+    own = result_with_phantoms(run.unmerged_result, keys) if run.unmerged_result is not None else None
     for result in session.results:
         if result.name == run.stem:
             session.store_result(run.save(result_with_phantoms(result, keys), own, already_saved=True))
@@ -125,7 +131,7 @@ def add_late_phantoms(session: SessionResults, run: ScenarioRun, keys: Sequence[
     if session.drill is not None and run.stem == DRILL_NAME:
         session.drill = drill_with_phantoms(session.drill, keys)
         run.writer.write_drill(session.drill)
-    if run.is_step and own is not None:
-        run.save_own_result(own)
+    if run.is_series_step and own is not None:
+        run.save_unmerged_result(own)
     amended = ((series, series_with_phantoms(series, run.stem, keys)) for series in session.series)
     session.series = tuple(old if new == old else session.saver.save_series(new, run.settings) for old, new in amended)

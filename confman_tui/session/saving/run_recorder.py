@@ -10,7 +10,7 @@ from dataclasses import replace
 from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.checks.reads.availability import Basis, NodeAvailability, ReadAvailability
 from confman_tui.clients.metrics.activity import NodeActivity
-from confman_tui.cluster.polling_mode import WatchUse
+from confman_tui.cluster.polling_mode import MonitoringLoad
 from confman_tui.cluster.states import ClusterView
 from confman_tui.core.clock import Clock
 from confman_tui.core.cores import usable_cores
@@ -29,7 +29,7 @@ from confman_tui.results.model import NodeMetrics, RateChange, ScenarioResult
 from confman_tui.results.store.run_folder import RunFolder
 from confman_tui.results.store.writer import ResultWriter
 from confman_tui.results.thresholds.grammar import Threshold
-from confman_tui.results.timeline.run_timeline import RunTimeline, fault_text, generator_bound_text, rate_text
+from confman_tui.results.timeline.run_timeline import RunTimeline, fault_text, generator_bound_text, rate_change_text
 from confman_tui.results.verdict import STOPPED_EARLY
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.events import (
@@ -64,9 +64,9 @@ class ScenarioRun:
 
     outcome: RunOutcome | None = None
     """Set by the caller within `recording` when the engine's run has ended."""
-    own_result: ScenarioResult | None = None
+    unmerged_result: ScenarioResult | None = None
     """The saved result of this run alone, not merged with earlier repeats; None until it is saved."""
-    is_step: bool
+    is_series_step: bool
     name: str
     """The scenario's name, with its number of users."""
     stem: str
@@ -88,17 +88,17 @@ class ScenarioRun:
         stem: str = "",
         thresholds: Sequence[Threshold] = (),
         schedule: Schedule = (),
-        space: QuotaSpace | None = None,
+        free_quota: QuotaSpace | None = None,
         is_trial: bool = False,
     ) -> None:
-        """``entries_before`` is the cluster's key count and ``space`` its free storage quota, both before the run.
+        """``entries_before`` is the cluster's key count and ``free_quota`` its free storage quota, both before the run.
         ``stem`` is given only for a step of a series. ``is_trial`` marks a trial of a capacity search."""
         self.plan = plan
         self.entries_before = entries_before
         self.timeline = RunTimeline()
         self.findings: list[Finding] = []
         self.availability = ReadAvailability(cluster.monitor.view.readable, plan.request_timeout_s)
-        self.is_step, self._is_trial = bool(stem), is_trial
+        self.is_series_step, self._is_trial = bool(stem), is_trial
         # the number of users of an open loop follows from its rate, so it is not part of the name
         named = bool(stem) or plan.rate is not None
         self.name = plan.scenario if named else name_with_users(plan.scenario, plan.users)
@@ -119,10 +119,10 @@ class ScenarioRun:
         self._reported_errors = set()
         self._generator_bound_rule = GeneratorBoundDetector(plan, usable_cores())
         self._generator_use = GeneratorUseTotals()
-        self._monitoring_overhead: WatchUse | None = None
+        self._monitoring_overhead: MonitoringLoad | None = None
         self._began = clock()
         self._last_scrape_end_by_node = {}
-        self._quota_before_run, self._successful_writes, self._quota_stop_reason = space or QuotaSpace(), 0, ""
+        self._quota_before_run, self._successful_writes, self._quota_stop_reason = free_quota or QuotaSpace(), 0, ""
         self._consecutive_seconds_with_resets = 0
         self._rate = plan.rate
         self._rate_changes: list[tuple[float, float]] = []
@@ -174,7 +174,7 @@ class ScenarioRun:
         self._engine.set_rate(rate)
         self._rate = rate
         self._rate_changes.append((at, rate))
-        self._pending_timeline_notes.append(rate_text(rate))
+        self._pending_timeline_notes.append(rate_change_text(rate))
         self._emit(RateChanged(self.plan.scenario, at, rate, before))
         return True
 
@@ -242,7 +242,7 @@ class ScenarioRun:
         ]
         without = self._in_write_downtime or any(window.start < sample.end for window in closed)
         self._pending_timeline_notes.clear()
-        self._in_write_downtime = self._monitor.open_downtime is not None
+        self._in_write_downtime = self._monitor.ongoing_downtime is not None
         if self._files is not None:
             self._files.write_timeline_row(sample, view, marks, without, cpu_sample, self._metrics_since_last_row())
 
@@ -358,11 +358,11 @@ class ScenarioRun:
         ``single_run_result`` is the result of this run alone, if that differs. With ``already_saved``, the notice about
         invalid results is not repeated."""
         result = replace(result, run_id=self.folder.id if self.folder is not None else "")
-        self.save_own_result(replace(single_run_result or result, run_id=result.run_id))
+        self.save_unmerged_result(replace(single_run_result or result, run_id=result.run_id))
         reported = len(self._reported_errors)
-        result = self._with_write_errors(self.writer.publish_scenario(result, self.stem if self.is_step else ""))
-        if self.own_result is not None and len(self._reported_errors) > reported:
-            self.save_own_result(self.own_result)  # its verdict must say that files are missing
+        result = self._with_write_errors(self.writer.publish_scenario(result, self.stem if self.is_series_step else ""))
+        if self.unmerged_result is not None and len(self._reported_errors) > reported:
+            self.save_unmerged_result(self.unmerged_result)  # its verdict must say that files are missing
         invalid = self.outcome.invalid if self.outcome is not None else ""
         if invalid and not already_saved:
             text = f"{self.plan.scenario}: the results are invalid: {invalid}"
@@ -373,9 +373,9 @@ class ScenarioRun:
         unwritten = [ExitReason(EXIT_SAVE_FAILED, text, "files not written") for text in sorted(self._reported_errors)]
         return replace(result, troubles=tuple(dict.fromkeys((*result.troubles, *unwritten))))
 
-    def save_own_result(self, result: ScenarioResult) -> None:
-        self.own_result = self._with_write_errors(result)
-        self.writer.save_scenario(self.own_result)
+    def save_unmerged_result(self, result: ScenarioResult) -> None:
+        self.unmerged_result = self._with_write_errors(result)
+        self.writer.save_scenario(self.unmerged_result)
 
 
 def _result_note(outcome: RunOutcome, abort_reason: str) -> str:

@@ -95,14 +95,14 @@ class RunSaver:
         """Create the folder of repeat ``number`` (from 1) out of ``runs``, and start recording its events."""
         self._end_run()
         parent = self._series_recording.folder.id if self._series_recording is not None else ""
-        kind: RunKind = "drill" if run.name == DRILL_NAME else "step" if run.is_step else "scenario"
+        kind: RunKind = "drill" if run.name == DRILL_NAME else "step" if run.is_series_step else "scenario"
         if number == 1:
             self._first_repeat_run_id = ""
         more = manifest_fields_of_plan(run.plan, run.entries_before) | {"faults": format_schedule(run.faults.schedule)}
         more |= {"parent": parent, "repeat": number, "repeats": runs, "group": self._first_repeat_run_id}
         # a step of a series has the scenario's plain name, without its number of users
         plan = run.plan
-        name = name_with_users(plan.scenario, plan.users) if run.is_step and plan.rate is None else run.name
+        name = name_with_users(plan.scenario, plan.users) if run.is_series_step and plan.rate is None else run.name
         folder = self._new_folder(kind, name, run.settings, more)
         if folder is not None and runs > 1 and number == 1:
             self._first_repeat_run_id = folder.id

@@ -12,7 +12,7 @@ from confman_tui.core.errors import EXIT_UNHEALTHY, ClusterError
 from confman_tui.results.files.health_json import health_document
 from confman_tui.results.formatting import iso, wrap_for_terminal
 from confman_tui.results.printed_summary import CommandOutput
-from confman_tui.results.tables.health_tables import findings_table, health_headline, members_table
+from confman_tui.results.tables.health_tables import health_findings_table, health_headline, members_table
 from confman_tui.session.cluster_access.connect_errors import ignored_variables_hint, why_no_leader
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.cluster_access.data_hashes import with_data_compared
@@ -40,7 +40,7 @@ async def print_status(session: Session, print_output: Callable[[CommandOutput],
     print_output(CommandOutput(lambda: document, lambda: status_text(health, width) if responds else ""))
     if not responds:
         more = await why_no_leader(settings, cluster.system, view) + ignored_variables_hint(settings)
-        raise ClusterError(f"no endpoint reports its status: {cluster.monitor.describe()}{more}")
+        raise ClusterError(f"no endpoint reports its status: {cluster.monitor.describe_cluster_state()}{more}")
     if health.state is not Health.HEALTHY:
         session.exit_reasons.add(EXIT_UNHEALTHY, health_headline(health), printed=True)
 
@@ -71,6 +71,7 @@ async def _poll_until_health_known(session: Session, cluster: ClusterConnection)
 
 def status_text(health: ClusterHealth, width: int) -> str:
     findings = [
-        wrap_for_terminal(f"{severity}: {text}", min(width, 100)) for severity, text in findings_table(health).rows
+        wrap_for_terminal(f"{severity}: {text}", min(width, 100))
+        for severity, text in health_findings_table(health).rows
     ]
     return "\n\n".join(filter(None, (health_headline(health), members_table(health).text(width), "\n".join(findings))))

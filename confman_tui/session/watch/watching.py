@@ -102,7 +102,9 @@ class WatchSession(Session):
             thresholds_for_watch(self.settings) or not self.watched.leader_ever_seen
         ):
             hint = "" if self.watched.leader_ever_seen else ignored_variables_hint(self.settings)
-            yield ExitReason(EXIT_NO_CLUSTER, f"no leader: {self.cluster.monitor.describe()}{hint}", "no leader")
+            yield ExitReason(
+                EXIT_NO_CLUSTER, f"no leader: {self.cluster.monitor.describe_cluster_state()}{hint}", "no leader"
+            )
         elections = self.cluster.incidents.elections
         for threshold in thresholds_for_watch(self.settings):
             value = election_value(threshold, elections)

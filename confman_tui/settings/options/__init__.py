@@ -67,7 +67,7 @@ class Settings(
             text = text.replace(secret, "(hidden)") if secret else text
         return text
 
-    def public(self) -> dict[str, Any]:
+    def to_redacted_dict(self) -> dict[str, Any]:
         """Return the settings as plain JSON values, without secrets."""
         document: dict[str, Any] = {}
         for item in fields(self):

@@ -43,7 +43,7 @@ class CheckOptions:
         "--late TIME",
         LOAD_COMMANDS,
         "minimum wait after the last rejected write before the final check that none was applied",
-        values.seconds(0.0, 3600.0, "0 to 1 h", zero=True),
+        values.seconds(0.0, 3600.0, "0 to 1 h", allow_zero=True),
         "0s",
     )
     """Seconds to wait before checking that no rejected write was applied late. This may delay the program's exit."""

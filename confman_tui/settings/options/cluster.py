@@ -23,7 +23,7 @@ from confman_tui.systems.interface import GRPC, HTTP
 AUTO = "auto"
 """The value of ``--system`` and ``--protocol`` that requests detection."""
 
-_parse_poll_time = values.seconds(0.02, 10.0, "20 ms to 10 s", bare="ms")
+_parse_poll_time = values.seconds(0.02, 10.0, "20 ms to 10 s", default_unit="ms")
 
 _option = partial(setting, "cluster")
 
@@ -31,7 +31,7 @@ _option = partial(setting, "cluster")
 def _parse_system(text: str) -> str:
     """Parse ``--system`` without running any plug-in's code."""
     if text.strip().endswith(".py"):
-        return registry.file_reference(values.file(text))
+        return registry.file_reference(values.parse_file_path(text))
     built_in = (AUTO, *SYSTEMS)
     return values.choice(built_in if text in built_in else (*built_in, *registry.installed()))(text)
 
@@ -114,10 +114,16 @@ class ClusterOptions:
         repr=False,
     )
     cert_file: Path | None = _option(
-        "--cert FILE", NEEDS_CLUSTER | {WORKER}, "client certificate (PEM) for mutual TLS; see --key", values.file
+        "--cert FILE",
+        NEEDS_CLUSTER | {WORKER},
+        "client certificate (PEM) for mutual TLS; see --key",
+        values.parse_file_path,
     )
     key_file: Path | None = _option(
-        "--key FILE", NEEDS_CLUSTER | {WORKER}, "private key (PEM) of --cert (default: in the same file)", values.file
+        "--key FILE",
+        NEEDS_CLUSTER | {WORKER},
+        "private key (PEM) of --cert (default: in the same file)",
+        values.parse_file_path,
     )
     consistency: str | None = _option(
         "--consistency KIND",
@@ -130,7 +136,7 @@ class ClusterOptions:
         "--ca-file FILE",
         NEEDS_CLUSTER | {WORKER},
         "CA bundle (PEM) for https endpoints (default: SSL_CERT_FILE, else the system's CAs)",
-        values.file,
+        values.parse_file_path,
         alias="--cacert",
     )
     tls_server_name: str | None = _option(
@@ -162,7 +168,7 @@ class ClusterOptions:
         NEEDS_CLUSTER | {WORKER},
         "how long to wait for a leader, for workers or a master, and for nodes to catch up after a fault and before "
         "verification",
-        values.seconds(0.0, 3600.0, "0 to 1 h", zero=True),
+        values.seconds(0.0, 3600.0, "0 to 1 h", allow_zero=True),
         "30s",
     )
     request_timeout_s: float | None = _option(
@@ -195,7 +201,7 @@ class ClusterOptions:
         LOAD_COMMANDS,
         "small writes that measure write downtime: auto (1/s when idle, none in a healthy run, 20/s during "
         "incidents), off, or one whenever no write was sent for TIME",
-        values.probe(0.01, 10.0, "auto, off (or 0), or 10 ms to 10 s"),
+        values.probe_interval_parser(0.01, 10.0, "auto, off (or 0), or 10 ms to 10 s"),
         "auto",
     )
     """Seconds without a write before a probe write is sent to measure write downtime; 0: never; None: automatic."""

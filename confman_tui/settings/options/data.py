@@ -25,8 +25,8 @@ class DataOptions:
     entries: tuple[int, ...] = _option(
         "--entries N,N…",
         BENCH_OR_SWEEP,
-        f"number of keys at each step of a sweep, 1 to {values.MAX_ENTRIES}",
-        values.ascending(values.integer_parser(1, values.MAX_ENTRIES), "100,1000,5000"),
+        f"number of keys at each step of a sweep, 1 to {values.MAX_SWEEP_KEYS}",
+        values.ascending_list_parser(values.integer_parser(1, values.MAX_SWEEP_KEYS), "100,1000,5000"),
         "100,1000,5000,10000",
         listed=True,
     )
@@ -35,7 +35,7 @@ class DataOptions:
         "--payload SIZE[,SIZE…]",
         LOAD_COMMANDS,
         "size of a written value, 1 byte to 50 MB (1KB is 1,024 bytes); a list runs a series",
-        values.ascending(values.payload, "10,1KB,100KB,1MB"),
+        values.ascending_list_parser(values.parse_payload_size, "10,1KB,100KB,1MB"),
         "1KB",
         listed=True,
     )

@@ -25,7 +25,9 @@ def timing_text(election_timeout_ms: Sequence[int] | None, heartbeat_ms: int | N
 
 
 def _milliseconds_parser(*, allow_zero: bool) -> Callable[[str], int]:
-    seconds = values.seconds(0.001, 10.0, f"{'0, or ' * allow_zero}1 ms to 10 s", bare="ms", zero=allow_zero)
+    seconds = values.seconds(
+        0.001, 10.0, f"{'0, or ' * allow_zero}1 ms to 10 s", default_unit="ms", allow_zero=allow_zero
+    )
     return lambda text: round(seconds(text) * 1000)
 
 
@@ -41,7 +43,7 @@ class DemoOptions:
         "--etcd FILE",
         POLLING_COMMANDS | {DEMO},
         "etcd binary for --demo --system etcd (default: the one on the PATH)",
-        values.file,
+        values.parse_file_path,
     )
     """The etcd binary for the demo cluster; None: the one on the PATH."""
     demo_nodes: int = _option(
@@ -84,7 +86,7 @@ class DemoOptions:
         "--demo-data DIR",
         POLLING_COMMANDS | {DEMO},
         "directory for the demo nodes' data (default: a temporary one)",
-        values.folder,
+        values.parse_folder_path,
     )
     demo_fsync: bool = _option(
         "--demo-fsync",

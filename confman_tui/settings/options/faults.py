@@ -65,7 +65,7 @@ class FaultOptions:
         "fault schedule for each run: 'kill leader @10s for 8s; pause follower @20s for 5s; revive all @30s', @FILE "
         "or random:N. Faults: kill, stop, pause, isolate, partition … from … and, on the demo cluster, slow … by TIME "
         "and (not on etcd) mute, deafen, lose N% to …. Targets: leader, follower, majority, node:N",
-        fault_schedule.from_setting,
+        fault_schedule.parse_faults_option,
         flag_only=True,
     )
     """The schedule's normalised text; None: no faults."""

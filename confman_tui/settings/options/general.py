@@ -25,7 +25,11 @@ class GeneralOptions:
     clean_tier: str | None
     """The only tier that ``clean`` removes; None: all tiers."""
     config: Path | None = _option(  # noqa: RUF009 (it makes a field)
-        "--config FILE", EVERY_COMMAND, "settings file to read instead of the default one", values.file, flag_only=True
+        "--config FILE",
+        EVERY_COMMAND,
+        "settings file to read instead of the default one",
+        values.parse_file_path,
+        flag_only=True,
     )
     context: str | None = _option(
         "--context NAME",

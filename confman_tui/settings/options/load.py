@@ -19,7 +19,7 @@ from confman_tui.settings.setting import (
 
 _parse_run_length = values.seconds(0.0, 86_400.0, "more than 0 and at most 24 h")
 
-CAPACITY_SCENARIO, TRIAL_S = "write-10u", 10.0
+CAPACITY_SCENARIO, CAPACITY_TRIAL_S = "write-10u", 10.0
 """Defaults of ``--scenario`` and ``--step`` in a capacity search."""
 
 _option = partial(setting, "runs")
@@ -50,7 +50,7 @@ class RunOptions:
         BENCH_OR_DRILL,
         "run your own locustfile as a scenario named after it (repeatable); keys A, B, … start them in the TUI, and "
         "drills use it as their load",
-        lambda text: str(values.file(text)),
+        lambda text: str(values.parse_file_path(text)),
         short="-f",
         many=True,
     )
@@ -60,7 +60,7 @@ class RunOptions:
         BENCH_OR_DRILL | {CAPACITY},
         f"concurrent users, 1 to {values.MAX_USERS} (default: the scenario's; with --rate, enough for 2 s of "
         "requests or for a longer --request-timeout, up to 256); a list such as 1,10,50 runs a series",
-        values.ascending(values.integer_parser(1, values.MAX_USERS), "1,10,50,100"),
+        values.ascending_list_parser(values.integer_parser(1, values.MAX_USERS), "1,10,50,100"),
         listed=True,
     )
     """The number of concurrent users; None: the scenario's number, or a series (``user_steps``)."""
@@ -72,7 +72,7 @@ class RunOptions:
         f"total requests per second, {values.MIN_RATE:g} to {values.MAX_RATE:g}, as an open loop; "
         "latency counts from each request's scheduled time (default: closed loop)"
         "; a list such as 100,200,400 runs a series",
-        values.rates,
+        values.parse_rates,
         listed=True,
     )
     rate_steps: tuple[int, ...]

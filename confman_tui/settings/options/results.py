@@ -38,7 +38,7 @@ class ResultOptions:
         "--output-dir DIR",
         LOAD_OR_WATCH | SAVED_RUN_COMMANDS,
         "results directory; saved runs are in its runs/",
-        values.folder,
+        values.parse_folder_path,
         "results",
     )
     label: str | None = _option(
@@ -48,7 +48,7 @@ class ResultOptions:
         "--since TIME",
         frozenset({RUNS}),
         "only runs started since then: 2h, 7d, 2026-11-24 or 2026-11-24T13:30",
-        values.since,
+        values.parse_past_time,
         flag_only=True,
     )
     """List only runs started after this time, in seconds since the epoch; None: all runs."""
@@ -72,7 +72,7 @@ class ResultOptions:
         "--output FILE",
         frozenset({REPORT, EXPORT}),
         "file to write, or - for stdout (default: HTML into the run's directory, other formats to stdout)",
-        values.file,
+        values.parse_file_path,
         short="-o",
         flag_only=True,
     )

@@ -105,7 +105,7 @@ def _with_scheme(addresses: str, system: str, *, tls: bool) -> str:
     """Add URL schemes as the system's own client does. Consul's accepts a host without a port, and with ``tls`` it
     replaces http:// by https://."""
     if system != "consul":
-        return values.with_scheme(addresses, tls=tls)
+        return values.add_missing_url_schemes(addresses, tls=tls)
     scheme = "https://" if tls else "http://"
     bare = (re.sub("(?i)^http://", "", normalise_input(part)) for part in normalise_input(addresses).split(","))
     return ",".join(part if "://" in part or not part else scheme + part for part in bare)

@@ -49,7 +49,7 @@ class SettingsDraft:
     def given_as_flag(self, name: str) -> bool:
         return self.rank(name) is Rank.FLAG
 
-    def source(self, name: str) -> str:
+    def source_label(self, name: str) -> str:
         """Name a setting's source for the start of a message: its flag, its variable, or the file and key."""
         origin = self.origins[name]
         if origin.rank is Rank.FLAG:

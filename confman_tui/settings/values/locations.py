@@ -38,11 +38,11 @@ def _parse_path(value: str, kind: str) -> Path:
         raise ValueError(f"{quote_input(value)} names a home folder that is not known") from error
 
 
-def folder(value: str) -> Path:
+def parse_folder_path(value: str) -> Path:
     return _parse_path(value, "folder")
 
 
-def file(value: str) -> Path:
+def parse_file_path(value: str) -> Path:
     return _parse_path(value, "file")
 
 
@@ -51,7 +51,7 @@ def urls(value: str) -> str:
     return text(",".join(normalise_input(part) for part in normalise_input(value).split(",")))
 
 
-def with_scheme(addresses: str, *, tls: bool) -> str:
+def add_missing_url_schemes(addresses: str, *, tls: bool) -> str:
     scheme = "https://" if tls else "http://"
     parts = map(normalise_input, addresses.split(","))
     return ",".join(scheme + part if re.fullmatch(r"[^/]+:[0-9]+/?", part) else part for part in parts)
@@ -113,7 +113,7 @@ def election_timeout(value: str) -> tuple[int, int]:
     """Parse a range of milliseconds such as ``150-300``. A single time T means the range from T to twice T."""
     low, dash, high = normalise_input(value).partition("-")
     min_s, max_s = 0.05, 60.0
-    time = seconds(min_s, max_s, "", bare="ms")
+    time = seconds(min_s, max_s, "", default_unit="ms")
     try:
         found = round(time(low) * 1000), round(time(high) * 1000) if dash else 2 * round(time(low) * 1000)
     except ValueError:

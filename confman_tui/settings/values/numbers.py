@@ -16,7 +16,7 @@ MAX_PAYLOAD = 50 * MB
 MAX_USERS = 100_000
 MIN_RATE, MAX_RATE = 0.5, 100_000.0
 """The limits of ``--rate``, in requests per second."""
-MAX_ENTRIES = 100_000
+MAX_SWEEP_KEYS = 100_000
 MAX_SERIES_STEPS = 32
 
 # Left uncompiled: each is compiled when the first value of its kind is parsed.
@@ -36,7 +36,7 @@ class AmbiguousNumberError(ValueError):
     """The text has more than one interpretation, which the message lists."""
 
 
-def number(text: str, *, whole: bool = False) -> Decimal | None:
+def parse_number(text: str, *, whole: bool = False) -> Decimal | None:
     """Parse ``1024``, ``1_024``, ``1 024``, ``1,024.5``, ``0,5`` or ``1e3``; None if the text is no number. With
     ``whole`` (an integer is expected), ``1,024`` means 1024. Raise ValueError if the text is ambiguous."""
     if re.fullmatch(_PLAIN_NUMBER, text):
@@ -71,7 +71,7 @@ def _format_without_trailing_zeros(text: str) -> str:
 
 def integer_parser(low: int, high: int) -> Callable[[str], int]:
     def parse(text: str) -> int:
-        value = number(normalise_input(text), whole=True)
+        value = parse_number(normalise_input(text), whole=True)
         if value is None or value != value.to_integral_value():
             raise ValueError(f"{quote_input(text)} must be a whole number from {low} to {high}")
         if not low <= value <= high:
@@ -84,7 +84,7 @@ def integer_parser(low: int, high: int) -> Callable[[str], int]:
 def rate_parser(low: float, high: float, example: str) -> Callable[[str], float]:
     def parse(text: str) -> float:
         amount, unit = split_unit(normalise_input(text))
-        value = number(amount) if unit in _RATE_UNITS else None
+        value = parse_number(amount) if unit in _RATE_UNITS else None
         if value is None or not low <= value <= high:
             raise ValueError(
                 f"{quote_input(text)} must be a number of requests per second from {low:g} to "
@@ -95,15 +95,15 @@ def rate_parser(low: float, high: float, example: str) -> Callable[[str], float]
     return parse
 
 
-rate = rate_parser(MIN_RATE, MAX_RATE, "500")
+parse_rate = rate_parser(MIN_RATE, MAX_RATE, "500")
 
 
-def payload(text: str) -> int:
+def parse_payload_size(text: str) -> int:
     """Parse a value size such as ``512``, ``1KB`` or ``1.5MB`` into bytes; 1 KB is 1,024 bytes."""
     allowed = "a size from 1 byte to 50 MB (Confman's limit), such as 512, 1KB or 2MB"
     amount, unit = split_unit(normalise_input(text))
     factor = _SIZE_UNITS.get(unit, 0)
-    size = (number(amount, whole=factor == 1) or Decimal(0)) * factor
+    size = (parse_number(amount, whole=factor == 1) or Decimal(0)) * factor
     if size != size.to_integral_value():
         raise ValueError(f"{quote_input(text)} is not a whole number of bytes; it must be {allowed}")
     if not 1 <= size <= MAX_PAYLOAD:
@@ -150,7 +150,7 @@ def _can_parse(parse: Callable[[str], object], text: str) -> bool:
     return True
 
 
-def ascending(parse: Callable[[str], int], example: str) -> Callable[[str], tuple[int, ...]]:
+def ascending_list_parser(parse: Callable[[str], int], example: str) -> Callable[[str], tuple[int, ...]]:
     """Return a parser for one value, or for the ascending, comma-separated steps of a series."""
 
     def parse_all(text: str) -> tuple[int, ...]:
@@ -163,14 +163,14 @@ def ascending(parse: Callable[[str], int], example: str) -> Callable[[str], tupl
     return parse_all
 
 
-def rates(text: str) -> tuple[float, ...]:
+def parse_rates(text: str) -> tuple[float, ...]:
     """Parse one rate or a list of rates. A single comma is a decimal comma (``2,5``) unless both numbers are plausible
     as ascending rates (``50,100``)."""
     typed = normalise_input(text)
     if pair := re.fullmatch(r"(?a)([1-9]\d{0,5}),([1-9]\d{2,5}|[1-9]0)", typed):
         if not int(pair[1]) < int(pair[2]) <= 10 * int(pair[1]) and len(pair[2]) <= 3:
-            return (rate(text),)
+            return (parse_rate(text),)
         typed = typed.replace(",", ", ")
-    elif _can_parse(rate, text) or not re.search(",.*,|, |;", typed):
-        return (rate(text),)
-    return ascending(integer_parser(1, int(MAX_RATE)), "100,200,400")(typed)
+    elif _can_parse(parse_rate, text) or not re.search(",.*,|, |;", typed):
+        return (parse_rate(text),)
+    return ascending_list_parser(integer_parser(1, int(MAX_RATE)), "100,200,400")(typed)

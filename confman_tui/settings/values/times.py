@@ -11,7 +11,7 @@ from itertools import pairwise
 from typing import Literal
 
 from confman_tui.settings.values.input_text import normalise_input, quote_input
-from confman_tui.settings.values.numbers import number, split_unit
+from confman_tui.settings.values.numbers import parse_number, split_unit
 from confman_tui.settings.values.strings import FALSE, TRUE
 
 _UNITS = {
@@ -31,7 +31,7 @@ def _parse_duration(text: str, default_unit: str = "") -> Decimal | None:
     if len(parts) == 1 and not parts[0][1]:
         parts = [(parts[0][0], default_unit)]
     factors = [_UNITS.get(unit) for _, unit in parts]
-    amounts = [number(amount) for amount, _ in parts]
+    amounts = [parse_number(amount) for amount, _ in parts]
     known = [(factor, amount) for factor, amount in zip(factors, amounts, strict=True) if factor and amount is not None]
     if not parts or len(known) < len(parts) or any(one[0] <= following[0] for one, following in pairwise(known)):
         return None
@@ -39,18 +39,18 @@ def _parse_duration(text: str, default_unit: str = "") -> Decimal | None:
 
 
 def seconds(
-    low: float, high: float, allowed: str, *, bare: Literal["s", "ms"] = "s", zero: bool = False
+    low: float, high: float, allowed: str, *, default_unit: Literal["s", "ms"] = "s", allow_zero: bool = False
 ) -> Callable[[str], float]:
     """Return a parser of durations (``30``, ``500ms``, ``1m30s``) into seconds from ``low`` to ``high``. ``allowed``
     describes the range in error messages."""
 
     def parse(text: str) -> float:
-        found = _parse_duration(normalise_input(text), bare)
+        found = _parse_duration(normalise_input(text), default_unit)
         if found is None:
-            examples = "100, 100ms or 1s" if bare == "ms" else "30, 30s, 2m or 1h"
+            examples = "100, 100ms or 1s" if default_unit == "ms" else "30, 30s, 2m or 1h"
             raise ValueError(f"{quote_input(text)} must be a time such as {examples}: {allowed}")
         value = float(found)
-        if value == 0 and zero:
+        if value == 0 and allow_zero:
             return 0.0
         if not (value > 0 and low <= value <= high):
             raise ValueError(f"{quote_input(text)} is out of range: {allowed}")
@@ -59,10 +59,10 @@ def seconds(
     return parse
 
 
-def probe(low: float, high: float, allowed: str) -> Callable[[str], float | None]:
+def probe_interval_parser(low: float, high: float, allowed: str) -> Callable[[str], float | None]:
     """Return the parser of ``--probe``, the interval of the writes that measure write downtime. It accepts ``auto``
     (None), ``off`` (0), or a duration, by default in ms."""
-    parse_time = seconds(low, high, allowed, bare="ms", zero=True)
+    parse_time = seconds(low, high, allowed, default_unit="ms", allow_zero=True)
 
     def parse(text: str) -> float | None:
         word = normalise_input(text).lower()
@@ -75,7 +75,7 @@ def probe(low: float, high: float, allowed: str) -> Callable[[str], float | None
 
 def whole_seconds(high: float, allowed: str) -> Callable[[str], float]:
     """Return a parser for durations in whole seconds, from 0 to ``high``. A warm-up must end on a full second."""
-    parse_time = seconds(0.0, high, allowed, zero=True)
+    parse_time = seconds(0.0, high, allowed, allow_zero=True)
 
     def parse(text: str) -> float:
         value = parse_time(text)
@@ -86,7 +86,7 @@ def whole_seconds(high: float, allowed: str) -> Callable[[str], float]:
     return parse
 
 
-def since(value: str) -> float:
+def parse_past_time(value: str) -> float:
     """Parse a time ago (``2h``, ``7d``) or an ISO date or time (local by default) into seconds since the epoch."""
     written = normalise_input(value)
     try:

@@ -77,7 +77,7 @@ class DialogActions(BaseApp):
 
     def action_manual(self) -> None:
         """Replace the help dialog by the manual; refused while this process generates load, to save CPU."""
-        if self.state.loads_in_process and not self.state.replayed:
+        if self.state.loads_in_process and not self.state.is_replay:
             self.toast("Not during a run: it would slow the load. Use confman-tui docs in another terminal.", "warning")
             return
         from confman_tui.tui.screens.manual import ManualScreen  # slow to import
@@ -89,7 +89,7 @@ class DialogActions(BaseApp):
             self.push_screen(CommandPalette(placeholder="What do you want to do?", id="--command-palette"))
 
 
-class ActionProvider(Provider):
+class CommandPaletteProvider(Provider):
     def _key_text(self, action: str) -> str:
         return f"key {cast(BaseApp, self.app).shown_key(action)}"
 

@@ -44,7 +44,7 @@ class HistoryActions(BaseApp):
             return
 
         async def work() -> None:
-            error_text = await replay(self, replay_command(run.id, self.options.output_dir))
+            error_text = await run_replay_process(self, replay_command(run.id, self.options.output_dir))
             if error_text:
                 self.toast(error_text, "error")
 
@@ -56,7 +56,7 @@ def replay_command(run_id: str, output_dir: Path) -> list[str]:
     return [sys.executable, "-P", "-m", "confman_tui", "replay", run_id, "--output-dir", str(output_dir)]
 
 
-async def replay(app: App[int], argv: Sequence[str]) -> str:
+async def run_replay_process(app: App[int], argv: Sequence[str]) -> str:
     """Run the replay on the terminal while the session continues; return why it failed, or an empty string."""
     try:
         # the app writes nothing meanwhile: the terminal belongs to the replay

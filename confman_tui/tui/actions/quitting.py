@@ -43,7 +43,7 @@ class QuitActions(BaseApp):
 
     def exit_message(self) -> str:
         """Return a line to print after the summary: the ``watch`` command's result, and shutdown problems, if any."""
-        watched, parts = self.state.watched, []
+        watched, parts = self.state.watch_summary, []
         if watched is not None:
             parts = [monitoring_headline_text(watched, self.options.clock()), f"files in {self.options.output_dir}"]
         return clean("; ".join([*parts, *self.shutdown_problems]), 2000)
@@ -91,7 +91,7 @@ class QuitActions(BaseApp):
             self._last_progress_event = self.state.progress
             if self.state.phase is Phase.CLEANING and self.signal_exit_code is None:
                 self._last_cleanup_progress_at = now
-        if now - max(self.quit_started_at, self._last_cleanup_progress_at) >= self.options.quit_limit_s:
+        if now - max(self.quit_started_at, self._last_cleanup_progress_at) >= self.options.quit_timeout_s:
             self.quit_now()
 
     def quit_now(self) -> None:

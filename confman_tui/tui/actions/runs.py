@@ -9,7 +9,7 @@ from confman_tui.settings.scenarios import CATALOGUE
 from confman_tui.settings.volume import SeedVolume
 from confman_tui.tui import numbers
 from confman_tui.tui.base_app import BaseApp
-from confman_tui.tui.keys.table import RUN_PREFIX
+from confman_tui.tui.keys.table import RUN_ACTION_PREFIX
 from confman_tui.tui.screens.choice import ChoiceDialog
 from confman_tui.tui.screens.confirm import ConfirmDialog
 from confman_tui.tui.screens.forms import CapacityChoice, CapacityDialog, SweepDialog
@@ -106,9 +106,9 @@ class RunActions(BaseApp):
 
     def action_choose_run(self) -> None:
         """Let the user choose a scenario from a list; a click on the key bar's "run" entry calls this."""
-        runs = [action for action in self.KEY_TABLE.actions if action.id.startswith(RUN_PREFIX)]
-        runs = [run for run in runs if run.id.removeprefix(RUN_PREFIX) not in self.state.unsupported]
-        choices = [(f"{self.shown_key(run.id)}  {run.help}", run.id.removeprefix(RUN_PREFIX)) for run in runs]
+        runs = [action for action in self.KEY_TABLE.actions if action.id.startswith(RUN_ACTION_PREFIX)]
+        runs = [run for run in runs if run.id.removeprefix(RUN_ACTION_PREFIX) not in self.state.unsupported]
+        choices = [(f"{self.shown_key(run.id)}  {run.help}", run.id.removeprefix(RUN_ACTION_PREFIX)) for run in runs]
         self.push_screen(ChoiceDialog("run", "", tuple(choices)), self._run_scenario)
 
     def action_leftovers(self) -> None:

@@ -12,13 +12,13 @@ _AXIS_STEP_S_BY_SPAN = {15.0: 0.5, 30.0: 1.0, 60.0: 2.0, 120.0: 4.0, 300.0: 10.0
 """Seconds by which a live axis advances, by window length. Steps are large, since each one redraws the graph."""
 
 
-MARGIN = 0.02
+MARGIN_FRACTION = 0.02
 """Share of a run's length that is shown before and after it."""
 MAX_FIXED_AXIS_RUN_S = 60.0
 """A run up to this long gets its full axis from the start; a longer or open-ended run's axis grows."""
 AXIS_GROWTH_FACTOR = 1.25
 """The factor by which a run's axis grows, so that the run always fills at least four fifths of the axis."""
-OVERTIME_S = 5.0
+AXIS_GRACE_PERIOD_S = 5.0
 """The axis stays as it is for this long after a run's planned end, while its writes are verified."""
 
 
@@ -48,7 +48,7 @@ class TimeAxis:
 
 
 def whole_run_axis(start: float, end: float, now: float, *, live: bool = False) -> TimeAxis:
-    margin = (end - start) * MARGIN
+    margin = (end - start) * MARGIN_FRACTION
     return TimeAxis(start - margin, end + margin, now, live, start)
 
 
@@ -69,7 +69,7 @@ class CurrentRun:
         length = ZOOM_SPANS_S[0] * AXIS_GROWTH_FACTOR ** math.ceil(
             math.log(max(elapsed / ZOOM_SPANS_S[0], 1.0), AXIS_GROWTH_FACTOR)
         )
-        if planned and elapsed <= planned + OVERTIME_S:
+        if planned and elapsed <= planned + AXIS_GRACE_PERIOD_S:
             length = planned if planned <= MAX_FIXED_AXIS_RUN_S else min(length, planned)
         return whole_run_axis(self.start, self.start + length, now, live=True)
 
@@ -129,7 +129,7 @@ class TimeWindow:
             return whole_run_axis(self.fitted_run[1], self.fitted_run[2], now)
         if (run := self._followed_run) is not None:
             axis = run.axis(now)
-            self._followed_axis_span_s = axis.span / (1 + 2 * MARGIN)
+            self._followed_axis_span_s = axis.span / (1 + 2 * MARGIN_FRACTION)
             return replace(axis, live=False) if self.frozen else axis
         step = _AXIS_STEP_S_BY_SPAN[self.span]
         right = math.floor(now / step) * step + step
@@ -149,7 +149,7 @@ class TimeWindow:
         shown = self.span if self._followed_run is None else self._followed_axis_span_s
         if self.fitted_run is not None:
             shown = self.fitted_run[2] - self.fitted_run[1]
-        wanted = [span for span in ZOOM_SPANS_S[::direction] if (span / shown) ** direction > 1 + MARGIN]
+        wanted = [span for span in ZOOM_SPANS_S[::direction] if (span / shown) ** direction > 1 + MARGIN_FRACTION]
         if not wanted:
             return False
         if self.fitted_run is not None:
@@ -171,7 +171,8 @@ class TimeWindow:
             self._leave_fitted_run(next((span for span in ZOOM_SPANS_S if span >= stop - start), ZOOM_SPANS_S[-1]))
         elif self._followed_run is not None and fraction < 0:
             self.span = next(
-                (span for span in ZOOM_SPANS_S if span * (1 + MARGIN) >= self._followed_axis_span_s), ZOOM_SPANS_S[-1]
+                (span for span in ZOOM_SPANS_S if span * (1 + MARGIN_FRACTION) >= self._followed_axis_span_s),
+                ZOOM_SPANS_S[-1],
             )
         limit = now if self._frozen_at is None else min(now, self._frozen_at)
         step = _AXIS_STEP_S_BY_SPAN[self.span]

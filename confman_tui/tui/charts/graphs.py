@@ -107,7 +107,7 @@ class TimePlot:
         ]
         spec.marks += [
             term_mark(round(change.at - axis.start, 3), change.term, term_role(change.term))
-            for change in history.account.roles.changes(axis.start, axis.end)
+            for change in history.timeline.roles.leader_changes(axis.start, axis.end)
         ]
         mark_outages(spec, axis, history, columns)
         if spec.bands:
@@ -172,7 +172,7 @@ class ThroughputPlot(TimePlot):
         """Stack failures by cause in columns, each cause at least one cell high; return their legend items."""
         columns = max(width - Y_AXIS_WIDTH, 1)
         per_cell, per_row = axis.span / columns, spec.y_high / rows
-        lines = failure_lines([one for one in buckets if one.failed], axis.start, SecondsBucket.worst_failures)
+        lines = failure_lines([one for one in buckets if one.failed], axis.start, SecondsBucket.peak_failures_by_cause)
         filled: Counter[float] = Counter()
         for cause, line in lines.items():
             xs, ys = list[float](), list[float]()

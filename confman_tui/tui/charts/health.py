@@ -29,7 +29,7 @@ class HealthPlot(TimePlot):
     TITLE = "health check latency · ms, log"
 
     def spec(self, axis: TimeAxis, history: History, width: int, height: int) -> GraphSpec | None:
-        leader = history.account.roles.leader.last
+        leader = history.timeline.roles.leader.latest_value
         lines = []
         for place, node in enumerate(history.nodes[:_MAX_NODES]):
             points: list[Point | None] = []
@@ -109,9 +109,9 @@ HEALTH_METRICS = (
 class HealthMetricPlot(TimePlot):
     """A line per member, or an area for the cluster, on a linear axis; each point is the maximum of its period."""
 
-    def __init__(self, vital: HealthMetric = HEALTH_METRICS[0]) -> None:
+    def __init__(self, metric: HealthMetric = HEALTH_METRICS[0]) -> None:
         super().__init__()
-        self.vital = vital
+        self.metric = metric
         self._scale = LinearScale()
 
     def spec(self, axis: TimeAxis, history: History, width: int, height: int) -> GraphSpec | None:
@@ -120,7 +120,7 @@ class HealthMetricPlot(TimePlot):
         samples = history.health_store.between(axis.start, min(axis.end, axis.now))
         for _, group in groupby(samples, lambda health: health.at // self.seconds_per_point):
             period = list(group)
-            values = [self.vital.values(health) for health in period]
+            values = [self.metric.values(health) for health in period]
             for name in values[-1]:
                 peak = max((value for one in values if (value := one.get(name)) is not None), default=None)
                 series.setdefault(name, []).append(None if peak is None else (period[-1].at - axis.start, peak))
@@ -135,5 +135,5 @@ class HealthMetricPlot(TimePlot):
         if self._view_changed(axis):
             self._scale.reset()
         highest = max(point[1] for line in lines for point in line.points if point)
-        top = self._scale.fit(max(highest, self.vital.min_axis_top), min(max((height - 2) // 2, 2), 6), axis.now)
+        top = self._scale.fit(max(highest, self.metric.min_axis_top), min(max((height - 2) // 2, 2), 6), axis.now)
         return self._annotated_spec(lines, Axis(0.0, top), axis, history, (width, height))

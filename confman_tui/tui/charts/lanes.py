@@ -116,7 +116,7 @@ class Lanes:
         cells = [_BAR_GLYPHS[min(math.ceil(count / top * 8 - 1e-9), 8)] if count > 0 else " " for count in counts]
         roles = ["good"] * grid.cells
         _mark_cells_without_writes(cells, roles, grid, history.earliest_time, axis.now)
-        outages = history.account.outages(grid.start, grid.end, axis.now)
+        outages = history.timeline.outages(grid.start, grid.end, axis.now)
         for outage in outages:
             for cell in range(*_outage_cells(grid, outage)):
                 cells[cell], roles[cell] = "▒", "band"
@@ -156,7 +156,7 @@ def _styled_lane_row(label: str, cells: list[str], roles: list[str], style_of: S
 def _node_lane(grid: Grid, history: History, node: str) -> tuple[list[str], list[str]]:
     cells, roles = [" "] * grid.cells, ["dim"] * grid.cells
     weights = [0.0] * grid.cells
-    for begin, end, (state, term) in history.account.roles.states(node, grid.start, grid.end):
+    for begin, end, (state, term) in history.timeline.roles.states(node, grid.start, grid.end):
         first, last = (begin - grid.start) / grid.cell_s, (end - grid.start) / grid.cell_s
         # A short outage must be seen even in a cell that was fine for most of its time.
         favour = 4.0 if state in ALARMING_STATES else 1.5 if state in (NodeState.LEADER, NodeState.NOT_READY) else 1.0
@@ -165,11 +165,11 @@ def _node_lane(grid: Grid, history: History, node: str) -> tuple[list[str], list
             if weight > weights[cell]:
                 weights[cell] = weight
                 cells[cell], roles[cell] = LANE_GLYPHS[state], _state_colour_role(state, term)
-    for stale in history.reads.stale(grid.start, grid.end):
+    for stale in history.reads.stale_reads(grid.start, grid.end):
         if stale.node == node:
             cell = min(max(grid.cell_at(stale.at), 0), grid.cells - 1)
             cells[cell], roles[cell] = STALE_GLYPH, "alarm"
-    for fault in history.account.faults_between(grid.start, grid.end):
+    for fault in history.timeline.faults_between(grid.start, grid.end):
         if node in fault.nodes and 0 <= (cell := grid.cell_at(fault.at)) < grid.cells:
             undone = fault.kind not in ALL_FAULTS
             cells[cell], roles[cell] = (FAULT_UNDONE_GLYPH, "good bold") if undone else (FAULT_GLYPH, "warn bold")
@@ -226,11 +226,13 @@ def _label_cells(cells: list[str], roles: list[str], first: int, after: int, tex
 
 def _term_lane(grid: Grid, history: History, names: Mapping[str, str]) -> tuple[list[str], list[str]]:
     cells, roles = [" "] * grid.cells, ["dim"] * grid.cells
-    spans = history.account.roles.term.between(grid.start, min(grid.end, history.account.roles.known_until or grid.end))
+    spans = history.timeline.roles.term.between(
+        grid.start, min(grid.end, history.timeline.roles.known_until or grid.end)
+    )
     for index, (begin, _, term) in enumerate(spans):
         at = max(grid.cell_at(begin), 0)
         following = grid.cell_at(spans[index + 1][0]) if index + 1 < len(spans) else grid.cells
-        leader = history.account.roles.leader_of.get(term)
+        leader = history.timeline.roles.leader_of.get(term)
         texts = [f"{term}"]
         if leader is not None:
             texts.insert(0, f"{term} ★ {fit_label(names.get(leader, leader), 25).rstrip()}")

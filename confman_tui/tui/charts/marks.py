@@ -18,7 +18,7 @@ def term_mark(x: float, term: int | None, role: str) -> MarkSpec:
 
 def mark_outages(spec: GraphSpec, axis: TimeAxis, history: History, columns: int) -> None:
     """Add a band for each period without a leader or writes, labelled with its duration unless very short."""
-    for begin, end, whole in history.account.interruptions(axis.start, axis.end, axis.now):
+    for begin, end, whole in history.timeline.interruptions(axis.start, axis.end, axis.now):
         band = Band(
             round(begin - axis.start, 3), round(end - axis.start, 3), f"{whole:.2f}s" if whole < 10 else f"{whole:.1f}s"
         )

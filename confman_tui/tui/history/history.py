@@ -60,7 +60,7 @@ class History:
     def __init__(self) -> None:
         self.nodes: tuple[str, ...] = ()
         self.earliest_time: float | None = None
-        self.account = RunTimeline()
+        self.timeline = RunTimeline()
         """The timeline of the run: node roles, faults, elections and write downtime."""
         self._samples = SampleStore()
         self._acks = AckStore()
@@ -73,7 +73,7 @@ class History:
         self._scenarios: deque[ScenarioSpan] = deque(maxlen=MAX_RECORDS)
 
     def apply(self, event: events.Event) -> None:
-        self.account.add_event(event)
+        self.timeline.add_event(event)
         match event:
             case events.ConfigurationChanged() if event.nodes:
                 self.nodes = event.nodes
@@ -85,7 +85,7 @@ class History:
                 self._update_earliest_time(fact.at)
             case events.SampleRecorded(scenario, sample):
                 self._update_earliest_time(sample.start)
-                self._samples.add(SecondsBucket.of(sample, WARMUP if sample.warmup else scenario))
+                self._samples.add(SecondsBucket.from_sample(sample, WARMUP if sample.warmup else scenario))
             case events.WritesAcknowledged(counts):
                 for start, count in counts:
                     self._acks.add(start, count)
@@ -104,7 +104,7 @@ class History:
 
     def copy(self) -> History:
         clone = copy(self)
-        for name in ("account", "_samples", "_acks", "reads", "metrics", "health_store", "_scenarios"):
+        for name in ("timeline", "_samples", "_acks", "reads", "metrics", "health_store", "_scenarios"):
             setattr(clone, name, getattr(self, name).copy())
         clone._polls = {
             node: replace(polls, max_by_second=polls.max_by_second.copy()) for node, polls in self._polls.items()
@@ -179,8 +179,8 @@ class History:
             if span.name == WARMUP and span.end is not None and span.start < now
         ]
 
-    def moment(self, at: float, now: float) -> Moment:
-        roles = self.account.roles
+    def moment_at(self, at: float, now: float) -> Moment:
+        roles = self.timeline.roles
         # Between two polls, the last one still applies.
         known = roles.known_until is not None and at <= roles.known_until + 1.0
         return Moment(
@@ -192,6 +192,6 @@ class History:
             request_metrics=next(
                 (one for one in self._samples.between(at, at + 1e-3) if one.start <= at < one.end), None
             ),
-            outage=next((one for one in self.account.outages(at, at + 1e-3, now) if one.start <= at), None),
-            faults=self.account.faults_between(at - 0.5, at + 0.5),
+            outage=next((one for one in self.timeline.outages(at, at + 1e-3, now) if one.start <= at), None),
+            faults=self.timeline.faults_between(at - 0.5, at + 0.5),
         )

@@ -48,9 +48,9 @@ class ReadStore:
         found = [store.per_cell(start, width, cells) for store in self._stores]
         return [ReadCounts(*counts) for counts in zip(*found, strict=True)]
 
-    def stale(self, start: float, end: float) -> list[StaleRead]:
+    def stale_reads(self, start: float, end: float) -> list[StaleRead]:
         """Return this period's individually recorded stale reads: the stalest of each half second."""
         return [one for one in self._stale if start <= one.at < end]
 
     def stalest_read(self, start: float, end: float) -> StaleRead | None:
-        return max(self.stale(start, end), key=lambda stale: stale.age_s or 0.0, default=None)
+        return max(self.stale_reads(start, end), key=lambda stale: stale.age_s or 0.0, default=None)

@@ -10,10 +10,11 @@ from copy import copy
 from confman_tui.cluster.health.model import ClusterHealth
 from confman_tui.results.seconds_bucket import SecondsBucket
 
-MAX_RECENT = 900
+MAX_RECENT_ASSESSMENTS = 900
 """Number of recent assessments that are retained without thinning: about 15 minutes."""
-MAX_OLDER, OLDER_EVERY_S = 2880, 30.0
-"""Older assessments are thinned to one per `OLDER_EVERY_S`, and `MAX_OLDER` of them (a day) are retained."""
+MAX_OLD_ASSESSMENTS, OLD_ASSESSMENT_INTERVAL_S = 2880, 30.0
+"""Older assessments are thinned to one per `OLD_ASSESSMENT_INTERVAL_S`, and `MAX_OLD_ASSESSMENTS` of them (a day) are
+retained."""
 
 
 def merge_buckets(buckets: list[SecondsBucket], seconds: float) -> list[SecondsBucket]:
@@ -91,13 +92,13 @@ class HealthStore:
 
     def __init__(self) -> None:
         self._recent: deque[ClusterHealth] = deque()
-        self._older: deque[ClusterHealth] = deque(maxlen=MAX_OLDER)
+        self._older: deque[ClusterHealth] = deque(maxlen=MAX_OLD_ASSESSMENTS)
 
     def add(self, health: ClusterHealth) -> None:
         self._recent.append(health)
-        if len(self._recent) > MAX_RECENT:
+        if len(self._recent) > MAX_RECENT_ASSESSMENTS:
             oldest = self._recent.popleft()
-            if not self._older or oldest.at - self._older[-1].at >= OLDER_EVERY_S:
+            if not self._older or oldest.at - self._older[-1].at >= OLD_ASSESSMENT_INTERVAL_S:
                 self._older.append(oldest)
 
     @property

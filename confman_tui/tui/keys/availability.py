@@ -8,7 +8,7 @@ from confman_tui.cluster.elections import FaultKind
 from confman_tui.cluster.states import HEALTHY_STATES, NO_RESPONSE_STATES, STATE_TEXT, NodeState
 from confman_tui.session.events import Phase
 from confman_tui.settings.fault_kinds import ALL_FAULTS, ENDS_PROCESS, LINK_FAULTS
-from confman_tui.tui.keys.table import ACTIONS, RUN_PREFIX, shown_key
+from confman_tui.tui.keys.table import ACTIONS, RUN_ACTION_PREFIX, shown_key
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.state.rows import Row
 from confman_tui.tui.state.ui_state import UiState
@@ -23,7 +23,7 @@ FAULTS_NOT_ALLOWED_TEXT = (
 )
 
 
-WRITING_ACTIONS = frozenset(action.id for action in ACTIONS if action.section in ("Load", "Elections"))
+LOAD_AND_FAULT_ACTIONS = frozenset(action.id for action in ACTIONS if action.section in ("Load", "Elections"))
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,10 +47,10 @@ def why_unavailable(action: str, context: KeyContext) -> str | None:
     state = context.state
     if context.quitting:
         return None if action == "quit" else f"Quitting; {shown_key('quit', state.keymap)} quits at once."
-    if state.watched is not None and action in WRITING_ACTIONS:
+    if state.watch_summary is not None and action in LOAD_AND_FAULT_ACTIONS:
         return "`confman-tui watch` is read-only: start without `watch` to run load or inject faults."
     load_actions = ("suite", "workload", "capacity", "drill", "sweep", "overrides", "tier", "leftovers", "put_back")
-    if action.startswith(RUN_PREFIX) or action in load_actions:
+    if action.startswith(RUN_ACTION_PREFIX) or action in load_actions:
         return _why_no_load(action, state)
     if action in ("kill", "pause", "isolate", "partition", "fault", "revive"):
         return _why_no_fault(action, state)
@@ -76,7 +76,7 @@ def why_unavailable(action: str, context: KeyContext) -> str | None:
             return f"No series has been run yet; {settings} sets several users or rates, {capacity} finds the capacity."
         case "graphs" if not context.has_hidden_graph:
             return "All graphs are shown." if context.graphs_shown else "The screen is too small for graphs."
-        case "percentiles" if state.watched is not None or not context.graphs_shown:
+        case "percentiles" if state.watch_summary is not None or not context.graphs_shown:
             return "There is no graph of request latency here."
         case "members" if state.health is None:
             return "The cluster's health is not known yet."
@@ -114,12 +114,12 @@ def _why_no_details(row: Row | None) -> str | None:
 def _why_no_load(action: str, state: UiState) -> str | None:
     if action == "leftovers" and not state.leftovers:
         return "No leftovers of an earlier run were found."
-    if state.config is not None and (name := action.removeprefix(RUN_PREFIX)) in state.unsupported:
+    if state.config is not None and (name := action.removeprefix(RUN_ACTION_PREFIX)) in state.unsupported:
         return f"{name} needs an operation that the API of {clean(state.config.system, 40)} lacks."
     if state.phase is Phase.OFFLINE:
         again, demo = shown_key("retry", state.keymap), shown_key("demo", state.keymap)
         return f"There is no cluster; {again} tries again, {demo} starts the demo cluster."
-    if action.startswith(RUN_PREFIX) or action in ("suite", "capacity", "workload"):
+    if action.startswith(RUN_ACTION_PREFIX) or action in ("suite", "capacity", "workload"):
         return None  # while something else goes on, they wait for their turn
     if state.phase in (Phase.STARTING, Phase.FINDING):
         return "Still connecting to the cluster."
@@ -192,7 +192,7 @@ def followers(state: UiState) -> tuple[str, ...]:
 
 
 def applicable_faults(state: UiState, node: str) -> tuple[FaultKind, ...]:
-    last = state.last_fault.get(node)
+    last = state.last_fault_by_node.get(node)
     if last is not None and last.kind is FaultKind.PAUSE:
         return (FaultKind.RESUME, FaultKind.KILL)
     if last is not None and last.kind in ENDS_PROCESS:

@@ -8,16 +8,16 @@ from dataclasses import dataclass
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.session.events import Phase
 from confman_tui.tui.keys.availability import KeyContext, why_unavailable
-from confman_tui.tui.keys.table import ACTIONS, DASHBOARD_KEYS, RUN_PREFIX, Action, KeyTable, shown_key
+from confman_tui.tui.keys.table import ACTIONS, DASHBOARD_KEYS, RUN_ACTION_PREFIX, Action, KeyTable, shown_key
 from confman_tui.tui.node_names import name_of
 
-WhyNot = Callable[[str, KeyContext], str | None]
+AvailabilityCheck = Callable[[str, KeyContext], str | None]
 """Takes an action's ID and the context; returns why the action is unavailable, or None if it is available."""
 CHOOSE_RUN = "choose_run"
 """The ID of the action that lists the scenarios to run; triggered by a click on the key bar's "run" entry."""
 
 
-def label(action: Action, context: KeyContext) -> str:
+def key_bar_label(action: Action, context: KeyContext) -> str:
     if action.id == "pause":
         paused = context.state.nodes_with_fault(FaultKind.PAUSE)
         return f"resume {name_of(paused[0], context.state.names)}" if paused else action.label
@@ -42,8 +42,11 @@ class KeyHint:
     tooltip: str
 
 
-def hints(
-    context: KeyContext, keymap: Mapping[str, str], table: KeyTable = DASHBOARD_KEYS, why_not: WhyNot = why_unavailable
+def available_key_hints(
+    context: KeyContext,
+    keymap: Mapping[str, str],
+    table: KeyTable = DASHBOARD_KEYS,
+    why_not: AvailabilityCheck = why_unavailable,
 ) -> tuple[KeyHint, ...]:
     grouped = {action: ids for ids, _ in table.groups for action in ids}
     caption = dict(table.groups)
@@ -62,24 +65,30 @@ def hints(
                 rank = 1  # what comes next after a run
             elif action.id == "graphs" and context.table_is_a_page:
                 rank = 2 if context.state.last_result is not None else action.rank
-            offered.append(KeyHint(key, label(action, context), rank, action.id, action.help))
+            offered.append(KeyHint(key, key_bar_label(action, context), rank, action.id, action.help))
         elif ids not in done:
             done.add(ids)
             keys = [
                 table.shown_key(one, keymap)
                 for one in ids
-                if one.removeprefix(RUN_PREFIX) not in context.state.unsupported
+                if one.removeprefix(RUN_ACTION_PREFIX) not in context.state.unsupported
             ]
             click = (
-                CHOOSE_RUN if ids[0].startswith(RUN_PREFIX) else ids[0] if why_not(ids[0], context) is None else ids[1]
+                CHOOSE_RUN
+                if ids[0].startswith(RUN_ACTION_PREFIX)
+                else ids[0]
+                if why_not(ids[0], context) is None
+                else ids[1]
             )
             offered.append(KeyHint(_join_keys(keys), caption[ids], action.rank, click, action.help))
     return tuple(offered)
 
 
 def scenario_keys_text(keymap: Mapping[str, str], unsupported: Sequence[str] = ()) -> str:
-    runs = [action.id for action in ACTIONS if action.id.startswith(RUN_PREFIX)]
-    return _join_keys([shown_key(one, keymap) for one in runs if one.removeprefix(RUN_PREFIX) not in unsupported])
+    runs = [action.id for action in ACTIONS if action.id.startswith(RUN_ACTION_PREFIX)]
+    return _join_keys(
+        [shown_key(one, keymap) for one in runs if one.removeprefix(RUN_ACTION_PREFIX) not in unsupported]
+    )
 
 
 def _join_keys(keys: Sequence[str]) -> str:

@@ -8,7 +8,7 @@ from collections.abc import Mapping
 from textual.keys import KEY_NAME_REPLACEMENTS, KEY_TO_UNICODE_NAME, Keys
 
 from confman_tui.core.errors import UsageError
-from confman_tui.tui.keys.table import ACTIONS, BY_ID
+from confman_tui.tui.keys.table import ACTIONS, ACTIONS_BY_ID
 from confman_tui.tui.text import clean
 
 KEY_SHARING_ACTIONS = frozenset({"retry", "revive"})
@@ -21,8 +21,8 @@ def check_keymap(keymap: Mapping[str, str]) -> dict[str, str]:
     """Validate the keymap and return it. An action whose default key the user gave to another action is left without a
     key. Raises `UsageError` for an unknown action or key, or one key for two actions."""
     for action, keys in keymap.items():
-        if action not in BY_ID:
-            known = ", ".join(sorted(BY_ID))
+        if action not in ACTIONS_BY_ID:
+            known = ", ".join(sorted(ACTIONS_BY_ID))
             raise UsageError(f"keys: the action {clean(action, 40)!r} is not known; known are {known}")
         for key in _split_key_list(keys):
             if not _is_valid_key(key):

@@ -9,7 +9,7 @@ from functools import cached_property
 from confman_tui.settings.scenarios import CATALOGUE, WORKLOAD_HOTKEY, Scenario
 from confman_tui.settings.workload import OperationKind
 
-RUN_PREFIX = "run."
+RUN_ACTION_PREFIX = "run."
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,7 +54,9 @@ def describe_mix(scenario: Scenario) -> str:
 def _run_action(scenario: Scenario) -> Action:
     about = f"Run {scenario.name}: {describe_load(scenario)}"
     label = f"run {scenario.name}"
-    return Action(f"{RUN_PREFIX}{scenario.name}", scenario.key, label, about, "Load", 1, f"run({scenario.name!r})")
+    return Action(
+        f"{RUN_ACTION_PREFIX}{scenario.name}", scenario.key, label, about, "Load", 1, f"run({scenario.name!r})"
+    )
 
 
 ACTIONS: tuple[Action, ...] = (
@@ -104,10 +106,10 @@ ACTIONS: tuple[Action, ...] = (
     Action("quit", "q", "quit", "Stop, clean up and quit; twice: quit at once", "Program", 0),
 )
 
-BY_ID: dict[str, Action] = {action.id: action for action in ACTIONS}
+ACTIONS_BY_ID: dict[str, Action] = {action.id: action for action in ACTIONS}
 
 KEY_BAR_GROUPS: tuple[tuple[tuple[str, ...], str], ...] = (
-    (tuple(action.id for action in ACTIONS if action.id.startswith(RUN_PREFIX)), "run"),
+    (tuple(action.id for action in ACTIONS if action.id.startswith(RUN_ACTION_PREFIX)), "run"),
     (("rate_down", "rate_up"), "rate"),
     (("zoom_in", "zoom_out"), "zoom"),
     (("back", "forward"), "time"),
@@ -142,7 +144,7 @@ class KeyTable:
     def shown_key(self, action: str, keymap: Mapping[str, str]) -> str:
         """Return an action's key as it is displayed; empty if this table lacks the action."""
         known = self.by_id.get(action)
-        return "" if known is None else display(keymap.get(action, known.key))
+        return "" if known is None else format_key(keymap.get(action, known.key))
 
 
 DASHBOARD_KEYS = KeyTable(ACTIONS, KEY_BAR_GROUPS)
@@ -156,10 +158,10 @@ def with_locustfiles(files: Iterable[Scenario], keymap: Mapping[str, str]) -> Ke
 
 
 def binding_ids() -> frozenset[str]:
-    return frozenset(BY_ID)
+    return frozenset(ACTIONS_BY_ID)
 
 
-def display(key: str) -> str:
+def format_key(key: str) -> str:
     """Format comma-separated Textual key names for display: the first key, or a dash if there is none."""
     if not key:
         return "–"
@@ -168,7 +170,7 @@ def display(key: str) -> str:
 
 
 def shown_key(action: str, keymap: Mapping[str, str]) -> str:
-    return display(keymap.get(action, BY_ID[action].key))
+    return format_key(keymap.get(action, ACTIONS_BY_ID[action].key))
 
 
 def key_help_text() -> str:
@@ -189,5 +191,5 @@ def key_help_text() -> str:
 
 
 def _key_text(key: str) -> str:
-    shown = display(key)
+    shown = format_key(key)
     return key if shown.lower() == key else f"{key} ({shown})"

@@ -15,7 +15,7 @@ from confman_tui.session.events import Event, GeneratorLimitReached, LateWritesF
 from confman_tui.tui.app import ConfmanApp, bindings
 from confman_tui.tui.base_app import Panes
 from confman_tui.tui.keys.availability import KeyContext, why_unavailable
-from confman_tui.tui.keys.hints import KeyHint, hints
+from confman_tui.tui.keys.hints import KeyHint, available_key_hints
 from confman_tui.tui.keys.table import KeyTable
 from confman_tui.tui.lag import LagMeter
 from confman_tui.tui.mailbox import EventsArrived
@@ -25,7 +25,7 @@ from confman_tui.tui.start_options import UiOptions
 from confman_tui.tui.state.frame import Frame, ReplayPosition
 from confman_tui.tui.state.ui_state import UiState
 
-FEED_INTERVAL_S = 0.1
+PLAYBACK_TICK_S = 0.1
 JUMP_LEAD_S = 2.0
 """A jump to an election stops this long before it, so that the election's beginning can be seen."""
 JUMP_SLACK_S = 1.0
@@ -57,11 +57,11 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
     BINDINGS: ClassVar[list[BindingType]] = bindings(REPLAY_KEYS)
 
     def __init__(
-        self, recording: RecordedEvents, options: UiOptions, *, real: Clock = now, lag: LagMeter | None = None
+        self, recording: RecordedEvents, options: UiOptions, *, wall_clock: Clock = now, lag: LagMeter | None = None
     ) -> None:
         """Read the whole recording, which takes a second per recorded hour. Raises `UsageError` for a bad keymap. The
-        replay advances by the clock ``real``, not ``options.clock``. ``lag`` defaults to the recorded lag."""
-        self.clock = ReplayClock(recording.start, recording.end, real)
+        replay advances by the clock ``wall_clock``, not ``options.clock``. ``lag`` defaults to the recorded lag."""
+        self.clock = ReplayClock(recording.start, recording.end, wall_clock)
         self.recording = recording
         self.replay_session = ReplaySession(recording, self.clock)
         self._recorded_lag = RecordedLag()
@@ -74,7 +74,7 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
 
     def initial_state(self) -> UiState:
         state = super().initial_state()
-        state.replayed = True
+        state.is_replay = True
         return state
 
     # -- time -------------------------------------------------------------------------------------------------------
@@ -85,7 +85,7 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
 
     def _start_playback(self) -> None:
         self.seek(self.recording.start)
-        self.set_interval(FEED_INTERVAL_S, self._apply_due_events)
+        self.set_interval(PLAYBACK_TICK_S, self._apply_due_events)
         if self.recording.skipped_events_text:
             self.toast(self.recording.skipped_events_text, "warning")
 
@@ -113,7 +113,7 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
         self.window.current_run, self.window.zoomed = keyframe.window.current_run, zoomed
         if keyframe.window.fitted_run is not None:
             self.window.fit(*keyframe.window.fitted_run)
-        self.window_fitter.last_fitted = keyframe.window_fitter.last_fitted
+        self.window_fitter.last_fitted_result = keyframe.window_fitter.last_fitted_result
         self.clear_notifications()
         self.dashboard.reset_scales()
         self.draw(Panes.ALL)
@@ -152,7 +152,7 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
         return why_unavailable(action, context)
 
     def key_hints(self) -> tuple[KeyHint, ...]:
-        found = hints(self.key_context(), self.options.keymap, self.KEY_TABLE, self._why_unavailable)
+        found = available_key_hints(self.key_context(), self.options.keymap, self.KEY_TABLE, self._why_unavailable)
         going = "restart" if self.clock.ended else "resume" if self.clock.paused else "pause"
         return tuple(replace(hint, label=going) if hint.action == "replay.pause" else hint for hint in found)
 

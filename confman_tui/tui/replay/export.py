@@ -24,7 +24,7 @@ from confman_tui.tui.text import clean
 from confman_tui.tui.textual_hacks import shown_rows
 
 STDOUT = Path("-")
-DEFAULT_NAME = "replay.cast"
+DEFAULT_FILE_NAME = "replay.cast"
 MAX_FRAMES = 1_200
 """Drawing this many frames takes about two minutes."""
 MAX_BYTES = 64 << 20
@@ -46,12 +46,14 @@ def run_export(settings: Settings) -> tuple[str, int]:
     title = f"{run.manifest.scenario} · {run.id}"
     # the default keys, so that recordings match the help whatever the user's own keymap is
     options = replace(replay_options(settings, run), keymap={}, remember_theme=None)
-    cast = asyncio.run(record(recording, options, settings.size, title, f"{PROGRAM} replay {run.id}", _print_progress))
+    cast = asyncio.run(
+        render_asciicast(recording, options, settings.size, title, f"{PROGRAM} replay {run.id}", _print_progress)
+    )
     if recording.skipped_events_text:
         sys.stderr.write(f"{PROGRAM}: {clean(recording.skipped_events_text, 400)}\n")
     if settings.output == STDOUT:
         return cast.decode().rstrip("\n"), EXIT_OK
-    path = settings.output or run.folder / DEFAULT_NAME
+    path = settings.output or run.folder / DEFAULT_FILE_NAME
     with replacing(path) as stream:
         stream.write(cast.decode())
     return f"recording: {path}", EXIT_OK
@@ -87,18 +89,18 @@ def _times_near_marks(start: float, end: float, marks: Sequence[Bookmark], step:
         yield from (start + number * step for number in range(first, last + 1))
 
 
-async def record(
+async def render_asciicast(
     recording: RecordedEvents,
     options: UiOptions,
     size: tuple[int, int],
     title: str,
     command: str,
-    report: Callable[[int, int], object] = lambda done, total: None,
+    on_progress: Callable[[int, int], object] = lambda done, total: None,
 ) -> bytes:
     """Render the recording as an asciicast of ``size`` (columns, rows), or raise `ResultsError`. ``title`` and
-    ``command`` go into its header; ``report`` is called with (frames done, total frames)."""
+    ``command`` go into its header; ``on_progress`` is called with (frames done, total frames)."""
     passed = 0.0
-    app = ReplayApp(recording, options, real=lambda: passed)
+    app = ReplayApp(recording, options, wall_clock=lambda: passed)
     marks = sorted((*app.keyframes.faults, *app.keyframes.elections), key=lambda mark: mark.at)
     marks = [mark for mark in marks if recording.start <= mark.at <= recording.end]
     wanted = frame_times(recording.start, recording.end, marks)
@@ -118,7 +120,7 @@ async def record(
             if app.crash is not None:
                 break
             cast.add_frame(passed, shown_rows(app))
-            report(number, len(wanted))
+            on_progress(number, len(wanted))
             if cast.byte_count > MAX_BYTES:
                 break
     if app.crash is not None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import replace
 
-from confman_tui.tui.keys.table import BY_ID, Action, KeyTable
+from confman_tui.tui.keys.table import ACTIONS_BY_ID, Action, KeyTable
 
 SEEK_STEP_S = 5.0
 _VIEW_ACTIONS = (
@@ -35,8 +35,8 @@ _PLAYBACK_ACTIONS = (
 REPLAY_KEYS = KeyTable(
     (
         *_PLAYBACK_ACTIONS,
-        *(BY_ID[action] for action in _VIEW_ACTIONS),
-        replace(BY_ID["quit"], help="Leave the replay"),
+        *(ACTIONS_BY_ID[action] for action in _VIEW_ACTIONS),
+        replace(ACTIONS_BY_ID["quit"], help="Leave the replay"),
     ),
     (
         (("replay.back", "replay.forward"), "5 s"),

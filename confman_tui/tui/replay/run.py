@@ -37,7 +37,7 @@ def replay_options(settings: Settings, run: StoredRun) -> UiOptions:
         output_dir=settings.output_dir,
         theme=settings.theme,
         keymap=settings.keys,
-        remember_theme=themes.remember,
+        remember_theme=themes.save_chosen_theme,
         read_only=run.manifest.kind == WATCH,
     )
 

@@ -13,7 +13,7 @@ from textual.widgets import Static
 
 from confman_tui.cluster.elections import Election
 from confman_tui.results.comparison.model import ComparisonVerdict
-from confman_tui.results.comparison.text import comparison_table, side_lines, summary, warning_lines
+from confman_tui.results.comparison.text import comparison_table, side_lines, summary_line, warning_lines
 from confman_tui.results.graphs.of_comparison import comparison_graphs
 from confman_tui.results.store.loader import OpenedRun
 from confman_tui.results.store.run_store import StoredRun
@@ -52,14 +52,14 @@ class ComparisonDialog(ResultDialog):
     def action_report(self) -> None:
         self._report(self._runs.chosen)
 
-    def show(self) -> None:
+    def update_content(self) -> None:
         runs, compared = self._runs, self._runs.comparison
         doubts = warning_lines(compared) + [problem for run in (*runs.old, *runs.new) for problem in run.problems]
         tone: Tone = "bad" if compared.is_worse else "plain"
         if not compared.is_worse and compared.metrics_with_verdict(ComparisonVerdict.BETTER):
             tone = "warn" if compared.failures else "good"
         head = text_block(
-            (summary(compared), tone),
+            (summary_line(compared), tone),
             *((text, "plain") for text in side_lines(compared)),
             *((f"▲ {text}", "warn") for text in doubts),
         )

@@ -38,10 +38,10 @@ T = TypeVar("T")
 
 @dataclass(frozen=True, slots=True)
 class HistoryCallbacks:
-    toast: Callable[[str, SeverityLevel], None]
+    show_toast: Callable[[str, SeverityLevel], None]
     why_reading_is_blocked: Callable[[], str | None]
     """Returns why saved runs must not be read now, or None if they may be."""
-    replay: Callable[[StoredRun], None]
+    start_replay: Callable[[StoredRun], None]
 
 
 class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
@@ -90,7 +90,7 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
         self._update_table(load_to_cursor=True)
         for problem in found_now.problems:
             if problem not in self._reported_problems:
-                self._app_callbacks.toast(problem, "warning")
+                self._app_callbacks.show_toast(problem, "warning")
         self._reported_problems = found_now.problems
 
     def _start_worker(self, task: Awaitable[None], worker_group: str) -> None:
@@ -98,10 +98,10 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
             try:
                 await task
             except UsageError as error:
-                self._app_callbacks.toast(str(error), "error")
+                self._app_callbacks.show_toast(str(error), "error")
             except Exception as error:
                 # only this piece of work fails: the screen and any run continue
-                self._app_callbacks.toast(f"That failed: {type(error).__name__}: {error}", "error")
+                self._app_callbacks.show_toast(f"That failed: {type(error).__name__}: {error}", "error")
             finally:
                 self._update_key_bar()
 
@@ -110,7 +110,7 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
     def _may_read_runs_or_warn(self) -> bool:
         reason = self._app_callbacks.why_reading_is_blocked()
         if reason is not None:
-            self._app_callbacks.toast(reason, "warning")
+            self._app_callbacks.show_toast(reason, "warning")
         return reason is None
 
     # -- showing --------------------------------------------------------------------------------------------------
@@ -178,7 +178,7 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
 
     def _stored_run_or_warn(self, row: RunRow) -> StoredRun | None:
         if row.manifest is None:
-            self._app_callbacks.toast(row.damage or f"{row.id} can't be read", "error")
+            self._app_callbacks.show_toast(row.read_error or f"{row.id} can't be read", "error")
             return None
         return StoredRun(row.manifest, self._store.folder / row.id)
 
@@ -193,7 +193,7 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
 
         async def work() -> None:
             run = await on_thread(lambda: reading.load_run(stored), "saved run")
-            doing = SavedRunActions(self._write_report, self._app_callbacks.replay)
+            doing = SavedRunActions(self._write_report, self._app_callbacks.start_replay)
             self.app.push_screen(dialog_for(run, self._renderer, doing))
 
         self._start_worker(work(), "open")
@@ -239,7 +239,7 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
             chosen.append(cursor)
         if len(chosen) != 2:
             many = f"{len(chosen)} runs are marked" if len(chosen) > 2 else "space marks a run"
-            self._app_callbacks.toast(f"Two runs are compared: {many}.", "warning")
+            self._app_callbacks.show_toast(f"Two runs are compared: {many}.", "warning")
             return
         pair = [self._stored_run_or_warn(row) for row in sorted(chosen, key=lambda row: row.started)]
         before, after = pair
@@ -258,7 +258,7 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
         if stored is None:
             return
         if stored.manifest.has_newer_schema:  # fields that this version does not know would be lost
-            self._app_callbacks.toast(
+            self._app_callbacks.show_toast(
                 "A newer version of this program wrote the run: only that can label it.", "warning"
             )
             return
@@ -299,14 +299,14 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
 
         async def work() -> None:
             path = await on_thread(lambda: reading.save_report(self._store, runs, comparison), "report")
-            self._app_callbacks.toast(f"Report written: {path}", "information")
+            self._app_callbacks.show_toast(f"Report written: {path}", "information")
 
         self._start_worker(work(), "report")
 
     def action_replay(self) -> None:
         stored = self._run_at_cursor_or_warn()
         if stored is not None:
-            self._app_callbacks.replay(stored)
+            self._app_callbacks.start_replay(stored)
 
     def action_help(self) -> None:
         self.app.push_screen(
@@ -331,11 +331,11 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
 
     def action_sort(self) -> None:
         titles = [column.title for column in COLUMNS]
-        following = titles[(titles.index(self._order.title) + 1) % len(titles)]
+        following = titles[(titles.index(self._order.column_title) + 1) % len(titles)]
         self._sort(self._order.toggled_by(following))
 
     def action_reverse(self) -> None:
-        self._sort(SortOrder(self._order.title, not self._order.reverse))
+        self._sort(SortOrder(self._order.column_title, not self._order.descending))
 
     def _sort(self, order: SortOrder) -> None:
         self._order = order

@@ -5,7 +5,7 @@ from __future__ import annotations
 from textual.binding import Binding
 
 from confman_tui.tui.keys.hints import KeyHint
-from confman_tui.tui.keys.table import Action, KeyTable, display
+from confman_tui.tui.keys.table import Action, KeyTable, format_key
 
 _HEADING = "Run history"
 
@@ -41,7 +41,7 @@ def bindings() -> list[Binding]:
 def key_bar_hints(is_filtered: bool, has_series: bool = False) -> tuple[KeyHint, ...]:
     return tuple(
         KeyHint(
-            display(one.key),
+            format_key(one.key),
             "all runs" if is_filtered and one.id == "close" else one.label,
             one.rank,
             one.command,

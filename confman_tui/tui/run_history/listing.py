@@ -12,7 +12,7 @@ from rich.cells import cell_len
 
 from confman_tui.results.store.listing import METRIC_COLUMNS
 from confman_tui.results.store.manifest import Manifest
-from confman_tui.results.store.related_runs import collapsed_steps, step_count_text, step_value
+from confman_tui.results.store.related_runs import collapsed_steps, step_count_text, step_setting_text
 from confman_tui.results.verdict import STOPPED_IN_WARMUP, State, label_of
 from confman_tui.tui import numbers
 from confman_tui.tui.text import clean, fit
@@ -43,7 +43,7 @@ _WARNING_VERDICTS = ("generator-bound", "not judged")
 class RunRow:
     id: str
     manifest: Manifest | None
-    damage: str = ""
+    read_error: str = ""
     """Why the run's folder can't be read, in which case ``manifest`` is None; empty for a readable run."""
     in_progress: bool = False
     step_count: int = 0
@@ -102,11 +102,11 @@ def verdict_marker(manifest: Manifest) -> RunMarker:
 
 @dataclass(frozen=True, slots=True)
 class RunColumn:
-    """A table column. If the table does not fit, the column with the highest ``rank`` is dropped first."""
+    """A table column. If the table does not fit, the column with the highest ``drop_priority`` is dropped first."""
 
     title: str
     width: int
-    rank: int
+    drop_priority: int
     cell_text: Callable[[RunRow, int], str]
     """Returns a row's text for the given column width."""
     sort_key: Callable[[RunRow], float | str]
@@ -146,7 +146,7 @@ def _run_name(row: RunRow, width: int) -> str:
         if cell_len(arrow + name + count) > width:
             name = name.rpartition("-")[2]  # write-10u-capacity: capacity
         return fit(arrow + name + count, width)
-    if row.series is not None and (value := step_value(row.manifest, row.series)):
+    if row.series is not None and (value := step_setting_text(row.manifest, row.series)):
         name = f"{value} {name}" if row.series.kind == "sweep" else value
     return fit("· " * bool(row.manifest.parent) + name, width)
 
@@ -198,7 +198,7 @@ def columns_for(width: int, rows: Sequence[RunRow] = ()) -> list[tuple[RunColumn
     if needed() > width:
         widths.update({title: min(cells, full[title]) for title, cells in _MIN_WIDTHS.items()})
     while len(widths) > 1 and needed() > width:
-        del widths[max(widths, key=lambda title: COLUMNS_BY_TITLE[title].rank)]
+        del widths[max(widths, key=lambda title: COLUMNS_BY_TITLE[title].drop_priority)]
     spare = width - needed()
     for title, cells in (*((title, full[title]) for title in _TEXT_COLUMNS), ("when", 14), ("when", full["when"])):
         more = min(max(cells - widths.get(title, cells), 0), max(spare, 0))
@@ -214,30 +214,32 @@ def columns_for(width: int, rows: Sequence[RunRow] = ()) -> list[tuple[RunColumn
 
 @dataclass(frozen=True, slots=True)
 class SortOrder:
-    """The ``title`` of the column by which the table is sorted, and the direction."""
+    """The ``column_title`` of the column by which the table is sorted, and the direction."""
 
-    title: str = "when"
-    reverse: bool = True
+    column_title: str = "when"
+    descending: bool = True
 
     def toggled_by(self, title: str) -> SortOrder:
         """Return the order by this column, reversed if the table is already sorted by it."""
-        if title == self.title:
-            return SortOrder(title, not self.reverse)
+        if title == self.column_title:
+            return SortOrder(title, not self.descending)
         return SortOrder(title, not COLUMNS_BY_TITLE[title].sorts_ascending_first)
 
     def sorted(self, rows: Sequence[RunRow]) -> list[RunRow]:
-        order = COLUMNS_BY_TITLE[self.title].sort_key
+        order = COLUMNS_BY_TITLE[self.column_title].sort_key
         newest = sorted(rows, key=lambda row: row.started, reverse=True)
         known = [row for row in newest if order(row) not in (_NO_VALUE, "")]
-        return sorted(known, key=order, reverse=self.reverse) + [row for row in newest if order(row) in (_NO_VALUE, "")]
+        return sorted(known, key=order, reverse=self.descending) + [
+            row for row in newest if order(row) in (_NO_VALUE, "")
+        ]
 
     @property
     def description(self) -> str:
-        if self.title == "when":
-            return "newest first" if self.reverse else "oldest first"
-        text = COLUMNS_BY_TITLE[self.title].sorts_ascending_first
+        if self.column_title == "when":
+            return "newest first" if self.descending else "oldest first"
+        text = COLUMNS_BY_TITLE[self.column_title].sorts_ascending_first
         ways = ("z to a", "a to z") if text else ("descending", "ascending")
-        return f"by {self.title}, {ways[0] if self.reverse else ways[1]}"
+        return f"by {self.column_title}, {ways[0] if self.descending else ways[1]}"
 
 
 def filter_rows(rows: Sequence[RunRow], text: str) -> list[RunRow]:
@@ -259,7 +261,7 @@ def with_steps_folded(rows: Sequence[RunRow], expanded_ids: Collection[str]) -> 
 
 def _search_text(row: RunRow) -> str:
     run = row.manifest
-    texts = [row.id, row.verdict, row.damage]
+    texts = [row.id, row.verdict, row.read_error]
     if run is not None:
         texts += [run.label, run.scenario, run.kind, run.tier, run.git_branch, run.git_commit[:10]]
         texts += [run.cluster.name, *run.cluster.nodes]
@@ -269,7 +271,7 @@ def _search_text(row: RunRow) -> str:
 def details_line(row: RunRow) -> str:
     run = row.manifest
     if run is None:
-        return clean(row.damage or f"{row.id} can't be read", 400)
+        return clean(row.read_error or f"{row.id} can't be read", 400)
     pieces = [step_count_text(run, row.step_count) if row.step_count else "", run.label, run.cluster.name]
     metrics = run.figures
     if metrics.elections:

@@ -57,7 +57,7 @@ def load_run(stored: StoredRun) -> OpenedRun:
     run = open_run(stored)
     outcome = run.result.outcome if run.result else None
     # decoded here, which also caches it for the graph
-    if outcome and outcome.max_us and outcome.histogram and not Latencies.read(outcome.histogram, "bar").buckets:
+    if outcome and outcome.max_us and outcome.histogram and not Latencies.decode(outcome.histogram, "bar").buckets:
         run.problems += ("the histogram of its latencies is damaged, and left out",)
     return run
 
@@ -115,13 +115,13 @@ def load_graph_data(stored: StoredRun, result: ScenarioResult | None, stop: Stop
     except ResultsError as error:
         return GraphData(problem=f"no graphs: {error}")
     manifest = stored.manifest
-    if manifest.kind == "watch" and (view := history.account.watched.view) is not None:
+    if manifest.kind == "watch" and (view := history.timeline.watched.view) is not None:
         span = (history.earliest_time or manifest.started, max(manifest.ended or 0.0, view.at))
-        history.account.extend_to(span[1])
+        history.timeline.extend_to(span[1])
     if result is not None:
         start = result.outcome.started - result.warmup_s
         span = (min(start, span[0]), result.outcome.ended) if span is not None else (start, result.outcome.ended)
-    return GraphData(history, span, reader.remark)
+    return GraphData(history, span, reader.skipped_parts_warning)
 
 
 def _build_history(reader: EventsReader, stop: Stop) -> tuple[History, tuple[float, float] | None]:

@@ -27,7 +27,7 @@ from confman_tui.results.timeline.run_timeline import RunTimeline
 from confman_tui.settings.scenarios import CATALOGUE
 from confman_tui.tui.charts.axis import TimeWindow
 from confman_tui.tui.charts.renderer_client import ChartRenderer
-from confman_tui.tui.election_card import card
+from confman_tui.tui.election_card import card_lines
 from confman_tui.tui.node_names import address_names, display_names
 from confman_tui.tui.on_thread import on_thread
 from confman_tui.tui.run_history.reading import GraphData, load_graph_data
@@ -36,7 +36,7 @@ from confman_tui.tui.screens.dialog import Box, Dialog
 from confman_tui.tui.screens.result_dialog import Block, text_block
 from confman_tui.tui.screens.rounds import RoundsDialog
 from confman_tui.tui.screens.series_curves import SeriesDialog
-from confman_tui.tui.state.rows import DRILL, Row
+from confman_tui.tui.state.rows import DRILL_SCENARIO, Row
 from confman_tui.tui.state.ui_state import UiState, initial_state
 from confman_tui.tui.text import clean
 from confman_tui.tui.widgets.graphs.graph import LatencyGraph, LeaseGraph, ThroughputGraph, WatchGraph
@@ -48,8 +48,8 @@ MAX_ELECTION_CARDS = 20
 
 @dataclass(frozen=True, slots=True)
 class SavedRunActions:
-    report: Callable[[tuple[StoredRun, ...]], None]
-    replay: Callable[[StoredRun], None]
+    write_report: Callable[[tuple[StoredRun, ...]], None]
+    start_replay: Callable[[StoredRun], None]
 
 
 class SavedRunDialog(Dialog[None]):
@@ -67,10 +67,10 @@ class SavedRunDialog(Dialog[None]):
         return "p replay · o report · ↑ ↓ · c copy · esc close"
 
     def action_report(self) -> None:
-        self.run_actions.report((self.saved_run.stored,))
+        self.run_actions.write_report((self.saved_run.stored,))
 
     def action_replay(self) -> None:
-        self.run_actions.replay(self.saved_run.stored)
+        self.run_actions.start_replay(self.saved_run.stored)
 
 
 class OpenedScenario(DetailsDialog, SavedRunDialog):
@@ -167,7 +167,7 @@ class OpenedScenario(DetailsDialog, SavedRunDialog):
         for stream_graph, is_there in zip(self._stream_graphs, found.history.has_watchers_and_leases, strict=True):
             stream_graph.display = is_there
         for graph in (*self._graphs, *self._stream_graphs):
-            graph.show(graph.builder_for(axis, found.history, dict(self._names)))
+            graph.show(graph.spec_builder(axis, found.history, dict(self._names)))
 
 
 class SavedWatchDialog(OpenedScenario):
@@ -177,16 +177,18 @@ class SavedWatchDialog(OpenedScenario):
         for graph in self._graphs:
             graph.display = False
 
-    def show(self) -> None:
+    def update_content(self) -> None:
         stored = self.saved_run.stored
-        account = self.graph_data.history.account if self.graph_data is not None else RunTimeline()
+        account = self.graph_data.history.timeline if self.graph_data is not None else RunTimeline()
         text, manifest = listing.run_state_text(stored.manifest), stored.manifest
         if (view := account.watched.view) is not None:
             text += f" · {monitoring_headline_text(account.watched, manifest.ended or view.at)}"
         record = account.watched.health
         members = members_table(record.latest, "Members at the end") if record.latest is not None else NO_TABLE
         self.write("verdict", text_block((text, "plain")), members, findings_history_table(record))
-        self.write("figures", *(partial(card, one, self._names) for one in account.elections[-MAX_ELECTION_CARDS:]))
+        self.write(
+            "figures", *(partial(card_lines, one, self._names) for one in account.elections[-MAX_ELECTION_CARDS:])
+        )
         self.write("rest", listing.run_details_table(stored))
 
 
@@ -230,7 +232,7 @@ def initial_ui_state(run: OpenedRun) -> UiState:
 
 def scenario_row_of(run: OpenedRun) -> Row:
     manifest = run.stored.manifest
-    known = next((one for one in CATALOGUE if one.name == manifest.of_scenario), DRILL)
+    known = next((one for one in CATALOGUE if one.name == manifest.of_scenario), DRILL_SCENARIO)
     row = Row(replace(known, name=clean(manifest.scenario or manifest.kind, 60)))
     if run.result is not None:
         row.end(run.result)

@@ -59,6 +59,6 @@ class TierDialog(ChoiceDialog[str]):
 
 
 def _tier_label(tier: Tier, current_tier: str) -> str:
-    keys = numbers.count(tier.keys)
+    keys = numbers.count(tier.key_count)
     mark = " · in use" if tier.name == current_tier else ""
     return f"{tier.name:<8}{tier.namespaces:>3} namespaces × {tier.keys_per_namespace:>3} keys = {keys:>6} keys{mark}"

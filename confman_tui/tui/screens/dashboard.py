@@ -19,8 +19,8 @@ from confman_tui.tui.keys import hints
 from confman_tui.tui.keys.hints import KeyHint
 from confman_tui.tui.keys.table import shown_key
 from confman_tui.tui.layout import (
-    Plan,
-    plan,
+    LayoutPlan,
+    plan_layout,
     watch_plan,
     with_metrics,
     with_readable_graphs,
@@ -36,13 +36,13 @@ from confman_tui.tui.widgets import offline
 from confman_tui.tui.widgets.cards import NodeCards
 from confman_tui.tui.widgets.elections_pane import ElectionsPane
 from confman_tui.tui.widgets.graphs.graph import (
+    HealthMetricGraph,
     HeartbeatGraph,
     LatencyGraph,
     LeaseGraph,
     LiveHistogram,
     ThroughputGraph,
     TimeGraph,
-    VitalGraph,
     WatchGraph,
 )
 from confman_tui.tui.widgets.graphs.timeline import ClusterTimeline
@@ -79,7 +79,7 @@ class Dashboard(ScreenUnderDialogs[None]):
         super().__init__()
         self._scenario_count = len(state.rows)
         self._unsupported: tuple[str, ...] = ()
-        self._read_only = state.watched is not None
+        self._read_only = state.watch_summary is not None
         self.header = Header(id="header")
         self.cards = NodeCards(id="cards")
         self.timeline = ClusterTimeline(window, show_writes=not self._read_only, id="timeline")
@@ -87,7 +87,7 @@ class Dashboard(ScreenUnderDialogs[None]):
         self.threshold_row = ThresholdRow(id="thresholds")
         self.last_run = LastRun(id="last-run")
         empty, more = short_menu(state, scenario_keys), long_menu(state)
-        if state.replayed:
+        if state.is_replay:
             empty, more = "no request yet", ""
         self.throughput = ThroughputGraph(renderer, empty_text=empty, long_text=more, id="throughput")
         self.latency = LatencyGraph(renderer, empty_text="no request yet", id="latency")
@@ -105,13 +105,15 @@ class Dashboard(ScreenUnderDialogs[None]):
         self.key_bar = KeyBar(id="keys")
         self.histogram = LiveHistogram(renderer, empty_text="no request yet", id="histogram")
         self.elections = ElectionsPane(id="elections")
-        self.health_graphs = tuple(VitalGraph(renderer, vital) for vital in HEALTH_METRICS) if self._read_only else ()
-        self._reported_health_graphs: tuple[VitalGraph, ...] = ()
+        self.health_graphs = (
+            tuple(HealthMetricGraph(renderer, vital) for vital in HEALTH_METRICS) if self._read_only else ()
+        )
+        self._reported_health_graphs: tuple[HealthMetricGraph, ...] = ()
         self._member_rows = 0
         self._time_graphs = (*self.health_graphs, self.throughput, self.latency, self.heartbeats, *self._stream_graphs)
         self._graphs = Container(*self._time_graphs, self.histogram, id="graphs")
         self._table_and_log = Container(self.table, self.log_pane, id="bottom")
-        self.plan: Plan | None = None
+        self.plan: LayoutPlan | None = None
         self._shown_nodes: tuple[str, ...] = ()
         self._is_offline = False
         self._chosen_page: tuple[TimeGraph, ...] | None = None
@@ -139,10 +141,10 @@ class Dashboard(ScreenUnderDialogs[None]):
         yield self.key_bar
 
     def on_mount(self) -> None:
-        self.lay_out(force=True)
+        self.update_layout(force=True)
 
     def on_resize(self, event: Resize) -> None:
-        self.lay_out(event.size.width, event.size.height)
+        self.update_layout(event.size.width, event.size.height)
 
     def on_screen_resume(self) -> None:
         if self.plan is not None:
@@ -191,7 +193,7 @@ class Dashboard(ScreenUnderDialogs[None]):
     def switch_graph(self) -> None:
         pages = self._graph_pages
         self._chosen_page = pages[(pages.index(self._current_page) + 1) % len(pages)]
-        self.lay_out(force=True)
+        self.update_layout(force=True)
 
     def action_move(self, rows: int) -> None:
         if self.table.display:
@@ -201,16 +203,16 @@ class Dashboard(ScreenUnderDialogs[None]):
         self.latency.plot.all_percentiles ^= True
         self.latency.plot.reset_scale()
         self._chosen_page = (self.latency,)
-        self.lay_out(force=True)
+        self.update_layout(force=True)
 
-    def lay_out(self, width: int | None = None, height: int | None = None, *, force: bool = False) -> None:
+    def update_layout(self, width: int | None = None, height: int | None = None, *, force: bool = False) -> None:
         size = self.app.size
         width, height = width or size.width, height or size.height
-        wanted = plan(width, height, len(self._shown_nodes), self._scenario_count)
+        wanted = plan_layout(width, height, len(self._shown_nodes), self._scenario_count)
         if self._read_only:
             wanted = watch_plan(width, height, len(self._shown_nodes), self._member_rows)
         if self._has_drill_row:
-            larger = plan(width, height, len(self._shown_nodes), self._scenario_count + 1)
+            larger = plan_layout(width, height, len(self._shown_nodes), self._scenario_count + 1)
             # without room for another row, the drill's replaces the last one
             wanted = larger if larger.table else wanted
         if self._has_reads_lane:
@@ -229,7 +231,7 @@ class Dashboard(ScreenUnderDialogs[None]):
 
     _layout_width = 0
 
-    def _apply_plan(self, layout: Plan, width: int) -> None:
+    def _apply_plan(self, layout: LayoutPlan, width: int) -> None:
         away, chosen = self._is_offline, self._current_page
         if not chosen:
             layout = with_table(layout)
@@ -262,14 +264,14 @@ class Dashboard(ScreenUnderDialogs[None]):
         self.elections.display = layout.elections > 0 and not away
         beside = layout.log_beside
         self._table_and_log.display = (layout.table > 0 or layout.log > 0) and not away
-        self._table_and_log.styles.height = layout.table_and_log
+        self._table_and_log.styles.height = layout.table_and_log_rows
         # Toasts may cover old data on the left of lanes and graphs, but not the present, nor the log's line with the
         # same text.
         self.set_class(self._graphs.display or self._table_and_log.display, "notes-left")
         self.set_class(layout.graphs_side_by_side, "notes-narrow")
         under = layout.key_bar + layout.last_event + layout.running_row
         if self._table_and_log.display:
-            under += layout.table_and_log
+            under += layout.table_and_log_rows
         for rack in self.query("ToastRack"):
             rack.styles.margin = (0, 0, under, 0)
         self._table_and_log.set_class(beside, "beside")
@@ -283,7 +285,7 @@ class Dashboard(ScreenUnderDialogs[None]):
         self.running_row.lists_scenarios = not (self._graphs.display and self.throughput.display)
         self.offline.display = away
 
-    def _place_graphs(self, layout: Plan, page: tuple[TimeGraph, ...]) -> None:
+    def _place_graphs(self, layout: LayoutPlan, page: tuple[TimeGraph, ...]) -> None:
         self._graphs.set_class(layout.graphs_side_by_side, "beside")
         self._graphs.set_class(len(page) > 2, "grid")
         for time_graph in self._time_graphs:
@@ -305,10 +307,10 @@ class Dashboard(ScreenUnderDialogs[None]):
             self._reported_health_graphs = tuple(
                 one
                 for one in self.health_graphs
-                if one in self._reported_health_graphs or one.vital.is_reported(health)
+                if one in self._reported_health_graphs or one.metric.is_reported(health)
             )
         self._scenario_count = len(frame.state.supported_rows)
-        if frame.state.unsupported != self._unsupported and not frame.state.replayed:
+        if frame.state.unsupported != self._unsupported and not frame.state.is_replay:
             self._unsupported = frame.state.unsupported
             keys = self.running_row.scenario_keys = hints.scenario_keys_text(frame.state.keymap, self._unsupported)
             self.throughput.idle_texts = short_menu(frame.state, keys), long_menu(frame.state)
@@ -322,7 +324,7 @@ class Dashboard(ScreenUnderDialogs[None]):
             self._shown_nodes, self._is_offline, self._has_drill_row = nodes, away, drills
             self._run_is_over, self._has_thresholds = run_is_over, thresholds
             self._has_reads_lane, self._has_node_metrics = reads, metrics
-            self.lay_out(force=True)
+            self.update_layout(force=True)
         assert self.plan is not None
         self.header.show(live)
         self.key_bar.show(key_hints)

@@ -22,13 +22,13 @@ from confman_tui.results.tables.result_notes import comparison_line, generator_b
 from confman_tui.results.tables.run_tables import live_operations_table, operations_table
 from confman_tui.results.timeline.run_timeline import incidents_of
 from confman_tui.tui.charts.renderer_client import ChartRenderer
-from confman_tui.tui.election_card import card
+from confman_tui.tui.election_card import card_lines
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.screens.dialog import Box
 from confman_tui.tui.screens.findings import finding_blocks
 from confman_tui.tui.screens.result_dialog import Block, ResultDialog, text_block
 from confman_tui.tui.state.rows import Row
-from confman_tui.tui.verdict import sentence
+from confman_tui.tui.verdict import verdict_sentence
 
 
 class DetailsDialog(ResultDialog):
@@ -54,17 +54,19 @@ class DetailsDialog(ResultDialog):
     def content_version(self) -> object:
         return self._row.requests, self._row.result, self._row.thresholds
 
-    def show(self) -> None:
-        result, bound = self._row.result, self._row.limit
+    def update_content(self) -> None:
+        result, bound = self._row.result, self._row.generator_bound
         limit = generator_bound_line(self._row.scenario.name, bound) if bound is not None else ""
         findings = findings_of(result) if result else ()
         self.write(
-            "verdict", text_block(*([sentence(result)] if result else []), (limit, "warn")), *finding_blocks(findings)
+            "verdict",
+            text_block(*([verdict_sentence(result)] if result else []), (limit, "warn")),
+            *finding_blocks(findings),
         )
         left, right = self.columns()
         self.write("figures", *left)
         self.write("rest", *right)
-        self.draw([histogram_graph([Latencies.read(result.outcome.histogram, "bar")])] if result else [])
+        self.draw([histogram_graph([Latencies.decode(result.outcome.histogram, "bar")])] if result else [])
 
     def columns(self) -> tuple[list[Block], list[Block]]:
         """Return the tables and text blocks of the dialog's (left, right) columns."""
@@ -72,13 +74,13 @@ class DetailsDialog(ResultDialog):
         thresholds = tables.thresholds_table([("", one) for one in row.thresholds])
         if result is None:
             used = GeneratorUseTotals()
-            if row.sample is not None:
-                used.add(row.sample, row.generator_sample)
+            if row.last_sample is not None:
+                used.add(row.last_sample, row.generator_sample)
             generator = tables.resource_usage_table(used.summary(), name, "Generator, last second")
             generator = replace(generator, heading=(), rows=[one[:2] for one in generator.rows])
             failed = tables.failures_table(row.failures_by_cause, row.error_texts, row.requests)
             operations = live_operations_table(
-                row.sample if row.scenario.workload.keys or row.scenario.workload.name else None
+                row.last_sample if row.scenario.workload.keys or row.scenario.workload.name else None
             )
             return [_live_counts_table(row), operations, thresholds, generator], [
                 failed,
@@ -95,17 +97,17 @@ class DetailsDialog(ResultDialog):
         left += [text_block((comparison_line(result), "plain")), tables.verification_table(result.verification, name)]
         return left, [
             tables.failures_table(outcome.failures_by_cause, outcome.error_texts, outcome.requests),
-            tables.nodes_table(result, name),
-            tables.members_table(result),
+            tables.node_requests_table(result, name),
+            tables.member_requests_table(result),
             incidents_table(incidents_of(result, name), outcome.started),
-            *(partial(card, election, self._names) for election in result.elections),
+            *(partial(card_lines, election, self._names) for election in result.elections),
             tables.resource_usage_table(result.generator, name),
             Table.of_pairs("Files", *(("", file) for file in result.files), notes=result.remarks),
         ]
 
 
 def _live_counts_table(row: Row) -> Table:
-    last = row.sample if row.rate is not None else None
+    last = row.last_sample if row.rate is not None else None
     return Table.of_pairs(
         "So far",
         ("requests", count(row.requests)),

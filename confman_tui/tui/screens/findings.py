@@ -42,7 +42,7 @@ class CheckDialog(ResultDialog):
         with Box("checked again from the saved history", self.border_keys, wide=True, id="check-text"):
             yield Static(id="findings", markup=False)
 
-    def show(self) -> None:
+    def update_content(self) -> None:
         self.write(
             "findings",
             *(block for run, found in self._findings_by_run_id.items() for block in finding_blocks(found, run)),

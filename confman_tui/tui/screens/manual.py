@@ -129,7 +129,7 @@ class ManualApp(CrashRecordingApp):
     def copy(self, text: str, label: str) -> None:
         self.copy_to_clipboard(text)
 
-    def show(self) -> int:
+    def run_until_exit(self) -> int:
         """Run the app and return its exit code; re-raise an unexpected exception."""
 
         def leave(signal_name: str) -> None:

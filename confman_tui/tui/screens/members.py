@@ -9,7 +9,7 @@ from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.widgets import Static
 
-from confman_tui.results.tables.health_tables import HEALTH_TONES, findings_table, health_headline, members_table
+from confman_tui.results.tables.health_tables import HEALTH_TONES, health_findings_table, health_headline, members_table
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.screens.dialog import Box
 from confman_tui.tui.screens.result_dialog import ResultDialog, text_block
@@ -41,8 +41,8 @@ class MembersDialog(ResultDialog):
     def content_version(self) -> object:
         return self._state.health
 
-    def show(self) -> None:
+    def update_content(self) -> None:
         if (health := self._state.health) is not None:
             headline = text_block((health_headline(health), HEALTH_TONES[health.state]))
             comparison = text_block((health.data_comparison or _COMPARE_HINT, "plain"))
-            self.write("health", headline, members_table(health), comparison, findings_table(health))
+            self.write("health", headline, members_table(health), comparison, health_findings_table(health))

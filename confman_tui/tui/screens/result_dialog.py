@@ -40,7 +40,7 @@ class ResultDialog(Dialog[None]):
     def content_version(self) -> object:
         """Return a value that changes whenever the dialog must be filled again."""
 
-    def show(self) -> None:
+    def update_content(self) -> None:
         """Fill the dialog; subclasses do so with `write` and `draw`."""
 
     def on_mount(self) -> None:
@@ -56,7 +56,7 @@ class ResultDialog(Dialog[None]):
         stamp = (self.content_version(), [text.size.width for text in self.query(Static)])
         if stamp != self._last_drawn_inputs and self.is_attached:
             self._last_drawn_inputs = stamp
-            self.show()
+            self.update_content()
 
     def write(self, id: str, *blocks: Block) -> None:
         """Show the blocks below one another in the `Static` with this id."""

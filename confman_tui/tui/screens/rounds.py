@@ -21,7 +21,7 @@ from confman_tui.tui.screens.dialog import Box
 from confman_tui.tui.screens.findings import finding_blocks
 from confman_tui.tui.screens.result_dialog import ResultDialog, text_block
 from confman_tui.tui.state.ui_state import UiState
-from confman_tui.tui.verdict import sentence
+from confman_tui.tui.verdict import verdict_sentence
 
 MAX_ROUND_GRAPHS = 10
 """Only the latest rounds get a graph: more would be too small to read."""
@@ -44,14 +44,14 @@ class RoundsDialog(ResultDialog):
     def content_version(self) -> object:
         return len(self._state.drill_rounds), self._state.drill_ended
 
-    def show(self) -> None:
+    def update_content(self) -> None:
         done, ended, name = self._state.drill_rounds, self._state.drill_ended, partial(name_of, names=self._state.names)
         if any(one.rolling for one in done):
             self.query_one(Box).border_title = "rolling restart"
         if ended is None:
             self.write("verdict", text_block((f"{len(done)} of {done[-1].total if done else 0} rounds done", "plain")))
         else:
-            self.write("verdict", text_block(sentence(ended), *((one.text, "warn") for one in ended.reasons)))
+            self.write("verdict", text_block(verdict_sentence(ended), *((one.text, "warn") for one in ended.reasons)))
             self.write(
                 "rest",
                 *finding_blocks(findings_of(ended)),

@@ -26,7 +26,7 @@ from confman_tui.tui.screens.dialog import Box
 from confman_tui.tui.screens.result_dialog import ResultDialog, text_block
 from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.text import clean
-from confman_tui.tui.verdict import sentence
+from confman_tui.tui.verdict import verdict_sentence
 
 
 class SeriesDialog(ResultDialog):
@@ -59,12 +59,12 @@ class SeriesDialog(ResultDialog):
         if series is None or (found := series.capacity) is None or found.next_rate is None:
             return ""
         row, doing = state.row(series.scenarios[0]), str(state.phase)
-        if state.phase is Phase.RUNNING and row is not None and row.sample is not None:
-            doing = "warming up" if row.sample.warmup else f"p99 now {milliseconds(row.sample.p99_us)} ms"
+        if state.phase is Phase.RUNNING and row is not None and row.last_sample is not None:
+            doing = "warming up" if row.last_sample.warmup else f"p99 now {milliseconds(row.last_sample.p99_us)} ms"
         trial = f"trial {len(found.trials) + 1}: {found.next_rate:,} {found.unit}"
         return f"{trial} · {doing} · {shown_key('stop', state.keymap)} stops"
 
-    def show(self) -> None:
+    def update_content(self) -> None:
         series = self._state.series
         if series is None:
             return
@@ -77,13 +77,14 @@ class SeriesDialog(ResultDialog):
                 text_block((f"{so_far} at {found.objective}", "plain"), (self._capacity_trial_status(), "warn")),
             )
         elif found is not None:
-            self.write("verdict", text_block(sentence(series) if series.points else (found.cut_short, "warn")))
+            self.write("verdict", text_block(verdict_sentence(series) if series.points else (found.cut_short, "warn")))
         elif done < wanted and not series.stopped_early:
             so_far = "; ".join(series_headline_texts(series))
             self.write("verdict", text_block((so_far, "plain"), (f"{done} of {wanted} steps done", "warn")))
         else:
             self.write(
-                "verdict", text_block(sentence(series), (stopped_early_text(series) * series.stopped_early, "warn"))
+                "verdict",
+                text_block(verdict_sentence(series), (stopped_early_text(series) * series.stopped_early, "warn")),
             )
         self.draw(series_graphs(series))
         notes = Table("", (), (), (*insignificant_change_lines(series), *series.files))

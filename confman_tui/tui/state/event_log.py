@@ -39,7 +39,7 @@ class LogLine(EventLine):
     election: Election | None = None
     ongoing: bool = False
     """Whether `election`, which this line summarises, is still in progress."""
-    step_of: str | None = None
+    election_step_node: str | None = None
     """For a line about an election step: the failed node's base URL, or "" if it names no node. Otherwise None."""
     source_event: FactObserved | None = None
     """The source event of a line about a node, to reword the line once the member's name is known."""
@@ -87,7 +87,7 @@ class EventLog:
     def rename_nodes(self, names: Mapping[str, str]) -> None:
         for place, line in enumerate(list(self.lines)):
             if line.source_event is not None:
-                self.lines[place] = describe(line.source_event, names, (), line.at) or line
+                self.lines[place] = log_line_for(line.source_event, names, (), line.at) or line
         self.revision += 1
 
     def copy(self) -> EventLog:
@@ -113,7 +113,7 @@ class EventLog:
 
         def on_a_card(line: LogLine) -> bool:
             place = bisect_right(origins, line.at + _BEFORE_ELECTION_S) - 1
-            if line.step_of is None or place < 0:
+            if line.election_step_node is None or place < 0:
                 return False
             card = cards[place][1]
             election = card.election
@@ -122,7 +122,7 @@ class EventLog:
             ):
                 return False
             lost = (election.old_leader, election.fault.node if election.fault is not None else None)
-            return not line.step_of or line.step_of in lost
+            return not line.election_step_node or line.election_step_node in lost
 
         return [line for line in self.lines if not on_a_card(line)]
 
@@ -163,18 +163,27 @@ def election_line(election: Election, names: Mapping[str, str], *, ongoing: bool
     return LogLine(at, "◔", text, Topic.CLUSTER, event_text.election_log_level(election), election, ongoing)
 
 
-def describe(event: Event, names: Mapping[str, str], known: Collection[float], now: float) -> LogLine | None:
-    """Return the event's log line, if any. ``known`` holds the start times of the elections that are already logged."""
+def log_line_for(
+    event: Event, names: Mapping[str, str], logged_elections: Collection[float], now: float
+) -> LogLine | None:
+    """Return the event's log line, if any. ``logged_elections`` holds the start times of the elections that are already
+    logged."""
     if isinstance(event, ElectionMeasured):
         return election_line(event.election, names)
-    line = event_text.log_line_of(event, lambda node: name_of(node, names), known, now)
+    line = event_text.log_line_of(event, lambda node: name_of(node, names), logged_elections, now)
     if line is None:
         return None
     way_out = "; 'remove leftovers' deletes them" if isinstance(event, LeftoversFound) else ""
     fact = event if isinstance(event, FactObserved) else None
     text = clean(line.text) + way_out
     return LogLine(
-        line.at, line.glyph, text, line.topic, line.level, step_of=_election_step_node(event), source_event=fact
+        line.at,
+        line.glyph,
+        text,
+        line.topic,
+        line.level,
+        election_step_node=_election_step_node(event),
+        source_event=fact,
     )
 
 

@@ -15,9 +15,9 @@ from confman_tui.settings.scenarios import PRESETS, Scenario, Target, scenario_f
 from confman_tui.tui.state.latency_buckets import LatencyBuckets
 from confman_tui.tui.text import clean
 
-DRILL = Scenario("e", "drill", 10, 0.0, Target.LEADER, 1.0, (0.05, 0.1))
+DRILL_SCENARIO = Scenario("e", "drill", 10, 0.0, Target.LEADER, 1.0, (0.05, 0.1))
 """The load of an election drill, shown as a row while the drill is running."""
-LIVE_HISTOGRAM_S = 15
+LIVE_HISTOGRAM_WINDOW_S = 15
 
 
 class RowStatus(StrEnum):
@@ -33,7 +33,7 @@ class Row:
     scenario: Scenario
     status: RowStatus = RowStatus.NOT_RUN
     start_event: ScenarioStarted | None = None
-    sample: SecondSample | None = None
+    last_sample: SecondSample | None = None
     generator_sample: GeneratorSample | None = None
     requests: int = 0
     failures_by_cause: Counter[Cause] = field(default_factory=Counter)
@@ -41,19 +41,19 @@ class Row:
     requests_per_node: Counter[str] = field(default_factory=Counter)
     requests_per_member: Counter[str] = field(default_factory=Counter)
     max_latency_us: int | None = None
-    recent_latencies: deque[LatencyBuckets] = field(default_factory=lambda: deque(maxlen=LIVE_HISTOGRAM_S))
+    recent_latencies: deque[LatencyBuckets] = field(default_factory=lambda: deque(maxlen=LIVE_HISTOGRAM_WINDOW_S))
     result: ScenarioResult | None = None
     verdict: Verdict | None = None
     rate: float | None = None
     """The target requests per second of an open-loop run (its final value once ended); None for a closed loop."""
     thresholds: tuple[ThresholdResult, ...] = ()
-    limit: GeneratorBound | None = None
+    generator_bound: GeneratorBound | None = None
     """Why the load generator was the bottleneck of the current or last run; None if it was not."""
 
     def start(self, event: ScenarioStarted) -> None:
         self.status = RowStatus.RUNNING
         self.start_event = event
-        self.sample = None
+        self.last_sample = None
         self.generator_sample = None
         self.result = self.verdict = None
         self.requests = 0
@@ -64,11 +64,11 @@ class Row:
         self.max_latency_us = None
         self.recent_latencies.clear()
         self.rate = event.rate
-        self.limit = None
+        self.generator_bound = None
         self.thresholds = ()
 
     def add(self, sample: SecondSample) -> None:
-        self.sample = sample
+        self.last_sample = sample
         self.requests += sample.ok + sample.failures
         self.failures_by_cause.update(sample.failed)
         self.error_texts.update(sample.error_texts)
@@ -81,9 +81,9 @@ class Row:
     def end(self, result: ScenarioResult) -> None:
         self.status = RowStatus.STOPPED if result.outcome.stopped_early else RowStatus.DONE
         self.result = result
-        self.sample = None
+        self.last_sample = None
         self.recent_latencies.clear()
-        self.limit = result.generator_bound
+        self.generator_bound = result.generator_bound
         self.thresholds = result.thresholds
         self.verdict = verdict_of(result)
 
@@ -94,7 +94,7 @@ class Row:
             error_texts=Counter(self.error_texts),
             requests_per_node=Counter(self.requests_per_node),
             requests_per_member=Counter(self.requests_per_member),
-            recent_latencies=deque(self.recent_latencies, maxlen=LIVE_HISTOGRAM_S),
+            recent_latencies=deque(self.recent_latencies, maxlen=LIVE_HISTOGRAM_WINDOW_S),
         )
 
     @property
@@ -105,6 +105,6 @@ class Row:
 def workload_row(started: ScenarioStarted, key: str) -> Row:
     """Return a row with hotkey ``key`` for a started workload: a preset or, in a replay, a workload file."""
     named = scenario_from_workload(
-        replace(DRILL.workload, name=clean(started.name, 40)), started.users, started.duration_s or 0.0
+        replace(DRILL_SCENARIO.workload, name=clean(started.name, 40)), started.users, started.duration_s or 0.0
     )
     return Row(replace(next((preset for preset in PRESETS if preset.name == started.name), named), key=key))

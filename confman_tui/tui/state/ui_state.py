@@ -24,7 +24,7 @@ from confman_tui.session.events import (
 from confman_tui.session.exit_reasons import ExitReasons
 from confman_tui.settings.scenarios import Scenario
 from confman_tui.tui.state.event_log import EventLog
-from confman_tui.tui.state.rows import DRILL, Row
+from confman_tui.tui.state.rows import DRILL_SCENARIO, Row
 
 BUSY_PHASES = frozenset(
     {
@@ -63,11 +63,11 @@ class UiState:
     """Everything that the TUI shows, except the charts' history. Times are epoch seconds; nodes are base URLs."""
 
     rows: dict[str, Row]
-    drill_row: Row = field(default_factory=lambda: Row(DRILL))
+    drill_row: Row = field(default_factory=lambda: Row(DRILL_SCENARIO))
     keymap: Mapping[str, str] = field(default_factory=dict)
-    replayed: bool = False
+    is_replay: bool = False
     """Whether this is a replay. Keys that affect a cluster are then neither active nor shown."""
-    watched: WatchSummary | None = None
+    watch_summary: WatchSummary | None = None
     """The observations of ``confman-tui watch``; None in any other session."""
     phase: Phase = Phase.STARTING
     phase_detail: str = ""
@@ -78,17 +78,17 @@ class UiState:
     names: dict[str, str] = field(default_factory=dict)
     """Display names by node."""
     polling_mode: WatchModeChanged | None = None
-    loop_lag_s: float = 0.0
+    event_loop_lag_s: float = 0.0
     progress: ProgressMade | None = None
     running_scenario: str | None = None
     rate: float | None = None
     """The current run's target rate in requests per second; None: closed loop, or no run."""
     queued_scenarios: list[str] = field(default_factory=list)
-    deferred: RunDeferred | None = None
+    deferred_run: RunDeferred | None = None
     """A requested run that waits until the session is idle."""
     sample: SecondSample | None = None
     generator_sample: GeneratorSample | None = None
-    limit: GeneratorBound | None = None
+    generator_bound: GeneratorBound | None = None
     """Since when and why the load generator limits the run; None if it doesn't."""
     open_downtime: WriteWindow | None = None
     last_ack: float | None = None
@@ -96,7 +96,7 @@ class UiState:
     ack_slots: list[tuple[float, int]] = field(default_factory=list)
     """(start time, acknowledged writes) of each 50 ms interval in the last two seconds."""
     last_ack_event_at: float = 0.0
-    last_fault: dict[str, Fault] = field(default_factory=dict)
+    last_fault_by_node: dict[str, Fault] = field(default_factory=dict)
     crashed_nodes: dict[str, NoticeGiven] = field(default_factory=dict)
     """Nodes whose process ended by itself, each until it responds again."""
     elections: list[Election] = field(default_factory=list)
@@ -125,7 +125,7 @@ class UiState:
 
     @property
     def pending_scenarios(self) -> tuple[str, ...]:
-        return (*self.queued_scenarios, *(self.deferred.names if self.deferred is not None else ()))
+        return (*self.queued_scenarios, *(self.deferred_run.names if self.deferred_run is not None else ()))
 
     @property
     def searching_capacity(self) -> bool:
@@ -154,7 +154,7 @@ class UiState:
         return self.row(self.running_scenario) if self.running_scenario is not None else None
 
     def row(self, name: str) -> Row | None:
-        return self.drill_row if name == DRILL.name else self.rows.get(name)
+        return self.drill_row if name == DRILL_SCENARIO.name else self.rows.get(name)
 
     @property
     def unsupported(self) -> tuple[str, ...]:
@@ -190,7 +190,9 @@ class UiState:
     @property
     def last_drill(self) -> DrillEnded | None:
         """The drill's result if the most recent run was a drill, else None."""
-        return self.drill_ended if self.last_result is not None and self.last_result.name == DRILL.name else None
+        return (
+            self.drill_ended if self.last_result is not None and self.last_result.name == DRILL_SCENARIO.name else None
+        )
 
     @property
     def ack_rate(self) -> int:
@@ -198,7 +200,7 @@ class UiState:
         return sum(acknowledged for start, acknowledged in self.ack_slots if start >= self.last_ack_event_at - 1.0)
 
     def nodes_with_fault(self, *kinds: FaultKind) -> tuple[str, ...]:
-        return tuple(node for node, fault in self.last_fault.items() if fault.kind in kinds)
+        return tuple(node for node, fault in self.last_fault_by_node.items() if fault.kind in kinds)
 
     def copy(self) -> UiState:
         return replace(
@@ -207,10 +209,10 @@ class UiState:
             drill_row=self.drill_row.copy(),
             names=dict(self.names),
             queued_scenarios=list(self.queued_scenarios),
-            last_fault=dict(self.last_fault),
+            last_fault_by_node=dict(self.last_fault_by_node),
             crashed_nodes=dict(self.crashed_nodes),
             log=self.log.copy(),
-            watched=self.watched and self.watched.copy(),
+            watch_summary=self.watch_summary and self.watch_summary.copy(),
         )
 
 

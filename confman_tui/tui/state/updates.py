@@ -42,8 +42,8 @@ from confman_tui.session.events import (
 )
 from confman_tui.settings.scenarios import WORKLOAD_HOTKEY
 from confman_tui.tui.node_names import display_names
-from confman_tui.tui.state.event_log import describe, election_line
-from confman_tui.tui.state.rows import DRILL, RowStatus, workload_row
+from confman_tui.tui.state.event_log import election_line, log_line_for
+from confman_tui.tui.state.rows import DRILL_SCENARIO, RowStatus, workload_row
 from confman_tui.tui.state.ui_state import Batch, UiState
 
 MAX_ELECTIONS = 500
@@ -77,11 +77,11 @@ def _unmark_queued(state: UiState, names: Sequence[str]) -> None:
 def apply(state: UiState, event: Event, now: float) -> bool:
     """Apply ``event`` to ``state``. Return True if it needs an immediate redraw, False for a routine update."""
     match event:
-        case ClusterChanged(news) | ElectionMeasured(news) if state.watched is not None:
-            state.watched.add(news)
+        case ClusterChanged(news) | ElectionMeasured(news) if state.watch_summary is not None:
+            state.watch_summary.add(news)
     if isinstance(event, ClusterChanged):
         state.view = event.view
-        state.loop_lag_s = event.loop_lag_s
+        state.event_loop_lag_s = event.loop_lag_s
         if state.crashed_nodes:
             responded_at = {node.node: node.last_answer or 0.0 for node in event.view.nodes}
             state.crashed_nodes = {
@@ -91,8 +91,8 @@ def apply(state: UiState, event: Event, now: float) -> bool:
             state.names = display_names(nodes, state.health)
         return event.news
     if isinstance(event, HealthChanged):
-        if state.watched is not None:
-            state.watched.health.add(event.health)
+        if state.watch_summary is not None:
+            state.watch_summary.health.add(event.health)
         known, state.health = state.health, event.health
         if known is not None and not event.news:
             return False
@@ -120,7 +120,7 @@ def apply(state: UiState, event: Event, now: float) -> bool:
         state.ongoing_election = event.election
         state.log.add(election_line(event.election, state.names, ongoing=True))
         return True
-    line = describe(event, state.names, {election.origin for election in state.elections}, now)
+    line = log_line_for(event, state.names, {election.origin for election in state.elections}, now)
     if line is not None:
         state.log.add(line)
     state.event_count += 1
@@ -141,7 +141,7 @@ def _apply_event(state: UiState, event: Event) -> None:
         case NoticeGiven(node=node) if node:
             state.crashed_nodes[node] = event
         case FaultCaused(fault):
-            state.last_fault[fault.node] = fault
+            state.last_fault_by_node[fault.node] = fault
         case ElectionMeasured(election):
             if state.ongoing_election is not None and state.ongoing_election.origin <= election.origin:
                 state.ongoing_election = None
@@ -154,7 +154,7 @@ def _apply_event(state: UiState, event: Event) -> None:
             state.drill_rounds, state.drill_ended = (*before, ended), None
         case DrillEnded():
             state.drill_rounds, state.drill_ended = event.rounds, event
-            store_result(state, DRILL.name, event)
+            store_result(state, DRILL_SCENARIO.name, event)
         case SeriesStepEnded(series):
             state.series = series
         case SeriesEnded(series):
@@ -185,7 +185,7 @@ def _add_late_writes(state: UiState, name: str, keys: Sequence[BrokenKey]) -> No
             row.end(result)
             if state.last_result is not None and state.last_result.name == name:
                 state.last_result, state.thresholds = result, row.thresholds
-            if result.catalogue_name in state.results_by_name and name != DRILL.name:
+            if result.catalogue_name in state.results_by_name and name != DRILL_SCENARIO.name:
                 store_result(state, result.catalogue_name, result)
 
 
@@ -206,10 +206,10 @@ def _apply_run_event(state: UiState, event: Event) -> None:
                 )
             row.start(event)
         case RunDeferred():
-            state.deferred = event
+            state.deferred_run = event
             _mark_queued(state, event.names)
         case DeferredRunDropped(names):
-            state.deferred = None
+            state.deferred_run = None
             _unmark_queued(state, [name for name in names if name not in state.queued_scenarios])
         case RateChanged(name, _, rate):
             state.rate = rate
@@ -217,7 +217,7 @@ def _apply_run_event(state: UiState, event: Event) -> None:
                 row.rate = rate
         case SampleRecorded(name, sample):
             state.sample = sample
-            state.limit = event.limit
+            state.generator_bound = event.limit
             if (row := state.row(name)) is not None:
                 row.add(sample)
                 row.generator_sample = event.generator
@@ -227,11 +227,11 @@ def _apply_run_event(state: UiState, event: Event) -> None:
                 row.thresholds = thresholds
         case GeneratorLimitReached(name):
             if (row := state.row(name)) is not None:
-                row.limit = event.bound
+                row.generator_bound = event.bound
         case ScenarioEnded(result):
             state.running_scenario = state.rate = None
             state.sample = None
-            state.limit = None
+            state.generator_bound = None
             state.last_result, state.thresholds = result, result.thresholds
             state.batch = state.batch.with_result(result)
             store_result(state, result.catalogue_name, result)
@@ -252,7 +252,7 @@ def _change_phase(state: UiState, event: PhaseChanged) -> None:
         _unmark_queued(state, state.queued_scenarios)
         state.queued_scenarios, state.batch = [], replace(state.batch, finished=True)
         state.running_scenario = state.rate = None
-        waiting, state.deferred = state.deferred, None
+        waiting, state.deferred_run = state.deferred_run, None
         if waiting is not None and event.phase is Phase.IDLE:
             queue_scenarios(state, waiting.names)  # their turn has come
 

@@ -12,7 +12,7 @@ from confman_tui.tui.state.ui_state import UiState
 class WindowFitter:
     def __init__(self, window: TimeWindow) -> None:
         self._window = window
-        self.last_fitted: ScenarioResult | None = None
+        self.last_fitted_result: ScenarioResult | None = None
 
     def apply(self, event: Event, state: UiState) -> None:
         """Adjust the window for an event already applied to ``state``. After a run, a fault or lost leader makes the
@@ -28,7 +28,7 @@ class WindowFitter:
                     self._window.go_live()
             case PhaseChanged(phase=Phase.IDLE) if (
                 last := state.last_result
-            ) is not None and last is not self.last_fitted:
-                self.last_fitted = last
+            ) is not None and last is not self.last_fitted_result:
+                self.last_fitted_result = last
                 if (span := state.last_run_span) is not None:
                     self._window.fit(last.name, *span)

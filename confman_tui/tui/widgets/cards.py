@@ -22,12 +22,12 @@ from confman_tui.tui.colours import STATE_HELP, ThemeStyles
 from confman_tui.tui.layout import CardStyle
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.state.frame import Frame
-from confman_tui.tui.text import Part, clean, fit, line
+from confman_tui.tui.text import Part, clean, fit, fit_line
 from confman_tui.tui.widgets.lines import Lines
 
 _STATE_LABEL_OVERRIDES = {NodeState.LEADER: "LEADER"}
-HEAD_WIDTH, ALIGNED_WIDTH = 22, 76
-"""From `ALIGNED_WIDTH` on, one-line cards pad their heading to `HEAD_WIDTH`, so that the details line up."""
+HEADING_WIDTH, ALIGNED_WIDTH = 22, 76
+"""From `ALIGNED_WIDTH` on, one-line cards pad their heading to `HEADING_WIDTH`, so that the details line up."""
 MIN_SPARKLINE_WIDTH = 8
 """The node's CPU use is hidden if it would leave the sparkline fewer cells."""
 UNDONE_FAULT_DISPLAY_S = 30.0
@@ -107,7 +107,7 @@ class NodeCard(Lines):
         known = frame.state.view.node(self.node) if frame.state.view is not None else None
         return known or NodeView(self.node)
 
-    def build(self, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
+    def build_lines(self, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         frame = self._frame
         if frame is None:
             return ()
@@ -118,13 +118,13 @@ class NodeCard(Lines):
         if self.card_style is CardStyle.CHIP:
             glyph, word = STATE_GLYPHS[view.state], STATE_TEXT[view.state]
             name = name_of(self.node, frame.state.names)
-            return (line(width, [Part(f"{glyph} {name}", color), Part(word, look.state(view.state), 1)], gap=" "),)
+            return (fit_line(width, [Part(f"{glyph} {name}", color), Part(word, look.state(view.state), 1)], gap=" "),)
         return (self._one_line_card(frame, view, width, look),)
 
     def _full_card_lines(
         self, frame: Frame, view: NodeView, width: int, height: int, look: ThemeStyles
     ) -> Sequence[Content]:
-        first = line(width, _status_parts(frame, view, look), gap=" · ")
+        first = fit_line(width, _status_parts(frame, view, look), gap=" · ")
         latency, cpu = _ping_text(view), _cpu_text(frame, self.node)
         if cpu and width - len(latency) - len(cpu) - 5 >= MIN_SPARKLINE_WIDTH:
             latency = f"{latency} · {cpu}"
@@ -146,13 +146,13 @@ class NodeCard(Lines):
         done = _last_fault_text(frame, self.node)
         head = _heading(view, frame)
         if width >= ALIGNED_WIDTH:
-            head = head.ljust(HEAD_WIDTH)
+            head = head.ljust(HEADING_WIDTH)
         parts = [Part(head, f"bold {look.state(view.state)}", 0)]
         parts += [Part(part.text, part.style, part.rank + 1, part.short) for part in _status_parts(frame, view, look)]
         if (notice := frame.state.crashed_nodes.get(view.node)) is not None:
             parts.append(Part(clean(notice.word), look.text, 2))
         if done:
-            kind = frame.state.last_fault[self.node].kind
+            kind = frame.state.last_fault_by_node[self.node].kind
             short = "losing" if kind is FaultKind.LOSE else PAST_TENSE[kind]
             parts.append(Part(f"⚑ {done}", f"bold {look.warn}", 3, f"⚑ {short}"))
         right = []
@@ -160,7 +160,7 @@ class NodeCard(Lines):
             right = [Part(_cpu_text(frame, self.node), look.dim, 5)]
             right.append(Part(_ping_text(view), look.text, 4))
             right.append(Part(sparkline(frame.history.last_minute_polls(self.node), 10), look.state(view.state), 6))
-        return line(width, parts, right)
+        return fit_line(width, parts, right)
 
 
 def _failure_text(frame: Frame, view: NodeView) -> str:
@@ -238,7 +238,7 @@ def _cpu_text(frame: Frame, node: str) -> str:
 
 
 def _last_fault_text(frame: Frame, node: str) -> str:
-    fault = frame.state.last_fault.get(node)
+    fault = frame.state.last_fault_by_node.get(node)
     if fault is None:
         return ""
     ago = max(0.0, frame.now - fault.at)
@@ -290,7 +290,7 @@ def metrics_line(history: MetricsHistory, node: str, now: float, width: int, loo
         parts.append(Part(_count_text(minute.pre_votes, "pre-vote", "pre-votes"), look.text, 4))
         parts.append(Part(_count_text(minute.slow_applies, "slow apply", "slow applies"), look.warn, 2))
         parts.append(Part("log compaction" if minute.deleted_bytes else "", look.dim, 3))
-    return line(width, parts, gap=" · ") if any(part.text for part in parts) else None
+    return fit_line(width, parts, gap=" · ") if any(part.text for part in parts) else None
 
 
 def _durations_part(name: str, durations: Durations, rank: int, look: ThemeStyles) -> Part:

@@ -28,7 +28,7 @@ class ElectionsPane(FrameLines):
             self._last_drawn_inputs = stamp
             super().show(frame)
 
-    def lines_of(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
+    def build_frame_lines(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         state = frame.state
         completed = (election for election in state.elections if not election.stalled)
         done = sorted(completed, key=lambda election: election.origin, reverse=True)[:height]
@@ -44,7 +44,7 @@ class ElectionsPane(FrameLines):
             kill, drill = (shown_key(action, state.keymap) for action in ("kill", "drill"))
             way = (
                 ""
-                if state.replayed or state.watched is not None
+                if state.is_replay or state.watch_summary is not None
                 else f": {kill} kills the leader, {drill} measures several in a row"
             )
             text = f"none yet{way}"

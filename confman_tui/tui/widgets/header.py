@@ -12,38 +12,38 @@ from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.keys.table import shown_key
 from confman_tui.tui.numbers import counted
 from confman_tui.tui.state.frame import Frame
-from confman_tui.tui.text import Part, line
+from confman_tui.tui.text import Part, fit_line
 from confman_tui.tui.widgets import header_parts
 from confman_tui.tui.widgets.lines import FrameLines
 
 
 class Header(FrameLines):
-    def lines_of(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
+    def build_frame_lines(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         state = frame.state
         name = Part("confman-tui", f"bold {look.accent}", 1)
         if frame.replay is not None:
             name = header_parts.replay_badge(frame.replay, look)
-        own = header_parts.generator_status(frame, look) if state.watched is None else []
+        own = header_parts.generator_status(frame, look) if state.watch_summary is None else []
         health = _health_parts(state.health, look)
-        first = line(
+        first = fit_line(
             width,
             [name, *health, *header_parts.cluster_summary(state, look), *header_parts.polling_interval(state, look)],
             own,
         )
-        right = header_parts.activity(frame, look, width)
+        right = header_parts.activity_parts(frame, look, width)
         if frame.events_behind is not None:
             behind = counted(frame.events_behind, "event")
             frozen = f" ‖ view held · {behind} behind · {shown_key('hold', frame.state.keymap)} resumes "
             right = [Part(frozen, look.badge(look.warn), 1, f" ‖ held · {behind} behind ")]
         left = [header_parts.writes_badge(frame, look), header_parts.leader_status(state, look)]
-        if state.watched is not None:
-            left = [header_parts.leader_badge(state.watched, frame, look)]
-            right = [header_parts.election_counts(state.watched, look)]
+        if state.watch_summary is not None:
+            left = [header_parts.leader_badge(state.watch_summary, frame, look)]
+            right = [header_parts.election_counts(state.watch_summary, look)]
         if state.health is not None and (blocked := _unavailable_badge(state.health, look)) is not None:
             left = [blocked, header_parts.leader_status(state, look)]
         if height == 1 and frame.replay is not None:
             left = [name, *left]
-        second = line(width, left, right)
+        second = fit_line(width, left, right)
         return (first, second) if height > 1 else (second,)
 
 

@@ -82,12 +82,12 @@ def _reads_badge(state: UiState, look: ThemeStyles) -> Part | None:
     return Part(f" ● reads succeed · {per_second} ", look.badge(look.good), 0, f" ● reads {per_second} ", 4)
 
 
-def leader_badge(watched: WatchSummary, frame: Frame, look: ThemeStyles) -> Part:
-    view, state = watched.view, frame.state
+def leader_badge(summary: WatchSummary, frame: Frame, look: ThemeStyles) -> Part:
+    view, state = summary.view, frame.state
     if view is None:
         return Part(" ○ polling the nodes ", look.badge(look.dim), 0)
     if view.leader is None:
-        seconds = numbers.short_seconds(watched.current_leaderless_s(frame.now))
+        seconds = numbers.short_seconds(summary.current_leaderless_s(frame.now))
         text = f" ✕ NO LEADER for {seconds} ({no_leader_reason(view, state)}) "
         return Part(text, look.badge(look.alarm), 0, " ✕ NO LEADER ", 4)
     name = name_of(view.leader, state.names)
@@ -95,15 +95,15 @@ def leader_badge(watched: WatchSummary, frame: Frame, look: ThemeStyles) -> Part
     return Part(f" ★ {name} leads{term} ", look.badge(look.good), 0, f" ★ {name} leads ", 4)
 
 
-def election_counts(watched: WatchSummary, look: ThemeStyles) -> Part:
+def election_counts(summary: WatchSummary, look: ThemeStyles) -> Part:
     """Return the number of elections by cause, and the longest time without a leader."""
-    counts = {cause: count for cause, count in watched.election_counts.items() if count}
+    counts = {cause: count for cause, count in summary.election_counts.items() if count}
     total = sum(counts.values())
     causes = ", ".join(f"{count} {cause.text}" for cause, count in counts.items())
     if not total:
         return Part("no election seen", look.dim, 1)
     text = numbers.counted(total, "election")
-    full_text = f"{text}: {causes} · longest without a leader {numbers.short_seconds(watched.longest_leaderless_s)}"
+    full_text = f"{text}: {causes} · longest without a leader {numbers.short_seconds(summary.longest_leaderless_s)}"
     return Part(full_text, look.warn, 1, text)
 
 
@@ -140,7 +140,7 @@ def no_leader_reason(view: ClusterView, state: UiState) -> str:
     return f"{term}, electing"
 
 
-def activity(frame: Frame, look: ThemeStyles, width: int) -> list[Part]:
+def activity_parts(frame: Frame, look: ThemeStyles, width: int) -> list[Part]:
     """Return pieces that show what the session is doing, its progress if known, and the key that stops it."""
     state = frame.state
     if frame.quit_started_at is not None:
@@ -167,7 +167,9 @@ def activity(frame: Frame, look: ThemeStyles, width: int) -> list[Part]:
     progress = state.progress
     if progress is not None and progress.total > 0:
         unit = _PROGRESS_UNITS.get(progress.activity, "")
-        parts.append(Part(numbers.bar(progress.done / progress.total, 16 if width >= 100 else 8), look.accent, 5))
+        parts.append(
+            Part(numbers.progress_bar(progress.done / progress.total, 16 if width >= 100 else 8), look.accent, 5)
+        )
         done = f"{numbers.count(progress.done)}/{numbers.count(progress.total)} {unit}".rstrip()
         parts.append(Part(done, look.text, 3))
         if progress.rate > 0 and progress.activity not in (Phase.FINDING, Phase.WAITING):
@@ -179,8 +181,8 @@ def activity(frame: Frame, look: ThemeStyles, width: int) -> list[Part]:
         if state.phase_detail:
             parts.append(Part(clean(state.phase_detail, 120), look.dim, 9))
     parts += _next_scenario_parts(state, look)
-    if not state.replayed:
-        does = "cancels" if state.deferred is not None and not state.deferred.after else "stops"
+    if not state.is_replay:
+        does = "cancels" if state.deferred_run is not None and not state.deferred_run.after else "stops"
         parts.append(Part(f"{shown_key('stop', state.keymap)} {does} it", look.dim, 8))
     return parts
 
@@ -207,7 +209,7 @@ def _run_progress_parts(frame: Frame, row: Row, look: ThemeStyles, width: int) -
         elapsed -= row.start_event.warmup_s
     if planned:
         elapsed = min(elapsed, planned)
-        parts.append(Part(numbers.bar(elapsed / planned, 16 if width >= 100 else 8), look.accent, 5))
+        parts.append(Part(numbers.progress_bar(elapsed / planned, 16 if width >= 100 else 8), look.accent, 5))
         parts.append(
             Part(f"{numbers.minutes_and_seconds(elapsed)}/{numbers.minutes_and_seconds(planned)}", look.text, 3)
         )
@@ -233,7 +235,7 @@ def _run_progress_parts(frame: Frame, row: Row, look: ThemeStyles, width: int) -
 def generator_status(frame: Frame, look: ThemeStyles) -> list[Part]:
     """Return the load generator's status: ok, busy (overloaded in the last second), or the run's bottleneck."""
     sample: SecondSample | None = frame.state.sample
-    limit = frame.state.limit
+    limit = frame.state.generator_bound
     if limit is not None:
         parts = [Part(f"generator ▲ limit for {limit.seconds} s", f"bold {look.warn}", 2, "generator ▲ limit", 4)]
         parts.append(Part(clean(limit.reason, 120), look.warn, 7, _short_limit_reason(frame)))
@@ -248,7 +250,7 @@ def generator_status(frame: Frame, look: ThemeStyles) -> list[Part]:
     cpu = _busiest_cpu(sample) if sample is not None else None
     if cpu is not None:
         parts.append(Part(f"cpu {numbers.per_cent(cpu)}", look.dim, 8))
-    lag = max(sample.hub_lag_s if sample is not None else frame.state.loop_lag_s, frame.tui_lag_s)
+    lag = max(sample.hub_lag_s if sample is not None else frame.state.event_loop_lag_s, frame.tui_lag_s)
     parts.append(Part(f"event-loop lag {lag * 1000:.1f} ms", look.dim, 9))
     if sample is not None:
         oldest = f", oldest {numbers.short_seconds(sample.oldest_in_flight_s)}" if sample.in_flight else ""
@@ -275,7 +277,7 @@ def polling_interval(state: UiState, look: ThemeStyles) -> list[Part]:
     mode = state.polling_mode
     if mode is None:
         return []
-    every = numbers.short_interval(mode.pace.polls_every(mode.alert))
+    every = numbers.short_interval(mode.pace.poll_interval_s(mode.alert))
     style, rank = (look.warn, 7) if mode.alert else (look.dim, 11)
     return [Part(f"polling every {every}", style, rank)]
 
@@ -304,7 +306,7 @@ def cluster_summary(state: UiState, look: ThemeStyles) -> list[Part]:
     if timing := timing_text(config.election_timeout_ms, config.heartbeat_ms):
         timeout = timeout_range_text(config.election_timeout_ms)
         parts.append(Part(timing, look.dim, 7, timeout and f"timeout {timeout} ms", 9))
-    if state.watched is not None:
+    if state.watch_summary is not None:
         return parts
     tier, size = f"tier {config.tier}", numbers.size(config.payload_bytes)
     keys = numbers.count(config.namespaces * config.keys_per_namespace)

@@ -34,7 +34,7 @@ class KeyBar(Lines):
             self._hints = hints
             self.redraw()
 
-    def build(self, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
+    def build_lines(self, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         rows = pack_rows(self._hints, width, height)
         self._click_areas = []
         lines = []

@@ -15,7 +15,7 @@ from confman_tui.tui.charts.axis import format_clock
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.ui_state import UiState
-from confman_tui.tui.text import Part, clean, line
+from confman_tui.tui.text import Part, clean, fit_line
 from confman_tui.tui.widgets.lines import FrameLines
 
 
@@ -27,11 +27,17 @@ def batch_parts(state: UiState, look: ThemeStyles) -> list[Part]:
     whole = batch.ended_count == len(batch.names)
     found, names, metrics = overall_verdict(batch.results, () if whole else [ExitReason(EXIT_OK, "", STOPPED_EARLY)])
     count = f"all {batch.ended_count}" if whole else f"{batch.ended_count} of {len(batch.names)}"
-    head = f"{verdict.mark(found)} {count} scenarios" + ":" * (found.state is not State.PASSED)
+    head = f"{verdict.verdict_glyph(found)} {count} scenarios" + ":" * (found.state is not State.PASSED)
     warned = found.state is State.PASSED_WITH_WARNINGS and whole
     short = f"{head} {'passed (warnings)' if warned else verdict_prefix(found)}"
     parts = [
-        Part(clean(f"{head} {verdict_prefix(found, names)}"), verdict.style(found, look), 0, short, HeadlineTopic.OTHER)
+        Part(
+            clean(f"{head} {verdict_prefix(found, names)}"),
+            verdict.verdict_style(found, look),
+            0,
+            short,
+            HeadlineTopic.OTHER,
+        )
     ]
     for one in metrics:
         rank = HeadlineTopic.LOST_WRITES if one.topic is HeadlineTopic.DOWNTIME else one.topic
@@ -42,17 +48,19 @@ def batch_parts(state: UiState, look: ThemeStyles) -> list[Part]:
 class LastRun(FrameLines):
     """The last run's verdict in one line, shown until the next run starts."""
 
-    def lines_of(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
+    def build_frame_lines(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         state = frame.state
         if state.last_result is None:
             return ()
         if together := batch_parts(state, look):
-            return (line(width, together, gap=" · "),)
-        parts = verdict.parts(state.last_drill or state.last_result, state.last_result.name, look)
+            return (fit_line(width, together, gap=" · "),)
+        parts = verdict.verdict_parts(state.last_drill or state.last_result, state.last_result.name, look)
         series = state.series
         if series is not None and series.capacity is not None and series.points:
             is_last = series.points[-1].results[0].outcome.started == state.last_result.outcome.started
-            parts = verdict.parts(series, "capacity", look) if is_last and not state.searching_capacity else parts
+            parts = (
+                verdict.verdict_parts(series, "capacity", look) if is_last and not state.searching_capacity else parts
+            )
         span = state.last_run_span
         when = [Part(f"{format_clock(span[0])} to {format_clock(span[1])}", look.dim, 99)] if span is not None else []
-        return (line(width, parts, when, gap=" · "),)
+        return (fit_line(width, parts, when, gap=" · "),)

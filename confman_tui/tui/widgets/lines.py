@@ -42,8 +42,8 @@ def _styled_characters(content: Content) -> list[tuple[str, object]]:
 
 
 class Lines(DirectCellsWidget):
-    """Shows lines that subclasses make in `build`, and writes only the cells that changed. Textual's `Static` repaints
-    as a whole, which delays the load in this process and resends unchanged cells."""
+    """Shows lines that subclasses make in `build_lines`, and writes only the cells that changed. Textual's `Static`
+    repaints as a whole, which delays the load in this process and resends unchanged cells."""
 
     ALLOW_SELECT = False
 
@@ -53,7 +53,7 @@ class Lines(DirectCellsWidget):
         self._shown_width = -1
         self._strips: dict[int, tuple[Content, Style, int, Strip]] = {}
 
-    def build(self, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
+    def build_lines(self, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         """Return at most ``height`` lines for a content area of this size."""
         return ()
 
@@ -66,7 +66,7 @@ class Lines(DirectCellsWidget):
         width, height = self.content_size
         if not self.is_attached or width < 1 or height < 1:
             return
-        lines = list(self.build(width, height, self.look))[:height]
+        lines = list(self.build_lines(width, height, self.look))[:height]
         old = self._shown
         if width != self._shown_width or len(lines) != len(old):
             self._shown, self._shown_width = lines, width
@@ -105,7 +105,9 @@ class Lines(DirectCellsWidget):
         cached = self._strips.get(y)
         if cached is not None and cached[0] is content and cached[1] == style and cached[2] == width:
             return cached[3]
-        strip = Strip(self.styled(content, style), content.cell_length).adjust_cell_length(width, style.rich_style)
+        strip = Strip(self.render_content_line(content, style), content.cell_length).adjust_cell_length(
+            width, style.rich_style
+        )
         self._strips[y] = (content, style, width, strip)
         return strip
 
@@ -121,9 +123,9 @@ class FrameLines(Lines):
         self._frame = frame
         self.redraw()
 
-    def build(self, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
-        return () if self._frame is None else self.lines_of(self._frame, width, height, look)
+    def build_lines(self, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
+        return () if self._frame is None else self.build_frame_lines(self._frame, width, height, look)
 
-    def lines_of(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
+    def build_frame_lines(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         """Return at most ``height`` lines that show the frame."""
         raise NotImplementedError

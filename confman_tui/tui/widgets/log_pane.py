@@ -13,7 +13,7 @@ from textual.message import Message
 
 from confman_tui.tui import numbers
 from confman_tui.tui.colours import ThemeStyles
-from confman_tui.tui.election_card import card
+from confman_tui.tui.election_card import card_lines
 from confman_tui.tui.keys.table import shown_key
 from confman_tui.tui.state.event_log import LogLine, Topic, next_topic
 from confman_tui.tui.state.frame import Frame
@@ -161,7 +161,7 @@ class EventLogPane(Lines, can_focus=True):
             self.border_title = title
             self.border_subtitle = place
 
-    def build(self, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
+    def build_lines(self, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         if not self._entries:
             self._entry_by_row = []
             hint = f"{self._filter_key} shows other lines"
@@ -216,7 +216,7 @@ def entry_or_card_lines(
         return entry_lines(entry, width, look, pane_height, max_rows, now)
     clock = numbers.log_time(entry.election.origin, now, 0)
     head = Content.assemble((clock, look.dim), (f" {entry.glyph} ", f"bold {look.level(entry.level)}"))
-    return card(entry.election, names, width, look, head=head, now=now if entry.ongoing else None)
+    return card_lines(entry.election, names, width, look, prefix=head, now=now if entry.ongoing else None)
 
 
 def entry_lines(
@@ -261,7 +261,7 @@ class LastEvent(Lines):
     def on_click(self) -> None:
         self.post_message(self.Opened())
 
-    def build(self, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
+    def build_lines(self, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         entry = self._line
         if entry is None:
             return (Content.assemble(("no event yet", look.dim)),)

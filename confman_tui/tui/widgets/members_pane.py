@@ -22,7 +22,7 @@ class MembersPane(FrameLines):
         self.border_title = "members"
         self._finding = Content("")
 
-    def lines_of(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
+    def build_frame_lines(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         health = frame.state.health
         if health is None:
             return ()

@@ -28,7 +28,7 @@ class OfflinePanel(FrameLines):
 
     keys_and_labels: tuple[tuple[str, str], ...] = ()
 
-    def lines_of(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
+    def build_frame_lines(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         state = frame.state
         offline = state.phase is Phase.OFFLINE
         leads = state.view is not None and state.view.leader is not None

@@ -8,7 +8,7 @@ from confman_tui.tui import numbers
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.rows import Row, RowStatus
-from confman_tui.tui.verdict import mark
+from confman_tui.tui.verdict import verdict_glyph
 
 MAX_SHOWN_PERCENT = 999
 
@@ -22,7 +22,7 @@ def shown_users(row: Row) -> int:
 
 def row_fields(frame: Frame, row: Row) -> dict[str, str]:
     """Return the row's formatted values by column title (``req/s``, ``p99``, …); unknown values may be missing."""
-    started, sample = row.start_event, row.sample
+    started, sample = row.start_event, row.last_sample
     fields = {"users": str(shown_users(row)), "time": numbers.UNKNOWN_TEXT, "failed": ""}
     if row.status is RowStatus.QUEUED:
         fields["time"] = "queued"
@@ -54,7 +54,7 @@ def row_fields(frame: Frame, row: Row) -> dict[str, str]:
             fields["max"] = numbers.milliseconds(row.max_latency_us)
     elif row.result is not None and row.verdict is not None:
         result, outcome = row.result, row.result.outcome
-        fields["time"] = f"{mark(row.verdict)} {result.duration_s:.1f} s"
+        fields["time"] = f"{verdict_glyph(row.verdict)} {result.duration_s:.1f} s"
         fields["keys"] = numbers.count(result.entries_before)
         fields["failed"] = numbers.count(outcome.failures)
         fields["req/s"] = numbers.rate(outcome.rps)

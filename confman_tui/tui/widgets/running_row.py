@@ -13,7 +13,7 @@ from confman_tui.tui.numbers import counted
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.rows import Row, RowStatus
 from confman_tui.tui.state.ui_state import UiState
-from confman_tui.tui.text import Part, line, wrap_pieces
+from confman_tui.tui.text import Part, fit_line, wrap_pieces
 from confman_tui.tui.widgets.last_run import batch_parts
 from confman_tui.tui.widgets.lines import FrameLines
 from confman_tui.tui.widgets.row_fields import change_style, row_fields, shown_users, throughput_change_of
@@ -32,10 +32,10 @@ class RunningRow(FrameLines):
         self.scenario_keys = scenario_keys
         self.lists_scenarios = True
 
-    def lines_of(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
+    def build_frame_lines(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         row = running_or_last_row(frame.state)
-        if row is None and frame.state.replayed:
-            return (line(width, [Part("no scenario has run yet", look.dim)]),)
+        if row is None and frame.state.is_replay:
+            return (fit_line(width, [Part("no scenario has run yet", look.dim)]),)
         if row is None:
             return self._menu_lines(frame.state, width, height, look)
         fields = row_fields(frame, row)
@@ -43,11 +43,11 @@ class RunningRow(FrameLines):
         style = f"bold {look.accent}" if running else look.text
         marked = f"{'▸' if running else ' '} {row.scenario.name}"
         users = counted(shown_users(row), "user")
-        time_style = look.text if row.verdict is None else verdict.style(row.verdict, look)
+        time_style = look.text if row.verdict is None else verdict.verdict_style(row.verdict, look)
         head = [Part(marked, style), Part(fields["time"], time_style, 1), Part(users, look.dim, 3)]
         if rate := fields.get("rate"):
             head.append(Part(f"at {rate}", look.text, 2, rate))
-        if row.limit is not None:
+        if row.generator_bound is not None:
             head.insert(2, Part("generator-bound", f"bold {look.warn}", 1))
         failed = f"{fields['failed']} failed"
         right = [Part(failed, f"bold {look.alarm}" if row.failures else look.dim, 2)] if fields["failed"] else []
@@ -67,16 +67,20 @@ class RunningRow(FrameLines):
             metrics.append(Part(f"uncorrected p99 {fields['uncorr']}", look.text, 3, f"uncorr. {fields['uncorr']}"))
         if running and frame.state.phase is Phase.VERIFYING:
             text = f"{fields['requests']} requests; results follow after verification"
-            return (line(width, head, right), line(width, [Part(" ", ""), Part(text, look.dim)], gap=""))[:height]
+            return (fit_line(width, head, right), fit_line(width, [Part(" ", ""), Part(text, look.dim)], gap=""))[
+                :height
+            ]
         if row.result is not None:
             ended = frame.state.last_drill or row.result
-            summary = line(
-                width, batch_parts(frame.state, look) or verdict.parts(ended, row.result.name, look), gap=" · "
+            summary = fit_line(
+                width, batch_parts(frame.state, look) or verdict.verdict_parts(ended, row.result.name, look), gap=" · "
             )
-            return (summary, line(width, [*head[1:], *metrics, Part("ms", look.dim, 5)], right))[:height]
+            return (summary, fit_line(width, [*head[1:], *metrics, Part("ms", look.dim, 5)], right))[:height]
         if not metrics:
-            return (line(width, head, right),)
-        return (line(width, head, right), line(width, [Part(" ", ""), *metrics, Part("ms", look.dim, 5)]))[:height]
+            return (fit_line(width, head, right),)
+        return (fit_line(width, head, right), fit_line(width, [Part(" ", ""), *metrics, Part("ms", look.dim, 5)]))[
+            :height
+        ]
 
     def _menu_lines(self, state: UiState, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         scenarios = [(row.scenario.key, row.scenario.name) for row in state.supported_rows]
@@ -86,5 +90,5 @@ class RunningRow(FrameLines):
         ]
         lines = wrap_pieces(entries, width)
         if len(lines) > height or (lines and lines[-1].cell_length > width):
-            return (line(width, [Part(f"{self.scenario_keys} start a scenario", look.text)]),)
+            return (fit_line(width, [Part(f"{self.scenario_keys} start a scenario", look.text)]),)
         return lines

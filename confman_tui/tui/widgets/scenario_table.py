@@ -19,7 +19,7 @@ from confman_tui.tui.keys.table import shown_key
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.rows import Row, RowStatus
 from confman_tui.tui.text import fit
-from confman_tui.tui.verdict import style
+from confman_tui.tui.verdict import verdict_style
 from confman_tui.tui.widgets.lines import FrameLines
 from confman_tui.tui.widgets.row_fields import change_style, row_fields, throughput_change_of
 
@@ -101,7 +101,7 @@ class ScenarioTable(FrameLines, can_focus=True):
     def show(self, frame: Frame) -> None:
         self._frame = frame
         running = frame.state.running_scenario
-        if frame.state.replayed:  # a replay's jump may skip a whole run
+        if frame.state.is_replay:  # a replay's jump may skip a whole run
             began = [
                 (row.start_event.at, row.scenario.name) for row in frame.state.shown_rows if row.start_event is not None
             ]
@@ -116,7 +116,7 @@ class ScenarioTable(FrameLines, can_focus=True):
             self.cursor = self._scenario_names.index(running)
         self._last_auto_selected = running
         rows, key = frame.state.rows.values(), shown_key("details", frame.state.keymap)
-        bound = any(row.limit for row in rows)
+        bound = any(row.generator_bound for row in rows)
         reasons = [GENERATOR_BOUND] * bound + [
             label_of(row.verdict.main_reason) for row in rows if row.verdict and row.verdict.main_reason
         ]
@@ -158,7 +158,7 @@ class ScenarioTable(FrameLines, can_focus=True):
         else:
             self.post_message(self.RowStarted(None))
 
-    def lines_of(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
+    def build_frame_lines(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         columns = columns_for(
             width,
             open_loop=any(row.rate is not None for row in frame.state.rows.values()),
@@ -176,7 +176,7 @@ class ScenarioTable(FrameLines, can_focus=True):
             self._scenario_by_line.append(None)
             queued = len(frame.state.pending_scenarios)
             fields = {"scenario": f"  all {len(suite)} defaults", "time": f"{queued} to go" if queued else ""}
-            key = " " if frame.state.replayed else shown_key("suite", frame.state.keymap)
+            key = " " if frame.state.is_replay else shown_key("suite", frame.state.keymap)
             values = (f" {key}", *(fields.get(column.title, "") for column in columns))
             lines.append(_table_line(values, columns, f"bold {look.accent}", look.text, self._gap))
         return self._visible_lines(lines, height)
@@ -209,7 +209,8 @@ class ScenarioTable(FrameLines, can_focus=True):
     ) -> Content:
         fields = row_fields(frame, row)
         running = row.status is RowStatus.RUNNING
-        name = f"{('▲ ' if row.limit else '▸ ') if running else '  '}{fit(row.scenario.name, COLUMNS[0].width - 2)}"
+        marker = ("▲ " if row.generator_bound else "▸ ") if running else "  "
+        name = f"{marker}{fit(row.scenario.name, COLUMNS[0].width - 2)}"
         fields["scenario"] = name
         values = (
             f"{CURSOR if at_cursor else ' '}{row.scenario.key}",
@@ -220,7 +221,7 @@ class ScenarioTable(FrameLines, can_focus=True):
         if (change := throughput_change_of(row.result)) is not None:
             styles["change"] = change_style(change, look)
         if row.verdict is not None and row.verdict.reasons:
-            styles["time"] = style(row.verdict, look)
+            styles["time"] = verdict_style(row.verdict, look)
         content = _table_line(values, columns, f"bold {look.accent}", base, self._gap, tuple(styles.items()))
         if at_cursor and self.has_focus:
             content = content.pad_right(max(0, width - content.cell_length)).stylize("reverse")

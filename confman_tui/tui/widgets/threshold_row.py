@@ -23,7 +23,7 @@ _STATES_BY_PRIORITY = (ThresholdState.FAILED, ThresholdState.UNKNOWN, ThresholdS
 class ThresholdRow(FrameLines):
     """The thresholds in one line, shown from a run's start until the next run starts."""
 
-    def lines_of(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
+    def build_frame_lines(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         thresholds = frame.state.thresholds
         if not thresholds:
             return ()

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.errors import KeyReadOnlyError
-from confman_tui.clients.leader_requests import LeaderGetter, LeaderRequests, Progress, StoppedError
+from confman_tui.clients.leader_requests import LeaderGetter, LeaderRequests, ProgressCallback, StoppedError
 from confman_tui.cluster.states import ClusterView
 from confman_tui.core.errors import ClusterError
 from confman_tui.settings.tiers import (
@@ -33,7 +33,7 @@ _MAX_KEYS_PER_DELETE_BATCH = 100_000
 _MAX_DELETE_BATCHES = 100
 _RECHECK_DELAY_S = 0.2
 """After this delay an emptied namespace is checked once more, for writes that were still in flight."""
-CHECK_WITHIN_S = 2.0
+REMOVAL_CHECK_TIMEOUT_S = 2.0
 """How long a member may take to apply a removal to its own copy of the data."""
 _RETRY_S = 0.1
 
@@ -128,7 +128,11 @@ def require_own_namespaces(*namespaces: str) -> None:
 
 
 async def remove_namespaces(
-    client: ClusterClient, leader_of: LeaderGetter, namespaces: Sequence[str], progress: Progress, stop: asyncio.Event
+    client: ClusterClient,
+    leader_of: LeaderGetter,
+    namespaces: Sequence[str],
+    progress: ProgressCallback,
+    stop: asyncio.Event,
 ) -> None:
     """Delete these namespaces with their keys until ``stop`` is set, and recheck them for late writes.
 
@@ -269,12 +273,13 @@ async def removal_text(client: ClusterClient, view: ClusterView, namespaces: Col
 async def _namespaces_removed_on(
     client: ClusterClient, view: ClusterView, node: str | None, namespaces: Collection[str]
 ) -> bool | None:
-    """Return whether a node has applied the deletion within `CHECK_WITHIN_S`; None if its data can't be read."""
+    """Return whether a node has applied the deletion within `REMOVAL_CHECK_TIMEOUT_S`; None if its data can't be
+    read."""
     gone = None
     has_own_copy = node == view.leader or not client.system.facts.is_plugin  # a plug-in's followers may forward reads
     if node is not None and node in view.responding and has_own_copy:
         with contextlib.suppress(ClusterError, TimeoutError):
-            async with asyncio.timeout(CHECK_WITHIN_S):
+            async with asyncio.timeout(REMOVAL_CHECK_TIMEOUT_S):
                 while not (gone := not await _has_any_namespace(client, node, namespaces)):  # noqa: ASYNC110 (it polls a server)
                     await asyncio.sleep(_RETRY_S)
     return gone

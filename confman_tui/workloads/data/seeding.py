@@ -9,7 +9,7 @@ import secrets
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 
 from confman_tui.clients.client import ClusterClient
-from confman_tui.clients.leader_requests import LeaderGetter, LeaderRequests, Progress, StoppedError
+from confman_tui.clients.leader_requests import LeaderGetter, LeaderRequests, ProgressCallback, StoppedError
 from confman_tui.core.errors import ClusterError
 from confman_tui.settings.tiers import Tier, namespaces_of
 from confman_tui.systems.interface import Entry
@@ -33,7 +33,7 @@ async def seed(
     leader_of: LeaderGetter,
     tier: Tier,
     payload_bytes: int,
-    progress: Progress,
+    progress: ProgressCallback,
     stop: asyncio.Event,
 ) -> tuple[Key, ...]:
     """Write a tier's keys with their `seeded_value`, and return the keys written before ``stop`` was set. Follows the
@@ -53,7 +53,7 @@ async def seed_more_keys(
     namespaces: Sequence[str],
     count: int,
     payload_bytes: int,
-    progress: Progress,
+    progress: ProgressCallback,
     stop: asyncio.Event,
 ) -> tuple[Key, ...]:
     """Seed ``count`` more keys evenly, and return the keys written. Raises ValueError for a foreign namespace."""
@@ -68,7 +68,7 @@ async def seed_key_space(
     leader_of: LeaderGetter,
     keys: KeySpace,
     sizes: Mapping[int, float],
-    progress: Progress,
+    progress: ProgressCallback,
     stop: asyncio.Event,
 ) -> None:
     """Seed a workload's keys like `seed`. ``sizes`` maps each value size in bytes to its weight in a random draw."""
@@ -100,7 +100,7 @@ async def _create_namespaces(
 
 
 async def _write_until_stopped(
-    client: ClusterClient, requests: LeaderRequests, keys: Sequence[Key], value_bytes: int, progress: Progress
+    client: ClusterClient, requests: LeaderRequests, keys: Sequence[Key], value_bytes: int, progress: ProgressCallback
 ) -> tuple[Key, ...]:
     written = set[Key]()
 
@@ -149,7 +149,7 @@ async def reset_to_seeded(
     namespaces: Sequence[str],
     keys: Iterable[Key],
     value_bytes: int,
-    progress: Progress,
+    progress: ProgressCallback,
     stop: asyncio.Event,
 ) -> None:
     """Restore the seeded state of these namespaces, so that each scenario finds the same data. The cheaper way is used:

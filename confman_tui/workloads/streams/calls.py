@@ -22,7 +22,7 @@ _T = TypeVar("_T")
 
 MAX_REQUESTS_IN_FLIGHT = 16
 """Open watches don't count toward this limit."""
-RETRY_S = 0.1
+RETRY_DELAY_S = 0.1
 
 
 def stream_connections(watchers: int, leases: int) -> int:
@@ -64,7 +64,7 @@ class CallAttempt(Generic[_T]):
         return Operation(kind, "", key, value, self.start, self.end, self.node, outcome, None, client_id, revision)
 
 
-class Caller:
+class StreamCaller:
     """Sends the calls of watchers and lease holders to the members that are up, and records their operations."""
 
     def __init__(
@@ -74,8 +74,8 @@ class Caller:
         self.system = STREAMS[client.system.facts.name]
         self.members = members
         """The endpoints of the members that were ready at the latest polls; never empty."""
-        self.error = ""
-        self.refused = False
+        self.last_error = ""
+        self.permanently_refused = False
         """Whether a request was refused in a way that a retry can't fix."""
         self._request_slots = asyncio.Semaphore(MAX_REQUESTS_IN_FLIGHT)
         self._stalled: dict[str, float] = {}
@@ -100,11 +100,11 @@ class Caller:
             self._stalled.pop(node, None)
         except TimeoutError:
             self._stalled.setdefault(node, 0.0)
-            self.error = f"{node} did not respond within {timeout_s:g} s"
+            self.last_error = f"{node} did not respond within {timeout_s:g} s"
         except ClusterError as error:
             self._stalled.pop(node, None)
-            self.error = str(error)
-            self.refused |= isinstance(error, KeyRefusedError | KeyReadOnlyError | RejectedError)
+            self.last_error = str(error)
+            self.permanently_refused |= isinstance(error, KeyRefusedError | KeyReadOnlyError | RejectedError)
         return CallAttempt(node, start, self.clock(), result)
 
     async def _wait_for_member(self, turn: int, timeout_s: float) -> str:
@@ -115,4 +115,4 @@ class Caller:
                 if self._stalled[node] <= self.clock():
                     self._stalled[node] = self.clock() + timeout_s
                     return node
-            await asyncio.sleep(RETRY_S / 2)
+            await asyncio.sleep(RETRY_DELAY_S / 2)

@@ -10,14 +10,14 @@ from confman_tui.clients.leader_requests import LeaderRequests
 from confman_tui.systems.streams import STREAMS
 from confman_tui.workloads.streams.calls import MAX_REQUESTS_IN_FLIGHT, send_call
 
-KEY = "leases"
+LEASE_RANGE_KEY = "leases"
 """The key, in the run's first namespace, that holds the range of lease IDs."""
 MAX_LEASES_PER_RUN = 999_999
 
 
 async def register(client: ClusterClient, node: str, namespace: str, run_id: int, serial_limit: int) -> None:
     """Record that this run may grant leases with serial numbers below ``serial_limit``. Raises ClusterError."""
-    await client.put_entry(node, namespace, KEY, f"{run_id:016x}+{serial_limit}")
+    await client.put_entry(node, namespace, LEASE_RANGE_KEY, f"{run_id:016x}+{serial_limit}")
 
 
 async def revoke_registered(client: ClusterClient, requests: LeaderRequests, namespace: str) -> None:
@@ -25,7 +25,7 @@ async def revoke_registered(client: ClusterClient, requests: LeaderRequests, nam
     system = STREAMS.get(client.system.facts.name)
     if system is None or not namespace.endswith("-000"):
         return
-    entry = await requests.run_on_leader(lambda node: client.get_entry(node, namespace, KEY))
+    entry = await requests.run_on_leader(lambda node: client.get_entry(node, namespace, LEASE_RANGE_KEY))
     found = re.fullmatch(r"([0-3][0-9a-f]{15})\+([0-9]{1,6})", entry.value) if entry else None
     if found is None:
         return
@@ -38,4 +38,4 @@ async def revoke_registered(client: ClusterClient, requests: LeaderRequests, nam
         lambda node: send_call(client, node, system.granted(run, serials), bounds.MAX_BUFFERED_BYTES)
     )
     await requests.for_each(leases, revoke, MAX_REQUESTS_IN_FLIGHT)
-    await requests.run_on_leader(lambda node: client.delete_entry(node, namespace, KEY))
+    await requests.run_on_leader(lambda node: client.delete_entry(node, namespace, LEASE_RANGE_KEY))

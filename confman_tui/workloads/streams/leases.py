@@ -12,7 +12,7 @@ from confman_tui.history.operation import Kind
 from confman_tui.history.stream_records import FINAL
 from confman_tui.systems.streams.interface import GrantedLease, LeaseState
 from confman_tui.workloads.streams import lease_registry
-from confman_tui.workloads.streams.calls import RETRY_S, Caller
+from confman_tui.workloads.streams.calls import RETRY_DELAY_S, StreamCaller
 
 MAX_RENEWALS_PER_S = 300
 """The limit on renewals per second. All come from one process, which needs headroom to catch up after an election."""
@@ -27,7 +27,7 @@ _WRITE_TIMEOUT_S = 3.0
 class LeaseHolders:
     """Runs one renewal task for each lease; each task sends one request at a time."""
 
-    def __init__(self, caller: Caller, namespace: str, leases: int, ttl_s: int) -> None:
+    def __init__(self, caller: StreamCaller, namespace: str, leases: int, ttl_s: int) -> None:
         self._caller, self._namespace, self._count, self._ttl_s = caller, namespace, leases, ttl_s
         # Frequent renewals show a revocation while the last acknowledged one still covers it.
         self._interval_s = min(max(ttl_s / 10, leases / _TARGET_RENEWALS_PER_S), ttl_s / MIN_RENEWALS_PER_TTL)
@@ -78,7 +78,7 @@ class LeaseHolders:
                 await self._back_off()
 
     async def _back_off(self) -> None:
-        await asyncio.sleep(max(RETRY_S, self._count / MAX_RENEWALS_PER_S))
+        await asyncio.sleep(max(RETRY_DELAY_S, self._count / MAX_RENEWALS_PER_S))
 
     async def _confirm_lost(self, holder_id: int, lease: GrantedLease, member_index: int, final_flag: int) -> bool:
         """Confirm with a quorum that the lease is gone: a new leader may deny a lease that it has not loaded yet.
@@ -119,6 +119,6 @@ class LeaseHolders:
                     await lease_registry.register(caller.client, node, self._namespace, self._run_id, serials)
                     self._registered_serial_limit = serials
                 except ClusterError as error:
-                    caller.error = str(error)
-                    await asyncio.sleep(RETRY_S)
+                    caller.last_error = str(error)
+                    await asyncio.sleep(RETRY_DELAY_S)
         return serial

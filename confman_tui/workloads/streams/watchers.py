@@ -17,7 +17,7 @@ from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.stream_records import FINAL
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.systems.streams.interface import MALFORMED, Call, Changes, Response
-from confman_tui.workloads.streams.calls import RETRY_S, Caller
+from confman_tui.workloads.streams.calls import RETRY_DELAY_S, StreamCaller
 
 WRITERS = 24
 """The number of concurrent writers. It is enough to keep the write rate while some hang at a failed leader, which would
@@ -51,7 +51,7 @@ class Watchers:
     """Runs the watchers and the writers of the watched key. Like a real client, a watcher stays on an unresponsive
     member, and resumes its watch on another member only after an error."""
 
-    def __init__(self, caller: Caller, client: ClusterClient, key: str, watchers: int, consistency: str) -> None:
+    def __init__(self, caller: StreamCaller, client: ClusterClient, key: str, watchers: int, consistency: str) -> None:
         """``client`` is used only for the watches. With blocking queries (Consul), it needs one connection per watcher
         and a timeout of a minute."""
         self._caller, self._client, self._key = caller, client, key
@@ -91,8 +91,8 @@ class Watchers:
     async def _wait_for_revision(self, revision: int) -> list[_Watcher]:
         """Wait up to `_CATCH_UP_TIMEOUT_S` for all watchers to see ``revision``; return the watchers still behind."""
         behind = self._watchers
-        for _ in range(round(_CATCH_UP_TIMEOUT_S / RETRY_S)):
-            await asyncio.sleep(RETRY_S)
+        for _ in range(round(_CATCH_UP_TIMEOUT_S / RETRY_DELAY_S)):
+            await asyncio.sleep(RETRY_DELAY_S)
             if not (behind := [watcher for watcher in behind if watcher.last_revision < revision]):
                 break
         return behind
@@ -128,7 +128,7 @@ class Watchers:
         while True:
             if revision := await self._put(next(turns), final_flag, _FIRST_AND_LAST_PUT_TIMEOUT_S):
                 return revision
-            await asyncio.sleep(RETRY_S)
+            await asyncio.sleep(RETRY_DELAY_S)
 
     async def _watch(self, watcher: _Watcher) -> None:
         watcher.node = watcher.home
@@ -139,8 +139,10 @@ class Watchers:
                     await self._record_events(watcher)
             except (ClusterError, TimeoutError, *MALFORMED) as error:
                 watcher.deadline = None
-                self._caller.error = str(error) if isinstance(error, ClusterError) else f"no events from {watcher.node}"
-                await asyncio.sleep(max(RETRY_S, watcher.number / _WATCHES_OPENED_PER_S))
+                self._caller.last_error = (
+                    str(error) if isinstance(error, ClusterError) else f"no events from {watcher.node}"
+                )
+                await asyncio.sleep(max(RETRY_DELAY_S, watcher.number / _WATCHES_OPENED_PER_S))
                 others = [node for node in self._caller.members if node != watcher.node] or [watcher.node]
                 watcher.node = others[turn % len(others)]
             else:
@@ -177,7 +179,7 @@ class Watchers:
             if any(revision > watcher.last_revision for revision, _ in changes.events):
                 yield changes
             else:  # a blocking query may return without news
-                await asyncio.sleep(RETRY_S)
+                await asyncio.sleep(RETRY_DELAY_S)
         async with aclosing(
             self._client.stream_lines(watcher.node, system.watch(self._key, watcher.last_revision, ""))
         ) as lines:

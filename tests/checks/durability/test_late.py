@@ -32,7 +32,7 @@ async def reading_of(late, trio, *nodes, stop=False):
         stopped.set()
     async with ClusterClient("confman_dev_abc123", nodes=trio.urls) as client:
         urls = [trio.urls[node] for node in nodes]
-        await late.read(client, urls, trio.urls, stopped, reading)
+        await late.reread(client, urls, trio.urls, stopped, reading)
     return reading
 
 
@@ -43,7 +43,7 @@ async def test_a_late_phantom_is_reported_once_with_its_run_and_each_nodes_value
     late = RefusedWrites()
     await late.add_run("write-1u", ledger_of(ACKNOWLEDGED, REFUSED, UNKNOWN, REFUSED), 16, 100, ())
     await late.add_run("write-10u", ledger_of(REFUSED, REFUSED, first=10), 16, 100, {f"{SPACES[0]}/key-{10:012x}"})
-    assert (len(late), late.unread, late.last_ended) == (4, 4, 13.0)
+    assert (len(late), late.unread_count, late.last_write_ended_at) == (4, 4, 13.0)
     async with Trio() as trio:
         for number in (0, 2):  # acknowledged, unknown: neither may be a phantom
             appears(trio, number, 0, 1, 2)
@@ -54,7 +54,7 @@ async def test_a_late_phantom_is_reported_once_with_its_run_and_each_nodes_value
         ((run, (one,)),) = reading.phantoms_by_run.items()
         assert (run, one.key, one.breach) == ("write-1u", f"{SPACES[1]}/key-{1:012x}", Breach.LATE_PHANTOM)
         assert list(one.holds.values()) == ["nothing", "a refused value", "not read"]
-        assert (reading.read_count, reading.write_count, late.unread) == (4, 4, 0)
+        assert (reading.read_count, reading.write_count, late.unread_count) == (4, 4, 0)
         appears(trio, 11, 2)
         again = await reading_of(late, trio, 0, 1, 2)
         assert [(run, [one.key for one in keys]) for run, keys in again.phantoms_by_run.items()] == [
@@ -69,4 +69,9 @@ async def test_unreadable_keys_are_counted():
         appears(trio, 0, 0, 1, 2)
         for nodes, stop in (((0, 1, 2), True), ((), False)):
             reading = await reading_of(late, trio, *nodes, stop=stop)
-            assert (reading.phantoms_by_run, reading.read_count, reading.write_count, late.unread) == ({}, 0, 2, 2)
+            assert (reading.phantoms_by_run, reading.read_count, reading.write_count, late.unread_count) == (
+                {},
+                0,
+                2,
+                2,
+            )

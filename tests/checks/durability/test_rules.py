@@ -85,14 +85,14 @@ def test_each_key_is_counted_under_one_fate_and_broken_ones_with_what_each_node_
     counts = VerificationCounts(configured)
     for number, nodes in enumerate(keys):
         shown, behind = shown_and_behind(nodes)
-        counts.count("ns", f"k{number}", ACKNOWLEDGED, shown, behind)
+        counts.count_key("ns", f"k{number}", ACKNOWLEDGED, shown, behind)
     kept = counts.checked - counts.lost - counts.diverged - counts.not_caught_up - counts.unproven
     assert 0 <= kept <= counts.checked == len(keys)
     assert counts.phantom == len(counts.phantoms)
-    by_breach = {breach: sum(one.breach is breach for one in counts.broken) for breach in Breach}
+    by_breach = {breach: sum(one.breach is breach for one in counts.broken_keys) for breach in Breach}
     assert (by_breach[Breach.LOST], by_breach[Breach.DIVERGED]) == (counts.lost, counts.diverged)
     assert by_breach[Breach.PHANTOM] <= counts.phantom
-    for one in counts.broken:
+    for one in counts.broken_keys:
         assert list(one.holds) == configured
         nodes = keys[int(one.key.removeprefix("ns/k"))]
         for at, node in enumerate(configured):

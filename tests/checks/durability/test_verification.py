@@ -267,7 +267,7 @@ class Behind:
         self.left -= 1
         return "not ready for 30 s"
 
-    def worth_waiting(self, node):
+    def is_expected_to_catch_up(self, node):
         return self.worth
 
 

@@ -11,7 +11,7 @@ from confman_tui.checks.reads.analysis import ReadGuarantee, analyse_reads
 from confman_tui.cluster.elections import Fault, FaultKind
 from confman_tui.history.linearizability import Interval, Search
 from confman_tui.history.operation import Operation
-from confman_tui.history.register import INVALID_VALUE, NOT_READY, apply, register_history
+from confman_tui.history.register import INVALID_VALUE, NOT_READY, apply_to_register, register_history
 from confman_tui.history.write_outcome import WriteOutcome
 from tests.support.every_order import fits_in_some_order
 from tests.support.operations import register_read, register_write
@@ -185,7 +185,9 @@ def test_reads_of_writes_with_unknown_outcome_change_no_verdict(
         for write in writes
         if write.outcome is not REFUSED
     ]
-    assert Search(register_history([*writes, *reads]), 0, apply).run() is fits_in_some_order(by_definition, 0, apply)
+    assert Search(register_history([*writes, *reads]), 0, apply_to_register).run() is fits_in_some_order(
+        by_definition, 0, apply_to_register
+    )
 
 
 def test_many_writes_of_unknown_outcome_are_no_more_work():

@@ -406,7 +406,7 @@ def test_workers_from_elsewhere_are_waited_for_visibly_and_not_for_ever(bare):
     remote = WorkerPlan(0, remote=2, wait_s=0.4)
     with pytest.raises(WorkerError, match=r"0 of 2 remote workers joined at 127\.0\.0\.1:\d+ within 0\.4 s"):
         bare.wait_for_workers(remote, on_wait=seen.append).result(DEADLINE_S)
-    assert (seen[0].present, seen[0].wanted) == (0, 2)
+    assert (seen[0].joined, seen[0].expected) == (0, 2)
     assert seen[0].left_s > seen[-1].left_s
     # the way out
     waiting = bare.wait_for_workers(replace(remote, wait_s=60.0), on_wait=seen.append)

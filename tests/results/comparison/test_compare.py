@@ -12,7 +12,7 @@ from confman_tui.history.write_verdict import Verification
 from confman_tui.load.metrics.histogram import LatencyCounts, encode
 from confman_tui.results.comparison.compare import compare_runs
 from confman_tui.results.comparison.model import ComparisonVerdict, NotComparableError
-from confman_tui.results.comparison.text import comparison_text, summary
+from confman_tui.results.comparison.text import comparison_text, summary_line
 from confman_tui.results.statistics.repeats import merge_repeats
 from confman_tui.results.store.manifest import ClusterInfo, MonitoringInfo
 from confman_tui.results.store.run_store import StoredRun
@@ -49,7 +49,7 @@ def test_five_runs_a_side_with_a_longer_tail(tmp_path):
     assert p99.change_low < p99.change < p99.change_high
     assert (len(p99.old_values), len(p99.new_values)) == (5, 5)
     assert (found.name, found.old.runs, found.old.ids[0], found.notes) == ("write-10u", 5, "old-0", ())
-    assert "the median shows no difference, the tail does" in summary(found)
+    assert "the median shows no difference, the tail does" in summary_line(found)
 
 
 def test_the_other_way_round_it_is_better(tmp_path):
@@ -62,7 +62,7 @@ def test_two_runs_say_by_how_much_and_that_they_are_too_few(tmp_path):
     found = compare_runs(runs(tmp_path, "old", range(1)), runs(tmp_path, "new", range(1, 2), slower=1.5))
     assert set(verdicts(found).values()) == {"too few runs to say"}
     assert "1 run against 1 run: most changes can't be distinguished from chance" in found.notes[0]
-    assert summary(found).startswith("write-10u: throughput ")
+    assert summary_line(found).startswith("write-10u: throughput ")
     assert comparison_text([found]).count("too few runs") == 1
 
 

@@ -6,7 +6,7 @@ from pathlib import Path
 
 from confman_tui.checks.reads.availability import Basis, NodeAvailability
 from confman_tui.cluster.elections import ElectionCause
-from confman_tui.cluster.polling_mode import WatchPace, WatchUse
+from confman_tui.cluster.polling_mode import MonitoringIntervals, MonitoringLoad
 from confman_tui.core.errors import ExitReason
 from confman_tui.history.write_verdict import Breach, BrokenKey, UnreadNode, Verification
 from confman_tui.load.metrics.generator_use import GAUGES, GeneratorUse, MeanAndMax
@@ -136,7 +136,7 @@ def _with_everything():
         generator=GeneratorUse(
             dict.fromkeys(GAUGES, MeanAndMax(0.5, 0.75)), {"worker-1": MeanAndMax(0.1, 0.2)}, {"n": MeanAndMax(1, 2)}
         ),
-        watch=WatchUse(WatchPace(0.25, 0.05, 0.0125), 40, 3, 1.5, 12),
+        watch=MonitoringLoad(MonitoringIntervals(0.25, 0.05, 0.0125), 40, 3, 1.5, 12),
         node_metrics=(NodeMetrics(result_samples.NODES[0], result_samples.node_activity()),),
         generator_bound=GeneratorBound(12, "a reason", "an advice", result_samples.START + 3),
         reads=ReadRouting.ENTRY,

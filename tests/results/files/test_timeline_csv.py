@@ -14,7 +14,7 @@ from confman_tui.cluster.elections import WriteWindow
 from confman_tui.load.run_model import Cause
 from confman_tui.results.files.timeline_csv import TimelineWriter, downtime_mark, election_mark
 from confman_tui.results.formatting import from_iso
-from confman_tui.results.timeline.run_timeline import fault_text, rate_text
+from confman_tui.results.timeline.run_timeline import fault_text, rate_change_text
 from tests.support import result_samples
 
 _OPEN_LOOP = (
@@ -64,7 +64,8 @@ def test_a_row_of_an_open_loop(tmp_path):
     writer = TimelineWriter(tmp_path / "a_timeline.csv", result_samples.NODES)
     figures = {"uncorrected_p50_us": 900, "uncorrected_p99_us": 4_000, "uncorrected_max_us": 9_000}
     writer.append_row(
-        result_samples.sample(0, rate=550.0, not_started=17, schedule_lag_s=0.25, **figures), marks=[rate_text(550.0)]
+        result_samples.sample(0, rate=550.0, not_started=17, schedule_lag_s=0.25, **figures),
+        marks=[rate_change_text(550.0)],
     )
     path = writer.close()
     assert path is not None

@@ -69,8 +69,8 @@ def test_latencies_are_the_programs_own_percentiles_and_shares(slots):
 
 def test_without_a_request_there_is_no_graph():
     for text in ("", "damaged"):
-        assert percentile_graph([Latencies.read(text)]) is None
-        assert histogram_graph([Latencies.read(text)]) is None
+        assert percentile_graph([Latencies.decode(text)]) is None
+        assert histogram_graph([Latencies.decode(text)]) is None
     assert series_graphs(result_samples.user_series({})) == []
 
 

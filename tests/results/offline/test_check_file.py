@@ -99,7 +99,7 @@ def test_a_search_that_gives_up_is_undecided_and_hides_no_other_violation(check,
 @st.composite
 def operations(draw):
     kind, outcome = (
-        draw(st.sampled_from(list(jepsen.JEPSEN_FUNCTIONS))),
+        draw(st.sampled_from(list(jepsen.JEPSEN_FUNCTION_BY_KIND))),
         WriteOutcome(draw(st.sampled_from([0, 0, 1, 2, 2]))),
     )
     value, expected, start, length = (draw(st.integers(0, most)) for most in (2, 2, 9, 3))

@@ -3,6 +3,8 @@
 import gzip
 import json
 import shutil
+import zlib
+from contextlib import suppress
 from pathlib import Path
 
 import pytest
@@ -58,12 +60,19 @@ async def test_a_truncated_history_never_passes(tmp_path, command, monkeypatch, 
     assert command("export", "latest", "--format", "history")[0] == 2
 
 
+def unpacked(data):
+    with suppress(OSError, EOFError, zlib.error):
+        return gzip.decompress(data)
+
+
 async def test_a_damaged_history_never_passes(tmp_path, command):
     path = (await saved_run(tmp_path)).path / history_file.HISTORY_FILE_NAME
     whole = path.read_bytes()
     plain, places = gzip.decompress(whole), range(20, len(whole), 200)
     cut = [whole[:place] for place in (0, *places, -1)]
     flipped = [whole[:place] + bytes([whole[place] ^ 16]) + whole[place + 1 :] for place in places]
+    # One flip in 250 only points a back-reference at other, equal bytes, and so damages nothing.
+    flipped = [data for data in flipped if unpacked(data) != plain]
     repacked = [plain[:-47], plain + b"x", plain[:-47] + b"\xfe" * 47, plain.replace(b'"format":1', b'"format":2')]
     for data in (*cut, *flipped, *map(gzip.compress, repacked)):
         path.write_bytes(data)

@@ -9,7 +9,7 @@ from hypothesis import strategies as st
 
 from confman_tui.cluster.elections import ElectionCause
 from confman_tui.results.reports.building import build_report
-from confman_tui.results.reports.markdown import MAX_BYTES, escaped, render_markdown
+from confman_tui.results.reports.markdown import MAX_BYTES, escape_markdown, render_markdown
 from confman_tui.results.reports.model import RunData
 from confman_tui.results.reports.writing import load_run_data
 from tests.support.report_runs import keep
@@ -62,7 +62,7 @@ def test_the_texts_of_nodes_stay_texts(tmp_path):
 @settings(deadline=None)
 @given(st.text())
 def test_nothing_is_markup(text):
-    found = escaped(text)
+    found = escape_markdown(text)
     assert not re.search(r"[<>|`*_\[\]\\~@!{}$^]|://|www\.", found)
     assert not re.search(r"&(?!#\d+;)|#(?!\d+;)", found)
     assert not re.match(r"[-+=]", found)

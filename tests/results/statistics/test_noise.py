@@ -9,7 +9,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from confman_tui.results.statistics.noise import difference, spread
-from confman_tui.results.statistics.two_samples import t_probability_within, t_quantile
+from confman_tui.results.statistics.two_samples import t_central_probability, t_quantile
 
 _VALUES = st.lists(st.floats(0.1, 1e6), min_size=1, max_size=30)
 
@@ -45,7 +45,7 @@ def test_the_probability_is_the_integral_of_the_density(freedom, t):
     for i in range(steps + 1):
         weight = 1 if i in (0, steps) else 4 if i % 2 else 2
         total += weight * (1 + (i * width) ** 2 / freedom) ** (-(freedom + 1) / 2)
-    assert t_probability_within(t, freedom) == pytest.approx(2 * scale * total * width / 3, abs=1e-6)
+    assert t_central_probability(t, freedom) == pytest.approx(2 * scale * total * width / 3, abs=1e-6)
 
 
 @given(_VALUES)

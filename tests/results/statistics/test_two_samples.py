@@ -11,9 +11,9 @@ from confman_tui.results.statistics.two_samples import (
     error_of_means,
     mann_whitney,
     rank_sum_p,
-    t_probability_within,
+    t_central_probability,
     t_quantile,
-    t_tails,
+    t_two_sided_p,
     welch,
 )
 
@@ -27,8 +27,8 @@ def gauss(chance, count, mean=100.0, spread=3.0):
 @pytest.mark.parametrize("t", [0.0, 1e-4, 0.5, 1.0, 2.3, 9.0, 60.0])
 def test_students_t_as_scipy_has_it(freedom, t, stats):
     expected = float(2 * stats.t.sf(t, freedom))
-    assert t_tails(t, freedom) == pytest.approx(expected, rel=1e-9, abs=1e-300)
-    assert t_probability_within(t, freedom) == pytest.approx(1 - expected, abs=1e-9)
+    assert t_two_sided_p(t, freedom) == pytest.approx(expected, rel=1e-9, abs=1e-300)
+    assert t_central_probability(t, freedom) == pytest.approx(1 - expected, abs=1e-9)
 
 
 @pytest.mark.heavy

@@ -204,7 +204,7 @@ from confman_tui.results.store.run_store import RunStore
 os.setgroups([]); os.setgid(65534); os.setuid(65534)
 store = RunStore(Path(sys.argv[1]))
 print(len(store.runs()), store.problems, store.find("latest").manifest.tier)
-for change in (lambda: store.label("latest", "x"), lambda: store.remove(["latest"])):
+for change in (lambda: store.set_label("latest", "x"), lambda: store.remove(["latest"])):
     try: change()
     except UsageError as error: print(error)
 """

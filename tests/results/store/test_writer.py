@@ -3,7 +3,7 @@
 import shutil
 
 from confman_tui.history.write_verdict import Breach, BrokenKey
-from confman_tui.results.late_phantoms import series_with_phantoms, step_stem
+from confman_tui.results.late_phantoms import series_with_phantoms, step_file_stem
 from confman_tui.results.store.run_folder import RunFolder
 from confman_tui.results.store.run_store import RunStore
 from confman_tui.results.store.writer import ResultWriter
@@ -22,7 +22,7 @@ def test_a_late_phantom_in_a_step_fails_the_series_in_the_run_history(tmp_path):
     writer.write_series(series)
     assert RunStore(tmp_path).find("latest").manifest.figures.state == "passed"
     point = series.points[0]
-    stem = step_stem(series.kind, point.results[0].catalogue_name, point.value)
+    stem = step_file_stem(series.kind, point.results[0].catalogue_name, point.value)
     writer.write_series(series_with_phantoms(series, stem, [BrokenKey("space/key", Breach.PHANTOM)]))
     assert RunStore(tmp_path).find("latest").manifest.figures.state == "failed"
     assert errors == []

@@ -6,7 +6,7 @@ from hypothesis import strategies as st
 
 from confman_tui.checks.reads.availability import Basis, NodeAvailability
 from confman_tui.cluster.elections import ElectionCause
-from confman_tui.cluster.polling_mode import WatchPace, WatchUse
+from confman_tui.cluster.polling_mode import MonitoringIntervals, MonitoringLoad
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.run_model import Cause
 from confman_tui.results.tables.results_table import peak_throughput_lines, results_table
@@ -62,7 +62,7 @@ def test_a_scenario_without_any_success():
 def test_what_watching_added_is_mentioned_from_one_per_cent_of_the_requests_on():
     line = "write-10u: monitoring added 5 health polls, 3 probe writes and 6 metric scrapes (fast polling for 1.5 s)"
     for requests, mentioned in ((1399, True), (1400, False)):
-        watch = WatchUse(WatchPace(), polls=5, probe_writes=3, alert_s=1.5, scrapes=6)
+        watch = MonitoringLoad(MonitoringIntervals(), polls=5, probe_writes=3, alert_s=1.5, scrapes=6)
         run = result_samples.result(outcome=result_samples.outcome(requests=requests), watch=watch)
         assert (line in " ".join(results_table([run]).split())) == mentioned
 

@@ -3,7 +3,6 @@
 import pytest
 
 from confman_tui.core.errors import UsageError
-from confman_tui.results.thresholds.listing import help_text
 from confman_tui.results.thresholds.metrics import METRICS
 from confman_tui.results.thresholds.selection import (
     configured_thresholds,
@@ -12,6 +11,7 @@ from confman_tui.results.thresholds.selection import (
     thresholds_for_run,
     validate_thresholds,
 )
+from confman_tui.results.thresholds.syntax_help import help_text
 from confman_tui.settings import resolve
 from confman_tui.settings.resolution import Flags
 from confman_tui.settings.scenarios import by_name

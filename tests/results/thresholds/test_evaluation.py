@@ -7,7 +7,7 @@ import pytest
 
 from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.cluster.elections import ElectionCause
-from confman_tui.cluster.polling_mode import WatchPace, WatchUse
+from confman_tui.cluster.polling_mode import MonitoringIntervals, MonitoringLoad
 from confman_tui.core.percentiles import percentile
 from confman_tui.history.write_verdict import Breach, BrokenKey, Verification
 from confman_tui.load.metrics.histogram import LatencyCounts, decode_buckets, encode
@@ -171,7 +171,7 @@ def test_no_outage_is_zero_unless_there_were_no_writes():
     assert judged("unavailable.max<5s", calm).value == 0.0
     reads = result_samples.run(100.0)
     assert judged("unavailable.max<5s", reads).state is ThresholdState.PASSED
-    blind = replace(reads, watch=WatchUse(WatchPace(probe_s=0.0)))
+    blind = replace(reads, watch=MonitoringLoad(MonitoringIntervals(probe_s=0.0)))
     assert judged("unavailable.max<5s", blind).state is ThresholdState.UNKNOWN
 
 

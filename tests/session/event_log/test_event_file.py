@@ -48,7 +48,12 @@ def test_written_data_is_read_back(tmp_path):
     reader = EventsReader(write(tmp_path / "events.ndjson.gz"))
     assert list(reader) == STORY
     assert list(reader) == STORY, "and again"
-    assert (reader.started, reader.version, reader.has_newer_format, reader.remark) == (START, 1, False, "")
+    assert (reader.started, reader.version, reader.has_newer_format, reader.skipped_parts_warning) == (
+        START,
+        1,
+        False,
+        "",
+    )
 
 
 def test_gzip_reads_it_too_a_line_an_event(tmp_path):
@@ -124,7 +129,7 @@ def test_damage_costs_the_rest_of_its_member_and_is_counted(tmp_path, monkeypatc
     reader = EventsReader(path)
     found = {at - START for at, _ in reader}
     assert reader.damaged == 1
-    assert "damaged" in reader.remark
+    assert "damaged" in reader.skipped_parts_warning
     assert {0, 2999} <= found < set(range(3000))
 
 
@@ -140,7 +145,7 @@ def test_damaged_and_unknown_lines_are_skipped_and_counted(tmp_path):
     reader = EventsReader(path)
     assert list(reader) == [notice(number) for number in range(3)]
     assert (reader.damaged, reader.unknown) == (5, 1)
-    assert reader.remark == (
+    assert reader.skipped_parts_warning == (
         "events.ndjson.gz: 5 damaged parts were left out; an event of a kind that this version does not know"
     )
 
@@ -157,7 +162,7 @@ def test_a_newer_version_is_reported_and_read_as_far_as_possible(tmp_path):
     path.write_bytes(packed([EventCodec().encode(*notice(0))], b'{"confman_tui_events":2,"started":5,"colour":1}'))
     reader = EventsReader(path)
     assert reader.has_newer_format
-    assert "newer version (2; this program reads 1)" in reader.remark
+    assert "newer version (2; this program reads 1)" in reader.skipped_parts_warning
     assert list(reader) == [notice(0)]
 
 
@@ -193,7 +198,7 @@ def test_a_decompression_bomb_is_truncated(tmp_path, monkeypatch):
     assert [event for _, event in reader] == [notice(0)[1], notice(0)[1]]
     assert reader.damaged == 1
     assert reader.over_read_limit
-    assert "the read" in reader.remark
+    assert "the read" in reader.skipped_parts_warning
 
 
 @pytest.mark.linux

@@ -23,7 +23,7 @@ def test_the_spike_is_named_once_the_metrics_of_that_time_are_there():
     metrics = MetricsHistory()
     strain = ElectionOverloadExplainer(metrics)
     metrics.add(did(OLD, -6.0, -1.0, Durations(20, 60.0, 2.5, 5.0)))
-    assert strain.with_strain_evidence(SPURIOUS) == SPURIOUS
+    assert strain.with_overload_evidence(SPURIOUS) == SPURIOUS
     assert strain.pop_newly_explained(STOOD + 0.5) == ()
     metrics.add(did(OLD, -1.0, 1.0, Durations(2, 815.0, 500.0, 812.0)))
     metrics.add(did(NEW, -1.0, 1.0, Durations(), 45_056))
@@ -33,7 +33,7 @@ def test_the_spike_is_named_once_the_metrics_of_that_time_are_there():
         "on the new one a snapshot was taken, in the 2 s around it"
     )
     assert strain.pop_newly_explained(STOOD + 1.2) == (), "reported once"
-    assert strain.with_strain_evidence(SPURIOUS) == late, "measured again, with its recovery"
+    assert strain.with_overload_evidence(SPURIOUS) == late, "measured again, with its recovery"
 
 
 def test_an_abandoned_heartbeat_round_shows_as_a_slow_follower_response():
@@ -43,7 +43,7 @@ def test_an_abandoned_heartbeat_round_shows_as_a_slow_follower_response():
     metrics.add(NodeScrape(OLD, STOOD + 0.1, activity=activity))
     again = replace(SPURIOUS, new_leader=OLD)
     words = "it answered; on the old leader a follower's heartbeat response took 1,509 ms, in the 2 s around it"
-    assert {ElectionOverloadExplainer(metrics).with_strain_evidence(one).evidence for one in (SPURIOUS, again)} == {
+    assert {ElectionOverloadExplainer(metrics).with_overload_evidence(one).evidence for one in (SPURIOUS, again)} == {
         words
     }
 
@@ -52,9 +52,9 @@ def test_without_strain_or_metrics_nothing_is_added():
     metrics = MetricsHistory()
     strain = ElectionOverloadExplainer(metrics)
     gone = result_samples.election(fault=None, cause=ElectionCause.NODE_GONE)
-    assert strain.with_strain_evidence(gone) is gone
-    assert strain.with_strain_evidence(SPURIOUS) == SPURIOUS
+    assert strain.with_overload_evidence(gone) is gone
+    assert strain.with_overload_evidence(SPURIOUS) == SPURIOUS
     assert strain.pop_newly_explained(STOOD + METRICS_TIMEOUT_S + 1) == ()
     metrics.add(did(OLD, -6.0, 1.0, Durations(20, 60.0, 2.5, 5.0)))
     assert strain.pop_newly_explained(STOOD + METRICS_TIMEOUT_S + 2) == (), "it is waited for no longer"
-    assert strain.with_strain_evidence(SPURIOUS) == SPURIOUS
+    assert strain.with_overload_evidence(SPURIOUS) == SPURIOUS

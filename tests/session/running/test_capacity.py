@@ -12,14 +12,14 @@ from confman_tui.results.capacity import Capacity, Trial, TrialOutcome
 from confman_tui.results.model import RunSeries, SeriesKind, SeriesPoint
 from confman_tui.results.thresholds.evaluation import check_against_result
 from confman_tui.results.thresholds.grammar import parse
-from confman_tui.results.thresholds.objective import Objective
+from confman_tui.results.thresholds.objective import CapacityObjective
 from confman_tui.results.verdict import verdict_of
 from confman_tui.session.running.capacity_search import next_rate
 from confman_tui.settings.scenarios import by_name
 from tests.support import result_samples
 
 SUSTAINED, OVERLOADED, GENERATOR, ELECTION, VOID = TrialOutcome
-OBJECTIVE = Objective.of([parse("write.p(99)<5s"), parse("write.rps>500")], by_name("write-10u"), 15.0)
+OBJECTIVE = CapacityObjective.of([parse("write.p(99)<5s"), parse("write.rps>500")], by_name("write-10u"), 15.0)
 
 
 def search(outcome, ceiling=100_000):

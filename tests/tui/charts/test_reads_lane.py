@@ -9,7 +9,7 @@ from confman_tui.tui.charts.axis import TimeWindow
 from confman_tui.tui.charts.lanes import FRESH_GLYPH, REFUSED_GLYPH, STALE_GLYPH, Grid, Lanes, reads_lane
 from confman_tui.tui.history.history import History
 from confman_tui.tui.history.reads import ReadStore
-from confman_tui.tui.layout import MIN_LOG_ROWS, plan, with_reads, with_thresholds
+from confman_tui.tui.layout import MIN_LOG_ROWS, plan_layout, with_reads, with_thresholds
 from tests.support.chart_history import NODES, T0, view
 from tests.support.screen import total_rows
 
@@ -74,7 +74,7 @@ def test_reads_have_a_lane_only_where_they_are_checked():
 
 @pytest.mark.parametrize(("width", "height"), [(60, 20), (80, 24), (120, 40), (200, 50), (60, 60)])
 def test_the_lane_takes_its_row_from_what_has_rows_to_give(width, height):
-    before = plan(width, height, 3, 6)
+    before = plan_layout(width, height, 3, 6)
     for made in (before, with_thresholds(before)):
         after = with_reads(made)
         assert total_rows(after) == total_rows(made)

@@ -12,7 +12,7 @@ from textual.widgets import Static
 
 from confman_tui.cluster.states import ClusterView, NodeState, NodeView
 from confman_tui.session import events
-from confman_tui.tui.base_app import STYLES
+from confman_tui.tui.base_app import STYLESHEET_DIR
 from confman_tui.tui.charts.axis import TimeWindow, format_clock
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.history.history import History
@@ -28,7 +28,7 @@ T0 = 1_800_000_000.0
 class Board(App[None]):
     """A timeline over two graphs."""
 
-    CSS_PATH = STYLES / "dashboard.tcss"
+    CSS_PATH = STYLESHEET_DIR / "dashboard.tcss"
     CSS = """
     ClusterTimeline, GraphWidget { border: round $primary; }
     .hidden { display: none; }
@@ -291,6 +291,6 @@ async def test_styles_do_not_grow_with_the_terms_that_pass():
             app.advance(40)
         graph, timeline = app.query_one(ThroughputGraph), app.query_one(ClusterTimeline)
         await until(lambda: drawn(graph) and app.renderer.idle)
-        assert len(app.history.account.roles.changes(T0, app.time)) > 100
+        assert len(app.history.timeline.roles.leader_changes(T0, app.time)) > 100
         assert len(timeline._role_numbers) < 40
         assert len(graph._role_numbers) < 40

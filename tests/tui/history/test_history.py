@@ -113,7 +113,7 @@ def test_a_track_is_a_partition_of_time(changes):
         assert start < end
         assert track.at(start) == value
     if changes:
-        assert track.last == changes[-1][1]
+        assert track.latest_value == changes[-1][1]
         assert spans[-1][1] == 200.0
 
 
@@ -123,7 +123,7 @@ def test_a_long_track_is_thinned_and_keeps_the_present(monkeypatch):
     for step in range(1_000):
         track.set(step * 0.3, step)
         assert len(track) <= 100
-    assert track.last == 999
+    assert track.latest_value == 999
     assert [value for _, _, value in track.between(290.0, 300.0)] == list(range(966, 1000))
 
 
@@ -132,7 +132,7 @@ def test_a_state_starts_at_its_onset_not_when_it_was_reported():
     leader, follower, silent = NodeState.LEADER, NodeState.FOLLOWER, NodeState.SILENT
     history.apply(events.ClusterChanged(view(T0 + 1, leader, follower, follower, leader=NODES[0]), 0.0))
     history.apply(events.ClusterChanged(view(T0 + 9, silent, follower, follower, since=T0 + 5), 0.0))
-    assert history.account.roles.states(NODES[0], T0, T0 + 20) == [
+    assert history.timeline.roles.states(NODES[0], T0, T0 + 20) == [
         (T0, T0 + 5, (leader, 6)),
         (T0 + 5, T0 + 9, (silent, 6)),
     ], "the silence began with the last answer; nothing is known after the last poll"
@@ -142,12 +142,12 @@ def test_leader_changes_are_kept_once_and_the_first_leader_is_none():
     history = History()
     for at, node, term in ((1, NODES[0], 6), (20, NODES[1], 7), (21, NODES[1], 7), (40, NODES[0], 8)):
         history.apply(events.FactObserved(Fact(FactKind.LEADER_SERVING, T0 + at, node, term)))
-    assert [(change.node, change.term) for change in history.account.roles.changes(T0, T0 + 60)] == [
+    assert [(change.node, change.term) for change in history.timeline.roles.leader_changes(T0, T0 + 60)] == [
         (NODES[1], 7),
         (NODES[0], 8),
     ]
-    assert history.account.roles.changes(T0, T0 + 30)[0].at == T0 + 20
-    assert history.account.roles.leader_of.get(7) == NODES[1]
+    assert history.timeline.roles.leader_changes(T0, T0 + 30)[0].at == T0 + 20
+    assert history.timeline.roles.leader_of.get(7) == NODES[1]
 
 
 def test_the_first_change_of_a_recording_that_begins_under_a_leader_is_one():
@@ -155,7 +155,9 @@ def test_the_first_change_of_a_recording_that_begins_under_a_leader_is_one():
     leader, follower = NodeState.LEADER, NodeState.FOLLOWER
     history.apply(events.ClusterChanged(view(T0, leader, follower, follower, leader=NODES[0]), 0.0))
     history.apply(events.FactObserved(Fact(FactKind.LEADER_SERVING, T0 + 10, NODES[1], 7)))
-    assert [(change.node, change.term) for change in history.account.roles.changes(T0, T0 + 60)] == [(NODES[1], 7)]
+    assert [(change.node, change.term) for change in history.timeline.roles.leader_changes(T0, T0 + 60)] == [
+        (NODES[1], 7)
+    ]
 
 
 def test_outages_join_the_time_without_a_leader_and_the_time_without_writes():
@@ -166,9 +168,9 @@ def test_outages_join_the_time_without_a_leader_and_the_time_without_writes():
     history.apply(events.FactObserved(Fact(FactKind.LEADER_SERVING, T0 + 12, NODES[1], 7)))
     history.apply(events.ClusterChanged(view(T0 + 20, refused, leader, follower, leader=NODES[1]), 0.0))
     history.apply(events.WindowClosed(WriteWindow(T0 + 9.9, T0 + 12.1, 0.05)))
-    (outage,) = history.account.interruptions(T0, T0 + 60, T0 + 20)
+    (outage,) = history.timeline.interruptions(T0, T0 + 60, T0 + 20)
     assert outage == pytest.approx((T0 + 9.9, T0 + 12.1, 2.2))
-    assert history.account.interruptions(T0 + 11, T0 + 11.5, T0 + 20) == history.account.interruptions(
+    assert history.timeline.interruptions(T0 + 11, T0 + 11.5, T0 + 20) == history.timeline.interruptions(
         T0, T0 + 60, T0 + 20
     )
 
@@ -177,13 +179,13 @@ def test_an_open_window_grows_until_it_is_closed():
     history = History()
     history.apply(events.WritesAcknowledged(((T0, 3),), T0 + 0.2))
     history.apply(events.WritesAcknowledged((), T0 + 2, WriteWindow(T0 + 0.05, None, 0.05)))
-    assert history.account.interruptions(T0, T0 + 60, T0 + 2)[0] == pytest.approx((T0 + 0.05, T0 + 2, 1.95))
+    assert history.timeline.interruptions(T0, T0 + 60, T0 + 2)[0] == pytest.approx((T0 + 0.05, T0 + 2, 1.95))
     history.apply(events.WritesAcknowledged(((T0 + 2.05, 1),), T0 + 2.2))
-    assert history.account.interruptions(T0, T0 + 60, T0 + 2.2)[0] == pytest.approx((T0 + 0.05, T0 + 2.05, 2.0)), (
+    assert history.timeline.interruptions(T0, T0 + 60, T0 + 2.2)[0] == pytest.approx((T0 + 0.05, T0 + 2.05, 2.0)), (
         "it does not vanish"
     )
     history.apply(events.WindowClosed(WriteWindow(T0 + 0.05, T0 + 2.1, 0.05)))
-    (window,) = history.account.interruptions(T0, T0 + 60, T0 + 3)
+    (window,) = history.timeline.interruptions(T0, T0 + 60, T0 + 3)
     assert window == pytest.approx((T0 + 0.05, T0 + 2.1, 2.05))
 
 
@@ -192,17 +194,17 @@ def test_a_moment_has_its_metrics():
     feed = Feed(T0)
     for event in feed.until(T0 + 40):
         history.apply(event)
-    fault = history.account.faults_between(T0, T0 + 40)[0]
-    during = history.moment(fault.at + 0.3, T0 + 40)
+    fault = history.timeline.faults_between(T0, T0 + 40)[0]
+    during = history.moment_at(fault.at + 0.3, T0 + 40)
     assert during.leader is None
     assert during.states[NODES[0]] is NodeState.REFUSED
     assert during.outage.fault == fault
     assert during.faults == (fault,)
-    before = history.moment(fault.at - 3, T0 + 40)
+    before = history.moment_at(fault.at - 3, T0 + 40)
     assert (before.leader, before.term) == (NODES[0], 6)
     assert before.request_metrics is not None
     assert before.acks_per_s > 50
-    beyond = history.moment(T0 + 50, T0 + 40)
+    beyond = history.moment_at(T0 + 50, T0 + 40)
     assert (beyond.leader, beyond.states, beyond.request_metrics) == (None, {}, None)
 
 
@@ -247,7 +249,7 @@ def test_an_hour_with_elections_takes_little_memory():
         after, _ = tracemalloc.get_traced_memory()
     finally:
         tracemalloc.stop()
-    assert len(history.account.roles.changes(T0, T0 + 3_660)) > 300
+    assert len(history.timeline.roles.leader_changes(T0, T0 + 3_660)) > 300
     assert after - before < 6_000_000, f"{(after - before) / 1e6:.1f} MB"
     oldest = history.samples(T0, T0 + 60)
     assert oldest, "the first minute is still there"

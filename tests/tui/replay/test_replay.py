@@ -224,7 +224,9 @@ def blank():
 def visible(picture):
     """What a picture shows, as values."""
     state, history = picture.state, picture.history
-    rows = [(row.status, row.requests, row.sample, row.result, dict(row.failures_by_cause)) for row in state.shown_rows]
+    rows = [
+        (row.status, row.requests, row.last_sample, row.result, dict(row.failures_by_cause)) for row in state.shown_rows
+    ]
     end = START + 100
     return (
         *(
@@ -233,7 +235,7 @@ def visible(picture):
             state.running_scenario,
             state.open_downtime,
             state.elections,
-            state.last_fault,
+            state.last_fault_by_node,
             state.results_by_name,
         ),
         *(
@@ -247,13 +249,16 @@ def visible(picture):
         *(
             history.samples(START, end),
             history.acks_per_cell(START, 0.5, 200),
-            history.account.roles.term.between(START, end),
+            history.timeline.roles.term.between(START, end),
         ),
         *(
-            [history.account.roles.states(node, START, end) for node in history.nodes],
-            history.account.faults_between(START, end),
+            [history.timeline.roles.states(node, START, end) for node in history.nodes],
+            history.timeline.faults_between(START, end),
         ),
-        *(history.account.roles.changes(START, end), [history.last_minute_polls(node) for node in history.nodes]),
+        *(
+            history.timeline.roles.leader_changes(START, end),
+            [history.last_minute_polls(node) for node in history.nodes],
+        ),
     )
 
 

@@ -107,7 +107,7 @@ def test_the_line_below_adds_to_the_columns():
         "main 0123456",
     ):
         assert words in said
-    assert details_line(DAMAGED) == DAMAGED.damage
+    assert details_line(DAMAGED) == DAMAGED.read_error
     assert "newer version" in details_line(row(schema_version=99))
 
 

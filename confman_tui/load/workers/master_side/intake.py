@@ -65,7 +65,9 @@ class Intake:
         self._expelled_connections.add(worker.id)
         reported = len(self._expelled_connections) <= _MAX_REPORTED_WORKERS
         self._master.drop_worker(
-            worker, f"{worker.name} sent an invalid message ({sanitize_text(why)}) and was dropped", reported=reported
+            worker,
+            f"{worker.name} sent an invalid message ({sanitize_text(why)}) and was dropped",
+            report_reason=reported,
         )
 
     # -- messages

@@ -110,7 +110,7 @@ class Master:
     def cancel_wait(self) -> None:
         self._cancelled = True
 
-    def reset_cancel(self) -> None:
+    def clear_wait_cancellation(self) -> None:
         self._cancelled = False
 
     def _unjoined_local_workers(self) -> list[LocalWorker]:
@@ -161,8 +161,8 @@ class Master:
     def send_locust_message(self, client_id: str, kind: str, data: Any) -> None:
         self.runner.server.send_to_client(Message(kind, data, client_id))  # type: ignore[no-untyped-call]
 
-    def drop_worker(self, worker: WorkerRecord, message: str, *, reported: bool = True) -> None:
-        """Remove a worker and tell it to quit. If ``reported`` is set, report ``message`` as the reason."""
+    def drop_worker(self, worker: WorkerRecord, message: str, *, report_reason: bool = True) -> None:
+        """Remove a worker and tell it to quit. If ``report_reason`` is set, report ``message`` as the reason."""
         self.workers.pop(worker.id, None)
         node = self.runner.clients.get(worker.id)
         if node is not None:
@@ -176,10 +176,10 @@ class Master:
             self.send_locust_message(worker.id, "quit", None)
         if self._closed:
             return
-        if reported:
+        if report_reason:
             self.report_worker_problem(worker, message)
         if self.run is not None and worker.in_run:
-            self.run.on_lost(worker)
+            self.run.on_worker_lost(worker)
 
     def report_worker_problem(self, worker: WorkerRecord, message: str) -> None:
         """Report a problem with a worker, and mark the current run as invalid if the worker takes part in it."""

@@ -12,6 +12,7 @@ from gevent.event import Event
 
 from confman_tui.core.clock import now
 from confman_tui.history.operation import OperationSink
+from confman_tui.load.gil_tuning import tuned_gil_and_gc
 from confman_tui.load.locust_support.locust_csv import CsvFiles
 from confman_tui.load.metrics.totals import RunTotals
 from confman_tui.load.operations.reads_and_writes import new_key_token
@@ -21,7 +22,6 @@ from confman_tui.load.run import (
     EngineDefect,
     longest_request_s,
     spawn_rate,
-    tuned_gil_and_gc,
     user_class,
 )
 from confman_tui.load.run_model import EngineHealth, RunOutcome, RunPlan, SecondSample
@@ -72,7 +72,7 @@ class DistributedRun:
         self._observer = observer
         self._report_trouble: Callable[[str], None] = getattr(observer, "trouble", lambda what: None)
         self._master = master
-        master.reset_cancel()
+        master.clear_wait_cancellation()
         self._workers: list[WorkerRecord] = []
         self._first_worker_bug = ""
         """The first error in a worker's own code; empty without any."""
@@ -154,7 +154,7 @@ class DistributedRun:
                 error["error"] = sanitize_text(error["error"])
         return checker is not None
 
-    def on_lost(self, worker: WorkerRecord) -> None:
+    def on_worker_lost(self, worker: WorkerRecord) -> None:
         if worker in self._workers:
             self._workers.remove(worker)
         if self._emitter is not None:

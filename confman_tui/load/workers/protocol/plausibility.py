@@ -23,7 +23,7 @@ from confman_tui.load.workers.plan import WorkerShare
 from confman_tui.load.workers.protocol.envelope import Stats
 from confman_tui.load.workers.protocol.messages import SecondCounted, WritesReported, sanitize_text
 from confman_tui.settings.tiers import is_benchmark_namespace
-from confman_tui.settings.values import MAX_ENTRIES, MAX_PAYLOAD, MAX_RATE, MAX_USERS
+from confman_tui.settings.values import MAX_PAYLOAD, MAX_RATE, MAX_SWEEP_KEYS, MAX_USERS
 from confman_tui.settings.workload import MAX_KEYS, MAX_LIST_SIZE, WRITE_KINDS, OperationKind
 
 MAX_CLOCK_ERROR_S = 5.0
@@ -31,7 +31,7 @@ MAX_CLOCK_ERROR_S = 5.0
 _MAX_SECONDS_AHEAD = 5
 _STATS_SLACK_S = 60
 _MAX_RUN_S = 2 * 86_400.0
-_MAX_SEEDED_KEYS = 2 * MAX_ENTRIES
+_MAX_SEEDED_KEYS = 2 * MAX_SWEEP_KEYS
 _MAX_NAMESPACES = 10_000
 _MAX_WORKERS = 128
 _MAX_WRITES_PER_S = 20_000
@@ -155,7 +155,7 @@ def check_plan(plan: RunPlan, share: WorkerShare) -> None:
         and 0 <= min_wait <= max_wait <= _MAX_RUN_S
         and all(1 <= size <= plan.payload_bytes and 0 < weight < inf for size, weight in plan.workload.value_sizes)
         and (keys is not None or plan.workload.mix.keys() <= {OperationKind.GET, OperationKind.PUT})
-        and (keys is None or (1 <= keys.count <= MAX_KEYS and 0 <= keys.listed <= MAX_LIST_SIZE))
+        and (keys is None or (1 <= keys.count <= MAX_KEYS and 0 <= keys.listed_count <= MAX_LIST_SIZE))
         and (
             keys is None
             or (all(map(is_benchmark_namespace, keys.namespaces)) and re.fullmatch("[0-9a-f]{6}", keys.token))

@@ -22,7 +22,7 @@ from confman_tui.tui.charts.strips import Row
 from confman_tui.tui.history.history import History
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.state.latency_buckets import sum_buckets
-from confman_tui.tui.state.rows import LIVE_HISTOGRAM_S
+from confman_tui.tui.state.rows import LIVE_HISTOGRAM_WINDOW_S
 from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.widgets.graphs.base import ChartWidget, TitlePart
 
@@ -123,7 +123,7 @@ def _bold_if_term_or_p99(role: str) -> str:
 
 
 class TimeGraph(GraphWidget):
-    """A graph on the dashboard's time axis. Pass the result of `builder_for` to `show`."""
+    """A graph on the dashboard's time axis. Pass the result of `spec_builder` to `show`."""
 
     PLOT: ClassVar[type[TimePlot]]
     AGGREGATE: ClassVar[str]
@@ -133,7 +133,7 @@ class TimeGraph(GraphWidget):
         super().__init__(renderer, **options)
         self.plot = self.PLOT()
 
-    def builder_for(self, axis: TimeAxis, history: History, names: dict[str, str]) -> SpecBuilder:
+    def spec_builder(self, axis: TimeAxis, history: History, names: dict[str, str]) -> SpecBuilder:
         self.plot.names = names
         return partial(self.plot.spec, axis, history)
 
@@ -159,10 +159,10 @@ class ThroughputGraph(TimeGraph):
         self.idle_texts = self._empty_text, self._long_text
         """The (short, long) placeholder texts that are shown while nothing runs."""
 
-    def builder_for(self, axis: TimeAxis, history: History, names: dict[str, str]) -> SpecBuilder:
+    def spec_builder(self, axis: TimeAxis, history: History, names: dict[str, str]) -> SpecBuilder:
         """Return the spec builder, hiding the scenario menu during a run so that it can't flash up at the start."""
         self._empty_text, self._long_text = self.idle_texts if axis.origin is None else ("no request yet", "")
-        return super().builder_for(axis, history, names)
+        return super().spec_builder(axis, history, names)
 
 
 class LatencyGraph(TimeGraph):
@@ -190,7 +190,7 @@ class LatencyGraph(TimeGraph):
     def title(self) -> str:
         return self._health_check_plot.TITLE if self._shows_health_checks else super().title
 
-    def builder_for(self, axis: TimeAxis, history: History, names: dict[str, str]) -> SpecBuilder:
+    def spec_builder(self, axis: TimeAxis, history: History, names: dict[str, str]) -> SpecBuilder:
         """Return the spec builder, which falls back to health check latency in a period without requests."""
         self._health_check_plot.names = names
 
@@ -212,20 +212,20 @@ class HeartbeatGraph(TimeGraph):
     AGGREGATE = "worst"
 
 
-class VitalGraph(TimeGraph):
+class HealthMetricGraph(TimeGraph):
     """Graphs one cluster health metric (a `HealthMetric`), for the ``watch`` command."""
 
     PLOT = HealthMetricPlot
     AGGREGATE = "max"
 
-    def __init__(self, renderer: ChartRenderer, vital: HealthMetric) -> None:
-        super().__init__(renderer, empty_text=vital.empty_text)
-        self.vital = vital
-        self.plot = HealthMetricPlot(vital)
+    def __init__(self, renderer: ChartRenderer, metric: HealthMetric) -> None:
+        super().__init__(renderer, empty_text=metric.empty_text)
+        self.metric = metric
+        self.plot = HealthMetricPlot(metric)
 
     @property
     def title(self) -> str:
-        return self.vital.title + super().title
+        return self.metric.title + super().title
 
 
 class ResultGraph(GraphWidget):
@@ -254,31 +254,31 @@ class LiveHistogram(ResultGraph):
         """Show the current or last run; redraw only after a new one-second sample or the end of a run."""
         row, ended = state.running_row, state.last_ended_row
         last = ended.result if ended else None
-        stamp = (row and row.sample and row.sample.end, last and last.outcome.ended)
+        stamp = (row and row.last_sample and row.last_sample.end, last and last.outcome.ended)
         if not self.is_drawable or stamp == self._last_drawn_inputs:
             return
         self._last_drawn_inputs = stamp
-        if row and row.sample:
-            runs = [Latencies(dict(sum_buckets(row.recent_latencies)), "bar", f"last {LIVE_HISTOGRAM_S} s")]
+        if row and row.last_sample:
+            runs = [Latencies(dict(sum_buckets(row.recent_latencies)), "bar", f"last {LIVE_HISTOGRAM_WINDOW_S} s")]
         else:
-            runs = [Latencies.read(last.outcome.histogram, "bar", last.name)] if last else []
+            runs = [Latencies.decode(last.outcome.histogram, "bar", last.name)] if last else []
         self.show_graph(histogram_graph(runs))
 
 
 class _WatchDelayPlot(TimePlot):
-    VIEW: ClassVar[StreamGraphDefinition] = WATCH_GRAPH
+    DEFINITION: ClassVar[StreamGraphDefinition] = WATCH_GRAPH
     status = ""
     """The title's status text, as of the end of the visible period."""
 
     def spec(self, axis: TimeAxis, history: History, width: int, height: int) -> GraphSpec | None:
-        samples = [one for one in history.account.streams if axis.start <= (one.start + one.end) / 2 <= axis.end]
-        self.status = next(filter(None, map(self.VIEW.status, reversed(samples))), "")
-        lines = self.VIEW.lines(samples, axis.start, lambda node: name_of(node, self.names), _MEMBER_COLOR_ROLES)
+        samples = [one for one in history.timeline.streams if axis.start <= (one.start + one.end) / 2 <= axis.end]
+        self.status = next(filter(None, map(self.DEFINITION.status, reversed(samples))), "")
+        lines = self.DEFINITION.lines(samples, axis.start, lambda node: name_of(node, self.names), _MEMBER_COLOR_ROLES)
         return self._log_ms_spec(lines, axis, history, width, height)
 
 
 class _LeaseRenewalPlot(_WatchDelayPlot):
-    VIEW = LEASE_GRAPH
+    DEFINITION = LEASE_GRAPH
 
 
 class WatchGraph(TimeGraph):
@@ -289,7 +289,7 @@ class WatchGraph(TimeGraph):
 
     @property
     def title(self) -> str:
-        return " · ".join(filter(None, (f"{self.plot.VIEW.title} (max, ms)", self.plot.status)))
+        return " · ".join(filter(None, (f"{self.plot.DEFINITION.title} (max, ms)", self.plot.status)))
 
 
 class LeaseGraph(WatchGraph):

@@ -167,16 +167,16 @@ class ClusterTimeline(ChartWidget, can_focus=True):
             subtitle = _parts_that_fit([*self._summary_parts(axis, history), *_glyph_legend(axis, history)], room, "  ")
         else:
             subtitle = _parts_that_fit(
-                self._moment_parts(history.moment(grid.cell_midpoint_time(cursor), axis.now)), room
+                self._moment_parts(history.moment_at(grid.cell_midpoint_time(cursor), axis.now)), room
             )
         self.set_border_titles([(f"cluster · {self._window.title}", "")], subtitle)
 
     def _summary_parts(self, axis: TimeAxis, history: History) -> list[TitlePart]:
-        changes = len(history.account.roles.changes(axis.start, axis.end))
+        changes = len(history.timeline.roles.leader_changes(axis.start, axis.end))
         parts: list[TitlePart] = []
         if changes:
             parts.append((f"{changes} leader change{'s' if changes > 1 else ''}", ""))
-        longest = max((one.seconds for one in history.account.outages(axis.start, axis.end, axis.now)), default=None)
+        longest = max((one.seconds for one in history.timeline.outages(axis.start, axis.end, axis.now)), default=None)
         if longest is not None:
             parts.append((f"max write downtime {short_seconds(longest)}", "alarm"))
         return parts
@@ -205,7 +205,7 @@ class ClusterTimeline(ChartWidget, can_focus=True):
 
 
 def _glyph_legend(axis: TimeAxis, history: History) -> list[TitlePart]:
-    account = history.account
+    account = history.timeline
     periods = [period for node in history.nodes for period in account.roles.states(node, axis.start, axis.end)]
     seen = {state for start, end, (state, _) in periods if end - start >= axis.span * _LEGEND_MIN_SHARE}
     usual = (NodeState.LEADER, NodeState.FOLLOWER, NodeState.REFUSED)

@@ -6,7 +6,13 @@ from confman_tui.core.errors import UsageError
 from confman_tui.settings.payload_kinds import PayloadKind
 from confman_tui.settings.scenarios import CATALOGUE, PRESETS
 from confman_tui.settings.values import format_size
-from confman_tui.settings.workload import MAX_LISTED_VALUE, MAX_SEEDED_BYTES, MIN_UNIQUE_VALUE, OperationKind, Workload
+from confman_tui.settings.workload import (
+    MAX_LISTED_VALUE_BYTES,
+    MAX_SEEDED_BYTES,
+    MIN_UNIQUE_VALUE_BYTES,
+    OperationKind,
+    Workload,
+)
 from confman_tui.systems import supports
 from confman_tui.systems.cas import LimitsValues
 from confman_tui.systems.interface import System
@@ -44,11 +50,11 @@ def _why_values_unsupported(workload: Workload, system: System, payload_bytes: i
         return (
             f"value_size {format_size(max(sizes))} is too large; {facts.title} takes {format_size(facts.largest_value)}"
         )
-    if OperationKind.LIST in workload.mix and max(sizes) > MAX_LISTED_VALUE:
-        return f"list allows a value_size of at most {format_size(MAX_LISTED_VALUE)}"
+    if OperationKind.LIST in workload.mix and max(sizes) > MAX_LISTED_VALUE_BYTES:
+        return f"list allows a value_size of at most {format_size(MAX_LISTED_VALUE_BYTES)}"
     for kind in (OperationKind.OVERWRITE, OperationKind.CAS):
-        if kind in workload.mix and min(sizes) < MIN_UNIQUE_VALUE:
-            return f"{kind} needs a value_size of at least {MIN_UNIQUE_VALUE} bytes to tell its writes apart"
+        if kind in workload.mix and min(sizes) < MIN_UNIQUE_VALUE_BYTES:
+            return f"{kind} needs a value_size of at least {MIN_UNIQUE_VALUE_BYTES} bytes to tell its writes apart"
     if OperationKind.OVERWRITE in workload.mix and payload_kind is PayloadKind.SAME:
         return "overwrite can't be verified with --payload-kind same; use random or json"
     if (total := workload.keys * workload.mean_value_bytes(payload_bytes)) > MAX_SEEDED_BYTES:
