@@ -1,5 +1,5 @@
-"""Checks that no lease ends while an acknowledged renewal covers it. A renewal covers its TTL from the moment it was
-sent, and a lease is gone once a response says so. Delays can therefore hide a violation, but never invent one."""
+"""Checks that no lease ends within the TTL of an acknowledged renewal. The TTL counts from when the renewal was sent,
+and a lease counts as gone only once a response says so. Delays can therefore hide a violation, but never invent one."""
 
 from __future__ import annotations
 
@@ -21,8 +21,8 @@ _MAX_EXAMPLES = 4
 
 class LeaseLoss(StrEnum):
     """How a lease was lost, worst first; the values are the JSON names. `REVOKED`: before its TTL ran out.
-    `UNEXPLAINED`: also early, but perhaps because Consul removed the lease's node. `NODE_REMOVED`: certainly for that
-    reason."""
+    `UNEXPLAINED`: also early, but perhaps because Consul removed the lease's node. `EXPIRED`: no renewal got through in
+    time. `NODE_REMOVED`: Consul certainly removed the lease's node."""
 
     REVOKED = "revoked_early"
     UNEXPLAINED = "unexplained"

@@ -59,7 +59,7 @@ class KeyByKeyClient(ClusterClient):
         return sorted(keys.union(self._written_keys.by_namespace[namespace]))
 
     async def _key_counts(self, node: str, namespaces: Sequence[str]) -> dict[str, int]:
-        """Count each namespace's keys. The first namespace is listed alone, so that a denial is not repeated."""
+        """Count each namespace's keys. The first is listed before the rest, so denied access costs only one request."""
         first = await self._list_keys(node, namespaces[0])
         others = await asyncio.gather(*(self._list_keys(node, name) for name in namespaces[1:]))
         return dict(zip(namespaces, map(len, (first, *others)), strict=True))

@@ -20,7 +20,7 @@ def exists(pid: int) -> bool:
 
 
 def started_at(pid: int) -> float | None:
-    """Return a process's start in seconds since the epoch, or None if unknown. Raises ProcessLookupError."""
+    """Return a process's start in epoch seconds, or None if unknown. Raises ProcessLookupError if it doesn't exist."""
     if not exists(pid):
         raise ProcessLookupError(f"there is no process {pid}")
     try:

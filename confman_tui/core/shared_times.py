@@ -30,7 +30,7 @@ class SharedWriteTimes:
         self._write(self._map, 0, at)
 
     def set_acknowledged(self, at: float, started: float) -> None:
-        """Note that a write started at ``last_started_at`` was acknowledged at ``at``."""
+        """Record that a write which began at ``started`` was acknowledged at ``at``."""
         self._write(self._map, _TIMESTAMP_FORMAT.size, at)
         self._write(self._map, 2 * _TIMESTAMP_FORMAT.size, started)
 

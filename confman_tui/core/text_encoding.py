@@ -15,7 +15,7 @@ _BYTE_ORDER_MARKS = (
 
 def decode_text(data: bytes) -> str:
     """Decode UTF-8, or UTF-16 or UTF-32 with a byte order mark, and normalise line endings to LF. Raises ValueError for
-    other encodings; its message completes a sentence about the file, and names the line."""
+    other encodings, with a message to put after the file's name, such as "is not UTF-8 text (line 3)"."""
     mark, encoding = next(((mark, name) for mark, name in _BYTE_ORDER_MARKS if data.startswith(mark)), (b"", "utf-8"))
     data = data[len(mark) :]
     try:

@@ -1,5 +1,5 @@
-"""The guard process, which runs fault commands on one thread per node; see `confman_tui.faults.guard`. Unlike other
-children it must outlive the program, so it ignores signals from a terminal or a user."""
+"""The guard process: runs the commands that inject faults, on one thread per node, and undoes the faults when the
+program ends (see `confman_tui.faults.guard`). It must outlive the program, so it ignores terminal and user signals."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ COMMAND_TIMEOUT_S = 30.0
 COMMAND_TIMEOUT_AT_EXIT_S = 5.0
 UNDO_ATTEMPTS_AT_EXIT = 3
 _CREATION_TIME_TOLERANCE_S = 2.0
-"""Tolerance for a process's creation time, which differs after a clock change. A stray SIGCONT is harmless."""
+"""A paused pid is resumed if its creation time matches this closely: clocks change, and a stray SIGCONT is harmless."""
 _MAX_OUTPUT_CHARS = 200
 
 

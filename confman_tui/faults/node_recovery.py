@@ -30,7 +30,7 @@ class NodeRecovery:
     uncertainty_s: float = 0.0
     """Each step may have happened this much earlier: the longest time between two observations of the node."""
     dip_s: float | None = None
-    """How long write throughput was lower than before; 0: never. None: the load was not steady."""
+    """Seconds for which write throughput was lower than before; 0 if it never was, None if the load was unsteady."""
     dip_share: float | None = None
     """The write throughput during the dip, as a fraction of the throughput before; None without a dip."""
     writes_missed: float | None = None
@@ -46,5 +46,5 @@ class NodeRecovery:
 
     @property
     def total_s(self) -> float | None:
-        """Seconds until the last step: `caught_up_s`, or `follows_s` if nothing was read."""
+        """Seconds until the last step: `caught_up_s`, or `follows_s` if catching up was not observed."""
         return self.follows_s if self.caught_up_s is None else self.caught_up_s

@@ -22,8 +22,8 @@ MAX_SAVED_OPERATIONS = 1_400_000
 _KIND_OFFSET, _OUTCOME_OFFSET = 0, 1
 _CHUNK_BYTES = 1 << 18
 _LITERAL_KEY_PREFIX = 255
-"""The prefix number that marks a key which is not packed as a prefix and 12 hex digits. The record's digits are then
-the key's number in `OperationLog.keys`."""
+"""Most keys are packed as a prefix number and their last 12 hex digits. This prefix number marks any other key, whose
+digits field then holds the key's number in `OperationLog.keys`."""
 _KINDS = {kind.value: kind for kind in Kind}
 _OUTCOMES = tuple(WriteOutcome)
 
@@ -153,7 +153,7 @@ class OperationLog:
         return sum(map(len, self._read_back_chunks(namespace))) // RECORD.size
 
     def outcome_columns(self, namespace: str | None = None) -> Iterator[bytes]:
-        """Yield, for each chunk of `writes`, one `WriteOutcome` byte per write, without unpacking the records."""
+        """Yield the outcomes of the writes that are read back, one byte per write, without unpacking the records."""
         return (bytes(chunk)[_OUTCOME_OFFSET :: RECORD.size] for chunk in self._read_back_chunks(namespace))
 
     def outcome_counts(self, namespace: str | None = None) -> tuple[int, int, int]:
@@ -168,8 +168,7 @@ class OperationLog:
         return [chunk for name in self.namespaces if namespace in (None, name) for chunk in self.parts[True, name]]
 
     def _matching_operations(self, part: tuple[bool, str], offset: int, byte_values: bytes) -> Iterator[Operation]:
-        """Yield the operations of an entry of `parts` whose record has one of ``byte_values`` at ``offset``. Operations
-        added during the iteration are skipped."""
+        """Yield the part's operations whose byte at ``offset`` is in ``byte_values``, except those added meanwhile."""
         sizes = [(chunk, len(chunk)) for chunk in self.parts.get(part, ())]
         nodes, prefixes, keys = tuple(self.nodes), tuple(self.prefixes), tuple(self.keys)
         for chunk, size in sizes:

@@ -24,8 +24,6 @@ def value_digest(value: str) -> int:
 
 
 def bytes_digest(data: bytes) -> int:
-    """Return a 64-bit digest: CRC-32 (ISO 3309) in the low half, Adler-32 (RFC 1950) in the high half.
-
-    A cluster may alter a value but does not forge checksums, and this takes a fifth of BLAKE2b's time.
-    """
+    """Return a 64-bit digest: CRC-32 (ISO 3309) in the low half, Adler-32 (RFC 1950) in the high half. Checksums
+    suffice because a cluster corrupts values only by accident, and they take a fifth of BLAKE2b's time."""
     return crc32(data) | adler32(data) << 32

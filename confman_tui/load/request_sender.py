@@ -62,7 +62,7 @@ class UserRequestSender:
         self.body_bytes = 0
 
     def send(self, node: str, prepared: PreparedRequest, limit_s: float = inf) -> RequestFailure | None:
-        """Send a request, and return its failure or None. ``limit_s`` can shorten the timeout."""
+        """Send a request, and return its failure or None. ``limit_s`` replaces the usual timeout if it is shorter."""
         self.node, self.prepared, self.redirect, self.redirect_us = node, prepared, None, None
         try:
             failure = self._send_following_redirects_and_login(

@@ -227,6 +227,7 @@ class Observer:
         self._send(StartProbe())
 
     def set_write_logging(self, enabled: bool) -> None:
+        """Set whether the probe's writes get unique keys and are logged for verification, as during a run."""
         if enabled and not self._logging_writes:
             self._logging_since = self._clock()
         self._logging_writes = enabled
@@ -242,7 +243,7 @@ class Observer:
         await sleep_or_until_set(PROBE_STOP_TIMEOUT_S if within_s is None else within_s, self._probe_stopped)
 
     def is_retired_probe_key(self, key: str) -> bool:
-        """Return whether this session's probe wrote the key, except for the key that it keeps writing between runs."""
+        """Return whether the key is one of this session's probe keys, other than the one still in use between runs."""
         present = self._run_ids[-1] if self._run_ids else ""
         return any(key.startswith(key_prefix(run_id)) for run_id in self._run_ids) and key != idle_key(present)
 
@@ -267,6 +268,7 @@ class Observer:
         await sleep_or_until_set(REGISTERS_STOP_TIMEOUT_S, self._registers_stopped)
 
     def track_recovery(self, node: str) -> None:
+        """Poll fast for a node whose fault was just undone and, if the probe may write, time when it catches up."""
         self._send(TrackRecovery(node, secrets.token_hex(4)))
 
     def end_recovery_tracking(self, node: str) -> None:

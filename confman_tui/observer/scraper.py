@@ -33,7 +33,7 @@ TIMEOUT_S: Final = 1.0
 
 
 class _NoMetricsError(Exception):
-    """The node's response has no metrics. The message follows the node's name; ``hint`` says how to enable them."""
+    """The node's response has no metrics. The text reads as a predicate ("answers 404"); ``hint`` suggests a fix."""
 
     def __init__(self, text: str, hint: str = "") -> None:
         super().__init__(text)
@@ -128,6 +128,7 @@ class Scraper:
             node, clock, tls, metrics, auth_headers or {}
         )
         self.balancers: Collection[str] = ()
+        """The endpoints that are load balancers, whose counters can't be compared from one scrape to the next."""
         self._nodes: dict[str, _NodeScraper] = {}
         self.add(nodes)
         self._report = report

@@ -23,13 +23,12 @@ class CommandOutput(NamedTuple):
     document: Callable[[], dict[str, Any]]
     summary: Callable[[], str]
     runs: Sequence[ScenarioResult] = ()
-    """The results of the scenarios that the command ran."""
 
 
 def runs_summary(
     results: Sequence[ScenarioResult], series: Sequence[RunSeries], reasons: Sequence[ExitReason] = (), *, verbose: bool
 ) -> str:
-    """Return the summary of scenarios and series. ``reasons`` are further exit reasons from outside the runs."""
+    """Return the summary of scenarios and series. ``reasons`` are failures and warnings that belong to no run."""
     several = len(results) + len(series) > 1
     verdicts = [overall_headline(results, reasons)] if results else _outside_failure_lines(series, reasons)
     verdicts += [headline(one, ", ".join(one.scenarios) if several else "") for one in series]
@@ -56,7 +55,7 @@ def drill_summary(drill: DrillEnded, load_result: ScenarioResult | None, *, verb
 
 
 def _outside_failure_lines(series: Sequence[RunSeries], other_reasons: Sequence[ExitReason]) -> list[str]:
-    """Return a verdict line for failures in ``other_reasons`` that no series reports; empty if there are none."""
+    """Return a verdict line for ``other_reasons`` whose exit code no series has; empty if none is a failure."""
     known = {reason.code for one in series for reason in verdict_of(one).reasons}
     verdict = verdict_from_reasons(reason for reason in other_reasons if reason.code not in known)
     return [f"{verdict_prefix(verdict)}: results so far"] if verdict.exit_code else []

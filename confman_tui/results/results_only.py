@@ -24,7 +24,7 @@ _SUMMARY_SUFFIX = "_summary.json"
 @dataclass(frozen=True, slots=True)
 class FolderResults:
     results: tuple[ScenarioResult, ...]
-    """Sorted by size tier, then in the order in which the scenarios are listed."""
+    """Sorted by tier (the size of the seeded data set), then in the order in which the scenarios are listed."""
     cluster: dict[str, Any]
     """Nodes, leader and term of the newest summary; empty when there is none."""
     problems: tuple[str, ...]

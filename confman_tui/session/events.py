@@ -147,13 +147,12 @@ class DeferredRunDropped:
 
 @dataclass(frozen=True, slots=True)
 class RateChanged:
-    """The rate of a running open loop changed."""
+    """The rate of a running open loop changed from ``before`` to ``rate``, both in requests per second."""
 
     scenario: str
     at: float
     rate: float
     before: float
-    """The previous rate, in requests per second."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -279,14 +278,12 @@ class SeriesEnded:
 
 @dataclass(frozen=True, slots=True)
 class SweepRefused:
-    """A sweep over key counts is impossible, because the cluster already has more keys than every requested count."""
+    """A sweep over key counts can't run: the cluster has ``held`` keys, more than the ``largest`` requested count."""
 
     held: int
-    """The number of keys on the cluster."""
     seeded: int
-    """How many of these keys are seeded, and so remain after a reset."""
+    """How many of these keys were written by seeding, and so remain when the data is reset."""
     largest: int
-    """The largest key count that was requested."""
     at: float
 
 
@@ -310,7 +307,7 @@ class ConfigurationChanged:
     """The cluster was found, or the settings for the next runs changed. Most fields mirror command-line options."""
 
     tier: str
-    """The name of the data set size, which seeds ``namespaces`` times ``keys_per_namespace`` keys."""
+    """The name of the data set to seed, such as ``small``. It has ``namespaces`` times ``keys_per_namespace`` keys."""
     namespaces: int
     keys_per_namespace: int
     payload_bytes: int
@@ -318,7 +315,7 @@ class ConfigurationChanged:
     """The number of users for the next runs; None: the scenario's default."""
     duration_s: float | None
     entry: str
-    """The endpoint that gets the first user (``--host``)."""
+    """The ``--host`` endpoint, to which the first Locust user is assigned."""
     nodes: tuple[str, ...]
     demo: bool
     faults: tuple[FaultKind, ...] = ()

@@ -65,8 +65,8 @@ _FLAG_SYNONYMS = {
 
 
 def parse(argv: Sequence[str]) -> ParsedCommandLine:
-    """Parse the command line, or raise UsageError, whose message never repeats a value. ``--help``, ``--help-all`` and
-    ``--version`` print to stdout and raise SystemExit(0)."""
+    """Parse the command line, or raise UsageError, whose message never quotes a flag's value (it may be a secret).
+    ``--help``, ``--help-all`` and ``--version`` print to stdout and raise SystemExit(0)."""
     argv, off = _expand_switch_values(argv)
     try:
         context = _COMMAND_LINE.make_context(PROGRAM, list(argv))

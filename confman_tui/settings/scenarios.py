@@ -21,7 +21,7 @@ class ReadRouting(StrEnum):
     """Which nodes get the requests of scenarios that need no leader: reads, and mixed reads and writes."""
 
     ALL = "all"
-    """Users are spread over the nodes in turn, starting at ``--host``. Their writes go to the same node."""
+    """Users are assigned to the nodes round-robin, starting at ``--host``. Each user reads and writes on its node."""
     ENTRY = "entry"
     """All requests go to the ``--host`` endpoint, writes too, as in Confman's own benchmarks."""
     LEADER = "leader"
@@ -44,11 +44,11 @@ KEEPALIVE_S = 40.0
 """Default of ``--keepalive``: the Kubernetes API server pings etcd after 30 s and waits for 10 s."""
 REQUEST_TIMEOUT_S = 2.0
 DRILL_NAME = "drill"
-"""The name of a drill's load, in events and file names."""
+"""The name, in events and file names, of the load that runs during a drill (a series of injected faults)."""
 DRILL_LOAD = "write-10u"
 """The scenario whose users write throughout a drill without ``--workload``."""
 SWEEP_SCENARIOS = ("read-1u", "write-1u")
-"""The scenarios that a sweep measures at each key count. Reads come first, since they add no keys."""
+"""The scenarios that the ``sweep`` command measures at each key count. Reads come first, since they add no keys."""
 
 
 @dataclass(frozen=True, slots=True, init=False)
@@ -146,8 +146,7 @@ _KUBERNETES = Workload(
     routing="round-robin",
     name="kubernetes",
 )
-"""Modelled on 30 s of a Kubernetes 1.34 control plane's etcd requests. The three value sizes are those of events,
-leases and ConfigMaps."""
+"""Modelled on 30 s of Kubernetes 1.34's etcd requests; the value sizes are those of events, leases and ConfigMaps."""
 PRESETS: tuple[Scenario, ...] = (
     _ycsb("ycsb-a", 50, 50),
     _ycsb("ycsb-b", 95, 5),
@@ -175,8 +174,7 @@ GROUPS: dict[str, tuple[str, ...]] = {
     "all": tuple(scenario.name for scenario in CATALOGUE if scenario.in_suite),
     "suite6": ("write-1u", "write-10u", "write-stress-10u", "read-1u", "read-10u", "mixed-10u"),
 }
-"""Names that ``--scenario`` accepts for several scenarios: ``all`` for the defaults, and ``suite6`` for the six in
-Confman's own benchmark script."""
+"""Group names for ``--scenario``: ``all`` is the default scenarios, ``suite6`` the six of Confman's own benchmark."""
 
 
 def default_scenarios() -> tuple[Scenario, ...]:

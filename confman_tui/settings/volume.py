@@ -23,7 +23,6 @@ class SeedVolume:
 
     @property
     def total_bytes(self) -> int:
-        """The values' total bytes on each node."""
         return self.entries * self.value_bytes
 
     def __str__(self) -> str:
@@ -42,7 +41,7 @@ class UnconfirmedVolumeError(UsageError):
 
 
 def peak_volume(settings: Settings) -> SeedVolume:
-    """Return the most data that the tier, a series of payloads or a sweep will seed at once."""
+    """Return the most data seeded at any one time, also in runs that step through payload sizes or key counts."""
     tier = TIERS[settings.tier]
     usual = tier.value_bytes or settings.payload_bytes
     if settings.command == SWEEP:

@@ -62,7 +62,6 @@ class HealthLimits:
 
     fsync_p99_ms: Limit | None = None
     lag_entries: Limit | None = None
-    """The limit on how many log entries a member may be behind."""
     quota_share: Limit | None = None
     """The limit on the used fraction of the storage quota."""
     alarm_advice: Mapping[str, str] = field(default_factory=dict)

@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from confman_tui.tui.app import ConfmanApp
 
 SESSION_JOIN_TIMEOUT_S = 8.0
-"""Longest wait for the session after the TUI has closed; its stop and cleanup have shorter limits."""
+"""Longest wait for the session's thread after the TUI has closed; more than the session's own shutdown timeouts."""
 SHORT_JOIN_TIMEOUT_S = 0.1
 """Longest wait for the session if the user quit immediately or the shutdown has already timed out."""
 DEMO_SHUTDOWN_TIMEOUT_S = 0.6

@@ -111,10 +111,10 @@ class DirectCellsWidget(Widget):
     def render_content_line(self, content: Content, base: VisualStyle) -> list[Segment]:
         """Render one line of text in this widget's styles, without a line break. Textual 8.2 resolves theme colours
         only in the private `Widget._get_style`, and its own text layout is slow."""
-        parse = self._get_style if _partial_updates_possible() else self._parse_style_publicly
+        parse = self._get_style if _partial_updates_possible() else self._parse_style_with_public_api
         return [Segment(text, _rich_style(base + style)) for text, style in content.render(base, "", parse)]
 
-    def _parse_style_publicly(self, style: str | VisualStyle) -> VisualStyle:
+    def _parse_style_with_public_api(self, style: str | VisualStyle) -> VisualStyle:
         return parse_style(style, self.app.theme_variables) if isinstance(style, str) else style
 
     def repaint(self, *regions: Region) -> None:
@@ -206,7 +206,7 @@ class _VisibleWidget:
         self._region = region
 
     @cached_property
-    def _render_line_region(self) -> Region:
+    def _directly_rendered_region(self) -> Region:
         return (
             self._region.shrink(self._widget.styles.gutter) if isinstance(self._widget, DirectCellsWidget) else Region()
         )
@@ -217,7 +217,7 @@ class _VisibleWidget:
 
     def cells(self, y: int, left: int, right: int) -> list[Segment]:
         """Render columns ``left`` to ``right`` (exclusive) of screen row ``y``."""
-        own = self._render_line_region
+        own = self._directly_rendered_region
         if not (own.y <= y < own.bottom and own.x <= left and right <= own.right):
             x, top = self._region.offset
             return list(self._widget.render_lines(Region(left - x, y - top, right - left, 1))[0])

@@ -43,7 +43,7 @@ class Violations:
             how = "refused" if one.breach is Breach.PHANTOM else "acknowledged"
             when = f"{one.start - history.started:.2f} to {one.end - history.started:.2f} s into the run"
             cause = _nearest_cause(one, history)
-            notes.append(f"{what}: {how} by {without_scheme(one.node)} {when}; {_timing_text(one, cause)}.")
+            notes.append(f"{what}: {how} by {without_scheme(one.node)} {when}; {_time_from_cause_text(one, cause)}.")
             bars += [Bar(one.node, one.start, one.end, what, violation=True), *filter(None, [cause])]
         if more := periods[_MAX_PERIODS:]:
             notes.append(f"{sum(one.count for one in more):,} more in {len(more):,} later periods.")
@@ -71,7 +71,7 @@ def _nearest_cause(period: _ViolationPeriod, history: RunHistory) -> Bar | None:
     return min(causes, key=lambda bar: max(bar.start - period.end, period.end - bar.end, 0.0), default=None)
 
 
-def _timing_text(period: _ViolationPeriod, cause: Bar | None) -> str:
+def _time_from_cause_text(period: _ViolationPeriod, cause: Bar | None) -> str:
     if cause is None:
         return "no fault was injected and no election seen"
     gap_s = cause.start - period.end

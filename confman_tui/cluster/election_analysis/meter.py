@@ -79,7 +79,7 @@ class ElectionMeter:
             self._open_election.steady_load_since = at
 
     def add_reads(self, start: float, end: float, ok: int, failed: int) -> None:
-        """Record the reads that ended in [start, end). They count toward an election by their overlap."""
+        """Record the reads that ended in [start, end). An election gets the share that overlaps it in time."""
         self._reads.append((start, end, ok, failed))
 
     def record_poll(self, poll: Poll) -> None:
@@ -95,7 +95,7 @@ class ElectionMeter:
             self._note_agreement()
 
     def on_view(self, view: ClusterView) -> None:
-        """Record the view after a poll. While a node is isolated, the view shows whether the other nodes agree."""
+        """Record the cluster's state after a poll. While a node is isolated, check whether the rest share a leader."""
         self._view, opened = view, self._open_election
         # A fault may be confirmed only after the leader was lost.
         if opened is not None and opened.fault is None and opened.ended is None:
@@ -117,6 +117,7 @@ class ElectionMeter:
         self._note_agreement()
 
     def on_fact(self, fact: Fact) -> tuple[Election, ...]:
+        """Record a cluster change, such as a lost leader or a new term; return any elections that it ends."""
         seen = ElectionStep(fact.at, fact.uncertainty_s)
         ended: tuple[Election, ...] = ()
         if fact.kind is FactKind.LEADER_LOST and fact.node is not None:
@@ -186,7 +187,7 @@ class ElectionMeter:
         return ended
 
     def _unpolled_leader_last_alive_at(self, last_reported_at: float) -> float:
-        """Return when an unpolled leader last worked. Only a write proves that: followers report dead leaders too."""
+        """Estimate when a leader that is not polled last worked, from writes: followers report dead leaders too."""
         written = self._writes.last_ack_before(last_reported_at) or 0.0
         return min(last_reported_at, max(written, last_reported_at - self._election_timeout_s, self._leading_since))
 

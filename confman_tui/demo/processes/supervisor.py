@@ -1,4 +1,4 @@
-"""The demo cluster whose nodes serve Confman's API. Server and Raft are imported only by the nodes' processes."""
+"""The demo cluster that serves Confman's API. Only its nodes' processes import the HTTP server and Raft modules."""
 
 from __future__ import annotations
 
@@ -74,6 +74,7 @@ class DemoCluster(ProcessCluster):
         self._send_command(node, Impair(deaf=True))
 
     def slow(self, node: str, seconds: float) -> None:
+        """Delay all Raft messages from the node by ``seconds``."""
         self._send_command(node, Impair(delay_s=seconds))
 
     def lose(self, node: str, share: float) -> None:

@@ -82,9 +82,7 @@ class _FramedConnection(asyncio.Protocol):
 
 class Links(Transport):  # type: ignore[misc]  # the library has no types
     """Connects this node to its peers. Their messages go to `on_message`; `deliver` passes a message on to PySyncObj.
-
-    The working directory must be the node's folder: socket paths are relative, being limited to about 100 characters.
-    """
+    The working directory must be the node's folder: socket paths are relative to stay below about 100 characters."""
 
     def __init__(self, name: str, peers: tuple[str, ...], silence_timeout_s: float, rtt_s: float = 0.0) -> None:
         super().__init__(None, None, [])
@@ -106,6 +104,7 @@ class Links(Transport):  # type: ignore[misc]  # the library has no types
         self._server: asyncio.AbstractServer | None = None
         self._blocked_peers: set[str] = set()
         self.impairment = Impairment(rtt_s / 2)
+        """Simulates network delay and message loss on these links."""
         self._loop: asyncio.AbstractEventLoop | None = None
 
     # -- lifecycle

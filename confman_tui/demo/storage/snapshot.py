@@ -71,7 +71,7 @@ class Snapshots:
         self._loaded: LastEntries | None = None
         """Set if the store has already loaded the snapshot, so that the next `deserialize` need not read it."""
         self.rejection_reason = ""
-        """Why the leader's last snapshot was unusable, or empty. While set, the store lacks compacted entries."""
+        """Why the leader's last snapshot was unusable, or empty. While set, this node lacks that snapshot's data."""
 
     # -- writing
 
@@ -152,8 +152,7 @@ class Snapshots:
     # -- reading
 
     def load(self) -> LastEntries | None:
-        """Load the snapshot file, if there is one, into the store before PySyncObj starts. Raises DamagedError or
-        OSError, leaving the store unchanged."""
+        """Load any snapshot file before PySyncObj starts. Raises DamagedError or OSError with the store unchanged."""
         if not self._file.exists() and not self._file.is_symlink():
             return None
         self._loaded = self._load(self._file)
@@ -166,8 +165,8 @@ class Snapshots:
         return LastEntries(head.previous, head.last)
 
     def deserialize(self) -> tuple[None, RaftEntry, RaftEntry, tuple[()]]:
-        """Load the snapshot unless that is done, and return PySyncObj's tuple: no state (the store holds it), the last
-        two log entries, and no member list (membership is fixed)."""
+        """Load the snapshot file if it was not just loaded, and return PySyncObj's tuple: no state (the store holds
+        it), the last two log entries, and no member list (membership is fixed)."""
         loaded, self._loaded = self._loaded, None
         if loaded is None:
             loaded = self._load(self._file)

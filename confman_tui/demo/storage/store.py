@@ -41,8 +41,8 @@ class StoredEntry(NamedTuple):
 
 
 class Store(SyncObjConsumer):  # type: ignore[misc]  # the library has no types
-    """The replicated state. Reads are plain method calls on the state that this node has applied. PySyncObj gets this
-    object as a consumer. Snapshots use `snapshot_rows` and `load`."""
+    """The replicated state, which PySyncObj changes by calling `apply`. Reads are plain method calls on the state that
+    this node has applied. Snapshots use `snapshot_rows` and `load`."""
 
     def __init__(self) -> None:
         super().__init__()

@@ -17,8 +17,7 @@ def has_begun(user: Any) -> bool:
 
 
 def stop_after_task(user: Any) -> None:
-    """Let a user finish its current task and then end, even while it waits between two tasks. Unnecessary once
-    `User.stop` can spare a waiting user."""
+    """End a user after its current task, even if it is waiting. Unnecessary once `User.stop` spares waiting users."""
     user._state = LOCUST_STATE_STOPPING
 
 

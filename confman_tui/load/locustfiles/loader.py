@@ -24,7 +24,7 @@ _LIBRARY_PATH_PREFIXES = (os.path.dirname(os.__file__), os.path.dirname(__file__
 
 
 def load(job: LoadLocustfile) -> Any:
-    """Set the ``BENCH_`` variables, import the file, and return its Locust environment. Raises UsageError."""
+    """Set the ``BENCH_*`` environment variables, import the file, and return its `Environment`. Raises UsageError."""
     plan, path = job.plan, job.plan.workload.locustfile
     os.environ.update(
         BENCH_API_KEY=plan.api_key,

@@ -93,6 +93,7 @@ class _SummedSecondCounts:
         self.redirected = 0
         self.failures: dict[FailureKey, int] = {}
         self.schedule_lag_s = 0.0
+        """Open loop: the longest time that a request was overdue."""
 
     def add(self, second: SecondCounts) -> None:
         self.nodes.add(second.by_node)
@@ -162,7 +163,7 @@ class RunTotals:
         self._open_loop = self._open_loop or second.rate > 0 or bool(second.uncorrected)
         self._not_started = second.not_started
         if not (opening and self._warmup_s):
-            self._add_stalls(second)
+            self._record_stalled_users(second)
         sent = second.by_operation()
         latencies = merged_latencies(counts.latencies for counts in sent.values())
         p50, p95, p99, greatest = histogram_percentiles(latencies, (50, 95, 99, 100)) if latencies else [None] * 4
@@ -214,7 +215,7 @@ class RunTotals:
             unsent=second.unsent,
         )
 
-    def _add_stalls(self, second: SecondCounts) -> None:
+    def _record_stalled_users(self, second: SecondCounts) -> None:
         self._stall_s = max(self._stall_s, second.client_stall_s)
         if len(self._stalled) < MAX_USERS:
             self._stalled.update(second.stalled)
@@ -236,7 +237,7 @@ class RunTotals:
             error_texts=texts,
             reads_ok=reads.total,
             writes_ok=writes.total,
-            **asdict(_latency_summary(whole)),
+            **asdict(_uncorrected_percentiles(whole)),
             read_histogram=encode(reads.histogram()),
             write_histogram=encode(writes.histogram()),
             per_node={node_outcome.node: node_outcome.requests for node_outcome in by_node},
@@ -248,7 +249,7 @@ class RunTotals:
             redirect_p50_us=percentiles_us(sums.redirects, (50.0,))[50.0],
             redirect_max_us=sums.redirects.max_us,
             opening=self._opening_metrics(ended, is_warmup=left_out),
-            uncorrected=_latency_summary(sums.uncorrected) if self._open_loop else None,
+            uncorrected=_uncorrected_percentiles(sums.uncorrected) if self._open_loop else None,
             not_started=self._not_started,
             schedule_lag_s=sums.schedule_lag_s,
             by_node=by_node,
@@ -300,6 +301,6 @@ def _failures_by_cause_and_text(failures: Mapping[FailureKey, int]) -> tuple[dic
     return causes, texts
 
 
-def _latency_summary(counts: LatencyCounts) -> UncorrectedLatencies:
+def _uncorrected_percentiles(counts: LatencyCounts) -> UncorrectedLatencies:
     p50, p90, p95, p99, p999, p9999 = percentiles_us(counts, _RUN_PERCENTS).values()
     return UncorrectedLatencies(p50, p90, p95, p99, p999, p9999, counts.max_us, encode(counts.histogram()))

@@ -16,8 +16,8 @@ from confman_tui.workloads.keyspace import weighted_chooser
 
 
 class PreparedRequest(Protocol):
-    """An operation's encoded request and the check of its response. If a status other than 200 can be a success, such
-    as 404 for a deleted key, it also has a method ``expects(outcome, body) -> bool``."""
+    """An operation's encoded request and the check of its response. If an error response can be a success, such as 404
+    for a deleted key, it also has a method ``expects(outcome, body)``, which returns True for such a response."""
 
     @property
     def request(self) -> Request: ...

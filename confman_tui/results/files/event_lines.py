@@ -54,7 +54,7 @@ class LineDecoder:
     def __init__(self, event_classes: Iterable[type]) -> None:
         self._decode_envelope = msgspec.json.Decoder(tuple[float, str, msgspec.Raw]).decode
         self._decoders: dict[str, Callable[..., Any]] = {
-            kind.__name__: msgspec.json.Decoder(kind, dec_hook=_path_decoding_hook).decode for kind in event_classes
+            kind.__name__: msgspec.json.Decoder(kind, dec_hook=_decode_path_field).decode for kind in event_classes
         }
 
     def split(self, line: bytes) -> tuple[float, str, msgspec.Raw]:
@@ -75,7 +75,7 @@ class LineDecoder:
             raise EventLineError(str(error)) from error
 
 
-def _path_decoding_hook(kind: type, value: Any) -> Any:
+def _decode_path_field(kind: type, value: Any) -> Any:
     if kind is Path and isinstance(value, str):
         return Path(value)
     raise TypeError(f"no {kind.__name__} is made of a {type(value).__name__}")

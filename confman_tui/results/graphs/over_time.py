@@ -38,9 +38,9 @@ def sample_points(
     samples: Sequence[_S], origin: float, value: Callable[[_S], float | None], *, edges: bool = False
 ) -> list[Point | None]:
     """Return a line with a point (seconds from the epoch time ``origin``, ``value(sample)``) in each sample's middle.
-    None marks a gap: at missing values, between scenarios, and around a sample in which the load generator was blocked,
-    which is drawn flat, since a slope would show values that were not measured. With ``edges``, each segment extends to
-    the start of its first sample and the end of its last, and a change to or from zero starts a new segment."""
+    None marks a gap: at missing values, between scenarios, and around a sample in which the load generator was blocked.
+    Such a sample is drawn flat, since a slope would show unmeasured values. With ``edges``, each segment extends from
+    the start of its first sample to the end of its last, and a change to or from zero starts a new segment."""
     points: list[Point | None] = []
     last: _S | None = None
     for one in samples:

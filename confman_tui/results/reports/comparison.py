@@ -40,7 +40,6 @@ class ComparisonReport:
     """For each comparison: the table of differing settings (empty if the same as in the previous comparison), the table
     of metrics, and the data for the graphs."""
     runs: Table
-    """The table that lists the compared runs."""
 
 
 def comparison_report(comparisons: Sequence[RunComparison], problems: Sequence[str] = ()) -> ComparisonReport:

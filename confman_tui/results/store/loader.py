@@ -37,7 +37,7 @@ class OpenedRun:
             return default
 
     def per_second_timeline(self) -> Timeline:
-        """Read the per-second metrics; empty if the run has none, as for a series, whose steps each have their own."""
+        """Read the per-second metrics; empty if there are none. A series of runs has them only in its single runs."""
         path, outcome = self.stored.path_or_none("timeline.csv"), self.result.outcome if self.result else None
         end = outcome.ended if outcome else None
         timeline = self.read_or_default(lambda: read_timeline(path, end), Timeline()) if path else Timeline()

@@ -1,4 +1,4 @@
-"""Formats a drill's rounds and recoveries as tables."""
+"""Formats the results of a drill (repeated faults under load) as tables: one of its rounds, one of node recoveries."""
 
 from __future__ import annotations
 

@@ -23,7 +23,7 @@ class ElectionOverloadExplainer:
         self._awaiting_metrics_by_start_time: dict[float, Election] = {}
 
     def with_overload_evidence(self, election: Election) -> Election:
-        """Return the election, with the leaders' signs of overload added if it is spurious and metrics have arrived."""
+        """Return the election; if it is spurious, add any signs of overload in the old and new leader's metrics."""
         if election.cause is not ElectionCause.SPURIOUS or election.old_leader is None:
             return election
         self._awaiting_metrics_by_start_time.pop(election.origin, None)

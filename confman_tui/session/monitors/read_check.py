@@ -23,6 +23,7 @@ from confman_tui.settings import Settings
 from confman_tui.settings.scenarios import DRILL_NAME
 
 READ_COUNT_SLOTS_PER_SECOND = 20
+"""Reads are counted by their start time, in this many time slots per second."""
 EMIT_INTERVAL_S = 0.5
 STALE_PERIOD_GAP_S = 5.0
 """A stale read after this many seconds without any is reported as the start of a new period of stale reads."""
@@ -106,7 +107,7 @@ class ReadCheck:
             self._first_stale_read = stale
         self._last_stale_read_at = max(self._last_stale_read_at, stale.at)
         if ReadGuarantee.FRESH in stale.broke and (
-            self._stalest_read is None or _age_s(stale) > _age_s(self._stalest_read)
+            self._stalest_read is None or _staleness_s(stale) > _staleness_s(self._stalest_read)
         ):
             self._stalest_read = stale
 
@@ -126,5 +127,5 @@ class ReadCheck:
         self._emit(event)
 
 
-def _age_s(stale: StaleRead) -> float:
+def _staleness_s(stale: StaleRead) -> float:
     return stale.age_s or 0.0

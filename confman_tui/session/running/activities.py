@@ -106,7 +106,7 @@ class ActivityRunner:
             self.begin(_scenarios_activity(waiting))
 
     def stop(self) -> None:
-        """Stop the current activity and drop the queued scenarios. Seeding goes on if scenarios were queued for it."""
+        """Drop the queued scenarios, and stop the current activity unless it is preparing data for them."""
         if not self.busy:
             self._emit_notice("there is nothing to stop")
             return
@@ -143,7 +143,7 @@ class ActivityRunner:
             self._report_crash(error)
 
     def cause_fault(self, kind: FaultKind, node: str, keep_quorum: bool, peer: str = "") -> None:
-        """Inject a fault in a separate task, since fast polling has to start first."""
+        """Inject a fault in a separate task, which first waits until the nodes are polled at the fast rate."""
         task = asyncio.create_task(self._cause_fault(kind, node, keep_quorum, peer), name=f"{kind} {node}")
         self._fault_tasks.add(task)
         task.add_done_callback(self._fault_tasks.discard)

@@ -55,7 +55,7 @@ from confman_tui.settings.values import MAX_RATE, MIN_RATE
 from confman_tui.workloads.data.space import QuotaSpace
 
 MAX_STOP_DELAY_S = 3.0
-"""How long writes may go on after a sample has shown that the run must stop."""
+"""How long writes may go on after a sample shows that the run must stop because the storage quota is nearly full."""
 INTERRUPTED_EXIT_REASON = ExitReason(EXIT_INTERRUPTED, "the program was ended while it ran", "interrupted")
 
 
@@ -244,9 +244,9 @@ class ScenarioRun:
         self._pending_timeline_notes.clear()
         self._in_write_downtime = self._monitor.ongoing_downtime is not None
         if self._files is not None:
-            self._files.write_timeline_row(sample, view, marks, without, cpu_sample, self._metrics_since_last_row())
+            self._files.write_timeline_row(sample, view, marks, without, cpu_sample, self._scrapes_since_last_row())
 
-    def _metrics_since_last_row(self) -> dict[str, NodeActivity]:
+    def _scrapes_since_last_row(self) -> dict[str, NodeActivity]:
         metrics, new = self._monitor.metrics, dict[str, NodeActivity]()
         for node in self._monitor.nodes:
             activity = metrics.activity_in_run(node, self._last_scrape_end_by_node.get(node, self._began))
@@ -264,8 +264,8 @@ class ScenarioRun:
 
     @contextmanager
     def recording(self) -> Iterator[RunPlan]:
-        """Record samples within this context, and yield the plan with the prefix of Locust's files. The caller sets
-        `outcome` inside; the files are published at the end. Write errors don't stop the run."""
+        """Record samples within this context, and yield the plan with ``csv_prefix`` set for Locust's CSV files. The
+        caller sets `outcome` inside; the files get their final names at the end. File errors don't stop the run."""
         names, at = (self.name, self.stem), self._clock()
         files = self._files = RunFiles(
             self.plan, self.settings, self.folder, names, self._monitor.nodes, at, self.report_write_error
@@ -332,7 +332,7 @@ class ScenarioRun:
             generator=self._generator_use.summary(),
             watch=self._monitoring_overhead,
             generator_bound=self._generator_bound_rule.verdict,
-            note=_result_note(outcome, aborted),
+            note=_early_stop_or_invalid_note(outcome, aborted),
             faults=self.faults.as_results(began),
             fault_schedule=format_schedule(self.faults.schedule),
             node_metrics=self._node_metrics(outcome),
@@ -378,7 +378,7 @@ class ScenarioRun:
         self.writer.save_scenario(self.unmerged_result)
 
 
-def _result_note(outcome: RunOutcome, abort_reason: str) -> str:
+def _early_stop_or_invalid_note(outcome: RunOutcome, abort_reason: str) -> str:
     notes = [STOPPED_EARLY] if outcome.stopped_early else []
     if abort_reason:
         notes.append(abort_reason)

@@ -1,4 +1,4 @@
-"""``confman-tui watch``: read-only monitoring, which only polls: no data, load, probe or API key check."""
+"""``confman-tui watch``: monitors a cluster by polling. It writes nothing, runs no load and checks no API key."""
 
 from __future__ import annotations
 
@@ -46,6 +46,7 @@ class WatchSession(Session):
         self._prometheus_endpoint: MetricsEndpoint | None = None
 
     def emit_without_exit_code(self, event: Event) -> None:
+        """Add the event to `watched`, and emit it without letting it affect the program's exit code."""
         match event:
             case ClusterChanged(news) | FactObserved(news) | ElectionMeasured(news):
                 self.watched.add(news)

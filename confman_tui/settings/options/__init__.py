@@ -63,6 +63,7 @@ class Settings(
         return self.scenario(self.custom_scenarios[0].name if self.custom_scenarios else scenarios.DRILL_LOAD)
 
     def redact(self, text: str) -> str:
+        """Replace the API key and the password in ``text`` with ``(hidden)``."""
         for secret in (self.api_key, self.password):
             text = text.replace(secret, "(hidden)") if secret else text
         return text

@@ -83,7 +83,6 @@ class ResultOptions:
         values.integer_parser(0, 1_000_000),
         flag_only=True,
     )
-    """How many of the newest saved runs ``runs prune`` keeps."""
     anyway: bool = _option(
         "--anyway",
         frozenset({COMPARE, REPORT}),

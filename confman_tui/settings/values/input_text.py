@@ -44,6 +44,7 @@ def quote_input(text: str) -> str:
 
 
 def describe_character(character: str) -> str:
+    """Return the code point and Unicode name, such as ``U+00A0 NO-BREAK SPACE``."""
     return f"U+{ord(character):04X} {unicodedata.name(character, 'control character')}"
 
 
@@ -51,8 +52,8 @@ def closest(word: str, known: Iterable[str]) -> str | None:
     """Return the known word closest to a shortened or misspelt one, or None."""
     from difflib import get_close_matches  # imported here, since only wrong input needs it
 
-    names = {_normalise_word(name): name for name in known}
-    word = _normalise_word(word)
+    names = {_fold_case_and_dashes(name): name for name in known}
+    word = _fold_case_and_dashes(word)
     begins = [name for name in names if len(word) > 1 and name.startswith(word)]
     near = get_close_matches(word, names, 1, 0.85)
     contains = [name for name in names if len(word) > 2 and f"-{word}" in name]
@@ -68,5 +69,5 @@ def with_suggestion(word: str, known: Iterable[str], clause: str) -> str:
     return f"did you mean {close}? {clause[0].upper()}{clause[1:]}" if close else clause
 
 
-def _normalise_word(word: str) -> str:
+def _fold_case_and_dashes(word: str) -> str:
     return word.strip().lstrip("-").casefold().replace("_", "-")

@@ -8,4 +8,4 @@ from confman_tui.systems.streams.etcd import EtcdStreams
 from confman_tui.systems.streams.interface import Streams
 
 STREAMS: Final[Mapping[str, Streams]] = {"etcd": EtcdStreams(), "consul": ConsulStreams()}
-"""The implementations by `Facts.name`. Confman's API has neither watches nor leases."""
+"""The request builders by system name (`Facts.name`). Confman's API has neither watches nor leases."""

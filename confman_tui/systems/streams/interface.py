@@ -25,14 +25,14 @@ class Response(NamedTuple):
 
 
 Call: TypeAlias = Generator[Request, Response, _T]
-"""Yields requests, is sent their responses, and returns the result. Raises one of `MALFORMED`."""
+"""Yields requests, is sent their responses, and returns the result. A bad response raises one of `cas.MALFORMED`."""
 
 
 class Changes(NamedTuple):
     """One message of a watch: the key's changes, or the reason why the watch ended."""
 
     events: Sequence[tuple[int, int]] = ()
-    """(revision, number that the key was set to); the number is 0 if someone else changed the key."""
+    """(revision, number that `Streams.put` wrote) for each change; the number is 0 if someone else changed the key."""
     compacted: int = 0
     """If the watch was cancelled by a compaction: the oldest revision that can still be watched."""
     error: str = ""
@@ -79,16 +79,16 @@ class Streams(Protocol):
         """Build a request that watches a key for changes after the revision ``after``."""
 
     def changes(self, response: Response) -> Changes:
-        """Parse one message of a watch. Raises one of `MALFORMED`."""
+        """Parse one message of a watch. A malformed message raises one of the exceptions in `cas.MALFORMED`."""
 
     def grant(self, run: int, serial: int, ttl_s: int) -> Call[GrantedLease]:
-        """Create lease number ``serial`` of the run with the random 62-bit ID ``run``, by which `granted` finds it."""
+        """Create a run's lease number ``serial``. ``run`` is the run's random 62-bit ID, which `granted` also takes."""
 
     def renew(self, lease: GrantedLease) -> Call[int]:
         """Renew a lease, and return its TTL in seconds; 0 if the server does not know it."""
 
     def check(self, lease: GrantedLease, key: str) -> Call[LeaseState]:
-        """Check with a quorum whether a lease exists, which may write ``key``."""
+        """Check with a quorum whether a lease exists. The check may write to ``key``, so as to go through Raft."""
 
     def granted(self, run: int, serials: int) -> Call[list[str]]:
         """Return the IDs of all leases that a run may have created with serial numbers below ``serials``."""

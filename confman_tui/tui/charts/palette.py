@@ -1,6 +1,6 @@
-"""Colours and glyphs of Raft terms, node states and failure causes; a role is a colour's key, such as ``p99``. Green
-is success, amber a warning, red a failure or write downtime, blue and violet percentiles. Neighbouring colours also
-differ with deuteranopia or protanopia, and nothing is shown by colour alone."""
+"""Colours and glyphs of Raft terms, node states and failure causes. A role is the name under which a colour is looked
+up, such as ``p99``. Green is success, amber a warning, red a failure or write downtime, blue and violet percentiles.
+Neighbouring colours differ with deuteranopia or protanopia too, and nothing is shown by colour alone."""
 
 from __future__ import annotations
 
@@ -45,6 +45,7 @@ LANE_GLYPHS: dict[NodeState, str] = {
     NodeState.NOT_CONFMAN: "≠",
     NodeState.WRONG: "!",
 }
+"""The character that draws each state in a node's row (lane) of the cluster timeline."""
 
 CAUSE_GLYPHS: dict[Cause, str] = {
     Cause.REFUSED: "×",

@@ -64,6 +64,7 @@ class SavedRunDialog(Dialog[None]):
 
     @property
     def border_keys(self) -> str:
+        """The key hints shown in the dialog's border."""
         return "p replay · o report · ↑ ↓ · c copy · esc close"
 
     def action_report(self) -> None:

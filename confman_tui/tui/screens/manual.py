@@ -127,6 +127,7 @@ class ManualApp(CrashRecordingApp):
         return ManualScreen(self._topic)
 
     def copy(self, text: str, label: str) -> None:
+        """Copy ``text`` to the clipboard; ``label`` is unused."""
         self.copy_to_clipboard(text)
 
     def run_until_exit(self) -> int:

@@ -39,6 +39,7 @@ class MembersDialog(ResultDialog):
         self._compare_data()
 
     def content_version(self) -> object:
+        """Return the cluster's health; the dialog is redrawn whenever this value changes."""
         return self._state.health
 
     def update_content(self) -> None:

@@ -37,6 +37,7 @@ _SPARKLINE_GLYPHS = "▁▂▃▄▅▆▇█"
 DURATIONS_WINDOW_S = 4.0
 """Heartbeat and fsync times are taken from the metrics scrapes of this many seconds up to the latest one."""
 EVENT_COUNTS_WINDOW_S = 60.0
+"""A card counts the node's campaigns, pre-votes and slow applies over this many recent seconds."""
 MAX_SCRAPE_AGE_S = 15.0
 """A card's metrics line is hidden after this long without a successful metrics scrape."""
 
@@ -281,8 +282,8 @@ def metrics_line(history: MetricsHistory, node: str, now: float, width: int, loo
     minute = history.activity(node, now - EVENT_COUNTS_WINDOW_S, now)
     if recent is not None:
         parts += [
-            _durations_part("heartbeat", recent.heartbeats, 0, look),
-            _durations_part("fsync", recent.flushes, 2, look),
+            _mean_and_peak_part("heartbeat", recent.heartbeats, 0, look),
+            _mean_and_peak_part("fsync", recent.flushes, 2, look),
         ]
         parts.append(Part(f"{recent.pending} pending" if recent.pending else "", look.text, 5))
     if minute is not None:
@@ -293,7 +294,7 @@ def metrics_line(history: MetricsHistory, node: str, now: float, width: int, loo
     return fit_line(width, parts, gap=" · ") if any(part.text for part in parts) else None
 
 
-def _durations_part(name: str, durations: Durations, rank: int, look: ThemeStyles) -> Part:
+def _mean_and_peak_part(name: str, durations: Durations, rank: int, look: ThemeStyles) -> Part:
     if durations.mean_ms is None:
         return Part("")
     label, sign = ("max ", "≤") if durations.p99_ms is None else ("", "p99")

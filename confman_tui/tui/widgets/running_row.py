@@ -31,13 +31,14 @@ class RunningRow(FrameLines):
         super().__init__(id=id)
         self.scenario_keys = scenario_keys
         self.lists_scenarios = True
+        """Whether the hotkeys shown before the first run are the scenarios', or those of the other kinds of run."""
 
     def build_frame_lines(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         row = running_or_last_row(frame.state)
         if row is None and frame.state.is_replay:
             return (fit_line(width, [Part("no scenario has run yet", look.dim)]),)
         if row is None:
-            return self._menu_lines(frame.state, width, height, look)
+            return self._start_hotkey_lines(frame.state, width, height, look)
         fields = row_fields(frame, row)
         running = row.status is RowStatus.RUNNING
         style = f"bold {look.accent}" if running else look.text
@@ -82,7 +83,7 @@ class RunningRow(FrameLines):
             :height
         ]
 
-    def _menu_lines(self, state: UiState, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
+    def _start_hotkey_lines(self, state: UiState, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         scenarios = [(row.scenario.key, row.scenario.name) for row in state.supported_rows]
         entries = [
             Content.assemble((key, f"bold {look.accent}"), (f" {name}", look.text))

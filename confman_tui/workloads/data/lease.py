@@ -192,7 +192,7 @@ class TierLease:
             stopped = isinstance(error, asyncio.CancelledError)
             with contextlib.suppress(ClusterError, TimeoutError):
                 async with asyncio.timeout(RELEASE_TIMEOUT_AFTER_STOP_S if stopped else _RELEASE_TIMEOUT_S):
-                    await self._withdraw_claim(client, requests)
+                    await self._delete_own_claim(client, requests)
             raise
 
     async def _check_no_other_claims(self, client: ClusterClient, requests: LeaderRequests, tier: str) -> None:
@@ -207,7 +207,7 @@ class TierLease:
     async def _delete_claim(self, client: ClusterClient, requests: LeaderRequests, key: str) -> None:
         await requests.run_on_leader(lambda leader: client.delete_entry(leader, self.namespace, key))
 
-    async def _withdraw_claim(self, client: ClusterClient, requests: LeaderRequests) -> None:
+    async def _delete_own_claim(self, client: ClusterClient, requests: LeaderRequests) -> None:
         await self._delete_claim(client, requests, self._key)
         if not await requests.run_on_leader(lambda leader: client.list_entries(leader, self.namespace)):
             await requests.run_on_leader(lambda leader: client.delete_namespace(leader, self.namespace))
@@ -215,10 +215,10 @@ class TierLease:
     async def release(
         self, client: ClusterClient, leader_of: LeaderGetter, *, timeout_s: float = _RELEASE_TIMEOUT_S
     ) -> bool:
-        """Release the tier; return False on failure. A leftover claim blocks no later program on this machine."""
+        """Release the tier; return False if the claim stays on the cluster, where it blocks only other machines."""
         try:
             async with asyncio.timeout(timeout_s):
-                await self._withdraw_claim(client, LeaderRequests(leader_of, stall_timeout_s=_RELEASE_RETRY_FOR_S))
+                await self._delete_own_claim(client, LeaderRequests(leader_of, stall_timeout_s=_RELEASE_RETRY_FOR_S))
         except (ClusterError, TimeoutError):
             return False
         finally:

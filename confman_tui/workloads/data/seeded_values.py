@@ -1,8 +1,6 @@
-"""The values of seeded keys. Each is computed from its namespace and key, so that a reader can check it.
-
-Like real secrets they can't be compressed: base64 of the name's SHAKE-256 (FIPS 202). A shorter value is the beginning
-of a longer one.
-"""
+"""The values of seeded keys. Each is computed from its namespace and key, so that a reader can check it. Like real
+secrets they can't be compressed: each is base64 of the name's SHAKE-256 (FIPS 202). A key's shorter value is the
+beginning of its longer one."""
 
 from __future__ import annotations
 

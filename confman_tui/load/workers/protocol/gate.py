@@ -39,10 +39,9 @@ _SIGNATURE_BYTES = 10
 _BYTES_BEFORE_READY = 64 + 170
 """The size of the master's greeting and WELCOME command, including its 2-byte header (rfc.zeromq.org/spec/26). The next
 command, READY, is sent only to a worker that has the token."""
-_MAX_CHECKS_WITHOUT_PROGRESS = 15
+_CHECKS_PER_STUCK_TIMEOUT = 15
 STUCK_TIMEOUT_S = 1.5
-"""A connection is closed when its buffer is full and no whole message arrives for this long, which is measured in
-`_MAX_CHECKS_WITHOUT_PROGRESS` steps."""
+"""A connection is closed when its buffer is full and no whole message arrives for this long."""
 _DRAIN_TIMEOUT_S = 5.0
 """How long libzmq may take to read the rest after a connection has ended."""
 _DRAIN_POLL_S = 0.005
@@ -114,6 +113,7 @@ class GatedConnection:
         self._reader: Any = None
 
     def on_consumed(self, size: int) -> None:
+        """Free the buffer space of a message of ``size`` bytes that the master has taken from its queue."""
         self.buffered_bytes = max(0, self.buffered_bytes - min_wire_bytes(size))
         self._buffer_space_freed.set()
 
@@ -232,14 +232,14 @@ class GatedConnection:
             self._buffer_space_freed.clear()
             # as long as a message waits to be taken, the connection is not stuck
             if (
-                self._buffer_space_freed.wait(STUCK_TIMEOUT_S / _MAX_CHECKS_WITHOUT_PROGRESS)
+                self._buffer_space_freed.wait(STUCK_TIMEOUT_S / _CHECKS_PER_STUCK_TIMEOUT)
                 or self._gatekeeper.has_backlog
                 or self._has_undelivered_message
             ):
                 checks = 0
                 continue
             checks += 1
-            if checks >= _MAX_CHECKS_WITHOUT_PROGRESS:
+            if checks >= _CHECKS_PER_STUCK_TIMEOUT:
                 raise BadSender(ENDLESS_MESSAGE_TEXT)
 
     @property

@@ -1,4 +1,4 @@
-"""Listening sockets: the master's port, and the Unix socket through which libzmq gets a connection."""
+"""Opens the Locust master's TCP port, and the private Unix sockets that forward its connections to libzmq."""
 
 from __future__ import annotations
 

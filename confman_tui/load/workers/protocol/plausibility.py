@@ -29,7 +29,7 @@ from confman_tui.settings.workload import MAX_KEYS, MAX_LIST_SIZE, WRITE_KINDS, 
 MAX_CLOCK_ERROR_S = 5.0
 """The max error of a worker's clock after its offset is corrected."""
 _MAX_SECONDS_AHEAD = 5
-_STATS_SLACK_S = 60
+_MAX_EXTRA_STATS_SECONDS = 60
 _MAX_RUN_S = 2 * 86_400.0
 _MAX_SEEDED_KEYS = 2 * MAX_SWEEP_KEYS
 _MAX_NAMESPACES = 10_000
@@ -78,7 +78,7 @@ class WorkerReportChecker:
             raise Implausible("an error text that can't be shown")
         if not all(name.isprintable() for name in counts.by_member):
             raise Implausible("a member's name that can't be shown")
-        _check_sums(counts)
+        _check_counts_add_up(counts)
         self._last_second_number = message.number
         self.requests += counts.requests
 
@@ -97,12 +97,12 @@ class WorkerReportChecker:
                 and (write.due is None or earliest <= write.due <= write.start + MAX_CLOCK_ERROR_S)
             ):
                 raise Implausible("a write of another time")
-            if not self._is_allowed_write(write):
+            if not self._writes_assigned_key(write):
                 raise Implausible("a write that was not its own")
             if write.node not in known:
                 raise Implausible("a write to a node that is not the run's")
 
-    def _is_allowed_write(self, write: Operation) -> bool:
+    def _writes_assigned_key(self, write: Operation) -> bool:
         if write.kind is Kind.PUT:
             return write.namespace in self._namespaces and self._match_own_key(write.key) is not None
         keys = self._key_space
@@ -116,12 +116,12 @@ class WorkerReportChecker:
             if any(bucket_response_time(taken) != taken for taken in entry["response_times"]):
                 raise Implausible("times that Locust does not count")
             self._locust_seconds.update(entry["num_reqs_per_sec"], entry["num_fail_per_sec"])
-        if len(self._locust_seconds) > elapsed_s + _STATS_SLACK_S:
+        if len(self._locust_seconds) > elapsed_s + _MAX_EXTRA_STATS_SECONDS:
             raise Implausible("requests of more seconds than have passed")
         self.locust_requests += report["stats_total"]["num_requests"]
 
 
-def _check_sums(counts: SecondCounts) -> None:
+def _check_counts_add_up(counts: SecondCounts) -> None:
     requests, failed = counts.requests, sum(counts.failures.values())
     if requests > MAX_REQUESTS_PER_SECOND:
         raise Implausible("more requests than a process can send")
