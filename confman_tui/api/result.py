@@ -114,7 +114,6 @@ class Result:
 
 
 def run_metrics(scenario: dict[str, Any]) -> RunMetrics:
-    """Convert the JSON document of a scenario."""
     latencies_us = (scenario[f"{name}_us"] for name in ("p50", "p90", "p95", "p99", "p999", "max"))
     election_fields = ("old_leader", "new_leader", "cause", "without_writes_s", "uncertainty_s", "client_stall_s")
     finding_fields = ("check", "status", "summary", "metrics")

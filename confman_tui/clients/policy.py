@@ -37,7 +37,7 @@ class NextAction(Enum):
     LOG_IN = auto()
     """Renew the token (`Credentials.plan_login`), then send the request again."""
     REDIRECTED_AGAIN = auto()
-    """Fail: a second redirect, or one from a node to itself, which is elected but does not serve yet."""
+    """Fail: this is a second redirect, or a node redirected to itself because it is elected but not serving yet."""
     REDIRECTED_AWAY = auto()
     """Fail: a redirect to no configured node, or one that would turn a write into a read."""
 
@@ -81,7 +81,8 @@ class Credentials:
         )
 
     def plan_login(self, sent_headers: Mapping[str, str]) -> Login | LoginRefusal | None:
-        """Return a login to send, or the last refusal while backing off, or None if ``sent_headers`` are outdated."""
+        """Return the login request to send or, during the back-off after a failed login, that login's refusal. Return
+        None if no login is possible, or the token was already renewed since ``sent_headers`` were sent."""
         request = self.system.login(self.account) if self.account is not None and sent_headers == self.headers else None
         if request is None:
             return None
@@ -93,6 +94,7 @@ class Credentials:
         return Login(request, self._last_login - at)
 
     def finish_login(self, status: int, body: bytes) -> LoginRefusal | None:
+        """Store the token from a login's response and return None; if the login failed, return the refusal."""
         assert self.account is not None
         if (outcome := self.system.outcome(status, body)).meaning is not Meaning.DONE:
             return self.back_off(status, body, outcome)

@@ -91,8 +91,8 @@ def make_context(options: TlsOptions, kind: type[ssl.SSLContext] = ssl.SSLContex
 
 
 def http2_context(context: ssl.SSLContext) -> ssl.SSLContext:
-    """Return an HTTP/2 copy of a context from `make_context`; for any other context, a context that trusts no CA. A
-    copy is needed because ALPN is set per context, and metrics are still read over HTTP/1.1."""
+    """Return a copy of a `make_context` context that offers HTTP/2: ALPN is set per context, and metrics still need
+    HTTP/1.1. A context from elsewhere can't be copied, so for safety the result then trusts no CA."""
     twin = _HTTP2_CONTEXT_FACTORIES.get(context, plain_context)()
     twin.set_alpn_protocols(["h2"])
     return twin

@@ -32,8 +32,7 @@ class NodeOptions:
     fsync: bool = False
     """Whether journal, term, vote and snapshot are fsynced before they are relied on."""
     heartbeat_ms: int | None = None
-    """The leader's heartbeat interval. None means 100 ms, or a fifth of the shortest election timeout if that is
-    less."""
+    """The leader's heartbeat interval. None means the lesser of 100 ms and a fifth of the shortest election timeout."""
     rtt_ms: int = 0
 
     @property
@@ -53,8 +52,8 @@ class Partition(msgspec.Struct, frozen=True, tag=True):
 
 
 class Impair(msgspec.Struct, frozen=True, tag=True):
-    """Impair the Raft links without cutting them. `mute` drops the node's outgoing messages and `delay_s` delays them;
-    `deaf` drops all incoming messages, and `loss` a fraction (0 to 1). Unset fields keep their previous effect."""
+    """Impair the Raft links: `mute` drops all outgoing messages, `delay_s` delays them, `deaf` drops all incoming
+    messages, and `loss` is the fraction of them to drop (0 to 1). False or 0 leaves an earlier impairment in place."""
 
     mute: bool = False
     deaf: bool = False

@@ -50,8 +50,6 @@ def redact_secrets(arguments: Sequence[str]) -> list[str]:
 
 @dataclass(frozen=True, slots=True)
 class ListeningProcess:
-    """The process that listens on a node's port."""
-
     pid: int
     created: float
     """The process's creation time according to psutil, which guards against pid reuse."""
@@ -112,7 +110,7 @@ def listening_sockets() -> list[tuple[str, int, int | None]]:
 
 
 def _sockets_on_port(port: int) -> list[tuple[str, int | None]]:
-    """Return (address, pid) of each socket that listens on the port; pid is None if hidden."""
+    """Return (address, pid) of each socket that listens on the port; pid is None if the OS does not reveal it."""
     try:
         return [(address, pid) for address, at, pid in listening_sockets() if at == port]
     except OSError as error:
@@ -149,7 +147,7 @@ def find_listener(node: str) -> ListeningProcess:
 
 
 def _relatives_listening(pid: int | None, port: int) -> set[int | None]:
-    """Return the parents and children that share the socket: the socket table names only one process."""
+    """Return the pids of ancestors and descendants that also listen on the port; the OS names only one per socket."""
     found: set[int | None] = set()
     with suppress(psutil.Error):
         process = psutil.Process(pid)

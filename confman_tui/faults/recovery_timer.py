@@ -31,7 +31,7 @@ DIP_GRACE_S = 0.5
 """A throughput dip counts as over only once it has been absent for this long."""
 MIN_STANDARD_DEVIATIONS = 3.0
 """A shortfall of writes below this many standard deviations of a Poisson process is ignored as chance."""
-_MAX_WRITES_PER_KEY = 64
+_MAX_RECENT_WRITES_PER_KEY = 64
 
 
 @dataclass(slots=True)
@@ -41,7 +41,7 @@ class _RecoveryMeasurement:
 
     recovery: NodeRecovery
     steady_from: float | None
-    """Since when the write rate had been steady before the recovery; None: it was disturbed."""
+    """The start of the period of steady write rate before the recovery; None if the rate was not steady."""
     responded_at: float | None = None
     followed_at: float | None = None
     fresh_read_at: float | None = None
@@ -54,7 +54,7 @@ class _RecoveryMeasurement:
     steps_reported: bool = False
     attribute_until: float = 0.0
     recent_writes: dict[str, deque[tuple[float, int]]] = field(default_factory=dict)
-    """(acknowledged at, value) of each register's latest writes."""
+    """The latest (acknowledged at, value) writes of each key that is used to test whether reads are fresh."""
 
     def with_timings(self) -> NodeRecovery:
         found = self.recovery
@@ -69,7 +69,7 @@ class _RecoveryMeasurement:
         )
 
     def record_step(self, at: float, previous_observation: float) -> float:
-        """Widen the uncertainty for a step that was first seen at ``at``, and return ``at``."""
+        """Widen `uncertainty_s` to the time between the previous observation and a step seen ``at``; return ``at``."""
         self.uncertainty_s = max(self.uncertainty_s, at - max(previous_observation, self.recovery.at))
         return at
 
@@ -136,7 +136,7 @@ class RecoveryTimer:
         for timing in self._open_recoveries:
             if operation.kind is Kind.REGISTER_WRITE:
                 if operation.outcome is WriteOutcome.ACKNOWLEDGED:
-                    writes = timing.recent_writes.setdefault(operation.key, deque(maxlen=_MAX_WRITES_PER_KEY))
+                    writes = timing.recent_writes.setdefault(operation.key, deque(maxlen=_MAX_RECENT_WRITES_PER_KEY))
                     writes.append((operation.end, operation.value))
                 continue
             if operation.node == timing.recovery.node and not timing.steps_reported:

@@ -60,7 +60,7 @@ class StreamSample:
 
     @property
     def covers_stall(self) -> bool:
-        """Always False. Graphs check every type of sample for a stall of the load generator; these record none."""
+        """Whether the load generator stalled during the sample. Always False; graphs need this on every sample type."""
         return False
 
     def merged(self, later: StreamSample) -> StreamSample:

@@ -14,13 +14,13 @@ from confman_tui.load.transport.node_socket import ClientOptions
 
 
 def apply_plan(user: Any, context: RunContext) -> None:
-    """Set a user's timeout from the run's plan, except under the ``locust`` command, and its TLS context unless its
-    class defines one. Call it before Locust creates the user's client."""
+    """Give a Locust user the run's request timeout and TLS context, before Locust creates its client. A user keeps its
+    own TLS context factory if it has one, and its own timeout when run by the ``locust`` command."""
     if not context.stock:
         user.network_timeout, user.insecure = context.plan.request_timeout_s, context.plan.tls.insecure
     if user.ssl_context_factory is None:
         own = user.insecure and context.stock
-        user.ssl_context_factory = _unverified_context if own else context.ssl_context
+        user.ssl_context_factory = _insecure_tls_context if own else context.ssl_context
 
 
 def client_options(user: Any, context: RunContext) -> ClientOptions:
@@ -34,5 +34,5 @@ def client_options(user: Any, context: RunContext) -> ClientOptions:
 
 
 @cache
-def _unverified_context(cafile: str | None = None) -> Any:
+def _insecure_tls_context(cafile: str | None = None) -> Any:
     return make_context(TlsOptions(insecure=True), SSLContext)

@@ -99,7 +99,8 @@ class MemberTracker:
         return any(self._raft_ids[url] == poll.own_name for url in self._responding)
 
     def read_if_due(self, poll: Poll, view: ClusterView, poll_s: float) -> bool:
-        """Start reading the member list if due and the polled node is the best source; return whether it began."""
+        """Start reading the member list from the polled node if a read is due, and return whether it started. Only the
+        endpoint that takes writes is used; without one, any node is used if the list was never read."""
         if self._system is None or view.at < self._next_read_at or self._read_task is not None or poll.own_name is None:
             return False
         # A node without a leader may have an outdated list, which is only better than none.
@@ -142,7 +143,7 @@ class MemberTracker:
 
 
 class BalancerDetector:
-    """Detects load balancers (endpoints at which different members respond), and marks their polls as a proxy's."""
+    """Detects load balancers (endpoints at which different members respond), and sets `Poll.proxy` on their polls."""
 
     def __init__(self, membership: Membership) -> None:
         self.balancer_endpoints = set(membership.balancers)
@@ -151,7 +152,8 @@ class BalancerDetector:
         self._recent_polls: dict[tuple[str, str], Poll] = {}
 
     def filter_poll(self, poll: Poll, membership: Membership) -> Poll:
-        """Return a balancer's poll with the leader replaced by the best recent report; other polls are unchanged."""
+        """Return the poll. If it went through a load balancer, its leader is replaced by the leader in that balancer's
+        best recent response: preferably from a ready member, then with the highest term, then the newest."""
         responder, node = poll.own_name, poll.node
         if responder is None or poll.proxy:
             return poll

@@ -1,4 +1,5 @@
-"""The messages between the program and the observer's process (see `confman_tui.core.child_process.pipes`)."""
+"""The messages to and from the observer: the child process that polls the nodes and sends probe writes, which detect
+write downtime. See `confman_tui.core.child_process.pipes` for the encoding."""
 
 from __future__ import annotations
 
@@ -30,14 +31,14 @@ class ObserverOptions:
     clock_offset: float = 0.0
     """Seconds from the machine's monotonic clock to the program's clock."""
     write_times: int = -1
-    """Descriptor of the program's `SharedWriteTimes`, which the process inherits."""
+    """The inherited file descriptor of `SharedWriteTimes`: when the load last sent and last completed a write."""
     probe_timeout_s: float = PROBE_TIMEOUT_S
     tls: TlsOptions = DEFAULT_TLS_OPTIONS
     registers: RegisterPace = DEFAULT_PACE
     metrics: bool = True
     access: Access = CONFMANS_ACCESS
     membership: Membership | None = None
-    """The membership as last read, with ``nodes`` as its endpoints; None: ``nodes`` are the voters."""
+    """The last known members, reached through ``nodes``. If None, ``nodes`` are taken to be the voters."""
     discover: bool = False
     """Whether to poll members that join later, at their advertised URLs."""
 
@@ -58,7 +59,7 @@ class SetWriteLogging(msgspec.Struct, frozen=True, tag=True):
 
     enabled: bool
     probe_s: float = 0.0
-    """Seconds between probe writes during a run that reports no writes of its own, unless ``--probe`` is set."""
+    """Seconds between probe writes if the run's load does not report its writes; ``--probe`` overrides this."""
 
 
 class PollFaster(msgspec.Struct, frozen=True, tag=True):
@@ -79,7 +80,7 @@ class StopRegisters(msgspec.Struct, frozen=True, tag=True):
 
 
 class TrackRecovery(msgspec.Struct, frozen=True, tag=True):
-    """Poll fast for a node that was just restored and, if the probe may write, check when its reads catch up."""
+    """Poll fast while ``node`` recovers from a fault and, if probe writes are allowed, see when its reads catch up."""
 
     node: str
     run_id: str
@@ -120,13 +121,11 @@ class NodePolled(msgspec.Struct, frozen=True, tag=True):
 
 
 class MembersRead(msgspec.Struct, frozen=True, tag=True):
-    """The result of a request for the member list."""
-
     membership: Membership | None
     """None unless the membership has changed."""
     at: float
     uncertainty_s: float
-    """Seconds since the member list was last read."""
+    """Seconds since the previous read of the member list; any change happened within that time."""
 
 
 class NodeScraped(msgspec.Struct, frozen=True, tag=True):

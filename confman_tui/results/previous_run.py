@@ -31,7 +31,7 @@ class PreviousRun:
             return
 
     def _completed_manifest(self, result: ScenarioResult) -> Manifest | None:
-        """Return the result's manifest with its measured duration; None if it was stopped early or has no folder."""
+        """Return the run's saved settings with its measured duration; None if it was stopped early or not saved."""
         if result.outcome.stopped_early or not result.run_id:
             return None
         try:

@@ -161,7 +161,6 @@ def help_text(command: str, *, all_flags: bool = False) -> str:
 
 
 def _flag_groups(command: str) -> list[tuple[str, list[tuple[str, str]]]]:
-    """Return each heading of the command's help with its `flag_row` rows."""
     shown = [setting for setting in SETTINGS if command in setting.commands]
     return [
         (name, [flag_row(setting, command) for setting in settings])

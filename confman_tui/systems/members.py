@@ -17,7 +17,7 @@ class Member:
     id: str
     """The ID as the system's tools print it: hexadecimal on etcd, the node ID on Consul, the URL on Confman."""
     name: str
-    """The configured name; the ID of an etcd member that has never started."""
+    """The configured name. An etcd member that has never started has no name yet, so its ID is used."""
     raft_id: str
     """The ID by which status responses refer to the member (`Status.member`, `Status.leader`)."""
     voter: bool = True
@@ -54,8 +54,6 @@ class MemberList:
 
 @runtime_checkable
 class ListsMembers(Protocol):
-    """A `System` whose nodes report the cluster's membership."""
-
     members_request: Request
     """The request for the member list. A node serves it from its own state, so it works without a leader."""
     members_rejoin: bool
@@ -72,13 +70,11 @@ class NamesResponder(Protocol):
     """A `System` whose responses say which member gave them, even through a load balancer."""
 
     def responder(self, body: bytes) -> str:
-        """Return the `Member.id` in the response to a read or write; empty if it has none, as errors don't."""
+        """Return the `Member.id` in the response to a read or write; empty if it has none, as in error responses."""
 
 
 @runtime_checkable
 class ReportsLiveness(Protocol):
-    """A `System` that reports which members have failed."""
-
     liveness_request: Request
 
     def failed_members(self, body: bytes) -> tuple[str, ...]:

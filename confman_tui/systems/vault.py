@@ -85,6 +85,7 @@ class Vault(Plugin):
         return self._version == "2" if method == "swap" else super().supports(method)
 
     def swap(self, key: str, revision: int, value: str) -> Request:
+        """Return a compare-and-swap request: write ``value`` only if the secret's version is ``revision``."""
         return Request("POST", self._path("data", key), json={"options": {"cas": revision}, "data": {"value": value}})
 
     def revision(self, response: Response) -> int:
@@ -100,4 +101,5 @@ class Vault(Plugin):
         return super().outcome(response)
 
     def _path(self, version_2_folder: str, key: str) -> str:
+        """Return a secret's URL path. KV version 2 puts ``data`` or ``metadata`` between the mount and the key."""
         return f"/v1/{self._mount}/{version_2_folder}/{key}" if self._version == "2" else f"/v1/{self._mount}/{key}"

@@ -13,7 +13,7 @@ from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.text import clean
 
 
-def _clean_keeping_indent(line: str) -> str:
+def _printable_line_with_indent(line: str) -> str:
     return line[: len(line) - len(line.lstrip())] + clean(line, 400)
 
 
@@ -23,7 +23,7 @@ def run_and_report(app: ConfmanApp) -> None:
         app.session.quit()
         reason = clean(f"{type(app.crash).__name__}: {app.crash}", 400)
         for line in traceback.format_exception(app.crash):
-            sys.stderr.write("".join(f"{_clean_keeping_indent(part)}\n" for part in line.splitlines()))
+            sys.stderr.write("".join(f"{_printable_line_with_indent(part)}\n" for part in line.splitlines()))
         sys.stderr.write(f"confman-tui: internal error in the TUI: {reason}\n")
         app.state.exit_reasons.add(EXIT_CRASH, reason, printed=True)
         return

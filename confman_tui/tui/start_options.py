@@ -19,18 +19,19 @@ class UiOptions:
     theme: str | None = None
     """The name of a Textual theme; the default dark theme if None or unknown."""
     keymap: Mapping[str, str] = field(default_factory=lambda: MappingProxyType({}))
-    """Binding id to keys (comma separated), from the settings file."""
+    """The keyboard keys (comma separated) for each Textual binding ID, from the settings file."""
     remember_theme: Callable[[str], object] | None = None
     clock: clock.Clock = clock.now
     drill_fault: str = FaultKind.KILL
     drill_rounds: int = 5
     sweep_sizes: tuple[int, ...] = (100, 1_000, 5_000, 10_000)
+    """The default key counts in the form for a sweep, which repeats runs with different numbers of seeded keys."""
     workload: Scenario | None = None
     locustfiles: tuple[Scenario, ...] = ()
     thresholds: tuple[str, ...] = ()
     max_rate: float | None = None
     trial_s: float = CAPACITY_TRIAL_S
-    """``thresholds``, ``max_rate`` (req/s) and ``trial_s`` (seconds per trial): the capacity form's defaults."""
+    """``thresholds``, ``max_rate`` (req/s) and ``trial_s`` (seconds per trial) are the capacity search's defaults."""
     read_only: bool = False
     """Whether the TUI only monitors the cluster, as in ``confman-tui watch``."""
     ends_after_s: float | None = None

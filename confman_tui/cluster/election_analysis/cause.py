@@ -34,7 +34,8 @@ _MAX_STORED_POLLS = 4_000
 _MAX_STORED_WRITES = 200
 
 MAX_TRANSFER_S = 0.7
-"""A faster leader change is a transfer: etcd's and Consul's election timeouts, less a heartbeat, are longer."""
+"""A leader change faster than this is a leadership transfer: on etcd and Consul, an election timeout takes longer, even
+when one heartbeat interval is subtracted."""
 _HANDOVER_S = 0.3
 """How long followers may still name a leader that has closed its port and is handing over."""
 _LEADERLESS_S = 0.2
@@ -46,7 +47,7 @@ class RecentResponses:
     """A snapshot of `ResponseLog`: the recent polls of all nodes, and a sample of acknowledged writes."""
 
     polls: Sequence[Poll] = ()
-    """Includes each node's last successful poll before the period."""
+    """The recent polls, plus each node's last successful poll before them."""
     writes: Sequence[tuple[str, float, float]] = ()
     """(node, sent, acknowledged). A node too busy to respond to a poll in time may still accept writes."""
 
@@ -303,7 +304,7 @@ def transfer_evidence(evidence: ElectionEvidence, election: Election) -> str:
     closed = min((poll.answered for poll in after if poll.kind in (PollKind.REFUSED, PollKind.RESET)), default=None)
     recent = [poll for poll in before if poll.sent >= evidence.campaigned_at - evidence.look_back_s]
     if last_led > taken_over + _LEADERLESS_S or any(
-        not poll.ready for poll in recent if _predates_transfer(poll, evidence)
+        not poll.ready for poll in recent if _sent_during_old_leadership(poll, evidence)
     ):
         return ""  # it did not know of its successor, or a follower had already given it up
     quick = taken_over - last_led < MAX_TRANSFER_S
@@ -341,5 +342,5 @@ def _wrote_throughout(evidence: ElectionEvidence, since: float) -> bool:
     return bool(acknowledged) and evidence.campaigned_at - acknowledged[-1] < MAX_TRANSFER_S
 
 
-def _predates_transfer(poll: Poll, evidence: ElectionEvidence) -> bool:
+def _sent_during_old_leadership(poll: Poll, evidence: ElectionEvidence) -> bool:
     return evidence.leading_since + _LEADERLESS_S < poll.sent < evidence.campaigned_at - _LEADERLESS_S

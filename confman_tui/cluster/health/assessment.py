@@ -22,10 +22,10 @@ def assess(
     may_serve: bool = False,
     other_findings: Iterable[HealthFinding] = (),
 ) -> ClusterHealth:
-    """Return the cluster's health according to the evidence about all members, with or without an endpoint.
+    """Return the cluster's health from the evidence about all members, including those that are not polled.
     ``may_serve``: a request has succeeded since the members' states last changed, or the first check is still pending.
     Unreachable members are then no evidence of an outage."""
-    failures = [*_contradiction_findings(members), *_outage_findings(members, has_leader, may_serve)]
+    failures = [*_split_brain_and_divergence_findings(members), *_outage_findings(members, has_leader, may_serve)]
     findings = [
         *failures,
         *(finding for member in members for finding in _member_findings(member, has_leader)),
@@ -45,9 +45,10 @@ def assess(
 def failure_tolerance(
     members: Sequence[MemberHealth], assumed_failed: Collection[str] = (), *, optimistic: bool = False
 ) -> int:
-    """Return how many more voters may fail and leave a working, fully connected quorum; -1 if there is none. Fewer
-    links can be enough for Raft, but not if the only member that reaches the others has the shortest log.
-    ``assumed_failed`` names members to count as failed; ``optimistic`` counts unknown members and links as working."""
+    """Return how many more voters may fail and leave a working, fully connected quorum; -1 if there is none. All links
+    are required because a partly connected quorum can fail to elect a leader, if its only fully connected member has
+    the shortest log. ``assumed_failed`` names members to count as failed; ``optimistic`` counts unknown members and
+    links as working."""
     quorum = quorum_of(sum(member.voter for member in members))
     working = [one for one in members if one.voter and (one.works is not False if optimistic else one.works)]
     names = frozenset(member.name for member in working).difference(assumed_failed)
@@ -69,7 +70,7 @@ def failure_tolerance(
     return spare(names)
 
 
-def _contradiction_findings(members: Sequence[MemberHealth]) -> Iterator[HealthFinding]:
+def _split_brain_and_divergence_findings(members: Sequence[MemberHealth]) -> Iterator[HealthFinding]:
     advice = {
         Problem.SPLIT_BRAIN: "Stop the clients' writes, and keep one half: wipe the other's members and add them anew.",
         Problem.MEMBERS_DISAGREE: "Was a new cluster forced (--force-new-cluster, peers.json)? Keep the members with "

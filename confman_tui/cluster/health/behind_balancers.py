@@ -64,12 +64,13 @@ class BalancedMembers:
         return found
 
     def expects_first_responses(self, members: Iterable[MemberHealth], now: float) -> bool:
-        """Return whether evidence about some member is missing, and `FIRST_ROUND_S` is not over."""
+        """Return whether some member's state is still unknown, within `FIRST_ROUND_S` of the first response."""
         early = self._first_at is not None and now - self._first_at < FIRST_ROUND_S
         return early and any(member.evidence.responds is None or member.works is None for member in members)
 
 
 def balancer_finding(url: str) -> HealthFinding:
+    """Return the health notice which tells the user that ``url`` is a load balancer."""
     text = f"{full_name(url)} is a load balancer or proxy: different members respond through it"
     advice = (
         "A response counts for the member that it names; errors name none. "

@@ -149,13 +149,13 @@ class EndpointReports:
         return self.check.responded_at >= max(self.check.at, self.failing_since)
 
     def serves(self, now: float, leader_since: float) -> bool | None:
-        """Return whether linearizable reads succeed; False after two failed checks in a row under this leader."""
+        """Return whether linearizable reads work: False if two in a row failed under this leader, None if unknown."""
         if failures := sum(at > max(self.served_at, leader_since) for at in self.failed_checks):
             return False if failures > 1 else None
         return True if self.served_at > max(now - STALE_S, *self.failed_checks, -inf) else None
 
     def progresses(self, leaders_commits: CommitCounter) -> bool | None:
-        """Return whether the applied index had caught up or was moving when it was last read."""
+        """Return whether the node's applied index was up to date or advancing when last read; None if unknown."""
         applied = self.vitals.applied_index
         if applied is None or (lag := leaders_commits.lag_of(applied, self.vitals_at)) is None:
             return None

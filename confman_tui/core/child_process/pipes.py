@@ -63,7 +63,7 @@ def receive_all(source: int, message_type: Any) -> Iterator[Any]:
 
 
 class MessageDecoder:
-    """Splits the bytes from a pipe into messages of the type or union ``kind``."""
+    """Splits the bytes from a pipe into messages of the type or union ``message_type``."""
 
     def __init__(self, message_type: Any) -> None:
         self._decode = msgspec.json.Decoder(message_type).decode
@@ -94,11 +94,8 @@ class MessagePipe:
         on_end: Callable[[], None],
     ) -> None:
         """Read messages of the type or union ``message_type`` from the descriptor ``source``; write to ``sink`` unless
-        None.
-
-        Errors of ``on_message`` go to the loop's exception handler, and reading continues. ``on_end`` is called at the
-        end of the source. Neither is called after `close`.
-        """
+        None. Errors of ``on_message`` go to the loop's exception handler, and reading continues. ``on_end`` is called
+        at the end of the source. Neither callback is called after `close`."""
         self._loop = loop
         self._source = source
         self._sink = sink

@@ -165,20 +165,20 @@ class _SaturatedPeriod:
         )
         reason = self._format_reason(limit)
         by, instead = self._explain_cpu_wait(limit)
-        machine = self._mean_machine_gauge("machine")
+        machine = self._mean_cpu_use_of("machine")
         if by:
             reason = f"{by}: {reason}"
         elif machine >= FULL_MACHINE_CPU:
             reason += f", all cores {_format_percent(machine)} busy"
         machine_is_full = machine >= FULL_MACHINE_CPU or self._often_waited_for_core
-        if self._main_local_limit is not None:
-            instead = _LOCAL_LIMIT_ADVICE.get(self._main_local_limit, "")
+        if self._most_often_exhausted_resource is not None:
+            instead = _LOCAL_LIMIT_ADVICE.get(self._most_often_exhausted_resource, "")
         advice = _format_advice(
             limit, plan, max(self.workers, plan.workers), cores, machine_is_full, self.shares_process_with_tui, instead
         )
         return GeneratorBound(max(round(self.seconds), 1), reason, advice)
 
-    def _mean_machine_gauge(self, name: str) -> float:
+    def _mean_cpu_use_of(self, name: str) -> float:
         return self.sums[name] / self.sums["known"] if self.sums["known"] else 0.0
 
     @property
@@ -193,22 +193,22 @@ class _SaturatedPeriod:
             or not (limit is GeneratorLimit.LAG or self._often_waited_for_core)
         ):
             return "", ""
-        machine, others = self._mean_machine_gauge("machine"), self._mean_machine_gauge("others")
-        if others > max(self._mean_machine_gauge("nodes"), HIGH_CPU_WAIT) and machine > HALF_IDLE_MACHINE_CPU:
+        machine, others = self._mean_cpu_use_of("machine"), self._mean_cpu_use_of("others")
+        if others > max(self._mean_cpu_use_of("nodes"), HIGH_CPU_WAIT) and machine > HALF_IDLE_MACHINE_CPU:
             return f"other programs used {others:.1f} cores", "an idle machine"
         if self._often_waited_for_core and machine <= HALF_IDLE_MACHINE_CPU:
             return "cores were free, but not for this program", "a higher CPU limit, if its container has one"
         return "", ""
 
     @property
-    def _main_local_limit(self) -> LocalLimit | None:
+    def _most_often_exhausted_resource(self) -> LocalLimit | None:
         return max(self.unsent_requests, key=lambda local: self.unsent_requests[local], default=None)
 
     def _format_reason(self, limit: GeneratorLimit) -> str:
         if limit is GeneratorLimit.LOCAL_RESOURCE:
             count = self.unsent_requests.total()
             some = "1 request" if count == 1 else f"{count:,} requests"
-            return f"{self._main_local_limit}: {some} could not open a connection"
+            return f"{self._most_often_exhausted_resource}: {some} could not open a connection"
         if limit is GeneratorLimit.LAG:
             return f"event-loop lag up to {self.worst_lag_s * 1000:.0f} ms"
         if limit is GeneratorLimit.WORKER:

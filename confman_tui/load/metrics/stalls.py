@@ -44,7 +44,7 @@ class StallMeter:
             self._waiting_since[user] = at - self._wait_before_think_s.pop(user)
 
     def on_success(self, user: int, at: float, node: str) -> None:
-        """End the user's wait, and the waits of idle users whose retries would have reached ``node``."""
+        """End the user's wait, and that of each idle user (see `mark_idle`) that would have retried on ``node``."""
         self.end_wait(user, at)
         if self._would_use_by_idle_user and at >= self._idle_scanned_at.get(node, 0.0) + _IDLE_SCAN_EVERY_S:
             self._idle_scanned_at[node] = at
@@ -55,7 +55,7 @@ class StallMeter:
         self._failing.add(user)
 
     def begin_think_time(self, user: int, at: float) -> None:
-        """Pause the user's wait: in a closed loop, its back-off is over and the rest of its think time begins."""
+        """Stop counting the user's wait during its think time, which in a closed loop follows the back-off."""
         self._wait_before_think_s[user] = at - self._waiting_since[user]
 
     def mark_idle(self, user: int, would_use: Callable[[str], bool]) -> None:

@@ -27,7 +27,7 @@ _last_key_token = random.SystemRandom().randrange(16**_TOKEN_DIGITS)
 
 _RANDOM = random.Random()
 """A separate random generator, so that seeding the global generator can't make two workers write the same values."""
-_ZONE_LETTERS = "abc"
+_AVAILABILITY_ZONE_LETTERS = "abc"
 _MIN_JSON_BYTES = 96
 """Shorter values are random text: JSON of that length would have no room for the part that makes each value unique."""
 _JSON_CHECKSUM_START = '],"checksum":"'
@@ -184,7 +184,7 @@ def _random_backend_json() -> str:
     bits = _RANDOM.getrandbits(112)
     return (
         f'{{"host":"10.{bits & 255}.{bits >> 8 & 255}.{bits >> 16 & 255}","port":{8000 + (bits >> 24 & 1023)},'
-        f'"zone":"eu-west-1{_ZONE_LETTERS[(bits >> 34 & 255) % 3]}","weight":{bits >> 42 & 127},'
+        f'"zone":"eu-west-1{_AVAILABILITY_ZONE_LETTERS[(bits >> 34 & 255) % 3]}","weight":{bits >> 42 & 127},'
         f'"timeout_ms":{1 + (bits >> 49 & 63)}00,"enabled":{"true" if bits >> 55 & 7 else "false"},'
         f'"token":"{bits >> 58:014x}"}}'
     )

@@ -51,7 +51,7 @@ class _GrpcConnection(NodeSocket):
         return response
 
     def _ensure_ready(self, deadline: float) -> None:
-        """Process what arrived while the connection was idle, and replace it if it takes no more calls."""
+        """Process data that arrived while idle, and reconnect if the connection is closed or can't be reused."""
         if self.socket is not None:
             with suppress(OSError, GrpcError):
                 while self.is_readable():
@@ -75,7 +75,7 @@ class _GrpcConnection(NodeSocket):
     def _add_route(
         self, path: str, auth_headers: Mapping[str, str], headers: Mapping[str, str]
     ) -> tuple[Route, object]:
-        """Cache and return (the gRPC route for a path, the header mappings whose ``id()`` is in its cache key)."""
+        """Cache and return (the path's gRPC route, the header mappings, held so that their ids are not reused)."""
         if len(self._routes) >= _MAX_CACHED_ROUTES:
             self._routes.clear()
         route = Route(self.secure, self.host, path, {**auth_headers, **headers}.items())

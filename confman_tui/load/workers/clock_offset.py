@@ -15,7 +15,7 @@ _MAX_READING_AGE_S = 60.0
 
 
 def clock_anchor() -> float:
-    """Return the seconds that this process's clock adds to the machine's monotonic clock."""
+    """Return the time of this process's clock minus that of the machine's monotonic clock, in seconds."""
     return now() - time.monotonic()
 
 

@@ -84,7 +84,7 @@ ELECTION_METRICS = tuple(
 CLIENT_STALL = ComparedMetric(
     "client_stall_s", "client stall", ComparisonUnit.SECONDS, MIN_TAIL_CHANGE, weight=SECONDARY_WEIGHT, floor=0.3
 )
-"""The longest time that a user went without a success. Below 0.3 s it is only the maximum latency, and is ignored."""
+"""The longest time that a user went without a success. Values under 0.3 s are just slow requests, and are ignored."""
 METRICS = (
     CAPACITY,
     THROUGHPUT,
@@ -112,7 +112,6 @@ class Sample:
 
 
 def latest_run_sample(result: ScenarioResult) -> Sample:
-    """Return the sample of the result's latest run."""
     outcome = result.outcome
     elections = [one for one in result.elections if outcome.started - result.warmup_s <= one.origin <= outcome.ended]
     values = {
@@ -196,12 +195,10 @@ def _none_if_negative(key_count: int) -> int | None:
 def compare_metrics(
     metrics: Sequence[ComparedMetric], old: Sequence[MetricValues], new: Sequence[MetricValues]
 ) -> tuple[MetricComparison, ...]:
-    """Compare the old and new samples metric by metric.
-
-    A metric is better or worse if its own test and interval show a change, the joint test of all metrics confirms it
-    (so that at most 5 % of equal pairs differ in any metric), and it reaches `ComparedMetric.min_change`. With too few
-    samples for the joint test, only means are checked, by Welch's test, at the same error rate.
-    """
+    """Compare the old and new samples metric by metric. A metric is better or worse only if its own significance test
+    and confidence interval show a change, a joint test of all metrics confirms the change, and the change reaches
+    `ComparedMetric.min_change`. The joint test limits the chance of a false difference in any metric to 5 %. With too
+    few samples for the joint test, only means are compared, by Welch's test, with the same 5 % limit."""
     shifts = [_estimate_shift(metric, _known_values(metric, old), _known_values(metric, new)) for metric in metrics]
     if has_enough_runs(len(old), len(new)):
         measured = [
@@ -266,7 +263,7 @@ def _compare_metric(
         adjusted_p=joint_p,
         verdict=ComparisonVerdict.TOO_FEW,
     )
-    return _with_verdict(compared, shift)
+    return _with_better_or_worse_verdict(compared, shift)
 
 
 def _including_zero(compared: MetricComparison) -> MetricComparison:
@@ -277,7 +274,7 @@ def _including_zero(compared: MetricComparison) -> MetricComparison:
     return replace(compared, shift_low=min(low, 0.0), shift_high=max(high, 0.0))
 
 
-def _with_verdict(compared: MetricComparison, shift: Shift | None) -> MetricComparison:
+def _with_better_or_worse_verdict(compared: MetricComparison, shift: Shift | None) -> MetricComparison:
     together, change = compared.adjusted_p, compared.change
     if shift is None or shift.p is None or together is None:
         return _including_zero(compared)

@@ -34,7 +34,7 @@ _STALE_READ_COLUMNS = (
 
 
 def election_document(election: Election, utc_offset_at: float | None = None) -> dict[str, Any]:
-    """Serialize an election, with phases in seconds from its start, in the UTC offset valid at ``utc_offset_at``."""
+    """Serialize an election. Phases are seconds from its start; the start uses the UTC offset at ``utc_offset_at``."""
     document = to_json(election)
     fault = document["fault"] or {"kind": None, "node": None, "by": None}
     document["origin"] = iso(election.origin, "microseconds", utc_offset_at)
@@ -108,7 +108,7 @@ def write_lost(directory: Path, tier: str, scenario: str, verification: Verifica
 
 
 def recovery_document(recovery: NodeRecovery, utc_offset_at: float | None = None) -> dict[str, Any]:
-    """Serialize a recovery, with phases in seconds from its start, in the UTC offset valid at ``utc_offset_at``."""
+    """Serialize a recovery. Phases are seconds from its start; the start uses the UTC offset at ``utc_offset_at``."""
     return {**to_json(recovery), "at": iso(recovery.at, "microseconds", utc_offset_at)}
 
 

@@ -280,7 +280,7 @@ def _monitoring_fields(document: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def result_from(document: Mapping[str, Any]) -> ScenarioResult:
-    """Parse a document of `scenario_document`. Raises one of `formats.INVALID_DOCUMENT_ERRORS`."""
+    """Parse JSON written by `scenario_document`. If it is invalid, raise one of `formats.INVALID_DOCUMENT_ERRORS`."""
     result = from_json(result_fields(document), ScenarioResult)
     return result if "outages" in document else replace(result, outages=outages_from_elections(result.elections))
 

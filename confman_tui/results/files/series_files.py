@@ -36,7 +36,7 @@ _COLUMNS = (
 
 
 def series_document(series: RunSeries) -> dict[str, Any]:
-    """Serialize a series, with its throughput knee or, for a sweep over key counts, its latency slopes."""
+    """Serialize a series, with its throughput curve's knee or, if key counts vary, latency growth per 1,000 keys."""
     return {
         "series": str(series.kind),
         "scenarios": list(series.scenarios),
@@ -152,13 +152,13 @@ def _csv_rows(series: RunSeries) -> list[dict[str, Any]]:
                 *((rounded(p99.ci95_low, 1), rounded(p99.ci95_high, 1)) if p99 else (None, None)),
                 *(rounded(median_of(result, "max_us"), 1), int(point is knee), int(result.outcome.stopped_early)),
                 result.reads,
-                *_verification_cells(result),
+                *_durability_check_csv_cells(result),
             )
             rows.append(dict(zip(_COLUMNS, row, strict=True)))
     return rows
 
 
-def _verification_cells(result: ScenarioResult) -> tuple[int | None, ...]:
+def _durability_check_csv_cells(result: ScenarioResult) -> tuple[int | None, ...]:
     v = result.verification
     if v is None:
         return (None,) * 6

@@ -36,7 +36,7 @@ def comparison_graphs(comparison: RunComparison, bins: int = 60) -> list[Graph]:
 
 
 def _bar_graph(comparison: MetricComparison, sides: list[tuple[str, str, Side]]) -> Graph:
-    """Plot one metric with a bar per run. ``sides`` has the (colour key, legend name, runs) of old and new."""
+    """Plot one metric with a bar per run. ``sides`` is a (colour key, legend name, runs) each for old and new runs."""
     metric, unit, counted = comparison.metric, DISPLAY_UNITS[comparison.metric.unit], sides[0][2].sample_kind
     scale = 1000 if metric.unit is ComparisonUnit.MICROSECONDS else 1
     average = "mean" if metric.method is SignificanceTest.WELCH else "median"

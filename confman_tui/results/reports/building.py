@@ -85,7 +85,7 @@ def build_report(data: RunData) -> RunReport:
 
 
 def _findings_with_start_time(data: RunData) -> tuple[Finding, ...]:
-    """Return the findings, adding the run's start time to evidence that earlier releases saved without it."""
+    """Return the checks' findings, with the run's start as their charts' time origin if an old release saved none."""
     found, result = findings_of(data.final_result) if data.final_result is not None else (), data.result
     if result is None or len(result.repeats) > 1:
         return found

@@ -1,6 +1,6 @@
-"""Draws graphs and swimlanes as SVG. Time graphs share one axis, so that the page's script can zoom them together: the
-script narrows the view box of a nested SVG of `WIDTH` units, and moves labels by the time in their
-``data-t``."""
+"""Draws graphs and swimlanes as SVG. Time graphs share one axis, so that the HTML report's script can zoom them
+together. To zoom, the script narrows the view box of a nested SVG that is `WIDTH` units wide, and moves each label to
+the time in its ``data-t`` attribute."""
 
 from __future__ import annotations
 

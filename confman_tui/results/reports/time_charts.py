@@ -85,7 +85,7 @@ def throughput_graph(data: TimeChartData) -> Graph:
         highest = max(highest, *(row.rate or 0.0 for row in rows))
     about = "Successful requests per second" + (", reads on top of writes." if len(lines) > 1 else ".")
     x, y = _time_axis(data.length_s), Axis.up_to(highest * 1.03, unit=AxisUnit.PER_SECOND)
-    return Graph("Throughput", about + _resolution_note(data, "the mean of"), x, y, tuple(lines), _event_marks(data))
+    return Graph("Throughput", about + _point_span_text(data, "the mean of"), x, y, tuple(lines), _event_marks(data))
 
 
 def _latency_graph(data: TimeChartData) -> Graph | None:
@@ -94,7 +94,7 @@ def _latency_graph(data: TimeChartData) -> Graph | None:
     if not drawn:
         return None
     about = "Milliseconds (logarithmic), of the requests that succeeded in each second."
-    about += _resolution_note(data, "the max of")
+    about += _point_span_text(data, "the max of")
     return Graph(
         "Latency", about, _time_axis(data.length_s), Axis.log_covering(drawn), tuple(lines), _event_marks(data)
     )
@@ -117,11 +117,11 @@ def _failures_graph(data: TimeChartData) -> Graph | None:
     if not lines:
         return None
     highest = max(point[1] for line in lines for point in line.points if point)
-    about = "Failed requests per second, by cause." + _resolution_note(data, "the mean of")
+    about = "Failed requests per second, by cause." + _point_span_text(data, "the mean of")
     return Graph("Failures", about, _time_axis(data.length_s), Axis.up_to(highest, 3), lines, _event_marks(data))
 
 
-def _resolution_note(data: TimeChartData, aggregation: str) -> str:
+def _point_span_text(data: TimeChartData, aggregation: str) -> str:
     return f" Each point is {aggregation} {data.seconds_per_row:g} s." if data.seconds_per_row > 1 else ""
 
 

@@ -1,4 +1,4 @@
-"""Computes the metrics of a drill's rounds and their spread."""
+"""Computes the metrics of a drill's rounds (each injects a fault and waits for recovery) and their distribution."""
 
 from __future__ import annotations
 
@@ -31,10 +31,10 @@ RECOVERY_STEPS = ("answers_s", "follows_s", "caught_up_s")
 
 
 def round_metrics(round_: DrillRound) -> dict[str, float | None]:
-    """Return a round's metrics in seconds; None for what was not seen. ``detect_s``, ``elect_s``, ``agree_s``,
-    ``first_write_s`` and ``recover90_s`` run from the fault until the leader's loss was detectable, a node led, all
-    nodes agreed, a write succeeded, and throughput was back at 90 %. Write downtime (``without_writes_s``) may begin
-    just before or after the fault. ``return_s`` is the node's recovery time after the fault's end."""
+    """Return a round's metrics in seconds; None for what was not seen. These count from the fault: ``detect_s`` (the
+    leader's loss was detectable), ``elect_s`` (a node led), ``agree_s`` (all nodes agreed), ``first_write_s`` (a write
+    succeeded) and ``recover90_s`` (throughput was back at 90 %). Write downtime (``without_writes_s``) may begin just
+    before or after the fault. ``return_s`` is the node's recovery time after the fault's end."""
     metrics = {name: getattr(round_.election, field, None) for name, field in _ELECTION_FIELD_BY_METRIC.items()}
     if round_.downtime is not None:
         metrics["without_writes_s"], metrics["uncertainty_s"] = round_.downtime
@@ -46,7 +46,7 @@ def round_metrics(round_: DrillRound) -> dict[str, float | None]:
 
 
 def downtimes(rounds: Sequence[DrillRound]) -> list[float]:
-    """Return the write downtime of each conclusive round, in seconds."""
+    """Return each round's write downtime in seconds, except for inconclusive rounds, which could not be checked."""
     return [round_metrics(round_)["without_writes_s"] or 0.0 for round_ in rounds if round_.judged]
 
 

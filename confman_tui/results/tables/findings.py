@@ -27,7 +27,7 @@ def finding_line(finding: Finding, scenario: str = "") -> str:
 
 
 def finding_lines(results: Sequence[AnyResult]) -> list[str]:
-    """Return a line per check, with evidence for violations. Of several scenarios, those that failed are named."""
+    """Return a line per check, with evidence for violations. If several scenarios ran, name each failing scenario."""
     named = [one for one in results if isinstance(one, ScenarioResult) and len(results) > 1]
     bad = [(finding, one.name) for one in named for finding in findings_of(one) if finding.exit_code]
     lines = []

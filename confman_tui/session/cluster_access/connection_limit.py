@@ -61,11 +61,11 @@ class ConnectionLimit:
         )
 
     def check(self, plan: RunPlan, nodes: int, *, stalls: bool, stream_connections: int = 0) -> str:
-        """Raise UsageError if the run exceeds the limit. Return a warning if only a hung leader would make it do so,
-        else "". ``nodes`` is the number of nodes under load, ``stalls`` is whether the run pauses or isolates a node,
-        and ``stream_connections`` is the number of connections that watchers and leases need per node."""
+        """Raise UsageError if the run exceeds the limit. Return a warning if it would exceed it only with a hung
+        leader, else "". ``nodes`` is the number of nodes under load, ``stalls`` is whether the run pauses or isolates a
+        node, and ``stream_connections`` is the number of connections that watchers and leases need per node."""
         # Users of a node that fails move to the others.
-        shared_by = max(1, nodes - 1) if _one_node_per_user(plan) else 1
+        shared_by = max(1, nodes - 1) if _each_user_sticks_to_one_node(plan) else 1
         safe = shared_by * self.safe_users(plan.request_timeout_s, stream_connections)
         max_users = safe if stalls else shared_by * max(1, self.connections - RESERVED_CONNECTIONS - stream_connections)
         if stream_connections and stream_connections + RESERVED_CONNECTIONS >= self.connections:
@@ -82,6 +82,6 @@ class ConnectionLimit:
         return ""
 
 
-def _one_node_per_user(plan: RunPlan) -> bool:
+def _each_user_sticks_to_one_node(plan: RunPlan) -> bool:
     routes = [plan.writes_to] * (plan.write_share > 0) + [plan.reads] * (plan.write_share < 1)
     return plan.routing is not Routing.ROUND_ROBIN and all(route is ReadRouting.ALL for route in routes)

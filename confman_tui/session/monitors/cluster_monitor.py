@@ -77,7 +77,7 @@ class Monitor:
     listener: ChangeListener
     """Receives the observations; must be set before `start`."""
     recording_writes = False
-    """Whether the probe's writes have their own keys and are recorded."""
+    """Whether each probe write (a small write that detects downtime) gets a unique key and is recorded."""
     ongoing_downtime: WriteWindow | None = None
     loop_lag_s = 0.0
     ended_downtimes: list[WriteWindow]
@@ -171,6 +171,7 @@ class Monitor:
         self._emit(MetricsScraped(scrape))
 
     def monitoring_overhead(self) -> MonitoringLoad:
+        """Return the polling intervals, the counts of polls, probe writes and scrapes, and the time of fast polling."""
         observer = self.observer
         return MonitoringLoad(
             self.polling_intervals,
@@ -267,7 +268,7 @@ class Monitor:
         self.observer.scrape_all()
 
     def stop_recording(self) -> OperationLog:
-        """Stop recording and return the recorded writes. The probe goes on, but overwrites a single key."""
+        """Stop recording and return the recorded writes. Probe writes continue, but now all go to the same key."""
         return self._set_recording(False)
 
     def _set_recording(self, recording: bool) -> OperationLog:

@@ -35,7 +35,7 @@ class StallLog:
         """Whether no load is running, so that no samples arrive."""
 
     def add(self, sample: SecondSample) -> None:
-        """Add the next second's sample, which must still contain its list of stalled users."""
+        """Add the next second's sample. Call this before the sample's list of stalled users is discarded."""
         self.idle = False
         mask = sum(
             1 << self._bit_index_by_user.setdefault(user, len(self._bit_index_by_user)) for user in set(sample.stalled)
@@ -53,7 +53,8 @@ class StallLog:
         return any(second.settled and second.end >= at for second in reversed(self._seconds))
 
     def stall_between(self, start: float, end: float) -> ClientStall | None:
-        """Return the stall that overlaps this period, including its known part after ``end``; None without load."""
+        """Return this period's longest stall and number of stalled users; None if no load ran. A stall that continues
+        after ``end`` counts as far as it is known."""
         longest_s, user_mask, settled = None, 0, True
         for second in self._seconds:
             if second.start >= end and settled:

@@ -43,7 +43,7 @@ class LateWriteCheck:
         self._phantoms_by_run: dict[str, list[BrokenKey]] = {}
 
     async def add_run(self, run: ScenarioRun, log: OperationLog, phantoms: set[str]) -> None:
-        """Remember the rejected writes of a run that was just verified. ``phantoms``: the keys already found."""
+        """Remember a just verified run's rejected writes. ``phantoms`` are their keys already known to be applied."""
         await self._rejected_writes.add_run(run.stem, log, run.plan.payload_bytes, run.entries_before, phantoms)
         if len(self._rejected_writes):
             self._runs[run.stem] = run

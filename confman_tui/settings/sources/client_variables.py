@@ -102,8 +102,8 @@ def read(environ: Mapping[str, str], system: str, flags: Mapping[str, Origin] | 
 
 
 def _with_scheme(addresses: str, system: str, *, tls: bool) -> str:
-    """Add URL schemes as the system's own client does. Consul's accepts a host without a port, and with ``tls`` it
-    replaces http:// by https://."""
+    """Add URL schemes to comma-separated addresses as the system's own client does. For Consul, a host needs no port,
+    and ``tls`` also replaces http:// by https://."""
     if system != "consul":
         return values.add_missing_url_schemes(addresses, tls=tls)
     scheme = "https://" if tls else "http://"

@@ -46,7 +46,7 @@ class _DrawnGraphBatch:
 
 
 class ChartRenderer:
-    """Draws graphs in a child process. Per widget, at most one request is in progress and only the newest one waits."""
+    """Draws graphs in a child process, one at a time per widget. A widget's new request replaces its queued request."""
 
     def __init__(
         self,
@@ -110,12 +110,12 @@ class ChartRenderer:
         self._batch = _DrawnGraphBatch(on_delivered, timer)
 
     def _deliver_batch(self) -> None:
-        if (batch := self._take_batch()) is not None:
+        if (batch := self._pop_batch_and_cancel_timer()) is not None:
             for request, rows in batch.drawn:
                 request.on_drawn(rows)
             batch.on_delivered()
 
-    def _take_batch(self) -> _DrawnGraphBatch | None:
+    def _pop_batch_and_cancel_timer(self) -> _DrawnGraphBatch | None:
         batch, self._batch = self._batch, None
         if batch is not None:
             batch.timer.cancel()
@@ -136,7 +136,7 @@ class ChartRenderer:
     def close(self) -> None:
         """Terminate the child without a grace period, and ignore further requests. May be called again."""
         self._closed = True
-        self._take_batch()
+        self._pop_batch_and_cancel_timer()
         for timer in (self._restart_timer, self._watchdog):
             if timer is not None:
                 timer.cancel()

@@ -49,7 +49,7 @@ class ReadStore:
         return [ReadCounts(*counts) for counts in zip(*found, strict=True)]
 
     def stale_reads(self, start: float, end: float) -> list[StaleRead]:
-        """Return this period's individually recorded stale reads: the stalest of each half second."""
+        """Return this period's stored stale reads. Of each half second, only the most outdated read is stored."""
         return [one for one in self._stale if start <= one.at < end]
 
     def stalest_read(self, start: float, end: float) -> StaleRead | None:

@@ -41,6 +41,7 @@ class ComparisonDialog(ResultDialog):
 
     @property
     def border_keys(self) -> str:
+        """The keyboard hints shown in the dialog's border."""
         return "o report · ↑ ↓ scroll · c copy · esc close"
 
     def compose(self) -> ComposeResult:

@@ -221,6 +221,7 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
         self._start_worker(work(), "open")
 
     def action_mark(self) -> None:
+        """Add the run under the cursor to the selection, or remove it."""
         row = self.table.run_at_cursor
         if row is None or self._stored_run_or_warn(row) is None:
             return
@@ -265,7 +266,7 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
 
         def on_chosen(text: str | None) -> None:
             if text is not None and text != stored.manifest.label:
-                self._start_worker(self._change_and_reload(lambda: self._store.set_label(stored.id, text)), "change")
+                self._start_worker(self._edit_runs_and_reload(lambda: self._store.set_label(stored.id, text)), "change")
 
         self.app.push_screen(LabelDialog(stored.id, stored.manifest.label), on_chosen)
 
@@ -277,11 +278,11 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
 
         def on_chosen(sure: bool | None) -> None:
             if sure:
-                self._start_worker(self._change_and_reload(lambda: self._store.remove(ids)), "change")
+                self._start_worker(self._edit_runs_and_reload(lambda: self._store.remove(ids)), "change")
 
         self.app.push_screen(delete_confirmation(chosen, self._rows), on_chosen)
 
-    async def _change_and_reload(self, change: Callable[[], object]) -> None:
+    async def _edit_runs_and_reload(self, change: Callable[[], object]) -> None:
         try:
             await on_thread(change, "saved runs")
         finally:

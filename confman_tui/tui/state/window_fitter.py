@@ -15,8 +15,8 @@ class WindowFitter:
         self.last_fitted_result: ScenarioResult | None = None
 
     def apply(self, event: Event, state: UiState) -> None:
-        """Adjust the window for an event already applied to ``state``. After a run, a fault or lost leader makes the
-        window follow the clock again."""
+        """Adjust the window for an event already applied to ``state``. A window that shows a finished run returns to
+        the present when a run starts, a fault is injected or the leader is lost."""
         if isinstance(event, ScenarioStarted):
             planned_s = event.duration_s and event.warmup_s + event.duration_s
             self._window.current_run = CurrentRun(event.name, event.at, planned_s)

@@ -53,16 +53,17 @@ OPEN_LOOP_COLUMNS = {"keys": ScenarioColumn("rate", 7, 2), "p99": ScenarioColumn
 """Columns for fixed-rate runs (target rate, uncorrected p99), by the title of the column that they follow."""
 CHANGE_COLUMN = {"req/s": ScenarioColumn("change", 8, 3)}
 """The column of the throughput change since an earlier run, by the title of the column that it follows."""
-_KEY_COLUMN_WIDTH = 3
+_HOTKEY_COLUMN_WIDTH = 3
 CURSOR = "›"
 
 
 def columns_for(width: int, *, open_loop: bool = False, with_change: bool = False) -> tuple[ScenarioColumn, ...]:
+    """Return the columns that fit in ``width`` cells. ``with_change`` adds `CHANGE_COLUMN`."""
     chosen = list(COLUMNS)
     for wanted, columns in ((open_loop, OPEN_LOOP_COLUMNS), (with_change, CHANGE_COLUMN)):
         for before, column in columns.items() if wanted else ():
             chosen.insert(next(place for place, other in enumerate(chosen, 1) if other.title == before), column)
-    while chosen and _KEY_COLUMN_WIDTH + sum(column.width + 1 for column in chosen) > width:
+    while chosen and _HOTKEY_COLUMN_WIDTH + sum(column.width + 1 for column in chosen) > width:
         chosen.remove(max(chosen, key=lambda column: column.rank))
     return tuple(chosen)
 
@@ -78,8 +79,6 @@ class ScenarioTable(FrameLines, can_focus=True):
 
     @dataclass
     class RowOpened(Message):
-        """The user opened the details of a scenario."""
-
         scenario: str
 
     @dataclass
@@ -153,7 +152,7 @@ class ScenarioTable(FrameLines, can_focus=True):
         name = self._scenario_by_line[at]
         if name is not None:
             self.cursor = self._scenario_names.index(name)
-            self.post_message(self.RowStarted(name) if spot.x < _KEY_COLUMN_WIDTH else self.RowOpened(name))
+            self.post_message(self.RowStarted(name) if spot.x < _HOTKEY_COLUMN_WIDTH else self.RowOpened(name))
             self.redraw()
         else:
             self.post_message(self.RowStarted(None))
@@ -164,7 +163,7 @@ class ScenarioTable(FrameLines, can_focus=True):
             open_loop=any(row.rate is not None for row in frame.state.rows.values()),
             with_change=any(throughput_change_of(row.result) is not None for row in frame.state.rows.values()),
         )
-        self._gap = "  " if _KEY_COLUMN_WIDTH + sum(column.width + 2 for column in columns) <= width else " "
+        self._gap = "  " if _HOTKEY_COLUMN_WIDTH + sum(column.width + 2 for column in columns) <= width else " "
         titles = ("key", *(column.title for column in columns))
         lines = [_table_line(titles, columns, look.dim, look.dim, self._gap)]
         self._scenario_by_line = []
@@ -239,7 +238,7 @@ def _table_line(
 ) -> Content:
     """Return one line of the table; cached, because most lines stay the same from second to second."""
     styles = dict(style_by_column)
-    spans: list[tuple[str, str]] = [(values[0].ljust(_KEY_COLUMN_WIDTH), key_style)]
+    spans: list[tuple[str, str]] = [(values[0].ljust(_HOTKEY_COLUMN_WIDTH), key_style)]
     for column, value in zip(columns, values[1:], strict=True):
         pad = " " * max(0, column.width - cell_len(value))
         text = value + pad if column.left_aligned else pad + value

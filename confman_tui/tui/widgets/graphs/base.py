@@ -16,12 +16,12 @@ from confman_tui.tui.charts.strips import Row, StripCache
 from confman_tui.tui.textual_hacks import DirectCellsWidget
 
 TitlePart = tuple[str, str]
-"""(text, role): a piece of a border's title; role "" is the border's own colour."""
+"""A piece of a border's title, as (text, colour role). The empty role stands for the border's own colour."""
 
 
 class ChartWidget(DirectCellsWidget):
-    """Base of the graphs and the timeline: shows rows of (text, role number) in the current theme's colours. A role is
-    a name from `palette.role_colors` or `palette.term_role`, plus any of ``bold``, ``reverse``, ``dim``."""
+    """Base of the graphs and the timeline: shows rows of (text, role number) in the theme's colours. A role is a style
+    name: a colour from `palette.role_colors` or `palette.term_role`, plus any of ``bold``, ``reverse``, ``dim``."""
 
     def __init__(self, *, id: str | None = None) -> None:
         super().__init__(id=id)
@@ -29,7 +29,7 @@ class ChartWidget(DirectCellsWidget):
         self._role_numbers: dict[str, int] = {}
         self._rows: list[Row] = []
         self._styles: list[Style] = []
-        self._last_style_inputs: tuple[object, ...] = ()
+        self._last_style_cache_key: tuple[object, ...] = ()
         self._titles: tuple[tuple[TitlePart, ...], tuple[TitlePart, ...]] | None = None
         self._suppress_refresh = False
 
@@ -52,7 +52,8 @@ class ChartWidget(DirectCellsWidget):
         return self._role_numbers.setdefault(role, len(self._role_numbers))
 
     def paint(self, rows: Sequence[Row], roles: Sequence[str] | None = None, size: Size | None = None) -> None:
-        """Show ``rows``, unless drawn for an outdated ``size``. Their role numbers index ``roles``, if given."""
+        """Show ``rows``, unless ``size``, for which they were drawn, is no longer the widget's size. Role numbers in
+        the rows are indexes into ``roles`` if that is given, and otherwise come from `role_number`."""
         if size is not None and size != self.size:
             return
         if roles is not None:
@@ -87,18 +88,18 @@ class ChartWidget(DirectCellsWidget):
         return role_colors(self.dark).get(words[0], role_colors(self.dark)["text"])
 
     def _restyle(self) -> None:
-        if self._rows and self._last_style_inputs != self._style_inputs():
+        if self._rows and self._last_style_cache_key != self._style_cache_key():
             self._strip_cache.update(self._rows, self._current_styles(), self.size.width)
 
-    def _style_inputs(self) -> tuple[object, ...]:
+    def _style_cache_key(self) -> tuple[object, ...]:
         return (self.app.theme, self.visual_style.rich_style, len(self._role_numbers))
 
     def _current_styles(self) -> list[Style]:
-        inputs = self._style_inputs()
-        if inputs != self._last_style_inputs:
+        cache_key = self._style_cache_key()
+        if cache_key != self._last_style_cache_key:
             base = self.visual_style.rich_style
             self._styles = [base + self._role_style(role) for role in self._role_numbers]
-            self._last_style_inputs = inputs
+            self._last_style_cache_key = cache_key
         return self._styles
 
     def _role_style(self, role: str) -> Style:
