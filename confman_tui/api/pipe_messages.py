@@ -1,4 +1,4 @@
-"""What the caller's process and its command process send each other. Secrets travel only here, through pipes."""
+"""Messages between a Python API caller and the subprocess that runs its commands. Only these pipes carry secrets."""
 
 from __future__ import annotations
 

@@ -20,14 +20,14 @@ STALL_TIMEOUT_S = 30.0
 _FIRST_BACKOFF_S = 0.05
 _MAX_BACKOFF_S = 0.5
 _LEADER_CHECK_INTERVAL_S = 0.1
-_GRACE_AFTER_STOP_S = 0.4
+_IN_FLIGHT_REQUEST_GRACE_S = 0.4
 _INITIAL_CONCURRENCY = 4
 _FAST_RESPONSE_S = 1.0
 """Each item done within this time adds 1 to the concurrency; starting at the maximum would swamp a slow cluster."""
 
 
 STOP_GRACE_S = 0.5
-"""How long work may continue after a stop, so that most responses in flight are not lost."""
+"""How long `unless_stopped` lets work continue after a stop, so that most responses in flight are not lost."""
 CANCEL_TIMEOUT_S = 0.7
 
 
@@ -91,7 +91,7 @@ class LeaderRequests:
         task = asyncio.ensure_future(action(leader))
         try:
             while not (await asyncio.wait({task}, timeout=_LEADER_CHECK_INTERVAL_S))[0]:
-                self._raise_if_stopped(_GRACE_AFTER_STOP_S)
+                self._raise_if_stopped(_IN_FLIGHT_REQUEST_GRACE_S)
                 if self._is_leader_lost(leader):
                     raise NoLeaderError("the leader was lost with a request in progress")
             return task.result()
@@ -154,7 +154,7 @@ class LeaderRequests:
     async def _cancel_after_stop(self, tasks: Iterable[asyncio.Task[None]]) -> None:
         if self._stop is not None:
             await self._stop.wait()
-            await asyncio.sleep(self._continue_after_stop_s + _GRACE_AFTER_STOP_S)
+            await asyncio.sleep(self._continue_after_stop_s + _IN_FLIGHT_REQUEST_GRACE_S)
             for task in tasks:
                 task.cancel()
 

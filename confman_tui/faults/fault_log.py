@@ -85,7 +85,6 @@ class FaultLog:
             self._leader_commit_index = vitals.commit_index or 0
 
     def observe(self, view: ClusterView) -> None:
-        """Update all faults' life cycles from the view after a poll."""
         self.view = view
         if not self._tracked_cycles:
             return
@@ -152,7 +151,7 @@ class FaultLog:
         return frozenset(cycle.node for cycle in self.awaiting_undo() if cycle.fault.kind in _FAULTS_BLOCKING_INCOMING)
 
     def attribute_leader_loss(self, old_leader: str, lost: float) -> Fault | None:
-        """Return the fault that deposed ``old_leader`` at the time ``lost``, if any. No fault is returned twice."""
+        """Return the fault that deposed ``old_leader`` at the time ``lost``, if any. A fault explains only one loss."""
         active = [cycle for cycle in self.cycles if _may_have_deposed_leader(cycle, lost)]
         suspects = [cycle for cycle in active if old_leader in cycle.fault.nodes and cycle not in self._blamed]
         away = [cycle for cycle in active if cycle.fault.kind in REMOVES_NODE]

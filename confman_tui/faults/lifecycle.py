@@ -45,8 +45,6 @@ class FaultTransition(Enum):
 
 @dataclass(frozen=True, slots=True)
 class FaultTimeLimits:
-    """The time limits for a fault's effect and recovery."""
-
     recovery_s: float = 30.0
     """How long a node may take to catch up, and then as long again to regain its vote (``--wait``)."""
     election_timeout_s: float = 3.0

@@ -202,7 +202,7 @@ class SecondSample:
     worker_cpu: Mapping[str, float] = field(default_factory=dict)
     """CPU of each worker process, as a share of one core."""
     reads_within: tuple[tuple[float, float, int, int], ...] = ()
-    """Read counts as (start, end, succeeded, failed), for each interval of some 50 ms in which a read ended."""
+    """Read counts as (start, end, succeeded, failed), for each interval of about 50 ms in which a read ended."""
     latencies: Mapping[int, int] = field(default_factory=dict, compare=False, repr=False)
     """The number of successful requests by latency in µs. Must not be changed."""
     worker_wait: Mapping[str, float] = field(default_factory=dict)

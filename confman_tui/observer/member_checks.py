@@ -24,12 +24,12 @@ from confman_tui.systems.signs import Sign, Signs
 
 HEALTHY_INTERVAL_S: Final = 5.0
 TROUBLE_INTERVAL_S: Final = 1.0
-"""The time between checks during fast polling, after a failed check, or while the leader is unreachable."""
+"""The time between checks while nodes are polled faster, after a failed check, or while the leader is unreachable."""
 AFTER_CHANGE_INTERVAL_S: Final = 0.1
 """The minimum time between checks after the leader or a node's state has changed."""
 TIMEOUT_S: Final = 2.0
 _FIRST_CHECKS_PER_MEMBER: Final = 4
-"""A load balancer gets this many checks for each member at the start, one after each poll."""
+"""At first, a load balancer is checked after every poll, until it has had this many checks per cluster member."""
 _NO_CHECK: Final = MemberCheck()
 
 

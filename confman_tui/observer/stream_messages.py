@@ -1,4 +1,4 @@
-"""The messages between the program and the process that runs watchers and lease holders."""
+"""The messages between the program and its "stream process", which runs the key watchers and lease holders."""
 
 from __future__ import annotations
 

@@ -14,7 +14,7 @@ from confman_tui.results.thresholds.evaluation import recheck_verification
 
 
 def step_file_stem(kind: SeriesKind, scenario: str, value: int) -> str:
-    """Return the base name of a series step's files, without the prefix that names the size tier."""
+    """Return the base name of the files of one run in a series, without the prefix for the data set size."""
     return f"sweep-{scenario}-{value}" if kind is SeriesKind.ENTRIES else f"{scenario}-{kind}-{value}"
 
 

@@ -195,6 +195,7 @@ def _run_event_line(event: Event, node_name: NodeNamer, now: float) -> EventLine
 
 
 def deferred_run_text(event: RunDeferred | DeferredRunDropped) -> str:
+    """Say when queued scenarios will start, or why they won't."""
     one = len(event.names) == 1
     what = event.names[0] if one else f"{len(event.names)} scenarios"
     if isinstance(event, DeferredRunDropped):
@@ -204,6 +205,7 @@ def deferred_run_text(event: RunDeferred | DeferredRunDropped) -> str:
 
 
 def sweep_refusal_text(event: SweepRefused) -> str:
+    """Explain why a sweep (runs at growing key counts) can't start: the cluster already has too many keys."""
     return (
         f"no sweep: the cluster holds {formatting.count(event.held)} keys, {formatting.count(event.seeded)} of them "
         f"seeded, and {formatting.count(event.largest)} is the largest size requested"

@@ -11,12 +11,10 @@ from confman_tui.session.events import DrillEnded, Event, LateWritesFound, Notic
 from confman_tui.settings.scenarios import DRILL_NAME
 
 _IGNORED_VERDICT_CODES = (EXIT_OK, EXIT_INTERRUPTED, EXIT_SAVE_FAILED)
-"""Verdict codes that add no exit reason: warnings, and the two cases that the session reports itself."""
+"""Verdict codes that add no exit reason: warnings, and interrupts and failed saves, which the session reports."""
 
 
 class ExitReasons:
-    """The reasons for a non-zero exit code that have occurred since the program started."""
-
     def __init__(self) -> None:
         self._reasons: dict[ExitReason, bool] = {}
         """Each reason once, and whether it was already printed."""

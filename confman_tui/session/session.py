@@ -134,6 +134,7 @@ class Session:
             self.stop_requested.clear()
 
     def stopping(self) -> bool:
+        """Return whether the current activity was asked to end; `interrupted` says whether the program is exiting."""
         return self.stop_requested.is_set()
 
     def set_run(self, run: ScenarioRun | None) -> None:
@@ -313,7 +314,7 @@ class Session:
         volume.check(replace(self.settings, **changes), self.confirmed_bytes)
 
     async def seed(self) -> None:
-        """Write the tier's keys; after a stop, the tier counts as unseeded. May raise UnconfirmedVolumeError."""
+        """Write the data set's keys; if stopped, it counts as unseeded. May raise UnconfirmedVolumeError."""
         self.check_volume(payload_steps=())
         await self.require_consistent_members()
         dataset = self.cluster.dataset

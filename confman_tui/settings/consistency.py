@@ -68,7 +68,7 @@ def make_consistent(draft: SettingsDraft) -> None:
     _resolve_series(draft)
     given = tuple(dict.fromkeys(draft.values["thresholds"]))
     draft.values["thresholds"] = () if len(given) == 1 and given[0].lower() in values.FALSE else given
-    _check_or_generate_fault_seed(draft)
+    _resolve_seed_for_random_faults(draft)
     _check_routing_conflicts(draft)
     if draft.command == BENCH:
         _check_bench_flags(draft)
@@ -165,7 +165,7 @@ def _expand_scenario_names(draft: SettingsDraft) -> None:
 
 
 def _resolve_drill_load(draft: SettingsDraft) -> None:
-    """Choose a drill's scenario, from flags only: scenarios from other sources are for benchmarks."""
+    """Choose the scenario that runs during an election drill from flags only, not the environment or settings file."""
     if draft.command != DRILL or not (draft.given_as_flag("scenario") or draft.given_as_flag("locustfile")):
         return
     name, *others = draft.values["scenario_names"]
@@ -272,7 +272,7 @@ def _resolve_series(draft: SettingsDraft) -> None:
     values = draft.values
     steps = {"users": "user_steps", "rate": "rate_steps", "payload": "payload_steps"}
     for name, field in steps.items():
-        _split_into_first_value_and_steps(draft, name, field)
+        _split_list_into_first_value_and_series_steps(draft, name, field)
     if draft.command == SWEEP:
         # A sweep always measures one user in a closed loop, whatever is set for other runs.
         values["users"] = values["rate"] = None
@@ -304,7 +304,7 @@ def _check_routing_conflicts(draft: SettingsDraft) -> None:
             )
 
 
-def _check_or_generate_fault_seed(draft: SettingsDraft) -> None:
+def _resolve_seed_for_random_faults(draft: SettingsDraft) -> None:
     values = draft.values
     if not (values["faults"] or "").startswith("random:"):
         _refuse_flags(draft, ["seed"], "{flag} is for random faults: it needs --faults random:N")
@@ -312,7 +312,7 @@ def _check_or_generate_fault_seed(draft: SettingsDraft) -> None:
         values["seed"] = secrets.randbelow(1_000_000)
 
 
-def _split_into_first_value_and_steps(draft: SettingsDraft, setting_name: str, steps_field: str) -> None:
+def _split_list_into_first_value_and_series_steps(draft: SettingsDraft, setting_name: str, steps_field: str) -> None:
     setting = BY_NAME[setting_name]
     given = draft.values[setting.field] or ()
     if len(given) > 1 and draft.command in (*MONITORING_COMMANDS, CAPACITY, DRILL, SWEEP):

@@ -27,7 +27,7 @@ FAULT_CMD_KINDS: Final = tuple(map(FaultKind, ("kill", "restart", "pause", "resu
 _KINDS_WITH_CMD_FLAG: Final = (*FAULT_CMD_KINDS, FaultKind.PARTITION)
 COMMAND_FLAGS: Final = ("fault-cmd", *(f"{kind}-cmd" for kind in _KINDS_WITH_CMD_FLAG))
 REQUIRED_UNDO: Final = {kind: UNDONE_BY[kind] for kind in (FaultKind.PAUSE, FaultKind.PARTITION, FaultKind.ISOLATE)}
-"""The faults that would outlast the program, each with the kind that undoes it."""
+"""Maps each kind of fault that would stay in effect after the program exits to the kind that undoes it."""
 _NODE_PLACEHOLDERS: Final = ("host", "port", "number", "index", "name", "member")
 _PEER_PLACEHOLDERS: Final = tuple(f"peer_{name}" for name in _NODE_PLACEHOLDERS)
 _PLACEHOLDER: Final = re.compile(rf"(?<!\$)\{{({'|'.join((*_NODE_PLACEHOLDERS, *_PEER_PLACEHOLDERS))}|signal|fault)\}}")
@@ -87,8 +87,6 @@ class CommandTarget:
 
 @dataclass(frozen=True, slots=True)
 class FaultInjectionMethods:
-    """The ways in which faults can be injected and undone on a cluster: by the demo, by signals or by commands."""
-
     demo: bool = False
     """Whether it is the demo cluster, on which this program injects faults itself."""
     signals: bool = False

@@ -9,7 +9,9 @@ from typing import Final, NamedTuple
 
 NAMESPACE_PREFIX: Final = "bench-"
 PROBE_NAMESPACE: Final = "bench-probe"
+"""The namespace of the writes that test whether the cluster is available."""
 REGISTER_NAMESPACE: Final = "bench-registers"
+"""The namespace of the keys that are written and read to detect stale reads."""
 SHARED_NAMESPACES: Final = (PROBE_NAMESPACE, REGISTER_NAMESPACE)
 """Namespaces that all running benchmarks share, whatever their tier. Each benchmark uses its own keys in them."""
 

@@ -21,6 +21,7 @@ from confman_tui.settings.workload import (
 )
 
 DEFAULT_KEYS = 1000
+"""How many keys a workload uses if its file has no ``keys`` field."""
 MAX_VALUE_SIZES = 32
 _MAX_WEIGHT = 10**9
 _MAX_NAME_CHARS = 32
@@ -51,7 +52,7 @@ def parse_workload(document: Mapping[str, object], stem: str) -> Scenario:
     """Build the scenario that a parsed file describes; the file's ``stem`` is the default name. Raises ValueError."""
     given = {
         field: _parse_field(field, PARSER_BY_FIELD[field], value)
-        for field, value in _normalise_keys(document, PARSER_BY_FIELD, "field").items()
+        for field, value in _normalise_field_names(document, PARSER_BY_FIELD, "field").items()
     }
     if "operations" not in given:
         raise ValueError("the table [operations] is missing; it holds weights such as get = 95 and overwrite = 5")
@@ -66,7 +67,7 @@ def parse_workload(document: Mapping[str, object], stem: str) -> Scenario:
     return scenarios.scenario_from_workload(workload, **pace)
 
 
-def _normalise_keys(table: Mapping[str, object], known: Collection[str], key_kind: str) -> dict[str, object]:
+def _normalise_field_names(table: Mapping[str, object], known: Collection[str], key_kind: str) -> dict[str, object]:
     found: dict[str, object] = {}
     for written, value in table.items():
         name = written.strip().lower().replace("-", "_")
@@ -130,7 +131,7 @@ def _positive_weights(weights: Mapping[_T, float]) -> dict[_T, float]:
 def _parse_operations(table: object) -> dict[OperationKind, float]:
     if not isinstance(table, dict):
         raise ValueError("must be a table: [operations], then weights such as get = 95")
-    given = _normalise_keys(table, tuple(OperationKind), "operation")
+    given = _normalise_field_names(table, tuple(OperationKind), "operation")
     return _positive_weights(
         {kind: _parse_field(kind, _parse_weight, given[kind]) for kind in OperationKind if kind in given}
     )

@@ -37,7 +37,7 @@ from confman_tui.systems.vitals import HealthSeries
 
 _NO_HEADERS: Final[dict[str, str]] = {}
 _CONTROL_BYTES: Final = bytes(range(32))
-_ESCAPED_PLUS: Final = b"\\u002B"
+_JSON_ESCAPED_PLUS: Final = b"\\u002B"
 _MAX_TERM: Final = 2**63 - 1
 """Terms are signed 64-bit integers."""
 _MAX_ERROR_BYTES: Final = 64 * 1024
@@ -116,6 +116,7 @@ class Confman:
         return Status(role == "leader", code == 200, term, leader)
 
     def status_reader(self) -> StatusReader:
+        """Return this object as the parser of a node's status responses."""
         return self
 
     def headers(self, secret: str) -> dict[str, str]:
@@ -125,6 +126,7 @@ class Confman:
         """Return None: an API key needs no login."""
 
     def token(self, body: bytes) -> str:
+        """Raise ValueError: Confman has no login, and so no login response to take a token from."""
         raise ValueError("Confman has no tokens")
 
     def outcome(self, code: int, body: bytes | None) -> Outcome:
@@ -144,6 +146,7 @@ class Confman:
         return Outcome(Meaning.FOREIGN, False, title)
 
     def encoded(self, value: bytes) -> bytes:
+        """Escape a value for use inside a JSON string in the body of a write request; no quotes are added."""
         if len(value.translate(None, _CONTROL_BYTES)) != len(value):
             return json.dumps(value.decode("utf-8", "replace"))[1:-1].encode()
         return value.replace(b"\\", b"\\\\").replace(b'"', b'\\"')
@@ -162,12 +165,14 @@ class Confman:
         return _Read(namespace, key, known, compared)
 
     def create(self, namespace: str, description: str | None, owner: str | None) -> Request | None:
+        """Build a request that creates or updates a namespace."""
         attributes = {"description": description, "owner": owner}
         body = json.dumps({name: text for name, text in attributes.items() if text is not None}, separators=(",", ":"))
         return Request("PUT", namespace_path(namespace), body.encode(), JSON_HEADERS)
 
     def delete(self, namespace: str, key: str | None = None) -> Request:
-        """Build a request that deletes a key or a namespace. A namespace that was never created keeps its keys."""
+        """Build a request that deletes a key or a whole namespace. Keys can be written to a namespace without a
+        `create` request, but deleting such a namespace does not delete its keys."""
         return Request("DELETE", namespace_path(namespace) if key is None else entry_path(namespace, key))
 
     def is_deleted(self, body: bytes) -> bool:
@@ -211,7 +216,7 @@ class _Writer:
 
     def __init__(self, namespace: str, key_prefix: str) -> None:
         self._path = entry_path(namespace, key_prefix)
-        self._head = _response_prefix(namespace, key_prefix)[:-2]
+        self._head = _entry_json_prefix(namespace, key_prefix)[:-2]
 
     def __call__(self, rest: str, value: bytes) -> tuple[str, bytes, bytes]:
         """Return (path, body, expected start of the response) for the key prefix followed by ``rest``."""
@@ -233,7 +238,7 @@ class _Read:
         self._namespace = namespace
         self._key = key
         self._expected_value = expected_value
-        self._expected_prefix = _response_prefix(namespace, key)
+        self._expected_prefix = _entry_json_prefix(namespace, key)
         self._closing_quote_offset = 0
         if expected_value is not None:
             self._expected_prefix += b'"value":"'
@@ -248,7 +253,7 @@ class _Read:
                 if not at or body[at : at + 1] == b'"':
                     return True
             elif at:
-                body = body.replace(_ESCAPED_PLUS, b"+")
+                body = body.replace(_JSON_ESCAPED_PLUS, b"+")
                 if body.startswith(self._expected_prefix) and body[at : at + 1] == b'"':
                     return True
         return holds_value(self, body, self._expected_value)
@@ -303,7 +308,7 @@ def _optional_string_field(item: Any, name: str) -> str | None:
     return None if item.get(name) is None else _string_field(item, name)
 
 
-def _response_prefix(namespace: str, key: str) -> bytes:
+def _entry_json_prefix(namespace: str, key: str) -> bytes:
     name = json.dumps({"namespace": namespace, "key": key}, ensure_ascii=False, separators=(",", ":"))
     return name[:-1].encode("utf-8", "surrogatepass") + b","
 

@@ -21,7 +21,7 @@ RESPONSES: Final = "response_time_milliseconds"
 PEER: Final = "dotnext_raft_client_address"
 MESSAGE: Final = "dotnext_raft_client_message"
 APPEND: Final = "AppendEntries"
-"""Like `PRE_VOTE`, a value of the label `MESSAGE`: the type of a Raft message."""
+"""`APPEND` and `PRE_VOTE` are Raft message types, used as values of the label `MESSAGE`."""
 PRE_VOTE: Final = "PreVote"
 
 BUCKETS_MS: Final = (0, 5, 10, 25, 50, 75, 100, 250, 500, 750, 1000, 2500, 5000, 7500, 10000)

@@ -40,6 +40,7 @@ def file_reference(path: Path) -> str:
 
 
 def is_file(system: str) -> bool:
+    """Return whether a system's reference names a ``.py`` plug-in file."""
     return system.partition("?")[0].endswith(".py")
 
 

@@ -7,7 +7,7 @@ from enum import StrEnum
 from math import ceil
 
 MIN_WIDTH, MIN_HEIGHT = 60, 20
-"""Below this size only the header, the timeline and the running row are shown."""
+"""Below this size only the header, the timeline and the running scenario's row are shown."""
 
 SIDE_BY_SIDE_WIDTH = 110
 """From this width on, graphs are side by side, and so are table and log."""
@@ -63,6 +63,7 @@ class LayoutPlan:
     log_beside: bool
     """Whether the log is next to the scenario table instead of below it."""
     last_event: int
+    """Rows for the latest log line, which stands in for a hidden log: 0 or 1."""
     key_bar: int
     elections: int = 0
     histogram: bool = False
@@ -157,7 +158,7 @@ def with_table(base: LayoutPlan) -> LayoutPlan:
 
 
 def with_reads(base: LayoutPlan) -> LayoutPlan:
-    """Return the layout with a timeline row for checked reads, if the graphs or the log can spare a row."""
+    """Return the layout with a timeline row for the stale-read check, if the graphs or the log can spare a row."""
     if base.graph_count and base.graphs > MIN_GRAPH_ROWS:
         return replace(base, graphs=base.graphs - 1, timeline=base.timeline + 1)
     if base.log > MIN_LOG_ROWS:
@@ -184,7 +185,7 @@ def with_thresholds(base: LayoutPlan) -> LayoutPlan:
 
 
 def with_readable_graphs(base: LayoutPlan, taken_rows: int) -> LayoutPlan:
-    """Move spare table rows to graphs that are too low; ``taken_rows`` of the graphs' rows go to other panes."""
+    """Give spare table rows to graphs that are too short, allowing for ``taken_rows`` that they lose to other panes."""
     spare = base.table - (TABLE_ROWS + 4) if base.log_beside else 0
     moved = max(0, min(spare, PREFERRED_GRAPH_ROWS - 1 + taken_rows - base.graphs))
     return replace(base, graphs=base.graphs + moved, table=base.table - moved, log=base.log - moved)

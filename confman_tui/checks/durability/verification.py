@@ -1,7 +1,7 @@
 """Verifies after a run that every acknowledged write is still on every node. All writes are read from all responding
 nodes. A missing or wrong key is read again until it is correct, its node has been caught up for 5 s and still differs,
 or the node is no longer waited for. `confman_tui.checks.durability.rules` decides what that proves. An indeterminate
-write that any node has counts as recovered, a refused write as a phantom."""
+write that any node has counts as recovered. A refused write that any node has is called a phantom."""
 
 from __future__ import annotations
 
@@ -34,8 +34,6 @@ REREAD_S = 5.0
 
 
 class CatchUpStatus(Protocol):
-    """Tells whether a node has caught up with the cluster."""
-
     def why_behind(self, node: str) -> str:
         """Return why the node lags; empty if it is ready, names the leader and is in the leader's term."""
 
@@ -76,8 +74,8 @@ async def verify(
     Call this after waiting for lagging nodes, and before removing any key. Mode ``sample`` picks ``sample``
     acknowledged writes at random, and at most as many others. ``stop`` ends early with partial results.
 
-    A namespace is listed unless few of its keys are needed, the listing would exceed 256 MB, or its values are blobs;
-    ``payload_bytes`` and ``entries_before`` (the cluster's unlogged keys) inform that choice.
+    A namespace is read with one listing, but key by key if few keys are needed, the listing would exceed 256 MB, or
+    values have 64 KB or more. ``payload_bytes`` and ``entries_before`` (keys not in ``log``) inform that choice.
 
     A difference is permanent once its node has been caught up for ``reread_s``. Nodes that fall behind meanwhile get up
     to ``wait_s``; without ``catch_up_status`` all count as caught up. ``skipped_nodes`` lists the other configured
@@ -266,13 +264,13 @@ class _ReadBack:
         counts, nodes = self.counts, len(self.counts.configured_nodes)
         read = nodes - len(self.excluded_nodes) if counts.checked else 0
         found = Verification(
-            seconds=seconds, without=self.excluded_nodes, unread=self._unread_count, nodes_read=read, nodes=nodes
+            seconds=seconds, without=self.excluded_nodes, unread=self._unread_writes, nodes_read=read, nodes=nodes
         )
         found = counts.apply_to(found, outcomes)
         return replace(found, note="; ".join(self._result_notes(found)))
 
     @property
-    def _unread_count(self) -> int:
+    def _unread_writes(self) -> int:
         return max(0, self.total_writes - self.counts.checked) if self._reader.aborted else 0
 
     def _result_notes(self, result: Verification) -> list[str]:
@@ -280,7 +278,7 @@ class _ReadBack:
         names = short_names(self.counts.configured_nodes)
         if not result.acknowledged:
             notes.append("nothing to check: no write was acknowledged")
-        if reader.nodes and self._unread_count:
+        if reader.nodes and self._unread_writes:
             notes.append(f"stopped after {result.checked:,} of {self.total_writes:,} writes")
         left_out = [f"{names[one.node]} ({one.why})" for one in result.without if one.node not in reader.unreadable]
         if left_out:

@@ -62,6 +62,7 @@ class Problem(StrEnum):
     MEMBERSHIP_UNKNOWN = "membership_unknown"
     NO_METRICS = "no_metrics"
     BALANCER = "balancer"
+    """An endpoint is a load balancer or proxy: different members respond through it."""
     NOT_SERVING = "not_serving"
     MEMBER_STALLED = "member_stalled"
     LINK_DOWN = "link_down"
@@ -76,8 +77,6 @@ CONTRADICTIONS: Final = (Problem.SPLIT_BRAIN, Problem.MEMBERS_DISAGREE, Problem.
 
 @dataclass(frozen=True, slots=True)
 class HealthFinding:
-    """Something that an operator should know, with what to do about it."""
-
     kind: Problem
     severity: Severity
     text: str
@@ -137,6 +136,7 @@ class MemberHealth:
     latest_fsync_p99_ms: float | None = None
     """The fsync p99 between the last two scrapes of the member's metrics."""
     latency_ms: float | None = None
+    """The duration of the last successful status poll."""
     alarms: tuple[str, ...] | None = None
     error: str = ""
     """Why it is down or not ready."""
@@ -171,8 +171,6 @@ class MemberHealth:
 
 @dataclass(frozen=True, slots=True)
 class ClusterHealth:
-    """The health of all members, with the findings and the failure tolerance."""
-
     at: float
     members: tuple[MemberHealth, ...]
     findings: tuple[HealthFinding, ...] = ()

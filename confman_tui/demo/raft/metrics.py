@@ -26,8 +26,6 @@ _HELP_TEXT_BY_METRIC: Final = {
 
 
 class _Histogram:
-    """A Prometheus histogram: counts by bucket, and the sum."""
-
     __slots__ = ("counts", "total")
 
     def __init__(self) -> None:

@@ -42,12 +42,12 @@ class Replicator:
                 self._send_entries()
 
     def send_commit_index(self) -> int:
+        """Send the commit index to the followers if it has advanced; return the latest index that was sent."""
         if self._sent_commit < self._core.raftCommitIndex:
             self._send_entries()
         return self._sent_commit
 
     def record_entries_sent(self) -> None:
-        """Record that entries, and with them the commit index, were sent to the followers."""
         self._sent_commit = self._core.raftCommitIndex
         self.commit_notice_at = None
 

@@ -103,7 +103,7 @@ class LocustfileRunner(LocalRunner):
 
 
 class LocustfileWorker:
-    """Runs the users and reports each second. Only the main greenlet sends, so that no message is cut off."""
+    """Runs the users and reports each second. Only the main greenlet writes to the socket, to keep messages whole."""
 
     def __init__(self, connection: Any, job: LoadLocustfile, environment: Any) -> None:
         self._connection = connection
@@ -114,7 +114,7 @@ class LocustfileWorker:
         self._clock_offset_s = ClockOffset(job.clock_anchor).seconds
         self._stop_requested = Event()
         self._second_number = self._errors_sent = 0
-        self._last_cpu_times = self._wall_cpu_and_run_queue_s()
+        self._last_cpu_times = self._read_clock_cpu_time_and_core_wait_s()
         environment.events.request.add_listener(meter.on_request)
         environment.events.user_error.add_listener(meter.on_exception)
         # Exceptions of listeners and of on_stop are only logged, and those that end a greenlet only printed.
@@ -158,7 +158,7 @@ class LocustfileWorker:
         plan, meter, runner = self._job.plan, self._meter, self._runner
         ends = float("inf") if plan.duration_s is None else started + plan.warmup_s + plan.duration_s
         meter.close_second(started, 0, 0.0)  # drops the requests of init listeners
-        self._last_cpu_times, lag_s = self._wall_cpu_and_run_queue_s(), 0.0
+        self._last_cpu_times, lag_s = self._read_clock_cpu_time_and_core_wait_s(), 0.0
         runner.start(plan.users, spawn_rate=plan.users)
         while True:
             due = min(now() + TICK_S, started + self._second_number + 1, ends)
@@ -182,12 +182,12 @@ class LocustfileWorker:
         stopping.join()
 
     @staticmethod
-    def _wall_cpu_and_run_queue_s() -> tuple[float, float, float]:
+    def _read_clock_cpu_time_and_core_wait_s() -> tuple[float, float, float]:
         return now(), time.process_time(), run_queue_wait_s(threading.get_native_id()) or 0.0
 
     def _report_second(self, at: float, users: int, lag_s: float, *, last: bool = False) -> None:
         second, stats = self._meter.close_second(at, users, lag_s)
-        before, self._last_cpu_times = self._last_cpu_times, self._wall_cpu_and_run_queue_s()
+        before, self._last_cpu_times = self._last_cpu_times, self._read_clock_cpu_time_and_core_wait_s()
         seconds, cpu, wait = (later - earlier for later, earlier in zip(self._last_cpu_times, before, strict=True))
         name, seconds = f"worker-{self._job.index + 1}", max(seconds, 1e-3)
         second.worker_cpu, second.worker_wait = {name: cpu / seconds}, {name: min(1.0, wait / seconds)}

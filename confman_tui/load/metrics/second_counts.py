@@ -144,7 +144,7 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
         return sum(request_counts(self.by_node).values())
 
     def move_start(self, start: float) -> None:
-        """Change ``start``; the read marks keep their absolute times."""
+        """Change ``start``; the intervals in `read_marks` keep their absolute times."""
         self.read_marks = _shift_marks(self.read_marks, self.start - start)
         self.start = start
 
@@ -172,6 +172,6 @@ def _add_operations(into: dict[_Key, OperationCounts], added: Mapping[_Key, Oper
 
 
 def _shift_marks(marks: list[int], seconds: float) -> list[int]:
-    """Return the read marks relative to a start that lies ``seconds`` earlier."""
+    """Return `SecondCounts.read_marks` relative to a start that lies ``seconds`` earlier."""
     by = round(seconds * 1000)
     return [value + by if at % 4 < 2 else value for at, value in enumerate(marks)] if by else marks

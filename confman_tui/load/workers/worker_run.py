@@ -37,7 +37,7 @@ from confman_tui.load.workers.protocol.messages import (
 FLUSH_EVERY_S = 0.02
 """Writes are reported to the master at most this often."""
 MIN_FLUSH_DELAY_S = 0.003
-"""The delay before a lone write is reported. It is short because the availability probe sends writes of its own
+"""The delay before a lone write is reported. It is short because the program tests availability with extra writes
 whenever no write of the load is reported for a while."""
 STATUS_REPORT_EVERY_S = 0.25
 _WARMUP_TOLERANCE_S = 0.0005

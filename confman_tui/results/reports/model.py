@@ -74,8 +74,6 @@ class SummaryTile:
 
 @dataclass(frozen=True, slots=True)
 class RunReport:
-    """The content of a report on one run, the most important part first."""
-
     name: str
     id: str
     label: str

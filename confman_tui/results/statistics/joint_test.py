@@ -1,7 +1,7 @@
 """A permutation test of which metrics differ between two sets of runs, with one error rate for all metrics.
 
-Fifteen separate tests at 5 % would call over half of all equal pairs different. Bonferroni or Holm would find nothing:
-with five runs a side, a rank test's smallest p is 2/252, which times seven already exceeds 5 %.
+Testing 15 metrics separately at 5 % gives a false alarm in over half of all comparisons. Bonferroni or Holm would find
+nothing: with five runs a side, a rank test's smallest p is 2/252, which exceeds 5 % once corrected for seven metrics.
 
 So whole runs are permuted between the sides, which preserves correlations, and a metric differs if its statistic is in
 the top 5 % of the per-split maxima: the step-down maxT of Westfall and Young, "Resampling-Based Multiple Testing",
@@ -10,7 +10,7 @@ the top 5 % of the per-split maxima: the step-down maxT of Westfall and Young, "
 The statistic is Student's t of the logarithms, with three changes that treat all splits alike and so keep the error
 rate. Variances are shrunk towards a common one, since with few runs one is always small by chance (Smyth's moderated t,
 Statistical Applications in Genetics and Molecular Biology 3, 2004, section 6.2). Differences too small to matter count
-as zero, so that they don't weaken the test of others. Metrics are weighted.
+as zero, so that they don't weaken the test of others. Each metric's statistic is multiplied by its ``weight``.
 """
 
 from __future__ import annotations
@@ -35,8 +35,6 @@ _SideSelector = Callable[[Sequence[float]], tuple[float, ...]]
 
 @dataclass(frozen=True, slots=True)
 class MetricSamples:
-    """The values of one metric in all runs."""
-
     values: tuple[float | None, ...]
     """One value per run, the old runs first; None if a run lacks the metric."""
     min_change: float
@@ -98,8 +96,8 @@ def adjusted_p_values(metrics: Sequence[MetricSamples], old_count: int) -> list[
 
 
 def _permutation_groups(run_count: int, old_count: int) -> tuple[list[tuple[int, ...]], ...]:
-    """Group each side's run indexes, the smaller side first; a group is permuted as a whole. It is a single run, except
-    from 200 runs a side, where larger random groups keep the test fast and drop under 1 % of the runs."""
+    """Return each side's run indexes in groups that are permuted as a whole, the smaller side first. Below 200 runs a
+    side, each group is one run. From there on, larger random groups keep the test fast and drop under 1 % of runs."""
     sides = sorted((range(old_count), range(old_count, run_count)), key=len)
     size = max(1, len(sides[0]) // _TARGET_GROUPS_PER_SIDE)
     draw = Random(f"{run_count} {old_count}")

@@ -39,7 +39,7 @@ _RUN_ID_FIELD = "run_id"
 
 def migrate_early_results(output_dir: Path) -> Iterator[str]:
     """Copy each 0.1.0 result into ``runs/``, yielding a sentence per failure. The original file stays and gets the
-    run's ID, so that a run that is removed later does not come back."""
+    run's ID, so that it is not migrated again, even if the user deletes the run."""
     for path in sorted(output_dir.glob("[!.]*.json")):
         if not path.name.endswith(("_summary.json", *_SERIES_FILE_SUFFIXES)):
             continue

@@ -24,8 +24,6 @@ def id_for(started: float, scenario: str, tier: str = "") -> str:
 
 
 class RunFolder:
-    """The folder with ``run.json`` and the other files of a run."""
-
     def __init__(self, output_dir: Path, manifest: Manifest) -> None:
         """Create the folder, adding a suffix to the ID if it is taken. Raises ResultsError."""
         parent = output_dir / RUNS_FOLDER

@@ -30,7 +30,7 @@ def read_routing_text(reads: ReadRouting | None) -> str:
 
 
 def read_distribution_notes(result: ScenarioResult) -> list[str]:
-    """Return a note on which nodes served the reads; none if several users were set to read from all nodes."""
+    """Return a note on which nodes served the reads; no note if several users spread their reads over all nodes."""
     if result.reads is None or (result.reads is ReadRouting.ALL and result.users != 1):
         return []
     read = [node for node in result.outcome.by_node if node.reads]
@@ -111,6 +111,7 @@ def redirect_notes(result: ScenarioResult) -> list[str]:
 
 
 def generator_bound_line(scenario: str, bound: GeneratorBound) -> str:
+    """Warn that the load generator, and not the cluster, was the bottleneck of a scenario."""
     line = f"{scenario}: generator-bound for {bound.seconds} s, not the cluster's limit: {bound.reason}"
     return f"{line}; try {bound.advice}" if bound.advice else line
 

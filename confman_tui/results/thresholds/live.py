@@ -189,8 +189,6 @@ class _ThresholdTracker:
 
 
 class LiveThresholds:
-    """Tracks the state of a run's thresholds from its per-second samples."""
-
     def __init__(self, thresholds: Sequence[Threshold]) -> None:
         self._seconds = 0.0
         """Seconds of the run so far, without the warm-up."""

@@ -88,6 +88,7 @@ class Metric:
 
     @property
     def supports_windows(self) -> bool:
+        """Whether a threshold on this metric can apply to a sliding time window instead of the whole run."""
         return self.family in (MetricFamily.LATENCY, MetricFamily.FAILURES)
 
     @property

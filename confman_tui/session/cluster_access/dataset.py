@@ -66,7 +66,7 @@ class ProgressReporter:
 
 
 class Dataset:
-    """Reserves, seeds, resets and removes the benchmark's data of one tier on one cluster."""
+    """The data of one tier on one cluster. "After a stop" below means that the ``stop`` event has been set."""
 
     def __init__(
         self,
@@ -125,7 +125,6 @@ class Dataset:
         return self.tier.value_bytes or self.settings.payload_bytes
 
     async def fetch_free_quota(self) -> QuotaSpace:
-        """Request the free storage quota from the nodes."""
         found = await QuotaSpace.query(self._client, self._monitor.view.responding)
         if found.quota_assumed and not self._last_known_quota.quota_assumed:
             outcome = "it is not checked" if found.free_bytes is None else "etcd's default of 2 GB is assumed"
@@ -281,7 +280,7 @@ class Dataset:
 
     async def reseed(self, payload_bytes: int) -> None:
         """Remove all data and seed values of this size. Cheaper than `reset` for large values, as nothing is read."""
-        await self._remove(self.namespaces, self._stop)
+        await self._remove_seeded_and_workload_data(self.namespaces, self._stop)
         await self.remove_spent_probe_keys()
         if not self._stop.is_set():
             await self.seed(payload_bytes)
@@ -331,7 +330,7 @@ class Dataset:
             self._key_space = None
 
     async def remove_spent_probe_keys(self) -> None:
-        """Remove the keys that this program's write probe wrote and no longer uses."""
+        """Remove the keys that this program wrote to probe the cluster's write availability, and no longer uses."""
         # Only these, because programs on other tiers share the namespace, and the probe still writes there.
         await removal.remove_keys(
             self._client, self._leader, PROBE_NAMESPACE, self._monitor.observer.is_retired_probe_key, self._stop
@@ -349,7 +348,7 @@ class Dataset:
             except StoppedError:
                 return
             try:
-                await self._remove(self.namespaces, self._stop)
+                await self._remove_seeded_and_workload_data(self.namespaces, self._stop)
                 await self.remove_spent_probe_keys()
                 if self._stop.is_set():
                     await other.release(self._client, self._leader, timeout_s=RELEASE_TIMEOUT_AFTER_STOP_S)
@@ -363,7 +362,7 @@ class Dataset:
             self.tier = TIERS[name]
             self.keys, self.registry_files = (), ()
 
-    async def _remove(self, namespaces: tuple[str, ...], stop: asyncio.Event) -> None:
+    async def _remove_seeded_and_workload_data(self, namespaces: tuple[str, ...], stop: asyncio.Event) -> None:
         await self._call_before_removing_hook()
         self.seeded = self.maybe_overwritten = False
         await self._remove_namespaces(namespaces, stop)
@@ -379,7 +378,7 @@ class Dataset:
 
     async def clean(self) -> None:
         """Remove all of this program's data: the tier's keys, the write probe's keys, and the tier's reservation."""
-        await self._remove((*self.namespaces, *SHARED_NAMESPACES), asyncio.Event())
+        await self._remove_seeded_and_workload_data((*self.namespaces, *SHARED_NAMESPACES), asyncio.Event())
         await self.release_tier()
         self.dirty = False
         if note := self._client.system.facts.after_cleaning:
@@ -392,7 +391,7 @@ class Dataset:
             await lease.release(self._client, self._leader)
 
     def close(self) -> None:
-        """Release only the tier's lock on this machine, without a request to the cluster."""
+        """Release the local lock that reserves the tier on this machine; the reservation on the cluster stays."""
         lease, self._lease = self._lease, None
         if lease is not None:
             lease.release_local_lock()

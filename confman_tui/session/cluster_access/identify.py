@@ -32,8 +32,6 @@ from confman_tui.systems.registry import reference
 
 @dataclass(frozen=True, slots=True)
 class IdentifiedCluster:
-    """The nodes of an identified cluster, and how to access them."""
-
     nodes: tuple[str, ...]
     access: Access = CONFMANS_ACCESS
     version: str = ""
@@ -46,6 +44,7 @@ class IdentifiedCluster:
     """Whether gRPC is available to workloads that prefer it, even if ``access`` names another protocol."""
 
     def access_for(self, workload: Workload) -> Access:
+        """Return ``access``, switched to gRPC if the workload prefers gRPC and the cluster offers it."""
         return replace(self.access, protocol=GRPC) if workload.prefers_grpc and self.offers_grpc else self.access
 
     @property

@@ -207,7 +207,7 @@ class _RoundRunner:
         return True
 
     async def _undo(self, cycle: FaultCycle) -> None:
-        """Undo the fault, even after a stop. Waits for its command: restarting before a kill leaves the node down."""
+        """Undo the fault, even after a stop. Wait for its command first, so that a restart can't overtake the kill."""
         deadline = self._host.now() + COMMAND_LIMIT_S
         while cycle.needs_undo and not cycle.can_undo and self._host.now() < deadline:
             await self._host.sleep(_CHECK_EVERY_S)

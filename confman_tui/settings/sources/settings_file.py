@@ -1,4 +1,4 @@
-"""Reads the settings file: TOML with keys named like the flags, ``[contexts.NAME]`` tables, and ``[keys]``."""
+"""Reads the settings file: TOML with settings named like the flags, ``[contexts.NAME]``, and ``[keys]`` for hotkeys."""
 
 from __future__ import annotations
 
@@ -35,13 +35,13 @@ class FileSettings:
 
 def read(path: Path) -> FileSettings:
     """Read the settings file; empty if it does not exist. Raise UsageError if it is unreadable or invalid."""
-    table = _normalise_keys(str(path), read_toml(path, "settings file", 'users = 10 or tier = "large"') or {})
+    table = _normalise_names(str(path), read_toml(path, "settings file", 'users = 10 or tier = "large"') or {})
     keys = _parse_key_bindings(path, table.pop(KEYS_TABLE, {}))
     contexts = _parse_contexts(path, table.pop(CONTEXTS_TABLE, {}))
     return FileSettings(_table_as_flag_texts(str(path), table), keys, contexts)
 
 
-def _normalise_keys(error_prefix: str, table: Mapping[str, object]) -> dict[str, object]:
+def _normalise_names(error_prefix: str, table: Mapping[str, object]) -> dict[str, object]:
     named: dict[str, object] = {}
     for written, value in table.items():
         name = written.lower().replace("_", "-")
@@ -67,7 +67,7 @@ def _parse_contexts(path: Path, tables: object) -> dict[str, dict[str, str]]:
             where = f"{path} [contexts.{values.parse_label(name)}]"
         except ValueError as error:
             raise UsageError(f"{path}: the name of a context {error}") from None
-        table = _normalise_keys(where, written)
+        table = _normalise_names(where, written)
         if misplaced := table.keys() & {"context", KEYS_TABLE, CONTEXTS_TABLE}:
             raise UsageError(f"{where}: {min(misplaced)} belongs at the top of the file, before the first context")
         contexts[name] = _table_as_flag_texts(where, table)

@@ -32,7 +32,9 @@ class KeyContext:
 
     state: UiState
     frozen: bool = False
+    """Whether the user has paused the display."""
     has_hidden_graph: bool = False
+    """Whether there is another page of graphs to switch to."""
     table_is_a_page: bool = False
     """Whether the terminal is so small that it shows either the scenario table or the graphs."""
     graphs_shown: bool = True
@@ -51,12 +53,12 @@ def why_unavailable(action: str, context: KeyContext) -> str | None:
         return "`confman-tui watch` is read-only: start without `watch` to run load or inject faults."
     load_actions = ("suite", "workload", "capacity", "drill", "sweep", "overrides", "tier", "leftovers", "put_back")
     if action.startswith(RUN_ACTION_PREFIX) or action in load_actions:
-        return _why_no_load(action, state)
+        return _why_load_action_unavailable(action, state)
     if action in ("kill", "pause", "isolate", "partition", "fault", "revive"):
-        return _why_no_fault(action, state)
+        return _why_fault_action_unavailable(action, state)
     match action:
         case "rate_down" | "rate_up":
-            return _why_no_rate_change(state)
+            return _why_rate_change_unavailable(state)
         case "stop" if not state.busy and state.phase not in (Phase.FINDING, Phase.STARTING):
             return "There is nothing to stop."
         case "stop" if state.phase is Phase.STOPPING:
@@ -68,7 +70,7 @@ def why_unavailable(action: str, context: KeyContext) -> str | None:
         case "history":
             return why_history_unavailable(state)
         case "details":
-            return _why_no_details(context.selected_row)
+            return _why_details_unavailable(context.selected_row)
         case "rounds" if not state.drill_rounds and state.drill_ended is None:
             return "No drill has been run yet."
         case "series" if state.series is None:
@@ -103,7 +105,7 @@ def _all_connections_refused(state: UiState) -> bool:
     return view is not None and all(node.state is NodeState.REFUSED for node in view.nodes)
 
 
-def _why_no_details(row: Row | None) -> str | None:
+def _why_details_unavailable(row: Row | None) -> str | None:
     if row is None:
         return "No scenario has run yet, so there are no details."
     return (
@@ -111,7 +113,7 @@ def _why_no_details(row: Row | None) -> str | None:
     )
 
 
-def _why_no_load(action: str, state: UiState) -> str | None:
+def _why_load_action_unavailable(action: str, state: UiState) -> str | None:
     if action == "leftovers" and not state.leftovers:
         return "No leftovers of an earlier run were found."
     if state.config is not None and (name := action.removeprefix(RUN_ACTION_PREFIX)) in state.unsupported:
@@ -128,10 +130,10 @@ def _why_no_load(action: str, state: UiState) -> str | None:
     if state.phase is not Phase.IDLE:
         what = clean(state.running_scenario, 40) if state.running_scenario else str(state.phase)
         return f"Not while this is running: {what}; {shown_key('stop', state.keymap)} stops it."
-    return _why_no_drill(state) if action == "drill" else None
+    return _why_drill_unavailable(state) if action == "drill" else None
 
 
-def _why_no_drill(state: UiState) -> str | None:
+def _why_drill_unavailable(state: UiState) -> str | None:
     config = state.config
     if config is not None and not config.faults:
         return f"A drill injects faults. {FAULTS_NOT_ALLOWED_TEXT}"
@@ -147,7 +149,7 @@ def _why_no_drill(state: UiState) -> str | None:
     return None
 
 
-def _why_no_rate_change(state: UiState) -> str | None:
+def _why_rate_change_unavailable(state: UiState) -> str | None:
     if state.searching_capacity:
         return "The capacity search chooses the rate."
     settings = shown_key("overrides", state.keymap)
@@ -158,7 +160,7 @@ def _why_no_rate_change(state: UiState) -> str | None:
     return None
 
 
-def _why_no_fault(action: str, state: UiState) -> str | None:
+def _why_fault_action_unavailable(action: str, state: UiState) -> str | None:
     if state.view is None or state.config is None or state.phase is Phase.OFFLINE:
         return "No cluster is connected."
     if not state.config.faults:

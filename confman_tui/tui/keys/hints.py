@@ -85,6 +85,7 @@ def available_key_hints(
 
 
 def scenario_keys_text(keymap: Mapping[str, str], unsupported: Sequence[str] = ()) -> str:
+    """Return the hotkeys that start scenarios, such as ``1–6``, without those of the ``unsupported`` scenarios."""
     runs = [action.id for action in ACTIONS if action.id.startswith(RUN_ACTION_PREFIX)]
     return _join_keys(
         [shown_key(one, keymap) for one in runs if one.removeprefix(RUN_ACTION_PREFIX) not in unsupported]

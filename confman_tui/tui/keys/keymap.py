@@ -1,4 +1,4 @@
-"""Checks the keys of the settings file before the TUI starts: a mistyped key would silently do nothing."""
+"""Checks the key bindings of the settings file before the TUI starts: a mistyped key would silently do nothing."""
 
 from __future__ import annotations
 

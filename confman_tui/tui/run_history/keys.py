@@ -39,6 +39,7 @@ def bindings() -> list[Binding]:
 
 
 def key_bar_hints(is_filtered: bool, has_series: bool = False) -> tuple[KeyHint, ...]:
+    """Return the key bar's entries. ``has_series`` adds the key that lists the steps of a series of runs."""
     return tuple(
         KeyHint(
             format_key(one.key),

@@ -42,6 +42,7 @@ class RoundsDialog(ResultDialog):
             yield Static(id="rest", markup=False)
 
     def content_version(self) -> object:
+        """Return a value that changes when a round or the drill ends, so that the dialog is filled again."""
         return len(self._state.drill_rounds), self._state.drill_ended
 
     def update_content(self) -> None:

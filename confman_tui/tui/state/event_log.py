@@ -40,7 +40,7 @@ class LogLine(EventLine):
     ongoing: bool = False
     """Whether `election`, which this line summarises, is still in progress."""
     election_step_node: str | None = None
-    """For a line about an election step: the failed node's base URL, or "" if it names no node. Otherwise None."""
+    """Set only for a step of an election, such as a new term: the failed node's base URL, or "" if it names none."""
     source_event: FactObserved | None = None
     """The source event of a line about a node, to reword the line once the member's name is known."""
 
@@ -60,6 +60,7 @@ class EventLog:
     def __init__(self) -> None:
         self.lines: deque[LogLine] = deque(maxlen=MAX_LINES)
         self.revision = 0
+        """Increases whenever the lines change."""
 
     def add(self, line: LogLine) -> None:
         self.revision += 1
@@ -188,6 +189,7 @@ def log_line_for(
 
 
 def deferred_run_message(event: RunDeferred | DeferredRunDropped, stop_key: str = "") -> str:
+    """Say when queued scenarios will start, or why they won't. ``stop_key`` is the hotkey that cancels them."""
     text = clean(event_text.deferred_run_text(event))
     if not stop_key or isinstance(event, DeferredRunDropped) or event.after:
         return text

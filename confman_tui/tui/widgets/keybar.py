@@ -78,7 +78,7 @@ def _hint_width(hint: KeyHint) -> int:
 
 
 def pack_rows(hints: Sequence[KeyHint], width: int, height: int) -> list[list[KeyHint]]:
-    """Arrange the entries in order in ``height`` rows of ``width`` cells, dropping the highest ranks to fit."""
+    """Arrange the entries in order in ``height`` rows of ``width`` cells, dropping the least important to fit."""
     chosen = list(hints)
     while chosen:
         rows = fill_rows(chosen, width, _hint_width)

@@ -49,14 +49,12 @@ class UsedTier:
 
 @dataclass(frozen=True, slots=True)
 class DataInventory:
-    """The benchmark's namespaces on a cluster, who uses them, and how much other data there is."""
-
     other_data_text: str
     """Other programs' data as text, such as ``3 namespaces`` or ``12,345 keys``; empty if none is visible."""
     unclaimed_namespaces: tuple[str, ...]
     """The benchmark's namespaces that no other program is known to use, sorted by name."""
     used_tiers: tuple[UsedTier, ...]
-    """Tiers that other programs have claimed. If claimed from another machine, they may also count as unclaimed."""
+    """Tiers that other programs have claimed. Those claimed from other machines may also be listed as unclaimed."""
     other_keys: int | None = None
     """The number of other programs' keys; None if they were not counted."""
 

@@ -47,6 +47,7 @@ class SecondsMerger:
             self._last_number_by_worker[worker] = inf if last else max(self._last_number_by_worker[worker], number)
 
     def pop_complete(self, at: float) -> list[SecondCounts]:
+        """Merge, remove and return the seconds that are complete at the time ``at``."""
         merged = []
         while self._next_is_complete() or (
             self._has_active_workers() and at >= self.started + self._next_number + LATE_WORKER_WAIT_S

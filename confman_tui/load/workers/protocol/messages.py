@@ -55,7 +55,7 @@ class MessageKind(StrEnum):
     """The kinds of messages that this program adds to Locust's."""
 
     HELLO = "confman.hello"
-    """From a worker: its `version_info`, its name, and its ticket if it is local."""
+    """From a worker: its `version_info`, its name, and, if the master started it, the secret it was given."""
     REFUSED = "confman.refused"
     """From the master: the worker is refused; the data is the reason."""
     WAIT = "confman.wait"
@@ -106,7 +106,6 @@ class WritesReported(msgspec.Struct, frozen=True, tag=True):
     ended: Annotated[list[Operation], Meta(max_length=MAX_WRITES_PER_REPORT)]
 
     def replay(self, observer: OperationSink) -> None:
-        """Pass the reported starts and ends of writes to ``observer``."""
         for at in self.started:
             observer.started(at)
         for write in self.ended:

@@ -1,8 +1,8 @@
 """Locust's two sockets with CURVE, ZeroMQ's encryption: without the workers' token, nobody can send or read anything.
 
 The master's key pair is derived from the token. A worker needs its public half, which is never sent, for its very first
-message (CurveZMQ, rfc.zeromq.org/spec/26: a box for that key), and only the master can respond. Each connection has
-keys of its own, and each message a number that must rise. So:
+message (CurveZMQ, rfc.zeromq.org/spec/26, encrypts it to that key), and only the master can respond. Each connection
+has keys of its own, and each message a number that must rise. So:
 
 - nobody without the token can join or have a message decoded: libzmq drops the connection in the handshake, even if it
   asks for an older protocol or for no encryption;
@@ -67,7 +67,7 @@ def master_keys(token: str) -> tuple[bytes, bytes]:
 
 
 class ListenError(RPCError):
-    """The master can't listen. Its text differs from Locust's for a taken port, on which Locust ends the program."""
+    """The master can't listen. The text avoids Locust's wording for a taken port, which would make Locust exit."""
 
     def __init__(self, error: OSError) -> None:
         super().__init__(error.strerror or str(error))

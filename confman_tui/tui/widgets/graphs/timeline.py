@@ -65,6 +65,7 @@ class ClusterTimeline(ChartWidget, can_focus=True):
         self._draw()
 
     def reset_scale(self) -> None:
+        """Make the next drawing choose the vertical scale of the writes lane anew."""
         self._lanes.reset_scale()
 
     def get_content_height(self, container: Size, viewport: Size, width: int) -> int:
@@ -107,7 +108,7 @@ class ClusterTimeline(ChartWidget, can_focus=True):
 
     def action_move(self, cells: int) -> None:
         """Move the time cursor by this many columns; negative is back in time."""
-        grid = self._grid()
+        grid = self._time_column_grid()
         if grid is None or self._axis_and_history is None:
             return
         newest = min(grid.cell_at(self._axis_and_history[0].now), grid.cells - 1)
@@ -139,7 +140,7 @@ class ClusterTimeline(ChartWidget, can_focus=True):
     def _label_width(self) -> int:
         return label_width(self._names, self.size.width)
 
-    def _grid(self) -> Grid | None:
+    def _time_column_grid(self) -> Grid | None:
         if self._axis_and_history is None or not self.size.width:
             return None
         return Grid.of(self._axis_and_history[0], max(self.size.width - self._label_width(), 1))
@@ -152,7 +153,7 @@ class ClusterTimeline(ChartWidget, can_focus=True):
     def _draw(self) -> None:
         if not self.is_drawable:
             return
-        grid = self._grid()
+        grid = self._time_column_grid()
         if grid is None or self._axis_and_history is None:
             self.set_border_titles([(f"cluster · {self._window.title}", "")], [])
             return
@@ -164,14 +165,16 @@ class ClusterTimeline(ChartWidget, can_focus=True):
         room = self.outer_size.width - 6
         if cursor is None:
             # blanks, since a dot is one of the glyphs
-            subtitle = _parts_that_fit([*self._summary_parts(axis, history), *_glyph_legend(axis, history)], room, "  ")
+            subtitle = _parts_that_fit(
+                [*self._subtitle_for_visible_period(axis, history), *_glyph_legend(axis, history)], room, "  "
+            )
         else:
             subtitle = _parts_that_fit(
-                self._moment_parts(history.moment_at(grid.cell_midpoint_time(cursor), axis.now)), room
+                self._subtitle_at_cursor(history.moment_at(grid.cell_midpoint_time(cursor), axis.now)), room
             )
         self.set_border_titles([(f"cluster · {self._window.title}", "")], subtitle)
 
-    def _summary_parts(self, axis: TimeAxis, history: History) -> list[TitlePart]:
+    def _subtitle_for_visible_period(self, axis: TimeAxis, history: History) -> list[TitlePart]:
         changes = len(history.timeline.roles.leader_changes(axis.start, axis.end))
         parts: list[TitlePart] = []
         if changes:
@@ -181,7 +184,7 @@ class ClusterTimeline(ChartWidget, can_focus=True):
             parts.append((f"max write downtime {short_seconds(longest)}", "alarm"))
         return parts
 
-    def _moment_parts(self, moment: Moment) -> list[TitlePart]:
+    def _subtitle_at_cursor(self, moment: Moment) -> list[TitlePart]:
         parts: list[TitlePart] = [(format_clock(moment.at, tenths=True), "text bold")]
         parts += [
             (f"{FAULT_GLYPH} {fault.kind.value} {name_of(fault.node, self._names)}", "warn") for fault in moment.faults
