@@ -1,4 +1,4 @@
-"""The finding that warns if a run ends with an unhealthy member, or during write downtime."""
+"""Checks the end state of a run: warns if it ends with an unhealthy member, or during write downtime."""
 
 from __future__ import annotations
 
@@ -46,7 +46,7 @@ def member_problems(
 
 
 def gray_failures(record: HealthRecord) -> Iterator[tuple[str, str]]:
-    """Yield a short reason and a sentence for each broken link, and each failure that ended during the run."""
+    """Yield (short reason, sentence) for each broken link, and each member that stopped serving but recovered."""
     for seen in record.seen:
         kind = seen.finding.kind
         if kind is Problem.LINK_DOWN or (not seen.active and kind in (Problem.MEMBER_STALLED, Problem.NOT_SERVING)):

@@ -1,7 +1,5 @@
-"""Limits on the size and duration of nodes' responses, which are not trusted.
-
-The connection of an oversized response is closed. Nothing is decompressed: a few compressed KB can expand to gigabytes.
-"""
+"""Limits on the size and duration of nodes' responses, which are not trusted. The connection of an oversized response
+is closed. Nothing is decompressed: a few compressed KB can expand to gigabytes."""
 
 from __future__ import annotations
 
@@ -11,7 +9,7 @@ KB: Final = 1024
 MB: Final = 1024 * KB
 
 MAX_ERROR_BYTES: Final = 64 * KB
-"""Size limit of a response without a value. An error has about 300 bytes, and so has a key's metadata."""
+"""Size limit of a response without a value, such as an error or a key's metadata (about 300 bytes each)."""
 MAX_HEALTH_BYTES: Final = MB
 """Size limit of a status or member list response. A readiness response has about 150 bytes."""
 MAX_METRICS_BYTES: Final = MB
@@ -21,8 +19,7 @@ MAX_STREAMED_LIST_BYTES: Final = 1024 * MB
 MAX_BUFFERED_BYTES: Final = 32 * MB
 """Size limit of a list that is held in memory, such as the list of namespaces."""
 MAX_BUFFERED_ITEMS: Final = 100_000
-"""Item limit of a list in memory. The size limit is not enough: ``{"path":""}`` has twelve bytes in transit and a
-hundred in memory."""
+"""Item limit of a list in memory, where an item such as ``{"path":""}`` takes 100 bytes, against 12 in transit."""
 
 MIN_BYTES_PER_S: Final = 4 * MB
 """A response times out after the request timeout plus the time that its size needs at this rate."""
@@ -34,4 +31,5 @@ def value_response_limit(value_bytes: int) -> int:
 
 
 def transfer_time_s(size_bytes: int) -> float:
+    """Return the seconds that this many bytes take at `MIN_BYTES_PER_S`."""
     return size_bytes / MIN_BYTES_PER_S

@@ -27,7 +27,7 @@ class NotReplicatedError(ClusterError):
 
 
 class RedirectedAgainError(NoLeaderError):
-    """A second redirect, or a node's redirect to itself (elected, but not serving yet). Nothing was applied."""
+    """A request was redirected twice, or by a node to itself (elected, but not serving yet). Nothing was applied."""
 
 
 class RedirectedAwayError(ClusterError):

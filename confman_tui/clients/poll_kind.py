@@ -4,8 +4,6 @@ from enum import StrEnum
 
 
 class PollKind(StrEnum):
-    """How one poll of a node's status ended."""
-
     ANSWER = "answer"
     """The node responded with a valid status."""
     REFUSED = "refused"

@@ -14,7 +14,7 @@ MAX_MEMBER_CHANGES = 1000
 
 
 class WatchSummary:
-    """Accumulates views, facts and elections, in order. Times are on the program's clock."""
+    """Accumulates cluster snapshots, observed changes (`Fact`) and elections, in order, on the program's clock."""
 
     def __init__(self) -> None:
         self.view: ClusterView | None = None
@@ -23,6 +23,7 @@ class WatchSummary:
         self.longest_leaderless_s = 0.0
         """Counts only the periods without a leader that have ended."""
         self.last_spurious_evidence = ""
+        """The text that says why the latest spurious election was classified as spurious."""
         self.member_changes: tuple[Fact, ...] = ()
         self.health = HealthRecord()
         self._past_leaderless_s = 0.0

@@ -14,6 +14,7 @@ EXIT_UNAVAILABLE = 4
 """A node did not recover from a fault, or a drill's write downtime exceeded ``--max-unavailable``."""
 EXIT_DATA_LOSS = 5
 EXIT_GENERATOR_BOUND = 6
+"""The load generator, not the cluster, was the bottleneck."""
 EXIT_WORKER_FAILED = 7
 EXIT_REGRESSION = 8
 EXIT_THRESHOLD = 9

@@ -14,8 +14,8 @@ _POLL_INTERVAL_S = 0.02
 
 
 def track_shutdown(pid: int, alive: Callable[[], bool], clock: Clock = now) -> FaultCommand:
-    """Return a command that finishes when the process has exited, as ``systemctl stop`` does. A server closes its port
-    before it releases its data directory, so polls can't tell when it may be restarted."""
+    """Return a `FaultCommand` that a thread marks as finished once the process has exited, like ``systemctl stop``.
+    Polls can't tell when a server may be restarted: it closes its port before it releases its data directory."""
     command = FaultCommand(f"kill -TERM {pid}")
 
     def wait() -> None:

@@ -1,4 +1,4 @@
-"""Whether a history of concurrent operations on one object is linearizable. No I/O.
+"""Checks whether a history of concurrent operations on one object is linearizable. No I/O.
 
 A history is linearizable if each operation can be assigned a moment between its start and its end so that the
 operations, in the order of those moments, are what the object would have done sequentially (Herlihy, Wing:
@@ -121,7 +121,7 @@ class _PlacedOperations(NamedTuple):
     first_unplaced: int
     """The number of the first operation that is not placed; all lower ones are."""
     later_mask: int
-    """A bit mask in which bit i is set if operation ``first + i`` is placed."""
+    """A bit mask in which bit i is set if operation ``first_unplaced + i`` is placed."""
 
     def with_operation(self, number: int) -> _PlacedOperations:
         bits = self.later_mask | 1 << (number - self.first_unplaced)

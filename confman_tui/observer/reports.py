@@ -1,4 +1,4 @@
-"""Batches the observer's reports, so that they wake the program less often."""
+"""Batches reports of the observer (the process that polls and probes nodes), to wake the main process less often."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ LATENCY_SAMPLE_COUNT = 10
 
 
 class Outbox:
-    """Batches messages to the program, and sends them in order."""
+    """Batches messages to the main process, and sends them in order."""
 
     def __init__(self, send: Callable[..., None]) -> None:
         self._send = send
@@ -53,7 +53,7 @@ class Outbox:
 
 
 class ProbeWriteReporter:
-    """The probe's `OperationSink`: reports its writes to the program, and notices failed or stalled writes."""
+    """Reports probe writes (small writes that measure downtime), and notices those that fail or stall."""
 
     def __init__(
         self, outbox: Outbox, load_write_times: SharedWriteTimes, clock: Clock, on_trouble: Callable[[str], None]

@@ -32,5 +32,4 @@ class HeadlineMetric(NamedTuple):
 
     @classmethod
     def with_detail(cls, topic: HeadlineTopic, short: str, detail: str) -> HeadlineMetric:
-        """Build a metric whose full text is ``short`` followed by ``detail``."""
         return cls(topic, short + detail, short)

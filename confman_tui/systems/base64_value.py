@@ -16,7 +16,7 @@ class EncodedValue:
     __slots__ = ("_encoded_prefix", "_padding_and_quote", "_unpadded_length")
 
     def __init__(self, known: KnownValue, compared: int) -> None:
-        """Prepare to compare at most the first ``compared`` characters of the value, and its length."""
+        """Prepare to check the value's length and at most its first ``compared`` characters."""
         size = min(known.size, compared)
         # the base64 of a beginning is the beginning of the base64, if three divides its length
         first = known.first(size if size == known.size else size - size % 3)

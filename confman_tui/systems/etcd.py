@@ -57,7 +57,7 @@ _KEYS_ONLY_PAGE_SIZE: Final = 10_000
 _STATUS_PERMISSION_ADVICE: Final = (
     "permission denied; it needs a --user, and in some etcd versions one with the root role"
 )
-_SIZE_ADVICE: Final = "use smaller values, or raise etcd's --max-request-bytes"
+_REQUEST_TOO_LARGE_ADVICE: Final = "use smaller values, or raise etcd's --max-request-bytes"
 _RESPONSE_START: Final = b'{"header":{'
 _ZERO_BYTE_BASE64: Final = "AA=="
 """The byte 0, which as a range's start and end selects all keys."""
@@ -119,8 +119,8 @@ class Etcd:
         },
         advice_by_reason={
             "user name is empty": "it needs a login: --user NAME and CONFMAN_BENCH_PASSWORD",
-            "too large": _SIZE_ADVICE,
-            "larger than max": _SIZE_ADVICE,
+            "too large": _REQUEST_TOO_LARGE_ADVICE,
+            "larger than max": _REQUEST_TOO_LARGE_ADVICE,
             "too many operations": "raise etcd's --max-txn-ops",
             "authentication failed": "check --user and CONFMAN_BENCH_PASSWORD",
             "CommonName": "with users, the JSON gateway refuses a client certificate that has a common name (CN): use "
@@ -131,8 +131,11 @@ class Etcd:
     status_request = Request("POST", "/v3/maintenance/status", b"{}", JSON_HEADERS)
     members_request = Request("POST", "/v3/cluster/member/list", b"{}", JSON_HEADERS)
     members_rejoin = False
+    """A removed member does not rejoin the cluster when its process restarts."""
     signs = etcd_health.SIGNS
+    """The health checks besides the status request, such as whether a member serves a linearizable read."""
     members_permission = "a --user"
+    """What an error message says is needed if `members_request` is denied."""
     metrics = Metrics(
         "/metrics",
         {
@@ -208,6 +211,7 @@ class Etcd:
         return Request("POST", "/v3/auth/authenticate", body, JSON_HEADERS)
 
     def token(self, body: bytes) -> str:
+        """Return the auth token in the response to `login`. Raises ValueError if there is none."""
         token = json_object_or_empty(body).get("token")
         if not isinstance(token, str) or not token or line(token, 4096) != token:
             raise ValueError("no token")
@@ -229,6 +233,7 @@ class Etcd:
         return Outcome(Meaning.BUSY if text and "code" in response else Meaning.FOREIGN, False, text)
 
     def encoded(self, value: bytes) -> bytes:
+        """Encode a value in base64, as the body of a write request needs it."""
         return b2a_base64(value, newline=False)
 
     def writer(self, namespace: str, beginning: str) -> Writer:
@@ -236,6 +241,7 @@ class Etcd:
         return _Writer(namespace, beginning)
 
     def batch(self, entries: Sequence[Entry]) -> Request | None:
+        """Build one transaction that writes all the entries."""
         puts = [{"key": base64_of(f"{one.namespace}/{one.key}"), "value": base64_of(one.value)} for one in entries]
         return _request("/v3/kv/txn", {"success": [{"request_put": put} for put in puts]})
 
@@ -253,7 +259,7 @@ class Etcd:
         return _request("/v3/kv/deleterange", which)
 
     def swap(self, namespace: str, key: str, revision: int, value: str) -> Request:
-        """Build the transaction that Kubernetes sends, which reads the key if the comparison fails."""
+        """Build a compare-and-swap on ``revision``. As in Kubernetes, it reads the key if the comparison fails."""
         name = {"key": base64_of(f"{namespace}/{key}")}
         transaction = {
             "compare": [{**name, "target": "MOD", "mod_revision": str(revision)}],
@@ -277,6 +283,7 @@ class Etcd:
         return _parse_value_and_revision(json.loads(body))
 
     def is_deleted(self, body: bytes) -> bool:
+        """Return whether ``body`` is a successful response to a `delete` request."""
         return isinstance(json_object_or_empty(body).get("header"), dict)
 
     def entries(self, namespace: str, *, values: bool = True) -> Listing[Entry]:

@@ -19,8 +19,6 @@ _NUMBER_CHARS = "0123456789.eE+-"
 
 
 class ListParser:
-    """An incremental parser of a JSON list: takes bytes and yields the complete items."""
-
     def __init__(self, *, part: bool = False) -> None:
         """Create a parser. With ``part``, the list is inside a larger document, and what follows it is ignored."""
         self._is_embedded = part
@@ -75,13 +73,14 @@ class ListParser:
         self._unparsed_text = text[place:]
 
     def close(self) -> None:
+        """Raise ValueError if the input has ended before the list did."""
         self._utf8_decoder.decode(b"", final=True)
         if not self._list_ended:
             raise ValueError("the list is cut short")
 
 
 class JsonListing(Generic[_T]):
-    """A `Listing` of one JSON list at ``path``. Skips the items for which ``convert_item`` returns None."""
+    """Requests the JSON list at ``path`` and parses it in chunks. Skips items that ``convert_item`` turns into None."""
 
     def __init__(self, path: str, convert_item: Callable[[Any], _T | None]) -> None:
         self.request: Request | None = Request("GET", path)

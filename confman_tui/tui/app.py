@@ -131,7 +131,7 @@ class ConfmanApp(
             self.options.remember_theme(theme)
 
     def request_quit(self, exit_code: int | None = None) -> None:
-        """Quit as ``q`` does, but unconfirmed; safe in signal handlers, on other threads and before the app runs."""
+        """Quit as ``q`` does, without asking. Safe in signal handlers, on other threads and before the app runs."""
         if self._loop_of_app is None:
             self._early_quit = QuitRequested(exit_code)
             return
@@ -250,7 +250,7 @@ class ConfmanApp(
     # -- keys and clicks --------------------------------------------------------------------------------------------
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
-        """Return True if the action is available, None if not now, False if its key has another meaning now."""
+        """Return True if the action is available, None if it is disabled, False if another action has its key now."""
         entry = self._actions_by_command.get((action, parameters))
         if entry is None:
             return super().check_action(action, parameters)

@@ -58,7 +58,7 @@ def _step_color(glyph: str, look: ThemeStyles) -> str:
 def steps_bar(
     election: Election, width: int, look: ThemeStyles, *, full_bar_s: float = 0.0, now: float | None = None
 ) -> Content:
-    """Draw the steps as a bar, until ``now`` if ongoing. ``width`` spans ``full_bar_s`` (default: the election)."""
+    """Draw the steps as a bar, up to ``now`` if given. ``width`` cells stand for ``full_bar_s`` or, if 0, all steps."""
     ends = [(STEPS[place][1], end) for place, end in election_text.phase_end_times(election).items()]
     if now is not None:
         ends.append((awaited_step(election)[1], max([now - election.origin, *(after for _, after in ends)])))
@@ -120,10 +120,10 @@ def election_summary_text(election: Election, names: Mapping[str, str], *, ongoi
     head += f" {outcome_text(election, names, ongoing=ongoing)}"
     if details := ", ".join(filter(None, (downtime_and_stall_text(election), steps))):
         head += f": {details}"
-    return clean("; ".join(filter(None, (head, _evidence_text(election, names)))))
+    return clean("; ".join(filter(None, (head, _cause_evidence_and_stall_text(election, names)))))
 
 
-def _evidence_text(election: Election, names: Mapping[str, str]) -> str:
+def _cause_evidence_and_stall_text(election: Election, names: Mapping[str, str]) -> str:
     stalled = stalled_writes_text(election, lambda node: name_of(node, names)) if election.stuck_writes else ""
     return "; ".join(filter(None, ("" if election.fault is not None else election.evidence, stalled)))
 
@@ -163,7 +163,7 @@ def card_lines(
     below += step_lines(election, room, look, ongoing=ongoing, suffix=(gap, loud))
     below += [
         Content.assemble((part, look.dim))
-        for part in wrap(clean(_evidence_text(election, names)), room, _MAX_EVIDENCE_LINES)
+        for part in wrap(clean(_cause_evidence_and_stall_text(election, names)), room, _MAX_EVIDENCE_LINES)
     ]
     return [*lines, *(Content(_INDENT) + line for line in below)]
 

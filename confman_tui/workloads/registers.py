@@ -27,6 +27,7 @@ def register_key(run_id: str, number: int) -> str:
 
 
 def register_value(run_id: str, value: int) -> str:
+    """Return the text that a register stores for the number ``value``."""
     return f"register {run_id} {value}"
 
 
@@ -36,11 +37,9 @@ def parse_register_value(run_id: str, text: str) -> int | None:
 
 
 class RegisterWorkload:
-    """One writer for all registers, and a reader for each node, each with one request at a time.
-
-    Each follows its own schedule, and skips what is due while its last request is in progress. Used on the event loop
-    that starts it. It needs its own client, because requests to silent nodes hold their connections until the deadline.
-    """
+    """One writer for all registers, and one reader per node. Each sends one request at a time, and skips requests that
+    fall due meanwhile. Used on the event loop that starts it. It needs its own client, because requests to unresponsive
+    nodes hold their connections until the deadline."""
 
     def __init__(
         self,

@@ -16,7 +16,7 @@ from confman_tui.history.operation import Operation
 from confman_tui.history.write_outcome import WriteOutcome
 
 MAX_SLICE_KEYS = 40_000
-"""This many keys take some 40 MB. A larger namespace is listed once per slice."""
+"""This many keys take some 40 MB. A larger namespace is split, and listed from the cluster again for each slice."""
 _RECENT_WRITES = 256
 """How many of a key's latest writes are examined to drop those that a newer write has replaced."""
 ITEMS_PER_YIELD = 500
@@ -45,6 +45,7 @@ class KeySlice:
     """The digests (hashes) of the values last read, by node and key."""
 
     def digests_of(self, key: str, nodes: Iterable[str]) -> dict[str, int]:
+        """Return, by node, the digest of the value that each of ``nodes`` returned for the key."""
         return {node: self.digests_by_node[node][key] for node in nodes if key in self.digests_by_node.get(node, ())}
 
     def mismatched_keys(self, node: str) -> list[str]:

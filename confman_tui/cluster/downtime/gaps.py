@@ -25,7 +25,7 @@ LATE_REPORT_WAIT_S = 0.15
 """How long to wait for late reports before processing: other processes batch them for up to 50 ms."""
 
 _MAX_RECENT_STARTS = 256
-_MIN_GAP_S = 0.02
+_MIN_RECORDED_GAP_S = 0.02
 _MIN_ACKS_PER_BATCH = 16
 _START_CALLBACK_INTERVAL_S = 0.005
 _MAX_WINDOWS = 256
@@ -175,15 +175,13 @@ class WriteStream:
         del acks[:ack_count]
 
     def _can_batch(self, acks: list[_Ack]) -> bool:
-        """Return whether these sorted acknowledgements have no gap or wait to record, and so can be batched.
-
-        Processing thousands a second one by one would take several per cent of the load's CPU time.
-        """
+        """Return whether these sorted acknowledgements affect no gap or downtime window, and so can be batched.
+        Processing thousands a second one by one would take several per cent of the load's CPU time."""
         before = self.last_processed_ack
-        if before is None or len(acks) < _MIN_ACKS_PER_BATCH or not 0 < acks[0][0] - before < _MIN_GAP_S:
+        if before is None or len(acks) < _MIN_ACKS_PER_BATCH or not 0 < acks[0][0] - before < _MIN_RECORDED_GAP_S:
             return False
         times = [ack[0] for ack in acks]
-        if max(map(sub, times[1:], times)) >= _MIN_GAP_S:
+        if max(map(sub, times[1:], times)) >= _MIN_RECORDED_GAP_S:
             return False
         ended = next((gap.end for gap in reversed(self._windows) if gap.end is not None), None)
         return ended is None or min(ack[2] for ack in acks) >= ended
@@ -251,8 +249,8 @@ class WriteStream:
             self._update_longest_waits(acked_at, scheduled_at)
             return None
         self.last_processed_ack = acked_at
-        worth = before is None or acked_at - before >= _MIN_GAP_S
-        closed = self._close_gap(acked_at, sent_at, before, node) if worth else None
+        worth = before is None or acked_at - before >= _MIN_RECORDED_GAP_S
+        closed = self._record_ended_gap(acked_at, sent_at, before, node) if worth else None
         if before is not None:
             tried = (
                 self._first_attempt_since_ack
@@ -265,12 +263,12 @@ class WriteStream:
         self._begin_gap(acked_at)
         return closed
 
-    def _close_gap(self, acked_at: float, sent_at: float, previous_ack: float | None, node: str) -> Gap | None:
+    def _record_ended_gap(self, acked_at: float, sent_at: float, previous_ack: float | None, node: str) -> Gap | None:
         beginning = self._bounds.find_gap_start(
             self._gap_start, sent_at, previous_ack, self._first_attempt_in_gap, self._attempt_spacing_s
         )
         begin = beginning.start
-        if acked_at - begin < _MIN_GAP_S:
+        if acked_at - begin < _MIN_RECORDED_GAP_S:
             return None
         earlier = next((start for start in reversed(self._recent_starts) if start < sent_at), None)
         bounds = self._bounds.bounds(beginning, acked_at, sent_at, node, earlier)

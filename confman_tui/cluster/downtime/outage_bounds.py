@@ -1,4 +1,4 @@
-"""Computes bounds on how long writes were impossible within a period without acknowledgements. Pure.
+"""Computes bounds on how long writes were impossible within a period without acknowledgements. No I/O.
 
 Writes became impossible between the last acknowledgement before the period (A) and the first attempt after A, plus the
 longest usual wait for an acknowledgement. They became possible again before the first acknowledgement after
@@ -7,8 +7,8 @@ start of a failed write to that node, or a poll that showed that it does not lea
 more than 100 ms and twice the usual waits, the start of that wait. Attempts at other nodes prove nothing about this
 one, since users keep trying a dead leader.
 
-The lower bound runs from the latest start to the earliest end. The upper bound is A to B plus 10 ms at each edge, which
-is the most that another client would see if it writes every 10 ms.
+The lower bound runs from the outage's latest possible start to its earliest possible end. The upper bound is A to B
+plus 10 ms at each edge, which is the most that another client would see if it writes every 10 ms.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ from confman_tui.cluster.downtime.service_evidence import ServiceEvidence
 EDGE_MARGIN_S = 0.01
 """Added to the upper bound at each end of an outage: another client may see it begin earlier and end later."""
 SLOW_WRITE_FACTOR = 2.0
-"""A write counts as delayed by an outage above both `SLOW_WRITE_S` and this multiple of the longest usual latency."""
+"""A write counts as delayed if it takes longer than `SLOW_WRITE_S` and this multiple of the longest usual latency."""
 SLOW_WRITE_S = 0.1
 """A faster write never counts as delayed: even the first write to a new leader may take 50 ms."""
 SLOW_FIRST_WRITE_S = 1.0
@@ -51,8 +51,7 @@ class DowntimeEstimate:
 
 @dataclass(frozen=True, slots=True)
 class GapStart:
-    """The start of a period without acknowledgements. ``from_poll``: ``start`` is the time of a poll of the leader,
-    because there was no write attempt."""
+    """The start of a period without acknowledgements; with ``from_poll``, a leader poll, as no write was attempted."""
 
     start: float
     latest: float
@@ -142,11 +141,9 @@ class OutageBounds:
     def bounds(
         self, beginning: GapStart, at: float, last_write_sent: float, node: str, attempt_before: float | None
     ) -> DowntimeEstimate:
-        """Return the bounds of the gap that ``node`` ended by an acknowledgement at ``at``.
-
-        ``last_write_sent`` is when the acknowledged write was sent, and ``attempt_before`` when the previous write was.
-        If ``node`` is unknown (empty), that previous write is assumed to have failed on the same node.
-        """
+        """Return the bounds of the gap that ``node`` ended by an acknowledgement at ``at``. The acknowledged write was
+        sent at ``last_write_sent``, and the previous write at ``attempt_before``. If ``node`` is unknown (empty), the
+        previous write is assumed to have failed on the same node."""
         latest = min(beginning.latest, at)
         denied = self.evidence.last_unwritable_at(node, latest, at) if node else attempt_before
         slow = max(SLOW_WRITE_S, SLOW_WRITE_FACTOR * self.usual_latency.longest_s)

@@ -1,4 +1,4 @@
-"""The threshold above which a gap between acknowledgements is write downtime, from the usual gaps. No I/O."""
+"""Computes how long a gap between acknowledged writes must be to count as write downtime. No I/O."""
 
 from __future__ import annotations
 

@@ -63,17 +63,16 @@ class WorkerConfig:
     nodes: tuple[str, ...] = ()
     """The only nodes that the worker may send to; empty: any that the master names."""
     api_key: str = field(default="", repr=False)
-    """A remote worker has its own API key, account and certificates; a local worker gets them with each plan."""
+    """A remote worker has its own API key, account and certificates; the master sends them to a local worker."""
     account: Account | None = None
     tls: TlsOptions = DEFAULT_TLS_OPTIONS
     system: str = ""
-    """A remote worker's own ``--system``. For safety, it loads this plug-in file, never one that the master names."""
+    """A remote worker's own ``--system``. For safety, a worker never loads a plug-in file that the master names."""
 
 
 @dataclass(frozen=True, slots=True)
 class WaitProgress:
-    """The wait for workers: ``joined`` of ``expected`` have joined at ``address``, with ``left_s`` until the
-    timeout."""
+    """``joined`` of ``expected`` workers have joined at ``address``; the wait times out in ``left_s`` seconds."""
 
     joined: int
     expected: int

@@ -97,6 +97,7 @@ def _only_tail_latency_changed_note(comparison: RunComparison) -> str:
 
 
 def side_text(side_name: str, side: Side) -> str:
+    """Describe the old or the new runs of a comparison: their title, number, start time and initial key count."""
     when = datetime.fromtimestamp(side.started).strftime("%Y-%m-%d %H:%M")
     runs = f"{side.runs} {side.sample_kind}{'s' if side.runs != 1 else ''}"
     entries = "" if side.entries_before is None else f", {side.entries_before:,.0f} keys at start"
@@ -140,7 +141,7 @@ def warning_lines(comparison: RunComparison) -> list[str]:
 
 
 def comparison_table(comparison: RunComparison) -> Table:
-    """Tabulate each metric's change; interval and verdict are omitted if there are too few runs for any."""
+    """Tabulate each metric's change. The interval and verdict columns are omitted if all metrics have too few runs."""
     columns = 4 if all(one.verdict is ComparisonVerdict.TOO_FEW for one in comparison.metrics) else len(_HEADING)
     rows = [
         (

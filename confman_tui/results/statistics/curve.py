@@ -1,4 +1,4 @@
-"""Finds the knee of a series' throughput and the slope of its latencies."""
+"""Finds the throughput knee and the latency slope of a series: runs in which one setting changes step by step."""
 
 from __future__ import annotations
 
@@ -91,7 +91,7 @@ def _is_usable(result: ScenarioResult) -> bool:
 
 
 def knee_of(series: RunSeries) -> SeriesPoint | None:
-    """Return the step at the throughput curve's knee; None without a knee, or unless users or payload size vary."""
+    """Return the step at the throughput's knee, or None. Only a series of user counts or payload sizes has a knee."""
     points = usable_points(series)
     if series.kind not in (SeriesKind.USERS, SeriesKind.PAYLOAD) or not points:
         return None

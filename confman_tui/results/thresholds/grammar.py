@@ -306,7 +306,7 @@ class _Parser:
 
 
 def is_built_in_scenario(name: str) -> bool:
-    """Return whether ``name`` is the drill's, or a built-in scenario's with any user count, such as ``write-25u``."""
+    """Return whether ``name`` names the election drill, or a built-in scenario with any user count (``write-25u``)."""
     if name == scenarios.DRILL_NAME:
         return True
     users = re.search(r"-([1-9][0-9]{0,5})u$", name)

@@ -1,4 +1,4 @@
-"""Formats thresholds: their values, their states, and why they fail a run."""
+"""Formats thresholds (pass/fail criteria such as ``write.p(99)<50ms``): values, states, and why they fail a run."""
 
 from __future__ import annotations
 

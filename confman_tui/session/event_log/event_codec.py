@@ -21,14 +21,13 @@ from confman_tui.session.events import Event, SampleRecorded, ScenarioEnded, Ser
 EVENT_TYPES: Mapping[str, type[Event]] = {kind.__name__: kind for kind in get_args(Event)}
 
 _LATENCY_SIGNIFICANT_BITS = 7
-"""Latencies are stored in histogram buckets, 64 per doubling, so at most 1.6 % wide. Exact values would make the file
-ten times as large."""
+"""Latencies are stored in buckets up to 1.6 % wide (64 per doubling); exact ones take ten times the file size."""
 
 
 class EventCodec(LineDecoder):
     def __init__(self) -> None:
         super().__init__(EVENT_TYPES.values())
-        self._encode = msgspec.json.Encoder(enc_hook=_to_json_type).encode
+        self._encode = msgspec.json.Encoder(enc_hook=_path_or_mapping_as_json).encode
 
     def encode(self, at: float, event: Event) -> bytes:
         """Return the event's line, without a line break. Raises TypeError for values that JSON can't hold."""
@@ -39,9 +38,10 @@ class EventCodec(LineDecoder):
             return self._encode(line)
         except UnicodeEncodeError:
             # a node's text may contain lone surrogates (\ud800), which UTF-8 can't encode
-            return self._encode(_replace_lone_surrogates(msgspec.to_builtins(line, enc_hook=_to_json_type)))
+            return self._encode(_replace_lone_surrogates(msgspec.to_builtins(line, enc_hook=_path_or_mapping_as_json)))
 
     def decode(self, name: str, fields: msgspec.Raw | bytes) -> Any:
+        """Decode the JSON ``fields`` of an event whose class is called ``name``."""
         match event := super().decode(name, fields):
             case ScenarioEnded(result):
                 return replace(event, result=with_legacy_reasons_fixed(result))
@@ -60,7 +60,7 @@ def _with_bucketed_latencies(sample: SecondSample) -> SecondSample:
     return replace(sample, latencies=counts)
 
 
-def _to_json_type(value: Any) -> Any:
+def _path_or_mapping_as_json(value: Any) -> Any:
     if isinstance(value, Path):
         return str(value)
     if isinstance(value, Mapping):

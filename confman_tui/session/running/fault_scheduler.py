@@ -81,7 +81,7 @@ class FaultScheduler:
     async def run_schedule(self, get_load_start: Callable[[], float | None]) -> None:
         """Carry out each step on time. ``get_load_start`` returns when the first users started, or None until then."""
         if self._steps and self._steps[0].at_s < FAST_POLLING_LEAD_S:
-            await self._prepare_step(self._steps[0])
+            await self._prepare_fault_ahead_of_step(self._steps[0])
         while (origin := get_load_start()) is None:
             await self._sleep(_CHECK_EVERY_S)
         while self._steps:
@@ -89,7 +89,7 @@ class FaultScheduler:
             await self._wait_until(origin + step.at_s - FAST_POLLING_LEAD_S)
             with contextlib.suppress(TimeoutError):
                 async with asyncio.timeout(max(0.0, min(origin + step.at_s, self._next_undo_at()) - self._now())):
-                    await self._prepare_step(step)
+                    await self._prepare_fault_ahead_of_step(step)
             await self._wait_until(origin + step.at_s)
             if step.kind is None:
                 self._run_revive_step(step)
@@ -114,7 +114,7 @@ class FaultScheduler:
         while any(active.cycle.needs_undo for active in self._active) and self._now() < ended + COMMAND_LIMIT_S:
             await self._wait_until(self._now() + _CHECK_EVERY_S)
 
-    async def _prepare_step(self, step: FaultStep) -> None:
+    async def _prepare_fault_ahead_of_step(self, step: FaultStep) -> None:
         if step.kind is not None and not self._halted:
             await self._tracker.prepare(step.kind, step.target, target_nodes_of_step(self._log, step), by=BY_SCHEDULE)
 
@@ -143,7 +143,7 @@ class FaultScheduler:
             await self._wait_until(self._now() + _CHECK_EVERY_S)
         self._wait_reason, nodes = "", target_nodes_of_step(self._log, step)
         if not nodes:
-            self._report_missed_step(kind, "", step, step.at_s, _missing_target_text(step))
+            self._report_missed_step(kind, "", step, step.at_s, _target_not_up_text(step))
         for node in nodes:
             if risk := self._unintended_quorum_risk(step, kind, node):
                 self._halted = True
@@ -164,9 +164,7 @@ class FaultScheduler:
         }
         if not nodes:
             can_elect = view.membership.spare_votes(set(view.responding) - unavailable_endpoints(self._log).keys()) >= 0
-            return (
-                _missing_target_text(step) if recovering or (LEADER in (step.target, step.peer) and can_elect) else ""
-            )
+            return _target_not_up_text(step) if recovering or (LEADER in (step.target, step.peer) and can_elect) else ""
         if step.target == MAJORITY and recovering:
             return "a node is still recovering from an earlier fault"
         if nodes[0] in recovering and (nodes[0] not in view.responding or self._log.awaiting_undo(nodes[0])):
@@ -192,6 +190,7 @@ class FaultScheduler:
         return step.target == MAJORITY or (bool(overlapping) and planned_left < membership.quorum)
 
     def _request_fault_or_undo(self, kind: FaultKind, node: str, step: FaultStep, planned_s: float) -> bool:
+        """Request a fault, or its undoing, on ``node``. If that is refused, report a missed step and return False."""
         amount = step.amount if kind is step.kind else None
         peer = peer_of_step(self._log, step) if kind is step.kind else ""
         keep_quorum = not self._intends_quorum_loss(step, node)
@@ -228,27 +227,27 @@ class FaultScheduler:
                 )
 
 
-def _missing_target_text(step: FaultStep) -> str:
+def _target_not_up_text(step: FaultStep) -> str:
     return f"{step.target} and {step.peer} are not two nodes that are up" if step.peer else f"no {step.target} is up"
 
 
 def target_nodes_of_step(log: FaultLog, step: FaultStep) -> list[str]:
     if step.peer:
         return _partition_node_pair(log, step)[:1]
-    return _nodes_matching_target(log, step)[: 1 if step.target == FOLLOWER else None]
+    return _candidate_nodes_of_step(log, step)[: 1 if step.target == FOLLOWER else None]
 
 
 def peer_of_step(log: FaultLog, step: FaultStep) -> str:
-    """Return the node that the step's second partition target (such as ``leader``) refers to now; empty if none."""
+    """Return the node at the other end of the link that a partition step cuts; empty if there is none."""
     return "".join(_partition_node_pair(log, step)[1:]) if step.peer else ""
 
 
 def _partition_node_pair(log: FaultLog, step: FaultStep) -> list[str]:
-    pairs = product(*(_nodes_matching_target(log, end) for end in step.both_directions))
+    pairs = product(*(_candidate_nodes_of_step(log, end) for end in step.both_directions))
     return next(([node, peer] for node, peer in pairs if node != peer), [])
 
 
-def _nodes_matching_target(log: FaultLog, step: FaultStep) -> list[str]:
+def _candidate_nodes_of_step(log: FaultLog, step: FaultStep) -> list[str]:
     view = log.view
     if step.node_number is not None:
         return [node.node for node in view.nodes[step.node_number - 1 : step.node_number]]
@@ -296,7 +295,7 @@ async def running_fault_schedule(session: Session, run: ScenarioRun) -> AsyncIte
 
 
 async def wait_for_recovery(session: Session) -> None:
-    """Wait until each fault's effect and recovery is seen or overdue, or the user stops the verification."""
+    """Wait until the nodes have recovered from all faults, the wait times out, or the user stops the verification."""
     tracker, stop = session.cluster.incidents.fault_tracker, session.stop_verifying
     if (unsettled := tracker.faults_in_progress()) and not stop.is_set():
         names = " and ".join(dict.fromkeys(tracker.injector.short_name(cycle.node) for cycle in unsettled))

@@ -36,7 +36,7 @@ def _parse_system(text: str) -> str:
     return values.choice(built_in if text in built_in else (*built_in, *registry.installed()))(text)
 
 
-def _parse_system_option(text: str) -> tuple[str, str]:
+def _parse_key_equals_value(text: str) -> tuple[str, str]:
     key, equals, value = values.text(text).partition("=")
     if not (key and equals):
         raise ValueError("must be KEY=VALUE, such as mount=kv, and the value can't contain a comma")
@@ -86,7 +86,7 @@ class ClusterOptions:
         "--system-option KEY=VALUE",
         NEEDS_CLUSTER,
         "an option of Vault (mount, version) or of a plug-in; repeatable",
-        _parse_system_option,
+        _parse_key_equals_value,
         many=True,
     )
     protocol: str = _option(

@@ -1,4 +1,4 @@
-"""Settings for injecting faults in runs and drills."""
+"""Settings for injecting faults in benchmark runs and in drills (rounds of one fault and the recovery from it)."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ def _command_option(fault: str, help: str) -> Any:
 
 @dataclass(frozen=True, kw_only=True)
 class FaultOptions:
-    """``allow_faults`` permits signals to the user's own local nodes; the ``*_cmd`` fields are command templates. A
+    """``allow_faults`` permits Unix signals to the user's local nodes; the ``*_cmd`` fields are command templates. A
     drill injects ``fault`` in each of its ``rounds``, and fails if write downtime exceeds ``max_unavailable_s``."""
 
     allow_faults: bool = _option(

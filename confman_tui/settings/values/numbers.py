@@ -17,6 +17,7 @@ MAX_USERS = 100_000
 MIN_RATE, MAX_RATE = 0.5, 100_000.0
 """The limits of ``--rate``, in requests per second."""
 MAX_SWEEP_KEYS = 100_000
+"""The max number of stored keys in a sweep, which benchmarks a cluster at growing key counts."""
 MAX_SERIES_STEPS = 32
 
 # Left uncompiled: each is compiled when the first value of its kind is parsed.
@@ -120,7 +121,7 @@ def format_size(size: float) -> str:
 
 
 def split_list(text: str, parse: Callable[[str], object], example: str) -> tuple[str, ...]:
-    """Split a list at commas or semicolons. Raise ValueError if ``parse`` could also read it as one number."""
+    """Split a list at commas or semicolons. Raise ValueError if ``parse`` also accepts the text as one number."""
     typed = normalise_input(text)
     if ";" in typed:
         return tuple(part.strip() for part in typed.split(";"))

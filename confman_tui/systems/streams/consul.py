@@ -28,6 +28,7 @@ class ConsulStreams:
     every_event = False
     """A watch delivers only the newest value, not every change."""
     limits_connections = True
+    """An agent limits the connections per client address, so hanging requests can lock out other clients."""
     max_watchers = 64
     """Each watcher takes one of the 200 connections that an agent allows per client address."""
     ttl_s = 10
@@ -40,6 +41,7 @@ class ConsulStreams:
         return whole(response.json()["Results"][0]["KV"]["ModifyIndex"])
 
     def watch(self, key: str, after: int, consistency: str) -> Request:
+        """Build a blocking query that waits up to 50 s for a change of the key after the Raft index ``after``."""
         return Request("GET", f"/v1/kv/{quote(key)}?index={after}&wait=50s{_QUERY_BY_CONSISTENCY[consistency]}")
 
     def changes(self, response: Response) -> Changes:
@@ -59,6 +61,7 @@ class ConsulStreams:
         return GrantedLease(session, ttl_s, (node, index) if index else None)
 
     def renew(self, lease: GrantedLease) -> Call[int]:
+        """Renew a session and return its TTL in seconds; 0 if the session no longer exists."""
         response = yield Request("PUT", f"/v1/session/renew/{lease.id}", b"")
         if response.status == 404 and lease.id.encode() in response.body:
             return 0

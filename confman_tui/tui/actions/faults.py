@@ -1,4 +1,4 @@
-"""Actions on nodes: causing and undoing faults (kill, pause, isolate), and the election drill."""
+"""Actions on nodes: injecting and undoing faults (kill, pause, isolate), and drills (a fault repeated in rounds)."""
 
 from __future__ import annotations
 

@@ -43,7 +43,7 @@ def draw(spec: GraphSpec) -> Rows:
     _draw_layers(figure, spec, styles, columns, areas=False)
     for band in spec.bands:
         if band.label:
-            _draw_band_label(figure, spec, band, styles[BAND_LABEL_ROLE], columns)
+            _draw_shaded_period_label(figure, spec, band, styles[BAND_LABEL_ROLE], columns)
     for mark in spec.marks:
         if mark.label:
             _draw_mark_label(figure, spec, mark, styles[mark.role], columns, rows)
@@ -97,7 +97,7 @@ def _fill_whole_columns(figure: Any, spec: GraphSpec, indexes: Sequence[int], ma
     _draw_bars(figure, xs, [low + inner, high - inner] * len(indexes), marker)
 
 
-def _draw_band_label(figure: Any, spec: GraphSpec, band: Band, style: int, columns: int) -> None:
+def _draw_shaded_period_label(figure: Any, spec: GraphSpec, band: Band, style: int, columns: int) -> None:
     first, after = band_cells(band.start, band.end, spec.x_end, columns)
     if after - first < len(band.label) + 2:
         return

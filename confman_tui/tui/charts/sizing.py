@@ -15,7 +15,7 @@ Y_AXIS_WIDTH = 5
 """Width of the value labels and the axis: constant, so that the graph does not shift sideways."""
 MIN_WIDTH_FOR_LINE_LABELS = 46
 LegendItem = tuple[str, str, str]
-"""A legend entry: (glyph, text, colour role)."""
+"""A legend entry: (glyph, text, colour role). A colour role, such as ``p99``, names a colour of the theme."""
 _HEAVY_LINE_ROLES = ("p50", "p99", "after", "good", *map(member_role, range(5)))
 
 

@@ -1,4 +1,4 @@
-"""Round tick values, and axis scales that do not jump between redraws."""
+"""Chooses round values for axis ticks, and keeps axis scales from jumping between redraws."""
 
 from __future__ import annotations
 

@@ -47,7 +47,7 @@ class RunRow:
     """Why the run's folder can't be read, in which case ``manifest`` is None; empty for a readable run."""
     in_progress: bool = False
     step_count: int = 0
-    """For a series, the number of steps that the row expands into."""
+    """For a series (runs in which one setting changes step by step), the number of rows that it expands into."""
     is_expanded: bool = False
     series: Manifest | None = None
     """For a step, the expanded series that it belongs to."""
@@ -244,7 +244,7 @@ class SortOrder:
 
 def filter_rows(rows: Sequence[RunRow], text: str) -> list[RunRow]:
     words = text.casefold().split()
-    return [row for row in rows if all(word in _search_text(row) for word in words)] if words else list(rows)
+    return [row for row in rows if all(word in _searchable_text(row) for word in words)] if words else list(rows)
 
 
 def with_steps_folded(rows: Sequence[RunRow], expanded_ids: Collection[str]) -> list[RunRow]:
@@ -259,7 +259,7 @@ def with_steps_folded(rows: Sequence[RunRow], expanded_ids: Collection[str]) -> 
     return shown
 
 
-def _search_text(row: RunRow) -> str:
+def _searchable_text(row: RunRow) -> str:
     run = row.manifest
     texts = [row.id, row.verdict, row.read_error]
     if run is not None:

@@ -1,4 +1,4 @@
-"""The main screen: composes the panes, arranges them by the layout plan, and passes frames to the visible ones."""
+"""The main screen: composes and arranges the panes, and passes each `Frame` (the state to draw) to the visible ones."""
 
 from __future__ import annotations
 
@@ -160,7 +160,7 @@ class Dashboard(ScreenUnderDialogs[None]):
 
     @property
     def _graph_pages(self) -> tuple[tuple[TimeGraph, ...], ...]:
-        """The groups of graphs that the user cycles through. In a small terminal, an empty group shows the table."""
+        """The groups of graphs that the user cycles through. An empty group stands for the scenario table."""
         count = self.plan.graph_count if self.plan is not None else 0
         others = (self.latency, self.heartbeats) if self._has_node_metrics else (self.latency,)
         if self._read_only:
@@ -174,7 +174,7 @@ class Dashboard(ScreenUnderDialogs[None]):
 
     @property
     def _current_page(self) -> tuple[TimeGraph, ...]:
-        """The graphs to show: the page that the user chose (found by its last graph after a resize), else the first."""
+        """The graphs to show: the group that contains the last graph of the user's chosen group, else the first."""
         pages, wanted = self._graph_pages, self._chosen_page
         if wanted is None:
             return pages[0]
@@ -297,7 +297,7 @@ class Dashboard(ScreenUnderDialogs[None]):
             graph.set_class(layout.framed or self._read_only, "framed")
 
     def show(self, frame: Frame, live: Frame, key_hints: tuple[KeyHint, ...]) -> None:
-        """Update the text panes from ``frame``, which may be frozen; header and offline panel use the ``live`` one."""
+        """Update the text panes from ``frame``, which may be frozen. The header and offline panel show ``live``."""
         nodes, away = live.history.nodes, offline.is_offline(frame.state)
         drills, run_is_over = frame.state.drill_row.start_event is not None, frame.state.last_result is not None
         thresholds = bool(frame.state.thresholds)

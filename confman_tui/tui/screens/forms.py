@@ -138,7 +138,7 @@ def _number_text(value: float | None) -> str:
     return "" if value is None else f"{value:.10g}"
 
 
-def _exact_size_text(size: int) -> str:
+def _exact_bytes_text(size: int) -> str:
     for unit, factor in (("MB", 1024 * 1024), ("KB", 1024)):
         if size % factor == 0:
             return f"{size // factor}{unit}"
@@ -158,7 +158,7 @@ class OverridesDialog(FormDialog[Settings]):
         config = self._current_config
         users = ", ".join(map(str, config.user_steps)) or _number_text(config.users)
         rate = ", ".join(map(str, config.rate_steps)) or _number_text(config.rate)
-        payload = ", ".join(map(_exact_size_text, config.payload_steps)) or _exact_size_text(config.payload_bytes)
+        payload = ", ".join(map(_exact_bytes_text, config.payload_steps)) or _exact_bytes_text(config.payload_bytes)
         with Box("settings of the next runs", "tab · enter · esc"):
             yield from self.compose_field("users", users, "1, 10, 50: a series", "per scenario")
             yield from self.compose_field("rate", rate, "req/s; 100, 200: a series", "closed loop")

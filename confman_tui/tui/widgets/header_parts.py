@@ -120,6 +120,7 @@ def leader_status(state: UiState, look: ThemeStyles) -> Part:
 
 
 def unlisted_leader_text(leader: str, state: UiState) -> str:
+    """Return a text which says that the leader is not among ``--nodes``."""
     name = short_names((*state.names, leader))[leader]
     return f"leader {clean(name, 60)} is not among --nodes"
 
@@ -238,12 +239,12 @@ def generator_status(frame: Frame, look: ThemeStyles) -> list[Part]:
     limit = frame.state.generator_bound
     if limit is not None:
         parts = [Part(f"generator ▲ limit for {limit.seconds} s", f"bold {look.warn}", 2, "generator ▲ limit", 4)]
-        parts.append(Part(clean(limit.reason, 120), look.warn, 7, _short_limit_reason(frame)))
+        parts.append(Part(clean(limit.reason, 120), look.warn, 7, _generator_overload_reason(frame)))
         if limit.advice:
             parts.append(Part(f"try {clean(limit.advice, 80)}", f"bold {look.warn}", 8))
         return parts
     if sample is not None and exceeded_limit(sample, frame.state.generator_sample) is not None:
-        return [Part("generator ● busy", look.warn, 4), Part(_short_limit_reason(frame), look.warn, 7)]
+        return [Part("generator ● busy", look.warn, 4), Part(_generator_overload_reason(frame), look.warn, 7)]
     if frame.tui_lag_s >= TUI_LAG_LIMIT_S:
         return [Part(f"generator ● ok, TUI lag {frame.tui_lag_s * 1000:.0f} ms", look.warn, 4)]
     parts = [Part("load generator ● ok", look.good, 4, "generator ● ok", 7)]
@@ -263,7 +264,7 @@ def _busiest_cpu(sample: SecondSample) -> float:
     return max(sample.engine_cpu, *sample.worker_cpu.values(), 0.0)
 
 
-def _short_limit_reason(frame: Frame) -> str:
+def _generator_overload_reason(frame: Frame) -> str:
     sample = frame.state.sample
     if sample is None:
         return ""

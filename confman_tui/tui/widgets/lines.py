@@ -98,7 +98,7 @@ class Lines(DirectCellsWidget):
         return Content("\n").join(self._shown)
 
     def render_line(self, y: int) -> Strip:
-        """Return a line's strip, cached: Textual would lay out all lines for one change, while the load waits."""
+        """Return a line from a cache. Textual would lay out all lines after any change, which delays the load."""
         width, style = self.size.width, self.visual_style
         self.forget_dirty_regions()
         content = self._shown[y] if y < len(self._shown) else Content("")

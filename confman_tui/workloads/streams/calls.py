@@ -26,13 +26,12 @@ RETRY_DELAY_S = 0.1
 
 
 def stream_connections(watchers: int, leases: int) -> int:
-    """Return how many connections to one node watchers and leases may use, including timed-out requests."""
+    """Return the max number of connections that watchers and lease holders open to one node, even with timeouts."""
     return watchers + 2 * MAX_REQUESTS_IN_FLIGHT if watchers or leases else 0
 
 
 async def send_call(client: ClusterClient, node: str, call: Call[_T], max_response_bytes: int = bounds.MB) -> _T:
-    """Run a `Call` (a generator that yields requests and is sent their responses) on one node, and return its result.
-    Raises ClusterError."""
+    """Run ``call``, which yields requests and gets responses, on a node; return its result. Raises ClusterError."""
     try:
         request = next(call)
         while True:
@@ -89,7 +88,7 @@ class StreamCaller:
     async def attempt(self, turn: int, call: Call[_T], timeout_s: float) -> CallAttempt[_T]:
         """Try a call once on ``member(turn)`` or the next usable member. Waiting for a connection is not timed."""
         async with self._request_slots:
-            return await self.attempt_now(await self._wait_for_member(turn, timeout_s), call, timeout_s)
+            return await self.attempt_now(await self._wait_for_usable_member(turn, timeout_s), call, timeout_s)
 
     async def attempt_now(self, node: str, call: Call[_T], timeout_s: float) -> CallAttempt[_T]:
         """Try a call once on ``node``, without waiting for a free connection."""
@@ -107,7 +106,7 @@ class StreamCaller:
             self.permanently_refused |= isinstance(error, KeyRefusedError | KeyReadOnlyError | RejectedError)
         return CallAttempt(node, start, self.clock(), result)
 
-    async def _wait_for_member(self, turn: int, timeout_s: float) -> str:
+    async def _wait_for_usable_member(self, turn: int, timeout_s: float) -> str:
         while True:
             for node in map(self.member, range(turn, turn + len(self.members))):
                 if node not in self._stalled:

@@ -1,4 +1,4 @@
-"""Stores a run's range of lease IDs in a key before granting them, so that cleanup finds them even after a crash."""
+"""Stores a run's lease ID range in a key before a lease is granted, so that cleanup finds the leases after a crash."""
 
 from __future__ import annotations
 

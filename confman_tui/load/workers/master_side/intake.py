@@ -85,12 +85,12 @@ class Intake:
         try:
             if worker.is_flooding:
                 raise Implausible("too many messages")
-            return self._try_handle_message(worker, msg)
+            return self._handle_unless_for_locust(worker, msg)
         except Implausible as error:
             self.expel(worker, str(error))
             return True
 
-    def _try_handle_message(self, worker: WorkerRecord, msg: Any) -> bool:
+    def _handle_unless_for_locust(self, worker: WorkerRecord, msg: Any) -> bool:
         master = self._master
         match msg.type:
             case MessageKind.MESSAGE:
@@ -133,7 +133,7 @@ class Intake:
             return
         ours = messages.version_info()
         if any(hello.get(name) != value for name, value in ours.items()):
-            self._refuse_other_version(client_id, hello, ours)
+            self._refuse_worker_of_other_version(client_id, hello, ours)
             return
         known = master.workers.get(client_id)
         if known is None:
@@ -146,7 +146,7 @@ class Intake:
         if master.run is not None and not known.in_run:
             master.send_locust_message(client_id, MessageKind.WAIT, "the master is in the middle of a run")
 
-    def _refuse_other_version(self, client_id: str, hello: Hello, master_version: dict[str, Any]) -> None:
+    def _refuse_worker_of_other_version(self, client_id: str, hello: Hello, master_version: dict[str, Any]) -> None:
         theirs: dict[str, Any] = {**hello}
         their_version, our_version = (
             messages.format_version(theirs, master_version),

@@ -98,7 +98,7 @@ class Master:
             gevent.sleep(0.02)
 
     def ready_workers(self) -> list[WorkerRecord]:
-        """Return the workers that can take a plan now, in the order in which Locust assigns users."""
+        """Return the workers that are free for a new run, in the order in which Locust assigns users."""
         clients = self.runner.clients
         free = (
             worker.id
@@ -133,7 +133,7 @@ class Master:
     # -- runs
 
     def begin_run(self, run: RunListener) -> list[WorkerRecord]:
-        """Return the run's workers, whose reports go to ``run`` until `end_run`. Raises WorkerError without any."""
+        """Return the ready workers, and pass their reports to ``run`` until `end_run`. Raises WorkerError if none."""
         until = now() + _READY_FOR_NEXT_RUN_TIMEOUT_S
         while len(self.ready_workers()) < len(self.workers) and now() < until:
             gevent.sleep(0.01)
