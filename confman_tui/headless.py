@@ -205,7 +205,7 @@ def _handling_signals(session: Session, printer: Printer) -> Iterator[None]:
 
 
 SessionTask = Callable[[Session], Awaitable[None]]
-"""An async function that runs a command on a session. An exit signal sets `Session.user_quit`."""
+"""An async function that runs a command on a session. It can detect an exit signal by `Session.user_quit`."""
 
 
 def _run_task(settings: Settings, make_demo: MakeDemo, task: SessionTask, printer: Printer | None = None) -> int:

@@ -133,7 +133,7 @@ class Plugin(ABC):
     metrics_path = ""
     """The URL path of the nodes' Prometheus metrics; empty if there are none."""
     metrics: Mapping[str, str] = {}
-    """Prometheus series names, keyed by the metrics that the program shows, such as ``flushes`` (WAL fsyncs)."""
+    """Maps the program's metric names, such as ``flushes`` (WAL fsyncs), to the system's Prometheus series names."""
 
     @abstractmethod
     def status(self) -> Steps[NodeStatus]:
@@ -141,7 +141,7 @@ class Plugin(ABC):
 
     @abstractmethod
     def put(self, key: str, value: str) -> Request:
-        """Create or overwrite a key."""
+        """Build the request that creates or overwrites a key."""
 
     @abstractmethod
     def get(self, key: str) -> Steps[str | None]:
@@ -149,7 +149,7 @@ class Plugin(ABC):
 
     @abstractmethod
     def delete(self, key: str) -> Request:
-        """Delete one key permanently."""
+        """Build the request that deletes one key permanently."""
 
     def outcome(self, response: Response) -> Outcome:
         """Classify the response to any request."""
@@ -180,7 +180,7 @@ class Plugin(ABC):
         raise NotImplementedError
 
     def put_many(self, values: Mapping[str, str]) -> Request:
-        """Write up to 64 keys at once, for seeding."""
+        """Build the request that writes up to 64 keys at once, for seeding."""
         raise NotImplementedError
 
     def login(self, user: str, password: str) -> Steps[str]:

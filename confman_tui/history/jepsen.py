@@ -38,8 +38,8 @@ class _Event(msgspec.Struct, gc=False):
 
 
 class ParsedHistory:
-    """A parsed history file. In its operations, times are line numbers, ``node`` names the Jepsen process, and values
-    are their numbers in `values`. Raises MalformedHistoryError."""
+    """A parsed history file. In its operations, times are line numbers, ``node`` names the Jepsen process, and each
+    value is replaced by its index from `values`. Raises MalformedHistoryError."""
 
     def __init__(self, lines: Iterable[bytes]) -> None:
         self.registers: dict[str, list[Operation]] = {}

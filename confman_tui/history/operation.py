@@ -79,4 +79,4 @@ class OperationSink(Protocol):
         """Record that a write (one of `WRITES`) is being sent."""
 
     def ended(self, operation: Operation, /) -> None:
-        """Record a finished operation. Bulk reads are only counted, and are not reported here."""
+        """Record a finished operation. The load's ordinary reads are only counted, and not reported here."""

@@ -14,21 +14,19 @@ from confman_tui.history.write_outcome import WriteOutcome
 
 @dataclass(frozen=True, slots=True)
 class RegisterPace:
-    """How many registers there are, and how often they are written and read."""
-
     registers: int = 2
     reads_per_s: float = 3.0
     """The read rate of each node's own reader."""
     writes_per_s: float = 1.5
     """The total write rate. After each write, the writer reads the register from the next node in turn."""
     fast_rate_factor: float = 4.0
-    """Multiplies both rates during fast polling, as around an election, when stale reads are more likely."""
+    """Multiplies both rates during an incident, such as an election, when stale reads are more likely."""
 
 
 DEFAULT_PACE = RegisterPace()
 
 WRITER, READER = 0, 1
-"""`Operation.client` of the writer, which reads its own values from the nodes in turn, and of each node's reader."""
+"""Values of `Operation.client`: the writer, which also reads from the nodes in turn, and a node's dedicated reader."""
 INVALID_VALUE = 1 << 40
 """`Operation.value` of a read that returned something other than a register's value. Writes count up from 1."""
 NOT_READY = 1
@@ -42,10 +40,8 @@ def reader_name(read: Operation) -> str:
 
 def register_history(operations: Sequence[Operation]) -> list[Interval[Operation]]:
     """Return one register's history for the linearizability search, without failed operations, which had no effect.
-
-    Indeterminate writes have no end, which makes a search long. So a write whose value nobody can have seen is left
-    out, and the only write of a value ends when that value was first seen.
-    """
+    Indeterminate writes have no end, which makes a search long. So such a write is left out if nobody can have seen
+    its value. If no other write has the same value, the write is taken to end when its value was first seen."""
     done = [one for one in operations if one.ok]
     open_ = [one for one in operations if one.outcome is WriteOutcome.UNKNOWN and one.kind is not Kind.REGISTER_READ]
     seen_by = {one.revision: inf for one in open_ if one.kind is Kind.CAS}

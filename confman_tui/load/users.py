@@ -82,7 +82,6 @@ class ConfmanUser(FastHttpUser):
         apply_plan(self, shared)
         super().__init__(environment)
         self.shared: RunContext = shared
-        """The state that all users of the run share."""
         self.number = shared.allocate_user_number()
         options = client_options(self, shared)
         self._sender = UserRequestSender(shared, options, self.is_answered_by, shared.client_for_user(options))
@@ -110,6 +109,7 @@ class ConfmanUser(FastHttpUser):
 
     @property
     def redirect(self) -> Redirect | None:
+        """The redirect that the current request received, if any."""
         return self._sender.redirect
 
     def is_answered_by(self, body: bytes | None) -> bool:

@@ -1,4 +1,4 @@
-"""The process that polls the nodes, reads their metrics, and probes writes.
+"""The process that polls the nodes, reads their metrics, and sends probe writes to detect downtime.
 
 It is a separate process because each poll and each probe keeps the interpreter busy for half a millisecond. In the
 load's process, ten users' requests would wait for that forty times a second, which would determine their p99. All times

@@ -26,7 +26,7 @@ UNVERIFIED_WRITES_NOTE = "only probe and canary writes: the locustfile's own wri
 
 
 def findings_of(*results: AnyResult) -> tuple[Finding, ...]:
-    """Return one finding per check over all the results, never better than that of any single result."""
+    """Return one combined finding per check. Each is at least as severe as that check's finding in any one result."""
     runs = [run for one in results for run in _flatten_runs(one)]
     stored = {one.check: one for one in worst_of_each(one for run in runs for one in run.findings)}
     derived = worst_of_each(one for some in (*([run] for run in runs), runs) for one in _derive_findings(some))
@@ -47,7 +47,7 @@ def _derive_findings(runs: Sequence[ScenarioResult | DrillEnded]) -> Iterator[Fi
     if (verification := merge_verifications(run.verification for run in runs)) is not None:
         yield durability_finding(verification)
     if (reads := merge_reads_verdicts(run.reads_verdict for run in runs)) is not None:
-        yield reads_finding(reads, strict=any(map(_has_strict_reads, runs)))
+        yield reads_finding(reads, strict=any(map(_fails_on_read_violations, runs)))
     scenarios = [run for run in runs if isinstance(run, ScenarioResult)]
     if any(run.outages or (run.watch and _has_recorded_writes(run)) for run in scenarios):
         yield downtime_finding([outage.seconds for run in scenarios for outage in run.outages])
@@ -64,7 +64,7 @@ def _has_recorded_writes(run: ScenarioResult) -> bool:
     return bool(run.watch and run.watch.probe_writes) if run.outcome.named else run.outcome.writes_ok > 0
 
 
-def _has_strict_reads(run: ScenarioResult | DrillEnded) -> bool:
+def _fails_on_read_violations(run: ScenarioResult | DrillEnded) -> bool:
     if isinstance(run, DrillEnded):
         return any(reason.code == EXIT_NOT_LINEARIZABLE for reason in run.reasons)
     return run.strict_reads

@@ -51,7 +51,6 @@ class SecondsBucket:
 
     @staticmethod
     def from_sample(sample: SecondSample, scenario: str) -> SecondsBucket:
-        """Build a bucket from a per-second sample, which counts as exactly 1 s unless the load generator stalled."""
         lasted = sample.end - sample.start
         seconds = lasted if lasted >= STALLED_SAMPLE_S else 1.0
         failed = {cause: count for cause, count in sample.failed.items() if count}

@@ -30,8 +30,6 @@ from confman_tui.settings.scenarios import DRILL_NAME
 
 
 class State(StrEnum):
-    """How a run ended."""
-
     PASSED = "passed"
     FAILED = "failed"
     PASSED_WITH_WARNINGS = "marked"

@@ -17,7 +17,7 @@ class FaultKind(StrEnum):
     RESUME = "resume"
     """SIGCONT."""
     ISOLATE = "isolate"
-    """The node's Raft links are cut, but it still serves HTTP (on the demo cluster, or by command)."""
+    """The node's Raft links are cut, but it still serves HTTP (demo cluster, or with a user's fault command)."""
     HEAL = "heal"
     RESTART = "restart"
     MUTE = "mute"
@@ -29,7 +29,7 @@ class FaultKind(StrEnum):
     LOSE = "lose"
     """A share of the messages that other nodes send to the node is lost (demo cluster only)."""
     PARTITION = "partition"
-    """The node's Raft link with one other node, the peer, is cut (on the demo cluster, or by command)."""
+    """The node's Raft link with one other node, the peer, is cut (demo cluster, or with a user's fault command)."""
 
 
 PAST_TENSE = {
@@ -55,7 +55,7 @@ ONE_WAY_FAULTS = (FaultKind.MUTE, FaultKind.DEAFEN)
 DEGRADES_LINKS = (FaultKind.SLOW, FaultKind.LOSE)
 """Kinds that take an amount (a delay or a share of lost messages). They impair a node but leave it in the cluster."""
 DROPS_MESSAGES = (*ONE_WAY_FAULTS, FaultKind.LOSE)
-"""Kinds that need access to single Raft messages."""
+"""Kinds that drop individual Raft messages, which a proxy of byte streams can't do."""
 REMOVES_NODE = (*COMMON_FAULTS, *ONE_WAY_FAULTS)
 """Kinds that separate a node from the others."""
 ISOLATING_FAULTS = (FaultKind.ISOLATE, *ONE_WAY_FAULTS)

@@ -25,7 +25,7 @@ class EventsArrived(Message):
     """There are events in the mailbox. One such message is enough for any number of them."""
 
     def __init__(self, *, draw_gauges: bool = False) -> None:
-        """With ``draw_gauges``, cluster state and progress are redrawn even if no event is urgent."""
+        """With ``draw_gauges``, cluster state and progress are redrawn even if no event calls for a redraw."""
         super().__init__()
         self.draw_gauges = draw_gauges
 
@@ -45,7 +45,7 @@ class QuitRequested(Message):
 
 class Mailbox:
     """Passes events from the session's thread to the TUI's, in order. `ClusterChanged` and `ProgressMade` events
-    replace their predecessor, and wait for the next redraw unless they report a significant change."""
+    replace their predecessor and wait for the next redraw, unless the leader, a term or a node's state changed."""
 
     def __init__(self, post: Callable[[Message], object]) -> None:
         """``post`` sends a message to the app from any thread, and raises RuntimeError once the app has ended."""
@@ -80,7 +80,7 @@ class Mailbox:
                 self._post(EventsArrived())
 
     def _store_view(self, event: ClusterChanged) -> None:
-        """Store the cluster view. On a significant change, queue the previous view, so that no brief state is lost."""
+        """Store the cluster view. If leader, term or a state changed, queue the previous view so that it is seen."""
         previous = self._cluster
         if previous is not None and event.news:
             self._queue.append(previous)

@@ -34,7 +34,7 @@ def verdict_style(verdict: Verdict, look: ThemeStyles) -> str:
 
 
 def verdict_parts(result: ScenarioResult | DrillEnded | RunSeries, name: str, look: ThemeStyles) -> list[Part]:
-    """Return verdict and headline metrics as line pieces. If narrow, verdict and lost-write count are dropped last."""
+    """Return the verdict and headline metrics as parts of a line. A narrow line drops verdict and lost writes last."""
     verdict = verdict_of(result)
     head = " ".join(filter(None, (verdict_glyph(verdict), clean(name), verdict_prefix(verdict))))
     hit = not isinstance(result, RunSeries) and result.stall is not None and result.stall.users > 0

@@ -1,4 +1,4 @@
-"""Reads each member's own data where followers would otherwise forward the read-back to the leader (Consul)."""
+"""Reads written keys back from each member's own copy, in systems whose followers forward reads (Consul)."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ _MIN_WAIT_S = 2.0
 
 
 class ReplicaReader:
-    """An `EntryReader` for each member's local data. Call `catch_up` first, because local reads don't wait."""
+    """An `EntryReader` for each member's local data. Call `catch_up` first, because that data may lag."""
 
     def __init__(self, client: ClusterClient) -> None:
         self._client = client

@@ -38,8 +38,8 @@ MIN_READS = 20
 """With fewer successful reads, a register's check is inconclusive."""
 MAX_LISTED_READS = 1000
 AFTER_FAULT_S, AFTER_OWN_FAULT_S = 5.0, 60.0
-"""For how many seconds after its end a fault is blamed for a stale read: a read from another node, and a read from the
-faulted node itself. Confman may take half a minute to catch up."""
+"""A fault is blamed for stale reads until this many seconds after its end. The longer time applies to reads from the
+faulted node itself, because Confman may take half a minute to catch up."""
 
 
 class ReadGuarantee(StrEnum):
@@ -160,8 +160,7 @@ def _build_verdict(
     few: int,
     min_reads: int,
 ) -> ReadsVerdict:
-    """Build the result. ``verdicts``: whether each register is linearizable. ``few`` counts registers read too
-    rarely."""
+    """Build the result. ``verdicts``: whether each register is linearizable; ``few``: how many had too few reads."""
     stale = [one for one in violations if ReadGuarantee.FRESH in one.broke]
     oldest = max(stale, key=lambda one: one.age_s or 0.0, default=None)
     refused = sum(not read.ok for read in reads)
@@ -219,7 +218,7 @@ class Register:
         """Return the read's violations, or None. Pass reads in order, each after the writes that preceded it."""
         client, overwriting, seen = reader_name(read), None, 0
         broke = [ReadGuarantee.WRITTEN]
-        if self._value_is_possible(read):
+        if self._value_may_have_been_written(read):
             overwriting, seen = self._overwritten_by(read.value, read.start), self._max_read_by_client.get(client, 0)
             self._max_read_by_client[client] = max(seen, read.value)
             broke = [] if overwriting is None else [ReadGuarantee.FRESH]
@@ -249,7 +248,7 @@ class Register:
         write = self._by_value.get(value)
         return write is None or write.outcome is WriteOutcome.ACKNOWLEDGED
 
-    def _value_is_possible(self, read: Operation) -> bool:
+    def _value_may_have_been_written(self, read: Operation) -> bool:
         if read.value == INVALID_VALUE:
             return False
         if read.value == 0:

@@ -1,4 +1,4 @@
-"""A node's counters and histograms at one moment, and the difference between two moments. Pure."""
+"""A node's counters and histograms at one moment, and the difference between two moments. No I/O."""
 
 from __future__ import annotations
 

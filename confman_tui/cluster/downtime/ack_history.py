@@ -1,4 +1,4 @@
-"""The acknowledgements of the last 180 s in bins of 100 ms, with the longest gap that ended in each. Pure."""
+"""Write acknowledgements of the last 180 s in bins of 100 ms, with the longest gap that ended in each bin. No I/O."""
 
 from __future__ import annotations
 
@@ -22,6 +22,7 @@ class Gap:
     start: float
     end: float | None
     bounds: DowntimeEstimate
+    """The estimated time in which the cluster accepted no writes, with its uncertainty."""
     intended: int
     """The number of writes started within the gap."""
     is_downtime: bool

@@ -1,4 +1,4 @@
-"""Collects polls and failed writes as evidence of when a node accepted no writes. Pure: times are arguments.
+"""Collects polls and failed writes as evidence of when a node accepted no writes. Does no I/O and reads no clock.
 
 The node of a failed write matters: users that keep trying a dead leader prove nothing about the next leader.
 """

@@ -126,20 +126,20 @@ class EtcdCluster(ProcessCluster):
     def isolate(self, node: str) -> None:
         """Hold back all traffic between the node and its peers until `heal`; the node still serves clients."""
         with self._lock:
-            self._links_if_fault_possible(node).cut(
+            self._check_node_and_get_links(node).cut(
                 self._find_node(node).name, (other.name for other in self._nodes.values())
             )
             self._find_node(node).isolated = True
 
     def partition(self, node: str, peer: str) -> None:
         with self._lock:
-            self._links_if_fault_possible(node).cut(self._find_node(node).name, [self._find_node(peer).name])
+            self._check_node_and_get_links(node).cut(self._find_node(node).name, [self._find_node(peer).name])
             self._find_node(node).impaired = True
 
     def slow(self, node: str, seconds: float) -> None:
         """Delay all bytes from the node to the others."""
         with self._lock:
-            self._links_if_fault_possible(node).slow(self._find_node(node).name, seconds)
+            self._check_node_and_get_links(node).slow(self._find_node(node).name, seconds)
             self._find_node(node).impaired = True
 
     def heal(self, node: str) -> None:
@@ -151,12 +151,12 @@ class EtcdCluster(ProcessCluster):
             found.isolated = found.impaired = False
 
     def mute(self, node: str, share: float = 1.0) -> None:
-        """Raise FaultRefusedError, also as `deafen` and `lose`: the relay can't drop single messages."""
+        """Raise FaultRefusedError: the relay can't drop single messages. `deafen` and `lose` are aliases."""
         raise FaultRefusedError("mute, deafen and lose drop single messages, which a relay of byte streams can't do")
 
     deafen = lose = mute
 
-    def _links_if_fault_possible(self, node: str) -> EtcdLinks:
+    def _check_node_and_get_links(self, node: str) -> EtcdLinks:
         self._refuse_if_only_node(node)
         self._running_process(node)
         assert self._links is not None

@@ -133,6 +133,7 @@ class RaftNode:
         self._links.partition(peer)
 
     def impair(self, command: Impair) -> None:
+        """Start delaying or dropping this node's Raft messages, as ``command`` specifies."""
         self._links.impairment.add(command)
 
     def heal(self) -> None:
@@ -290,7 +291,6 @@ class RaftNode:
     # -- ticks
 
     def schedule_tick(self) -> None:
-        """Schedule a tick for the event loop's next iteration."""
         if not self._tick_scheduled and not self._closed:
             assert self._loop is not None
             self._tick_scheduled = True
@@ -325,7 +325,7 @@ class RaftNode:
             self._links.disconnect_silent_peers(reset_timers=stalled)
             self._links.ping_peers()
         if self._may_start_first_election:
-            self._start_first_election(now)
+            self._schedule_early_first_election(now)
         if not self.leads:
             self._pre_vote.before_tick(now)
         self._core.conf.logCompactionMinEntries = self._entries_before_compaction()
@@ -355,7 +355,7 @@ class RaftNode:
     def _raise_batch_size_limit(self, largest_entry_bytes: int) -> None:
         self._core.conf.appendEntriesBatchSizeBytes = max(BATCH_BYTES, largest_entry_bytes + 1)
 
-    def _start_first_election(self, now: float) -> None:
+    def _schedule_early_first_election(self, now: float) -> None:
         if self._core.raftCurrentTerm or self._internals.leader is not None:
             self._may_start_first_election = False
         elif len(self._links.connected) == len(self._links.peers):

@@ -112,7 +112,7 @@ class NodeJournal(Journal):  # type: ignore[misc]  # the library has no types
         del self._record_end_offsets[entryFrom:]
 
     def _truncate(self, end: int, last_index: int) -> None:
-        """Truncate the file to ``end`` bytes, first lowering its `EndMark` and commit index so that it stays valid."""
+        """Truncate the file to ``end`` bytes. To keep it valid, first lower the stored commit index and end offset."""
         if self._meta.commit > last_index:
             self._meta.commit = last_index
             self._save_meta()

@@ -14,7 +14,7 @@ from confman_tui.load.workers.protocol.messages import BeginRun, EndRun, Trouble
 
 
 class LoadLocustfile(Struct, tag=True):
-    """Import the plan's locustfile, and get ready to run every ``plan.workers``-th user from ``index`` on."""
+    """Tells a worker to import the locustfile and prepare its users: ``index``, ``index + plan.workers``, and so on."""
 
     plan: RunPlan
     index: int

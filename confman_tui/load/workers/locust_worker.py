@@ -56,7 +56,7 @@ _INITIAL_CLOCK_SYNCS = 8
 
 log = logging.getLogger(__name__)
 
-_HANDSHAKE_TIMEOUT_S = 2.0
+_TLS_HANDSHAKE_TIMEOUT_S = 2.0
 """A node that takes longer to show its certificate is not checked."""
 
 
@@ -67,7 +67,6 @@ class LocustWorker(WorkerRunner):
         self.options = options
         self.print_status = print_status
         self.offset = ClockOffset(options.anchor)
-        """The difference between this worker's clock and the master's."""
         self.run: WorkerRun | None = None
         self.refusal = ""
         """The master's reason for refusing this worker; empty unless it did."""
@@ -102,7 +101,7 @@ class LocustWorker(WorkerRunner):
         """Join the master. Locust's own method keeps trying for five minutes and sends no version."""
         for kind, listener in (
             (MessageKind.REFUSED, self._on_refused),
-            (MessageKind.WAIT, self._on_wait),
+            (MessageKind.WAIT, self._on_master_busy),
             (MessageKind.MESSAGE, self._on_message),
         ):
             self.register_message(kind, listener)
@@ -138,7 +137,7 @@ class LocustWorker(WorkerRunner):
     def _on_refused(self, msg: Any, **_: Any) -> None:
         self.refusal = messages.sanitize_text(msg.data)
 
-    def _on_wait(self, msg: Any, **_: Any) -> None:
+    def _on_master_busy(self, msg: Any, **_: Any) -> None:
         first, self._last_wait_message_at = not self._last_wait_message_at, now()
         if first:
             self.print_status(
@@ -247,8 +246,8 @@ class LocustWorker(WorkerRunner):
         super().handle_message(msg)
 
     def heartbeat_timeout_checker(self) -> None:  # type: ignore[override]
-        """End a remote worker whose master is silent; Locust would wait another minute. A local worker ends with its
-        standard input instead, so that a pause does not make it look orphaned."""
+        """End a remote worker whose master is silent; Locust would wait another minute. A local worker ends when its
+        standard input closes instead, so that it does not mistake a paused master for a dead one."""
         while self.options.anchor is None:
             gevent.sleep(0.25)
             if now() - self.last_message_at > MASTER_TIMEOUT_S:
@@ -258,7 +257,6 @@ class LocustWorker(WorkerRunner):
                 return
 
     def request_exit(self, reason: str) -> None:
-        """Make the worker's main loop exit for this reason."""
         self.exit_reason = self.exit_reason or reason
         self.exit_requested.set()
 
@@ -281,7 +279,7 @@ def _certificate_error(node: str, context: Any) -> str:
     at = urlsplit(node)
     try:
         with (
-            socket.create_connection((at.hostname, at.port or 443), timeout=_HANDSHAKE_TIMEOUT_S) as plain,
+            socket.create_connection((at.hostname, at.port or 443), timeout=_TLS_HANDSHAKE_TIMEOUT_S) as plain,
             context.wrap_socket(plain, server_hostname=at.hostname),
         ):
             return ""

@@ -74,7 +74,8 @@ def merge_repeats(earlier: ScenarioResult, latest: ScenarioResult) -> ScenarioRe
 
 
 def merge_verifications(verifications: Iterable[Verification | None]) -> Verification | None:
-    """Sum several runs' durability checks; None without any. Node counts come from the run that missed most nodes."""
+    """Sum several runs' durability checks; None if there is none. The counts of nodes and of nodes read back are not
+    summed, but taken from the run that left the most nodes unread."""
     given = [verdict for verdict in verifications if verdict is not None]
     if not given:
         return None

@@ -56,7 +56,7 @@ def t_central_probability(t: float, dof: float) -> float:
 
 
 def _incomplete_beta(a: float, b: float, one_minus_x: float) -> float:
-    """Return the regularized incomplete beta I_x(a, b) (DLMF 8.17.22, 8.17.4); passing 1 - x is precise near 1."""
+    """Return the regularized incomplete beta I_x(a, b) (DLMF 8.17.22, 8.17.4). Takes 1 - x for precision near x = 1."""
     x = 1 - one_minus_x
     if one_minus_x >= 1:
         return 0.0
@@ -210,8 +210,8 @@ def _double_ranks(values: Sequence[float]) -> list[int]:
 
 @lru_cache(maxsize=512)
 def _rank_sums(ranks: tuple[int, ...], subset_size: int) -> tuple[list[int], list[int]]:
-    """Return the possible sums of ``subset_size`` ranks, ascending, and their cumulative counts, which are computed as
-    polynomial coefficients packed into one large integer."""
+    """Return each sum that ``subset_size`` of the ranks can have, ascending, and how many subsets have at most that
+    sum. The counts are computed as polynomial coefficients packed into one large integer."""
     width = math.comb(len(ranks), subset_size).bit_length() + 1
     counts = [1] + [0] * subset_size
     for rank in ranks:

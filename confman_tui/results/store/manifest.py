@@ -51,7 +51,7 @@ class ClusterInfo(msgspec.Struct, frozen=True, kw_only=True):
     """Whether the demo cluster's nodes used fsync; None for other clusters."""
     election_timeout_ms: tuple[int, int] | None = None
     heartbeat_ms: int | None = None
-    """The demo cluster's heartbeat interval and, above, its (min, max) election timeout; None for other clusters."""
+    """Set only for the demo cluster, as is ``election_timeout_ms``, which is (min, max)."""
     rtt_ms: int = 0
     """The simulated round-trip time between the demo cluster's nodes."""
     relay: bool = False
@@ -81,13 +81,13 @@ class ManifestMetrics(msgspec.Struct, frozen=True, kw_only=True):
     longest_without_writes_s: float | None = None
     """The longest write downtime."""
     client_stall_s: float | None = None
+    """The longest time that a user went without a successful request."""
     lost: int | None = None
     """Acknowledged writes that were lost; None if nothing was read back."""
     verdict: str = ""
     """The short label of the main reason for a failure or warning; ``ok`` if the run passed."""
     state: str = ""
-    """``passed``, ``failed``, ``marked`` (passed with warnings) or ``not judged`` (inconclusive); empty until the
-    end."""
+    """``passed``, ``failed``, ``marked`` (passed with warnings), ``not judged`` (inconclusive); empty until done."""
     exit_code: int | None = None
     reasons: tuple[str, ...] = ()
     """The short forms of all reasons, most severe first."""
@@ -167,7 +167,6 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def has_newer_schema(self) -> bool:
-        """Whether a newer version wrote the manifest, so that some fields may not be shown."""
         return self.schema_version > SCHEMA_VERSION
 
 

@@ -15,8 +15,8 @@ SERIES_KINDS = ("series", "sweep")
 
 
 def collapsed_steps(runs: Iterable[Manifest]) -> dict[str, list[Manifest]]:
-    """Return, by series ID, the steps that the run list collapses into their series' row. A failed step keeps its own
-    row unless the series has failed too; an aborted series does not count as failed."""
+    """Return, by series ID, the steps that get no row of their own in the run list. A failed step does get a row,
+    unless its series has failed too (an aborted series does not count as failed)."""
     by_id = {run.id: run for run in runs}
     folded: dict[str, list[Manifest]] = {}
     for run in sorted(by_id.values(), key=lambda one: (one.started, one.id)):

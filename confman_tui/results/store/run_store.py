@@ -138,8 +138,8 @@ class RunStore:
     def runs(
         self, scenario: str | Sequence[str] | None = None, since: float | None = None, label: str | None = None
     ) -> tuple[Manifest, ...]:
-        """Return the matching runs, newest first. ``scenario`` may lack the user count; ``since`` is in epoch seconds.
-        Raises ResultsError if the output folder can't be read."""
+        """Return the matching runs, newest first. ``scenario`` is a scenario's name (with any user count) or a run's
+        name or kind; ``since`` is in epoch seconds. Raises ResultsError if the output folder can't be read."""
         names = (scenario,) if isinstance(scenario, str) else tuple(scenario or ())
         fitting = [
             one
@@ -189,7 +189,7 @@ class RunStore:
         return StoredRun(manifest, self.folder / manifest.id)
 
     def runs_with_label(self, label: str) -> tuple[StoredRun, ...]:
-        """Return the runs with this label, newest first and without copies."""
+        """Return the runs with this label, newest first, leaving out copies of another run's folder."""
         return tuple(
             self._to_stored_run(one)
             for one in sorted(without_copies(self.runs(label=label)), key=_start_time_sort_key, reverse=True)
@@ -243,7 +243,7 @@ class RunStore:
 
 
 def _run_in_directory(reference: str) -> StoredRun | None:
-    """Return the run in this directory, or None if the reference may be an ID. Raises UsageError for other paths."""
+    """Return the run in the directory ``reference``; None if that may be an ID. Raises UsageError for other paths."""
     # unlike those of Path, these functions raise nothing for a name that is too long or not accessible
     if reference and os.path.lexists(Path(reference, FILE_NAME)):
         folder = Path(os.path.realpath(reference))

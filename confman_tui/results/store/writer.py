@@ -19,7 +19,7 @@ from confman_tui.settings import Settings
 
 @dataclass(slots=True)
 class ResultWriter:
-    """Writes a run's or series' results to its run folder and to the output folder, even if either write fails."""
+    """Writes a run's or series' results to its run folder and the output folder; one may fail without the other."""
 
     settings: Settings
     cluster: Callable[[], Mapping[str, Any]]
@@ -40,8 +40,8 @@ class ResultWriter:
                 )
 
     def publish_scenario(self, result: ScenarioResult, step_stem: str = "") -> ScenarioResult:
-        """Write the result to the output folder and return it with the file names. A series step (``step_stem`` is its
-        files' base name) writes only its lost writes, so that an ordinary run's files are not replaced."""
+        """Write the result to the output folder and return it with the file names. For a series step, whose file names
+        start with ``step_stem``, write only the list of lost writes, so that an ordinary run's files are kept."""
         with reporting_errors(self.report_error):
             if not step_stem:
                 return save_result(result, self.settings, self.cluster())

@@ -1,4 +1,4 @@
-"""Computes threshold values and checks them against a run's result. Sliding windows are checked in `live`."""
+"""Computes threshold values and checks them against a run's result. The module `live` checks sliding windows."""
 
 from __future__ import annotations
 
@@ -204,7 +204,7 @@ def election_value(threshold: Threshold, elections: Sequence[Election]) -> float
 
 
 def _verification_value(threshold: Threshold, verified: Verification | None) -> tuple[float | None, str]:
-    """Return (count, "") from the write verification, or (None, reason). A zero needs a conclusive verification."""
+    """Return (count, "") from the write verification, or (None, reason), as for a count of 0 that is inconclusive."""
     if verified is None:
         return None, "no writes were verified"
     count: int = getattr(verified, threshold.definition.field)
@@ -216,7 +216,7 @@ def _verification_value(threshold: Threshold, verified: Verification | None) -> 
 
 
 def _stale_reads_value(threshold: Threshold, verdict: ReadsVerdict | None) -> tuple[float | None, str]:
-    """Return (count or age in seconds of stale reads, ""), or (None, reason). A zero needs enough checked reads."""
+    """Return (count or age in seconds of stale reads, ""), or (None, reason) if too few reads were checked to tell."""
     if verdict is None:
         return None, "the reads were not checked (--check-reads)"
     if not verdict.stale and not verdict.enough:

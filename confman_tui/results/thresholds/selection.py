@@ -22,8 +22,8 @@ def configured_thresholds(settings: Settings) -> tuple[Threshold, ...]:
 
 
 def validate_thresholds(resolved: ResolvedSettings) -> None:
-    """Raise UsageError for a threshold that is invalid, that its scenario has no data for, or that comes from the
-    command line and names a scenario that will not run."""
+    """Raise UsageError if a threshold is invalid, or if its scenario can't produce the threshold's metric.
+    A threshold from the command line is also refused if it names a scenario that will not run."""
     settings, origin = resolved.settings, resolved.origins[_SETTING]
     source = {Rank.FLAG: f"--{_SETTING}", Rank.FILE: f"{origin.where}: {_SETTING}"}.get(origin.rank, origin.where)
     try:
@@ -100,6 +100,7 @@ def thresholds_for_run(
 
 
 def runnable_scenario_names(settings: Settings) -> tuple[str, ...]:
+    """Return the names of all known scenarios, whether selected or not: built-in, preset, custom and the drill."""
     return (*builtin_names(), *(one.name for one in (*PRESETS, *settings.custom_scenarios)), DRILL_NAME)
 
 

@@ -68,7 +68,7 @@ class FaultCaused:
 
 @dataclass(frozen=True, slots=True)
 class ElectionMeasured:
-    """An election was measured. Emitted again when throughput is back at 90 %, or more is known about the cause."""
+    """An election was measured. Emitted again when throughput regains 90 % of its earlier rate, or more is known."""
 
     election: Election
     explained: bool = False

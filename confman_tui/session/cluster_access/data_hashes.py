@@ -48,6 +48,7 @@ async def with_data_compared(
 
 
 async def compare_and_publish_result(cluster: ClusterConnection) -> None:
+    """Compare the hashes, and put the progress and then the result as text into the cluster's health report."""
     monitor, tracker = cluster.monitor, cluster.monitor.health.tracker
     signs = signs_of(cluster.system)
     if signs is None or signs.data_hash is None:

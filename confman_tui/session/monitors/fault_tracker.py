@@ -41,7 +41,7 @@ class FaultTracker:
         self._leaderless_since: float | None = None
 
     async def prepare(self, kind: FaultKind, target: str, nodes: Sequence[str], *, by: str) -> None:
-        """Start fast polling and prepare a fault on ``nodes``. ``target`` describes them, such as "the leader"."""
+        """Poll the cluster faster, and prepare a fault on ``nodes``. ``target`` names them, such as "the leader"."""
         listed = [node for node in nodes if node in self.log.view.membership.endpoints]
         await asyncio.gather(
             self._monitor.start_fast_polling(f"{kind} of {target}, by {by}"),

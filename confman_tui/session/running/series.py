@@ -72,6 +72,7 @@ class SeriesSaver:
         session.saver.close_series_recording()
 
     def skip_step(self, value: int) -> None:
+        """Remove the step with this value from the series' planned steps."""
         wanted = tuple(held for held in self.series.wanted if held != value)
         self.series = replace(self.series, wanted=wanted)
 
@@ -82,7 +83,7 @@ class SeriesSaver:
 
 
 async def run_scenarios_in_turn(session: Session, names: Sequence[str]) -> tuple[ScenarioResult, ...]:
-    """Run scenarios in turn. Raises UsageError as `preflight` does, ClusterError without a leader or seeded data."""
+    """Run scenarios in turn. Raises UsageError if a pre-run check fails, ClusterError without leader or seed data."""
     refuse_writes(session.settings.read_only, names)
     session.begin_activity()
     plans = [
@@ -246,7 +247,7 @@ async def _run_sweep_steps(session: Session) -> None:
 
 
 async def _remove_sweep_keys(session: Session) -> None:
-    """Remove the sweep's keys, even after a stop, but not at shutdown, which removes everything."""
+    """Remove the sweep's keys, even if the user stopped it. Do nothing at shutdown, which removes all data anyway."""
     if not session.interrupted:
         session.report_phase(Phase.CLEANING, "the sweep's keys")
         await session.cluster.dataset.remove_extra_keys()

@@ -63,7 +63,7 @@ class RunOptions:
         values.ascending_list_parser(values.integer_parser(1, values.MAX_USERS), "1,10,50,100"),
         listed=True,
     )
-    """The number of concurrent users; None: the scenario's number, or a series (``user_steps``)."""
+    """The number of concurrent users; None if the scenario's default or ``user_steps`` applies."""
     user_steps: tuple[int, ...]
     """The number of users at each step of a series, ascending, at least two; empty: no such series."""
     rate: float | None = _option(

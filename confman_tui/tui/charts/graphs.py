@@ -77,6 +77,7 @@ class TimePlot:
         self._last_view_key = None
 
     def _view_changed(self, axis: TimeAxis) -> bool:
+        """Return whether the user has zoomed or scrolled, or `reset_scale` was called, since the previous call."""
         changed, self._last_view_key = axis.view_key != self._last_view_key, axis.view_key
         return changed
 

@@ -11,6 +11,7 @@ from confman_tui.tui.history.history import History
 
 
 def term_mark(x: float, term: int | None, role: str) -> MarkSpec:
+    """Return a vertical line at ``x``, labelled with the Raft term if known. ``role`` selects its colour."""
     if term is None:
         return MarkSpec(x, "", role)
     return MarkSpec(x, f"term {term}", role, short_labels=(f"term {term}", f"T{term}", str(term)))

@@ -61,7 +61,6 @@ class History:
         self.nodes: tuple[str, ...] = ()
         self.earliest_time: float | None = None
         self.timeline = RunTimeline()
-        """The timeline of the run: node roles, faults, elections and write downtime."""
         self._samples = SampleStore()
         self._acks = AckStore()
         self.reads = ReadStore()

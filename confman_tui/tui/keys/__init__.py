@@ -1,1 +1,1 @@
-"""The keys: the table of actions, which are available now, and the user's keymap."""
+"""The TUI's keyboard keys: the table of actions, the rules for when each is available, and the user's keymap."""

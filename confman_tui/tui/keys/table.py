@@ -34,10 +34,12 @@ class Action:
 
 
 def describe_load(scenario: Scenario) -> str:
+    """Describe a scenario's users, requests and duration, such as ``10 users, writes, 30 s``."""
     return f"{scenario.users} user{'s' * (scenario.users != 1)}, {describe_mix(scenario)}, {scenario.duration_s:g} s"
 
 
 def describe_mix(scenario: Scenario) -> str:
+    """Describe the requests that a scenario sends, such as ``reads`` or ``20 % writes``."""
     workload, share = scenario.workload, scenario.write_share
     what = {0.0: "reads", 1.0: "writes"}.get(share, f"{share * 100:.0f} % writes")
     if scenario.name == workload.name:
@@ -51,7 +53,7 @@ def describe_mix(scenario: Scenario) -> str:
     return what
 
 
-def _run_action(scenario: Scenario) -> Action:
+def _scenario_action(scenario: Scenario) -> Action:
     about = f"Run {scenario.name}: {describe_load(scenario)}"
     label = f"run {scenario.name}"
     return Action(
@@ -60,7 +62,7 @@ def _run_action(scenario: Scenario) -> Action:
 
 
 ACTIONS: tuple[Action, ...] = (
-    *(_run_action(scenario) for scenario in CATALOGUE),
+    *(_scenario_action(scenario) for scenario in CATALOGUE),
     Action(
         "workload", WORKLOAD_HOTKEY, "workload", "Run the --workload file or, without one, choose a preset", "Load", 13
     ),
@@ -151,9 +153,9 @@ DASHBOARD_KEYS = KeyTable(ACTIONS, KEY_BAR_GROUPS)
 
 
 def with_locustfiles(files: Iterable[Scenario], keymap: Mapping[str, str]) -> KeyTable:
-    """Return the dashboard's key table plus an action per locustfile, which gets no key if the keymap uses that key."""
+    """Return the dashboard's key table plus an action to run each locustfile; ``keymap`` wins a conflict over a key."""
     taken = {key.strip() for keys in keymap.values() for key in keys.split(",")}
-    own = [replace(_run_action(one), key="" if one.key in taken else one.key, label=one.name) for one in files]
+    own = [replace(_scenario_action(one), key="" if one.key in taken else one.key, label=one.name) for one in files]
     return KeyTable((*own, *ACTIONS), KEY_BAR_GROUPS)
 
 
@@ -191,5 +193,6 @@ def key_help_text() -> str:
 
 
 def _key_text(key: str) -> str:
+    """Return a Textual key name, followed by its displayed form if that differs: ``question_mark (?)``."""
     shown = format_key(key)
     return key if shown.lower() == key else f"{key} ({shown})"

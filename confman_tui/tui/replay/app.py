@@ -1,4 +1,4 @@
-"""The replay app: the live dashboard's panes and dialogs, with other keys and an adjustable clock."""
+"""The replay app: the live dashboard's panes and dialogs, with playback keys and an adjustable clock."""
 
 from __future__ import annotations
 
@@ -94,7 +94,7 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
             self.on_events_arrived(EventsArrived())
 
     def take_events(self) -> Iterable[tuple[float, Event]]:
-        """Return the recorded events that are due. The mailbox has only notices to the user, shown as toasts."""
+        """Return the recorded events that are due, after showing the app's own queued notices as toasts."""
         for event in self.mailbox.drain():
             if isinstance(event, NoticeGiven):
                 self.toast(event.text, "warning")
@@ -133,9 +133,9 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
     # -- keys -------------------------------------------------------------------------------------------------------
 
     def why_unavailable(self, action: str) -> str | None:
-        return self._why_unavailable(action, self.key_context())
+        return self._why_unavailable_in(action, self.key_context())
 
-    def _why_unavailable(self, action: str, context: KeyContext) -> str | None:
+    def _why_unavailable_in(self, action: str, context: KeyContext) -> str | None:
         match action:
             case "replay.next" if self._adjacent_election(1) is None:
                 return "No election begins after this moment."
@@ -152,7 +152,7 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
         return why_unavailable(action, context)
 
     def key_hints(self) -> tuple[KeyHint, ...]:
-        found = available_key_hints(self.key_context(), self.options.keymap, self.KEY_TABLE, self._why_unavailable)
+        found = available_key_hints(self.key_context(), self.options.keymap, self.KEY_TABLE, self._why_unavailable_in)
         going = "restart" if self.clock.ended else "resume" if self.clock.paused else "pause"
         return tuple(replace(hint, label=going) if hint.action == "replay.pause" else hint for hint in found)
 

@@ -1,4 +1,4 @@
-"""Renders the findings of consistency checks with their evidence, and a dialog for rechecking saved runs."""
+"""Renders the findings of consistency checks with their evidence. Has the dialog for rechecked saved runs."""
 
 from __future__ import annotations
 

@@ -14,8 +14,8 @@ _TMUX_TIMEOUT_S = 2.0
 
 
 def drop_misleading_variables(environ: MutableMapping[str, str]) -> None:
-    """Remove an empty ``NO_COLOR`` (meaningless, see no-color.org), ``COLORTERM`` where 24-bit colours would be misread
-    (GNU screen), and ``COLUMNS`` and ``LINES``, which go stale, unless the terminal reports no size."""
+    """Remove ``NO_COLOR`` if empty (see no-color.org), and ``COLORTERM`` where 24-bit colours are misread (GNU screen).
+    Also remove ``COLUMNS`` and ``LINES``, which go stale, unless the terminal itself reports no size."""
     if not os.isatty(1) or all(os.get_terminal_size(1)):
         environ.pop("COLUMNS", None)
         environ.pop("LINES", None)
@@ -48,4 +48,5 @@ def copy_via_tmux(text: str) -> bool:
 
 
 def has_no_clipboard() -> bool:
+    """Return whether the terminal is known not to support copying through escape codes."""
     return os.environ.get("TERM") in LIMITED_TERMINALS or os.environ.get("TERM_PROGRAM") == "Apple_Terminal"

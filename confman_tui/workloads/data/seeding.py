@@ -36,7 +36,7 @@ async def seed(
     progress: ProgressCallback,
     stop: asyncio.Event,
 ) -> tuple[Key, ...]:
-    """Write a tier's keys with their `seeded_value`, and return the keys written before ``stop`` was set. Follows the
+    """Write a size preset's keys with their `seeded_value`; return those written before ``stop`` was set. Follows the
     leader through elections. Raises ClusterError if the cluster accepts no writes or rejects the API key."""
     requests = LeaderRequests(leader_of, stop)
     names = namespaces_of(tier)
@@ -56,7 +56,7 @@ async def seed_more_keys(
     progress: ProgressCallback,
     stop: asyncio.Event,
 ) -> tuple[Key, ...]:
-    """Seed ``count`` more keys evenly, and return the keys written. Raises ValueError for a foreign namespace."""
+    """Seed ``count`` more keys evenly, and return the keys written. Raises ValueError if a namespace isn't ours."""
     require_own_namespaces(*namespaces)
     requests = LeaderRequests(leader_of, stop)
     keys = [(namespaces[number % len(namespaces)], key) for number, key in enumerate(_random_keys(count))]

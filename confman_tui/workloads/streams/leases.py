@@ -94,7 +94,7 @@ class LeaseHolders:
         return check.result not in (None, LeaseState.ALIVE)
 
     async def _grant(self, holder_id: int, *, skip_queue: bool = False) -> GrantedLease:
-        """Retry until a new lease is granted. With ``skip_queue`` the first attempt bypasses the in-flight limit."""
+        """Retry until a new lease is granted. With ``skip_queue`` the first attempt does not wait behind renewals."""
         caller, serial, turns = self._caller, await self._reserve_lease_serial(), count(holder_id)
         while True:
             call = caller.system.grant(self._run_id, serial, self._ttl_s)
@@ -108,6 +108,7 @@ class LeaseHolders:
             await self._back_off()
 
     async def _reserve_lease_serial(self) -> int:
+        """Return the next lease's serial number, once a range that includes it is stored on the cluster for cleanup."""
         caller, serial, turns = self._caller, next(self._serials), count()
         async with self._registry_lock:
             while serial >= self._registered_serial_limit:

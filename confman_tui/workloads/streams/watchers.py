@@ -108,7 +108,7 @@ class Watchers:
             due += period * (1 + max(0.0, clock() - due) // period)
 
     async def _put(self, member_index: int, final_flag: int, timeout_s: float) -> int:
-        """Write the next number; return its revision, or 0 on failure. ``final_flag``: `FINAL` if last, else 0."""
+        """Write the next number; return its revision, or 0 on failure. Pass `FINAL` for the last write, else 0."""
         caller, number = self._caller, len(self._sent_at)
         self._sent_at.append(0.0)
 

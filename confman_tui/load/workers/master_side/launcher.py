@@ -28,8 +28,6 @@ _MAX_LINE_LENGTH = 200
 
 @dataclass
 class LocalWorker:
-    """A worker process on this machine, with the path of its log file."""
-
     name: str
     process: ChildProcess
     log: Path

@@ -97,6 +97,7 @@ class DistributedRun:
     # -- commands
 
     def stop(self, within_s: float | None = None) -> None:
+        """End the run early. Requests in flight get ``within_s`` seconds to finish, or with None their timeout."""
         self._stopped_early = True
         self._end_message = EndRun(within_s)
         self._master.cancel_wait()
@@ -108,7 +109,7 @@ class DistributedRun:
 
     def set_rate(self, rate: float) -> None:
         for worker, users in zip(self._workers, self._users_per_worker(self._workers), strict=True):
-            self._master.send(worker, UseRate(self._rate_share(rate, users)))
+            self._master.send(worker, UseRate(self._rate_for_users(rate, users)))
 
     def set_targets(self, targets: Targets) -> None:
         for worker in self._workers:
@@ -163,6 +164,7 @@ class DistributedRun:
             self._stop_requested.set()
 
     def on_trouble(self, message: str) -> None:
+        """Record a problem that makes the run's result invalid."""
         if len(self._problems) < _MAX_RECORDED_PROBLEMS:
             self._problems.append(message)
 
@@ -213,7 +215,7 @@ class DistributedRun:
         plan, master, workers = self._plan, self._master, list(self._workers)
         first_user = 0
         for index, (worker, users) in enumerate(zip(workers, self._users_per_worker(workers), strict=True)):
-            part = replace(plan, rate=self._rate_share(plan.rate, users)) if plan.rate is not None else plan
+            part = replace(plan, rate=self._rate_for_users(plan.rate, users)) if plan.rate is not None else plan
             share = WorkerShare(index, len(workers), first_user, new_key_token(plan.keys), worker.name)
             observed = self._observer is not None
             self._report_checkers[worker.id] = WorkerReportChecker(share, plan)
@@ -242,7 +244,7 @@ class DistributedRun:
         users, count = self._plan.users, len(workers)
         return [users // count + (index < users % count) for index in range(count)]
 
-    def _rate_share(self, rate: float, users: int) -> float:
+    def _rate_for_users(self, rate: float, users: int) -> float:
         return rate * users / max(self._plan.users, 1)
 
     def _run_to_end(self, environment: Any, runner: Any, greenlets: list[Any]) -> RunOutcome:
@@ -283,7 +285,7 @@ class DistributedRun:
         if not self._problems:
             self._check_totals(emitter.totals, environment)
         outcome = emitter.totals.outcome(ended, stopped_early=self._stopped_early)
-        return replace(outcome, invalid=self._invalid_reason())
+        return replace(outcome, invalid=self._summarize_problems())
 
     def _check_totals(self, totals: RunTotals, environment: Any) -> None:
         """Check that everything the workers sent has arrived. Raises EngineDefect if the totals miss something."""
@@ -307,7 +309,7 @@ class DistributedRun:
                 "were counted."
             )
 
-    def _invalid_reason(self) -> str:
+    def _summarize_problems(self) -> str:
         if not self._problems:
             return ""
         more = len(self._problems) - 1
