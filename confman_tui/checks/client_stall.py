@@ -1,5 +1,4 @@
-"""Checks the client stall: the longest time that a load user went without a successful request. It only warns; a run
-fails on it only if the user has set a threshold."""
+"""Checks the longest time that a load user went without a successful request. Only warns, unless a threshold is set."""
 
 from __future__ import annotations
 
@@ -12,8 +11,6 @@ CHECK = "client stall"
 
 
 class ClientStall(NamedTuple):
-    """The longest time that a user went without a successful request in some period."""
-
     seconds: float
     users: int
     """How many users had a failed request or waited for at least a second."""

@@ -14,7 +14,7 @@ from confman_tui.history.register import apply_to_register, register_history
 
 CHECK = "linearizability"
 _STEPS_PER_OPERATION = 10
-"""Extra search steps per operation for each register, so that one hard register can't starve the others."""
+"""Search steps that a register gets per operation on top of the shared budget, which one hard register may use up."""
 
 
 def check_linearizable(parsed: ParsedHistory) -> Finding:

@@ -1,5 +1,5 @@
-"""`RunHistory`: everything that a check may look at, the same after a run and when it is checked again offline. Also
-describes its faults near a point in time, for a check's evidence."""
+"""`RunHistory`: everything that a check may look at, the same after a run and when it is checked again offline. The
+functions describe the faults that were injected near a point in time, for a check's evidence."""
 
 from __future__ import annotations
 
@@ -35,6 +35,6 @@ def fault_bars(faults: Sequence[Fault], start: float, end: float) -> list[Bar]:
 
 
 def after_fault_text(faults: Sequence[Fault], at: float) -> str:
-    """Return a clause on how long after the latest fault or recovery ``at`` is; empty if there was none."""
+    """Return a clause like ", 1.20 s after kill host:6100" on the last fault or recovery before ``at``, or ""."""
     latest = next((fault for fault in reversed(faults) if fault.at <= at), None)
     return f", {at - latest.at:.2f} s after {latest.kind} {without_scheme(latest.node)}" if latest else ""

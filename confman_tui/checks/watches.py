@@ -37,14 +37,15 @@ class WatchTimes:
         self._last_event_by_watcher: dict[int, Operation] = {}
 
     def add(self, operation: Operation) -> float | None:
-        """Add an operation. For an event, return its latency in seconds, but None if the delay is not the member's."""
+        """Add an operation. For a watch event, return its latency in seconds, but None if the member did not cause the
+        delay: the watcher was catching up, or the write had failed."""
         if operation.kind is Kind.WATCH_OPEN:
             self._opened_at_by_watcher[operation.client] = operation.start
         elif operation.kind is Kind.WATCH_PUT and not operation.ok:
             self._failed_values.add(operation.value)
         if operation.kind is not Kind.WATCH_EVENT or operation.start == operation.end:
             return None
-        self._update_silence(self._last_event_by_watcher.get(operation.client, operation), operation.end)
+        self._update_longest_silence(self._last_event_by_watcher.get(operation.client, operation), operation.end)
         self._last_event_by_watcher[operation.client] = operation
         latency = operation.end - operation.start
         bucket = round(latency * (1000 * BUCKETS_PER_MS))
@@ -60,10 +61,10 @@ class WatchTimes:
     def longest_silence_s(self, until: float) -> float:
         """Return the longest silence, including silences that still last at ``until``."""
         for last in self._last_event_by_watcher.values():
-            self._update_silence(last, until)
+            self._update_longest_silence(last, until)
         return self.longest_silence.end - self.longest_silence.start
 
-    def _update_silence(self, last: Operation, until: float) -> None:
+    def _update_longest_silence(self, last: Operation, until: float) -> None:
         if until - last.end > self.longest_silence.end - self.longest_silence.start:
             self.longest_silence = Bar(last.node, last.end, until, "no events")
 

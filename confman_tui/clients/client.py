@@ -55,6 +55,7 @@ from confman_tui.systems.signs import signs_of
 from confman_tui.systems.vitals import Vitals
 
 OWNER_LOCK_NAMESPACES: Final = tuple(map(owner_namespace, TIERS))
+"""The namespaces in which a running benchmark records that it owns a data set."""
 BENCHMARK_NAMESPACES: Final = (
     *(name for tier in TIERS.values() for name in (*namespaces_of(tier), *workload_namespaces(tier.name))),
     *OWNER_LOCK_NAMESPACES,
@@ -69,10 +70,8 @@ _T = TypeVar("_T")
 
 
 class ClusterClient:
-    """An asyncio client for any supported system, bound to the event loop that first uses it.
-
-    Methods take the base URL of the node to send to, and raise subclasses of `ClusterError`.
-    """
+    """An asyncio client for any supported system, bound to the event loop that first uses it. Methods take the base URL
+    of the node to send to, and raise subclasses of `ClusterError`."""
 
     key_by_key = False
     """Whether the keys of a namespace must be read and deleted one by one."""
@@ -89,12 +88,10 @@ class ClusterClient:
         light: bool = False,
         access: Access = CONFMANS_ACCESS,
     ) -> None:
-        """Create a client. ``api_key``, which may be a token, never appears in an error or a repr.
-
-        Large responses get more than ``timeout_s`` (`bounds.transfer_time_s`). ``concurrency`` limits the requests in
-        flight to all nodes together. With ``tls`` None, no certificate is trusted. ``light`` selects `LightTransport`,
-        which needs less CPU but reads only small responses.
-        """
+        """Create a client. ``api_key``, which may be a token, never appears in an error or a repr. Large responses get
+        more than ``timeout_s`` (`bounds.transfer_time_s`). ``concurrency`` limits the requests in flight to all nodes
+        together. With ``tls`` None, no certificate is trusted. ``light`` selects `LightTransport`, which needs less CPU
+        but reads only small responses."""
         self.concurrency = concurrency
         self.system = SYSTEMS[access.system]
         self._max_batch = BATCH_ENTRIES
@@ -194,10 +191,8 @@ class ClusterClient:
     async def each_entry(
         self, node: str, namespace: str, *, values: bool = True, local: bool = False
     ) -> AsyncGenerator[Entry, None]:
-        """Stream a namespace's key-value pairs (only keys without ``values``), holding one ``concurrency`` slot.
-
-        With ``local``, a follower must serve its own data, however stale.
-        """
+        """Stream a namespace's key-value pairs, or only its keys if ``values`` is false. Counts as one request towards
+        ``concurrency`` until it ends. With ``local``, a follower must serve its own data, however stale."""
         listing = self.system.entries(namespace, values=values)
         if local and isinstance(self.system, ForwardsReads):
             listing = self.system.local_entries(namespace)

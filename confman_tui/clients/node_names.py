@@ -23,12 +23,10 @@ def full_name(node: str) -> str:
 
 
 class NodeNames:
-    """Maps the names that nodes use for each other (container names, tunnelled ports, IDs) to configured nodes.
-
-    Polls fill the table, and redirects read it, so that no request or API key goes to an address that the user did not
-    name. A name resolves to the node that reported it as its own, else to the node with that address, else (a guess)
-    to the only node with that port.
-    """
+    """Maps the names that nodes use for each other (container names, tunnelled ports, IDs) to configured nodes. Polls
+    fill the table, and redirects read it, so that no request or API key goes to an address that the user did not name.
+    A name resolves to the node that reported it as its own, else to the node with that address, else (a guess) to the
+    only node with that port."""
 
     def __init__(self, nodes: Iterable[str]) -> None:
         self._nodes = frozenset(nodes)
@@ -58,7 +56,7 @@ class NodeNames:
         return not self._nodes.isdisjoint(self.aliases)
 
     def learn(self, name: str, node: str, *, confirmed: bool = False) -> None:
-        """Record that a node calls itself ``name``; if that is another node's address, only when ``confirmed``."""
+        """Record that ``node`` calls itself ``name``. Ignores another node's address unless ``confirmed``."""
         if name == node:
             self.aliases.pop(name, None)
         elif confirmed or name not in self._nodes:

@@ -50,15 +50,15 @@ class WriteWindow:
     longest_wait_s: float = 0.0
     """The longest wait of a write that finally succeeded."""
     likely_s: float | None = None
-    """The best estimate of the downtime: the midpoint of its lower and upper bound."""
+    """The best estimate of the downtime, without idle time between write attempts: the midpoint of its bounds."""
     from_poll: bool = False
-    """Set if there was no attempt to write before: ``start`` is then the last poll that showed a working leader."""
+    """Whether ``start`` is the last poll that showed a working leader, because no write was attempted earlier."""
     stood_still_s: float = 0.0
     """A lower bound on how long this program itself was suspended or starved of CPU in this period."""
 
     @property
     def seconds(self) -> float | None:
-        """The write downtime, ± ``uncertainty_s``; None while it lasts. Excludes waits for the next attempt."""
+        """The write downtime, ± ``uncertainty_s``: `likely_s` if known, else end minus start; None while it lasts."""
         if self.end is None:
             return None
         return self.end - self.start if self.likely_s is None else self.likely_s
@@ -84,7 +84,8 @@ class ElectionCause(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Election:
-    """One election or leader stall. The times of its steps are measured from `origin`, and None if not observed."""
+    """One election, or a stall after which the old leader went on in its term. The times of the steps are measured from
+    `origin`, and are None if not observed."""
 
     origin: float
     """The injected fault's time or, without one, the last moment at which the old leader was seen to work."""

@@ -14,7 +14,7 @@ from confman_tui.systems.members import MemberList
 
 @dataclass(frozen=True, slots=True)
 class Membership:
-    """The cluster's members at one moment. A member may have no endpoint, and an endpoint may be no member."""
+    """The cluster's members at one moment. Some members may have no endpoint, and some endpoints may not be members."""
 
     endpoints: tuple[str, ...]
     """The only base URLs that may get requests: the given ones in their order, then the discovered ones."""

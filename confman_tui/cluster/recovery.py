@@ -1,8 +1,6 @@
-"""Finds when throughput is back at 90 % of the rate before an election. No I/O.
-
-From the first acknowledged write on, in steps of 100 ms, the next second must reach that rate. Below 10 writes/s, the
-time for 10 writes is used instead (at most 5 s): over a shorter time, chance would decide.
-"""
+"""Finds when throughput is back at 90 % of the rate before an election. No I/O. A one-second window slides forward from
+the first acknowledged write, in steps of 100 ms, until it holds enough writes. Below 10 writes/s, the window is as long
+as 10 writes take (at most 5 s), because chance would dominate a shorter one."""
 
 from __future__ import annotations
 

@@ -1,8 +1,6 @@
-"""The known state of the cluster, as plain frozen values without clock or network.
-
-All times are seconds since the epoch on the program's steady clock (`confman_tui.core.clock`). A node is named by its
-base URL without a trailing slash, such as ``http://127.0.0.1:6100``.
-"""
+"""The known state of the cluster, as plain frozen values without clock or network. All times are seconds since the
+epoch on the program's steady clock (`confman_tui.core.clock`). A node is named by its base URL without a trailing
+slash, such as ``http://127.0.0.1:6100``."""
 
 from __future__ import annotations
 
@@ -19,7 +17,7 @@ OTHER_CLUSTER = "belongs to a different cluster"
 
 @dataclass(frozen=True, slots=True)
 class MemberCheck:
-    """The result of a linearizable read through one node."""
+    """The result of a linearizable read through one node, which was started at the time ``at``."""
 
     at: float = 0.0
     responded_at: float = 0.0
@@ -42,8 +40,6 @@ class ListedVoters:
 
 @dataclass(frozen=True, slots=True)
 class Poll:
-    """One poll of one node and its outcome."""
-
     node: str
     sent: float
     """When the poll was sent. The reported state is dated to this time, not to the response's arrival."""
@@ -203,6 +199,7 @@ class ClusterView:
 
     @property
     def last_change_at(self) -> float:
+        """When the leader or any node's state last changed."""
         return max((self.leader_since or 0.0, *(view.since or 0.0 for view in self.nodes)))
 
     @property

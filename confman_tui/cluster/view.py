@@ -1,8 +1,6 @@
-"""A state machine that turns polls into node states and cluster changes (`Fact`). No I/O.
-
-If the system reports no terms, all responses are treated as being of one term, and of the nodes that claim to lead, the
-one that most nodes name is the leader.
-"""
+"""A state machine that turns polls into node states and cluster changes (`Fact`). No I/O. If the system reports no
+terms, all responses count as one term; if several nodes then claim to lead, the leader is the one that most nodes
+name."""
 
 from __future__ import annotations
 
@@ -81,7 +79,8 @@ class ViewMachine:
         return ClusterView(at, views, known.leader, known.term if self._has_terms else None, since, membership)
 
     def apply(self, poll: Poll) -> tuple[Fact, ...]:
-        """Process a poll and return its changes in causal order. Ignores unknown nodes and stale or premature polls."""
+        """Process a poll and return its changes in causal order. Ignores a poll that is of an unknown node, arrives out
+        of order, or reports the next leader with the old term, as etcd does for a moment."""
         known = self._record
         self.changed = False
         if poll.node not in known.nodes or not known.in_order(poll) or known.is_premature(poll):
@@ -113,7 +112,7 @@ class ViewMachine:
         self._update_states(node, poll, uncertainty_s)
         self._emit_if_elected(node, poll, uncertainty_s)
         self._emit_conflicting_claims(node, poll, uncertainty_s)
-        self._note_agreement(poll, uncertainty_s)
+        self._update_agreed_leader(poll, uncertainty_s)
         self._emit_unconfigured_leader(poll)
         before, self._last_visible_state = self._last_visible_state, self._change_detection_key()
         self.changed = self._last_visible_state != before
@@ -247,7 +246,7 @@ class ViewMachine:
             self._reported_unconfigured = named
             self._emit_fact(FactKind.LEADER_ELSEWHERE, poll, 0.0, None, self._record.term, named or "")
 
-    def _note_agreement(self, poll: Poll, uncertainty_s: float) -> None:
+    def _update_agreed_leader(self, poll: Poll, uncertainty_s: float) -> None:
         known = self._record
         live = [node for node in known.nodes.values() if node.responding and not node.proxy]
         named = {(node.named_leader if node.ready else None, node.term) for node in live}

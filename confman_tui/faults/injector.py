@@ -101,7 +101,7 @@ class FaultInjector:
             return FaultPlan(node, kind, target, confirm, " ".join(warnings), by_command, bool(risk), lines)
 
     def quorum_risk(self, kind: FaultKind, node: str, peer: str = "") -> str:
-        """Return why the fault may leave no quorum; empty if safe. A partition is safe if isolating one end is."""
+        """Return why the fault may leave no quorum, or "". A partition is safe if either end can safely be isolated."""
         if kind is not FaultKind.PARTITION:
             return quorum_risk(self.log, kind, node)
         risks = [quorum_risk(self.log, FaultKind.ISOLATE, end) for end in self._node_and_peer(kind, node, peer) if end]
@@ -147,7 +147,7 @@ class FaultInjector:
                     raise FaultRefusedError(f"the command for {action} would be the same for several nodes: {line}")
 
     def prepare(self, nodes: Iterable[str]) -> None:
-        """Look up these nodes' processes and start the undo guard ahead of a fault. May take a few hundred ms."""
+        """Look up the nodes' processes and start the process that undoes faults at exit. May take a few hundred ms."""
         for node in nodes:
             self._control.prepare(node)
 

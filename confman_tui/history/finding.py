@@ -65,7 +65,7 @@ class Finding:
     summary: str
     """The result in one line, without the check's name and status."""
     exit_code: int = EXIT_OK
-    """If left at 0, a failed check gets `EXIT_DATA_LOSS` and an inconclusive one `EXIT_INCONCLUSIVE`, never 0."""
+    """If the check failed or is inconclusive, a 0 is replaced by `EXIT_DATA_LOSS` or `EXIT_INCONCLUSIVE`."""
     brief: str = ""
     """The problem in a few words, for the headline. If empty, a warning is listed but does not affect the verdict."""
     metrics: dict[str, int | float | str | None] = field(default_factory=dict)

@@ -71,7 +71,7 @@ class Verification:
     asked: bool = True
     """Whether verification was requested; False with ``--verify off``."""
     by_probe: int = 0
-    """Acknowledged writes from the background write probe, not from the load; the run's metrics exclude them."""
+    """Acknowledged background writes that probe availability. They are not load, so the run's metrics exclude them."""
     diverged: int = 0
     """Acknowledged, but permanently absent or different on a node that has caught up, though not on a majority."""
     not_caught_up: int = 0

@@ -57,7 +57,6 @@ class _RateSegment:
             self.count = max(0, ceil((until - base - _TOLERANCE_S) / period))
 
     def count_due(self, at: float) -> float:
-        """Return how many of the segment's requests are due by the time ``at``."""
         return 0 if at < self.base else min(self.count, floor((at - self.base + _TOLERANCE_S) / self.period) + 1)
 
 

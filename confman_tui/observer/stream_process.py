@@ -1,5 +1,5 @@
-"""The process that runs the watchers and lease holders of one run. In the load's process, busy users would delay events
-and renewals; in the observer's, events would delay the polls."""
+"""The process that runs the watchers and lease holders of one run. It is separate because busy load users would delay
+watch events and lease renewals, and because handling the events would delay the status polls of the nodes."""
 
 from __future__ import annotations
 

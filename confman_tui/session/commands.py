@@ -22,7 +22,8 @@ class SessionCommands(Protocol):
         """Run these scenarios in turn. While the session is busy, they are queued (`RunDeferred`)."""
 
     def stop(self) -> None:
-        """Stop the current activity and drop the queued scenarios. Seeding goes on if scenarios were queued for it."""
+        """Stop the current activity and drop the queued scenarios. If scenarios were waiting for seeding to end, they
+        are dropped but the seeding continues."""
 
     def choose_tier(self, tier: str) -> None:
         """Remove the data of the current tier (a named data set size) and seed the given tier."""
@@ -49,14 +50,16 @@ class SessionCommands(Protocol):
     def sweep(self, sizes: tuple[int, ...]) -> None:
         """Measure reads and writes at each of these key counts, in ascending order."""
 
-    def set_routing(self, routing: str | None, keepalive_s: float) -> None: ...
+    def set_routing(self, routing: str | None, keepalive_s: float) -> None:
+        """Set how the next runs spread requests over the nodes, and how long a silent node stays in use."""
 
     def find_capacity(
         self, scenario: str, thresholds: Sequence[str], step_s: float, max_rate: float | None = None
     ) -> None:
         """Search for the highest rate that meets the thresholds, up to ``max_rate``/s (None: ``--max-rate``)."""
 
-    def reset_data(self) -> None: ...
+    def reset_data(self) -> None:
+        """Remove what runs have written, back to the seeded state."""
 
     def report_tui_lag(self, seconds: float) -> None:
         """Report the TUI's event-loop lag for the run's files; called about once a second."""

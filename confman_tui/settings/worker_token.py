@@ -12,7 +12,7 @@ TOKEN_VARIABLE = "CONFMAN_BENCH_WORKER_TOKEN"
 MIN_BYTES = 16
 _MAX_CHARS = 1024
 _MIN_DISTINCT_BYTES = 8
-"""A token with fewer distinct byte values is rejected as not random; so is 1 in 10 ** 10 random 16-byte tokens."""
+"""A token with fewer distinct byte values is rejected as not random. 1 in 10 ** 10 random 16-byte tokens fails too."""
 _REQUIREMENT_TEXT = (
     "must be at least 128 random bits: 32 or more hex digits (`openssl rand -hex 16`), or as much in base64 "
     "(`openssl rand -base64 24`)"

@@ -13,7 +13,7 @@ from confman_tui.systems.vault import Vault
 CONFMAN: Final[System] = Confman()
 ETCD: Final[System] = Etcd()
 SYSTEMS: Final = Systems(CONFMAN, ETCD, Consul(), from_plugin("vault", Vault, {}))
-"""All systems, keyed by the reference that `Access.system` holds. Confman is the default."""
+"""All systems, by the name or plug-in file in `Access.system`, including any options. Confman is the default."""
 CONFMANS_ACCESS: Final = Access()
 """The default connection settings: Confman over HTTP, without a login."""
 

@@ -50,7 +50,7 @@ _LEADER_REQUEST: Final = Request("GET", "/v1/status/leader")
 _SERVERS_REQUEST: Final = Request("GET", "/v1/operator/raft/configuration?stale")
 _SERVER_ID: Final = re.compile(r" ID:(\S+)")
 _STATUS_PERMISSION_ADVICE: Final = "it needs a token with agent:read (--api-key or CONFMAN_BENCH_API_KEY)"
-_AGENT_RETRIES: Final = 4
+_CLIENT_AGENT_STATUS_RETRIES: Final = 4
 _REFRESH_EVERY_POLLS: Final = 40
 """Term and voting status are re-read after this many polls without a change."""
 _EARLY_REFRESH_POLLS: Final = (1, 3, 7, 15)
@@ -123,7 +123,9 @@ class Consul:
     progress_request = Request("GET", "/v1/agent/self")
     members_request = _SERVERS_REQUEST
     members_rejoin = True
+    """A removed server rejoins the cluster automatically when it restarts."""
     signs = consul_health.SIGNS
+    """The health checks that Consul offers."""
     members_permission = "a token with operator:read"
     liveness_request = Request("GET", "/v1/operator/autopilot/health")
     failed_members = staticmethod(consul_health.failed_servers)
@@ -156,7 +158,7 @@ class Consul:
                     f"client agent {name}",
                     version,
                     proxy=True,
-                    connection_limit=_connection_limit(agent),
+                    connection_limit=_max_connections_per_client(agent),
                 )
             raft, member = agent["Stats"]["raft"], agent["Member"]
             state, term, leader = raft["state"], raft["term"], agent["Stats"]["consul"]["leader_addr"]
@@ -186,7 +188,7 @@ class Consul:
             identity=servers,
             learner=learns,
             vitals=consul_health.vitals_of(version, raft),
-            connection_limit=_connection_limit(agent),
+            connection_limit=_max_connections_per_client(agent),
         )
 
     def members(self, body: bytes) -> MemberList:
@@ -208,6 +210,7 @@ class Consul:
         """Return None: a token needs no login."""
 
     def token(self, body: bytes) -> str:
+        """Raise ValueError: Consul has no login, so there is no login response to take a token from."""
         raise ValueError("Consul has no logins")
 
     def outcome(self, code: int, body: bytes | None) -> Outcome:
@@ -226,6 +229,7 @@ class Consul:
         return Outcome(Meaning.FOREIGN, False, text)
 
     def encoded(self, value: bytes) -> bytes:
+        """Return the value unchanged: the body of a write request is the raw value."""
         return value
 
     def writer(self, namespace: str, beginning: str) -> Writer:
@@ -311,7 +315,7 @@ class Consul:
         return _prefix_listing(beginning, "keys", lambda key: int(not key.startswith(left_out)))
 
 
-def _connection_limit(agent_self: Mapping[str, Any]) -> int | None:
+def _max_connections_per_client(agent_self: Mapping[str, Any]) -> int | None:
     config = agent_self.get("DebugConfig")
     limit = config.get("HTTPMaxConnsPerClient") if isinstance(config, dict) else None
     return max(0, limit) if isinstance(limit, int) else None
@@ -374,7 +378,7 @@ class _StatusReader:
     def _client_agent_status(self, cached: Status, code: int, body: bytes) -> Status | None:
         """Return a client agent's status, retrying errors: the agent tries another server each time."""
         self.status_request = _LEADER_REQUEST
-        if code != 200 and self._consecutive_errors < _AGENT_RETRIES:
+        if code != 200 and self._consecutive_errors < _CLIENT_AGENT_STATUS_RETRIES:
             self._consecutive_errors += 1
             return None
         self._consecutive_errors = 0

@@ -37,6 +37,7 @@ class _NotServedError(Exception):
 
 
 async def etcd_protocols(nodes: Sequence[str], tls: ssl.SSLContext | None) -> EtcdProtocolSupport:
+    """Probe the endpoints in parallel. Once one responds as etcd, the others get only 0.3 s more."""
     served = EtcdProtocolSupport()
     pending = {asyncio.create_task(_record_endpoint_protocols(node, tls, served)) for node in nodes}
     try:

@@ -18,7 +18,7 @@ from confman_tui.cluster.elections import Election, ElectionCause, Fault
 from confman_tui.cluster.states import Poll, PollKind
 
 LEFT_WITHIN_S = 3.0
-"""An old leader removed from the member list this soon after the election left on purpose, rather than failed."""
+"""If the old leader is removed from the member list this soon after the election, it left on purpose."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -97,7 +97,8 @@ class OpenElection:
         return self.serving is not None and until is not None and until > self.serving.at
 
     def measure(self, writes: WriteStream, reads: Iterable[tuple[float, float, int, int]]) -> Election:
-        """Return the election as known so far. ``reads``: (start, end, succeeded, failed), weighted by overlap."""
+        """Return the election as known so far. ``reads`` holds intervals of (start, end, succeeded, failed); the reads
+        of an interval count in proportion to its overlap with the election."""
         serving = self.serving
         steps = (self.lost, self.term, self.claim, serving, self.agree)
 

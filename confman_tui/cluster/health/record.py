@@ -18,7 +18,7 @@ class SeenFinding:
     seconds: float = 0.0
     active: bool = False
     cleared: bool = False
-    """Whether the problem was seen to end. False if it was only hidden by another finding or its member going down."""
+    """Whether the problem was seen to end. False if another finding replaced it, or if its member went down."""
 
 
 def _shows_end_of(finding: HealthFinding, health: ClusterHealth) -> bool:

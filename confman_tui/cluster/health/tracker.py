@@ -66,6 +66,7 @@ class HealthTracker:
         """A callback that lists the endpoint pairs partitioned by an injected fault; overrides the members' reports."""
         self.agreement = ContradictionFinder()
         self.hash_comparison_text = ""
+        """The progress or result of comparing the hashes of the members' data, as shown to the user."""
         self.certificate_expiries: Sequence[Expiry] = ()
         self._limits = limits
         self._has_checks, self._reports_links = checks, links
@@ -158,8 +159,8 @@ class HealthTracker:
         )
 
     def _served_or_pending(self, view: ClusterView) -> tuple[bool, bool]:
-        """Return whether a request has succeeded since the view changed, and whether the first check is pending. Both
-        are false if all nodes are reachable."""
+        """Return (whether a request has succeeded since the leader or a node's state last changed, whether the first
+        linearizable read since then is pending). Returns (False, False) if no node has failed."""
         if not any(node.state in FAILED_STATES for node in view.nodes):
             return False, False
         reports = [self._reports[node.node] for node in view.nodes]
@@ -172,7 +173,8 @@ class HealthTracker:
     def _assess_members(
         self, view: ClusterView, up: Sequence[EndpointReports], commits: CommitCounter, may_serve: bool
     ) -> list[MemberHealth]:
-        """Assess all members. ``up``: the responding nodes' reports; ``may_serve``: see `assessment.assess`."""
+        """Assess all members. ``up`` has the responding nodes' reports. ``may_serve`` means that a request has
+        succeeded since the nodes' states last changed, or that the first linearizable read since then is pending."""
         names = view.membership.names_by_id
         for url, name in short_names([node.node for node in view.nodes]).items():
             member, reports = view.membership.member(url), self._reports[url]
@@ -193,7 +195,7 @@ class HealthTracker:
         members += [self._assess_without_endpoint(one, view, up, members, commits) for one in view.membership.unlisted]
         voters = [member for member in members if member.voter and member.role is not Role.DOWN]
         cut = {frozenset(pair) for pair in self.cut_links()}
-        return [self._with_link_evidence(one, voters, cut, view.at) if one in voters else one for one in members]
+        return [self._with_peer_connectivity(one, voters, cut, view.at) if one in voters else one for one in members]
 
     def _assess_endpoint(self, node: NodeView, view: ClusterView, commits: CommitCounter) -> MemberHealth:
         reports, member = self._reports[node.node], view.membership.member(node.node)
@@ -272,7 +274,7 @@ class HealthTracker:
         known = MemberHealth(name, None, role, member.voter, member.id, alarms=alarms, error=error, evidence=evidence)
         return health_through_balancer(known, behind[member], view, commits) if member in behind else known
 
-    def _with_link_evidence(
+    def _with_peer_connectivity(
         self, member: MemberHealth, voters: Sequence[MemberHealth], cut_links: set[frozenset[str]], now: float
     ) -> MemberHealth:
         links, awaited = {}, []

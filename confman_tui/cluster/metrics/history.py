@@ -13,14 +13,14 @@ from typing import Final
 from confman_tui.clients.metrics.activity import Durations, NodeActivity, NodeScrape, sum_of
 
 MAX_SPANS_PER_NODE: Final = 1200
-"""Enough for 20 minutes of history while polling fast, or an hour and a half otherwise."""
+"""Enough for 20 minutes of history at one scrape a second, or an hour and a half at the slower scrape rate."""
 SLOW_MS: Final = 250.0
 """A heartbeat round or WAL fsync is slow from this duration on: a quarter of Confman's shortest election timeout."""
 
 
 @dataclass(frozen=True, slots=True)
 class SlowdownCauses:
-    """Slow heartbeats, slow WAL fsyncs and snapshots that may have delayed a node; false if there were none."""
+    """Slow heartbeats, slow WAL fsyncs and snapshots that may have delayed a node. The object is falsy without any."""
 
     slow_heartbeats: Durations | None = None
     slow_flushes: Durations | None = None

@@ -1,9 +1,7 @@
-"""Connects the demo's etcd members, directly or through the relay (a proxy process), and tracks their link faults.
-
-Peer URLs are relative paths of Unix sockets, ``unix://node-2:0``, and each member runs in its own folder. There, the
-other members' names are symbolic links to their sockets or to the relay's. So stored data depends neither on free ports
-nor on whether there is a relay.
-"""
+"""Connects the demo's etcd members, directly or through the relay (a proxy process), and tracks their link faults. Peer
+URLs are relative paths of Unix sockets, ``unix://node-2:0``, and each member runs in its own folder. There, the other
+members' names are symbolic links to their sockets or to the relay's. So stored data depends neither on free ports nor
+on whether there is a relay."""
 
 from __future__ import annotations
 
@@ -55,6 +53,7 @@ class EtcdLinks:
         self._update_relay()
 
     def slow(self, member: str, seconds: float) -> None:
+        """Delay everything that the member sends to its peers by an extra ``seconds``."""
         self._extra_delay_s[member] = seconds
         self._update_relay()
 

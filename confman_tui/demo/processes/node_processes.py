@@ -153,11 +153,9 @@ class ProcessCluster:
         node.paused = node.isolated = node.impaired = node.killed = node.exit_reported = False
 
     def wait_ready(self, deadline_s: float = 6.0) -> bool:
-        """Wait until there is a leader and all nodes are ready; return False on timeout.
-
-        Nodes with damaged data are not waited for while a majority is left; `take_ended` reports them. Raises
-        ClusterError if a node has exited, and UsageError if another program took a node's port.
-        """
+        """Wait until there is a leader and all nodes are ready; return False on timeout. Nodes with damaged data are
+        not waited for while a majority is left; `take_ended` reports them. Raises ClusterError if a node has exited,
+        and UsageError if another program took a node's port."""
         end = time.monotonic() + deadline_s
         while True:
             states = [self._poll_status(url) for url in self._surviving_urls()]
@@ -203,7 +201,7 @@ class ProcessCluster:
             return tuple(node.url for node in self._nodes.values() if node.exit_code is not None)
 
     def take_ended(self) -> tuple[EndedNode, ...]:
-        """Return the nodes that exited unexpectedly since the last call; none while another thread holds the lock."""
+        """Return the nodes that exited unexpectedly since the last call; () if another thread is using this object."""
         if not self._lock.acquire(blocking=False):
             return ()
         try:
@@ -261,6 +259,7 @@ class ProcessCluster:
             process.end(0.0)
 
     def terminate(self, node: str) -> FaultCommand:
+        """Send SIGTERM without waiting, and return an object that tracks the shutdown."""
         with self._lock:
             process = self._running_process(node)
             self._find_node(node).killed = True

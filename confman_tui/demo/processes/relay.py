@@ -1,8 +1,6 @@
-"""The process that carries the Raft traffic between the demo's etcd members, and delays or blocks it.
-
-Each ordered pair of members has its own socket, so the relay knows both ends of a connection without reading it. A cut
-link buffers its bytes, as TCP does while packets are dropped. The process's argument is the folder for the sockets.
-"""
+"""The process that carries the Raft traffic between the demo's etcd members, and delays or blocks it. Each ordered pair
+of members has its own socket, so the relay knows both ends of a connection without reading it. A cut link buffers its
+bytes, as TCP does while packets are dropped. The process's argument is the folder for the sockets."""
 
 from __future__ import annotations
 

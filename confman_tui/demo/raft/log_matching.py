@@ -81,12 +81,9 @@ def next_index_response(index: int) -> Message:
 
 
 def newer_term_response(term: int) -> Message:
-    """Return the response that makes a leader of an older term step down (Raft, section 5.1).
-
-    PySyncObj 0.3.17 ignores such a leader's messages without responding. A node whose term rose alone, because its
-    request for votes was lost, would then never follow again: it ignores the leader, and the others, who hear that
-    leader, refuse its pre-votes.
-    """
+    """Return the response that makes a leader of an older term step down (Raft, section 5.1). PySyncObj 0.3.17 ignores
+    such a leader's messages without responding. A node whose term rose alone, because its request for votes was lost,
+    would then never follow again: it ignores the leader, and the others, who hear that leader, refuse its pre-votes."""
     return {"type": "newer_term", "term": term}
 
 

@@ -1,9 +1,7 @@
-"""The read barrier: a read shows every write that any node acknowledged before the read began.
-
-It works like Confman's. The leader reads at once while it has its lease (recent responses from a majority). A follower
-requests the leader's commit index, and waits until it has applied that entry. Without a leader, or without a response
-in time, the read uses the node's current data ("stale", Confman's default).
-"""
+"""The read barrier: a read shows every write that any node acknowledged before the read began. It works like Confman's.
+The leader reads at once while it has its lease (recent responses from a majority). A follower requests the leader's
+commit index, and waits until it has applied that entry. Without a leader, or without a response in time, the read uses
+the node's current data ("stale", Confman's default)."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Runs a demo node: locks its folder, then serves Raft, HTTP and the parent's fault commands in one event loop."""
+"""Runs a demo node: locks its folder, then serves Raft, HTTP and its parent process's fault commands in one loop."""
 
 from __future__ import annotations
 
@@ -49,7 +49,7 @@ FOLDER_WAIT_S = 2.0
 
 
 class _Server(Server):
-    """A uvicorn server that exits at once instead of waiting for connections: every acknowledged write is stored."""
+    """A uvicorn server that exits without waiting for connections, since acknowledged writes are already stored."""
 
     @contextlib.contextmanager
     def capture_signals(self) -> Generator[None, None, None]:

@@ -55,6 +55,7 @@ class Meter:
         self.errors: dict[tuple[str, ...], TaskError] = {}
         """The exceptions of the locustfile's code, by type and traceback."""
         self.unreported_stats: Any = RequestStats(use_response_times_cache=False)
+        """Locust's statistics of the requests since the last `close_second`."""
         self._stats_loggers = [(one.log_request, one.log_error) for one in (stats, self.unreported_stats)]
         stats.log_request = stats.log_error = lambda *_: None
         self._api_key = plan.api_key

@@ -32,7 +32,7 @@ TEARDOWN_TIMEOUT_S = 15.0
 """How long ``on_stop`` and the file's listeners may take after `STOP_TIMEOUT_S`."""
 _SHUTDOWN_TIMEOUT_S = 1.5
 """Replaces the stop and teardown timeouts when the program is exiting."""
-_ATEXIT_TIMEOUT_S = 1.0
+_FINISHED_WORKER_EXIT_TIMEOUT_S = 1.0
 
 
 class LocustfileRun:
@@ -58,7 +58,8 @@ class LocustfileRun:
         setup_distributed_stats_event_listeners(self._environment.events, self._environment.stats)
 
     def load(self, plan: RunPlan, registry_file: str) -> str:
-        """Start the workers, wait until they are ready, and return the file's digest. Raises UsageError."""
+        """Start the workers, wait until they are ready, and return the locustfile's digest. ``registry_file`` is the
+        path of the file that lists the seeded keys. Raises UsageError."""
         try:
             for index in range(plan.workers):
                 self._workers.append(WorkerProcess(plan, index, registry_file))
@@ -140,7 +141,7 @@ class LocustfileRun:
         plan = self._plan
         self.began = started = now()
         ends = float("inf") if plan.duration_s is None else started + plan.warmup_s + plan.duration_s
-        emitter = SampleEmitter(started, plan.warmup_s, self._on_sample, self._fail)
+        emitter = SampleEmitter(started, plan.warmup_s, self._on_sample, self._stop_with_error)
         self._broadcast(BeginRun(started))
         self.set_targets(self._board.current)
         readers = [gevent.spawn(self._read_messages, worker, emitter) for worker in self._workers]
@@ -180,12 +181,12 @@ class LocustfileRun:
             for message in worker.messages:
                 self._on_message(worker.name, message, emitter)
                 if isinstance(message, LocustfileFinished):
-                    wait_until(_ATEXIT_TIMEOUT_S, lambda: worker.process.poll() is not None)
+                    wait_until(_FINISHED_WORKER_EXIT_TIMEOUT_S, lambda: worker.process.poll() is not None)
                     return
             self._problems.append(f"{worker.name} ended during the run: {worker.describe_exit()}")
             self._on_notice(self._problems[-1])
         except Exception as error:
-            self._fail(error)
+            self._stop_with_error(error)
         finally:
             emitter.leave(worker.name)
 
@@ -216,6 +217,6 @@ class LocustfileRun:
             merged[key] = replace(error, count=error.count + (merged[key].count if key in merged else 0))
         return tuple(sorted(merged.values(), key=lambda error: -error.count))
 
-    def _fail(self, error: BaseException) -> None:
+    def _stop_with_error(self, error: BaseException) -> None:
         self._fatal_error = self._fatal_error or error
         self._stop_requested.set()

@@ -60,15 +60,15 @@ class CasRequests:
         return OperationKind.CAS, _Increment(namespace, key, request, seen.value, self._system, on_state)
 
     def _update_cache(self, key_number: int, assumed: _CounterState | None, found: _CounterState | None) -> None:
-        """Cache the counter state that a response ``found``. Responses can arrive out of order, so an older state is
-        cached only if the cache still holds the state that the request ``assumed``, or none."""
+        """Cache the counter state that a response ``found``. Responses can arrive out of order, so a state that is not
+        newer is cached only if the cached state is unknown or is still the state that the request ``assumed``."""
         cached = self._cached_states.get(key_number, _ABSENT)
         if cached is None or cached == assumed or (found is not None and found.revision > cached.revision):
             self._cached_states[key_number] = found
 
 
 class _Increment(Mutation):
-    """A compare-and-swap from ``old_count``, stored as `revision`, to the next count. A conflict is no failure."""
+    """A compare-and-swap that adds 1 to ``old_count``, which `revision` holds. A conflict is not a failure."""
 
     kind = Kind.CAS
 

@@ -23,7 +23,7 @@ from confman_tui.load.workers.plan import NoMasterError, WorkerConfig, WorkerInt
 from confman_tui.settings.values import format_host_port
 
 STATS_REPORT_EVERY_S = 1.0
-_LINGER_MS = 300
+_SOCKET_CLOSE_LINGER_MS = 300
 _EXIT_TIMEOUT_S = LONGEST_REQUEST_S + STOP_GRACE_S + 1.0
 
 
@@ -40,8 +40,8 @@ def _make_locust_environment() -> Any:
 def serve_master(options: WorkerConfig, print_status: Callable[[str], None] = lambda text: None) -> str:
     """Join and generate load until the master ends or falls silent, or a signal arrives; return the reason. Call it on
     the main thread of a process that does nothing else. Raises NoMasterError if no master admits the worker in time,
-    UsageError for nodes that the worker was not given or an unusable CA file, ClusterError for an untrusted
-    certificate, and WorkerInterruptedError after a second signal."""
+    UsageError if the master targets a node outside the worker's ``--nodes`` or the CA file is unusable, ClusterError
+    for an untrusted certificate, and WorkerInterruptedError after a second signal."""
     try:
         socket.getaddrinfo(options.host, options.port, proto=socket.IPPROTO_TCP)
     except OSError:
@@ -113,7 +113,7 @@ def _run_until_exit(environment: Any, runner: LocustWorker, options: WorkerConfi
             runner.quit()
         asked_to_quit.kill()
     client: Any = runner.client
-    client.close(linger=_LINGER_MS)
+    client.close(linger=_SOCKET_CLOSE_LINGER_MS)
     if runner.exit_error is not None:
         raise runner.exit_error
     return runner.exit_reason or "the master has ended"

@@ -35,7 +35,7 @@ _PairKey = tuple[str, str, int | None, int]
 
 
 def run_compare(settings: Settings) -> tuple[str, int]:
-    """Return the comparison for stdout and the exit code, whose reason goes to stderr. Raises UsageError."""
+    """Return (text for stdout, exit code), and print the reasons for a non-zero code to stderr. Raises UsageError."""
     store = RunStore(settings.output_dir)
     old, new = sides_of(store, settings.words)
     if settings.json and settings.markdown:
@@ -105,7 +105,7 @@ def _group_by_pair_key(
         if run.id not in whole and run.manifest.parent not in searches:
             whole |= {
                 one.id: one
-                for one in run.siblings(_repeats_and_steps(related_runs_of(run.folder.parent), run.manifest))
+                for one in run.siblings(_expand_repeats_and_steps(related_runs_of(run.folder.parent), run.manifest))
             }
     found: dict[_PairKey, list[StoredRun]] = {}
     numbers: dict[tuple[str, str, int | None], int] = {}
@@ -124,7 +124,7 @@ def _group_by_pair_key(
     return found
 
 
-def _repeats_and_steps(related_runs: RelatedRuns, run: Manifest) -> Iterator[Manifest]:
+def _expand_repeats_and_steps(related_runs: RelatedRuns, run: Manifest) -> Iterator[Manifest]:
     if run.kind not in SERIES_KINDS or run.objective:
         yield from related_runs.repeats(run)
         return
@@ -169,6 +169,7 @@ def _find_by_id_or_label(store: RunStore, text: str, *, label_first: bool = Fals
 
 
 def comparisons_document(comparisons: Sequence[RunComparison], problems: Sequence[str] = ()) -> dict[str, Any]:
+    """Return the output of ``--json``: each comparison, and the ``problems`` that explain why runs were left out."""
     document: dict[str, Any] = {
         "version": __version__,
         "worse": any(one.is_worse for one in comparisons),

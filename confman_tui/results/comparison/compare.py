@@ -52,8 +52,8 @@ class _PooledSamples:
 
 def compare_runs(old: Sequence[StoredRun], new: Sequence[StoredRun], *, anyway: bool = False) -> RunComparison:
     """Compare two non-empty, disjoint sets of runs of one scenario, or of drills, metric by metric. Each run or drill
-    round is one sample. Damaged or stopped runs are left out with a note if there are others. Raises UsageError for
-    unusable sides, and NotComparableError if their load differs, unless ``anyway`` (``--anyway``) is set."""
+    round is one sample. Damaged or stopped runs are left out with a note, if their set has usable runs. Raises
+    UsageError for an unusable set, and NotComparableError if the sets' load differs, unless ``anyway`` is set."""
     _validate_sides(old, new)
     before, after = _pool_runs(old), _pool_runs(new)
     old_side, new_side = _summarize_side(before), _summarize_side(after)
@@ -115,7 +115,7 @@ def _pool_runs(runs: Sequence[StoredRun]) -> _PooledSamples:
     pooled, left_out = _PooledSamples(), list[str]()
     for run in sorted(runs, key=lambda one: one.manifest.started):
         try:
-            {"drill": _add_drill, "series": _add_capacity}.get(run.manifest.kind, _add_scenario)(pooled, run)
+            {"drill": _pool_drill, "series": _pool_capacity}.get(run.manifest.kind, _pool_scenario)(pooled, run)
         except UsageError as error:
             if len(runs) == 1:
                 raise
@@ -136,7 +136,7 @@ def _pool_runs(runs: Sequence[StoredRun]) -> _PooledSamples:
     return pooled
 
 
-def _add_scenario(pooled: _PooledSamples, run: StoredRun) -> None:
+def _pool_scenario(pooled: _PooledSamples, run: StoredRun) -> None:
     result = run.result()
     if result is None:
         why = "its summary is missing" if run.manifest.complete else "it was aborted"
@@ -147,12 +147,12 @@ def _add_scenario(pooled: _PooledSamples, run: StoredRun) -> None:
     pooled.samples += samples
     pooled.latency_histograms.append(result.outcome.histogram)
     pooled.faults |= {str(one.fault.kind) if one.fault else "" for one in result.elections if not one.stalled}
-    pooled.notes += _reliability_notes(run.id, result)
+    pooled.notes += _saturated_or_invalid_notes(run.id, result)
     if result.verification is not None:
         pooled.lost += result.verification.lost + result.verification.diverged
 
 
-def _add_capacity(pooled: _PooledSamples, run: StoredRun) -> None:
+def _pool_capacity(pooled: _PooledSamples, run: StoredRun) -> None:
     series = run.series()
     if series is None or (found := series.capacity) is None or not series.points:
         raise UsageError(f"{run.id} has no results: it was aborted")
@@ -164,7 +164,7 @@ def _add_capacity(pooled: _PooledSamples, run: StoredRun) -> None:
     pooled.lost += sum(one.verification.lost + one.verification.diverged for one in results if one.verification)
 
 
-def _add_drill(pooled: _PooledSamples, run: StoredRun) -> None:
+def _pool_drill(pooled: _PooledSamples, run: StoredRun) -> None:
     ended = run.drill()
     rounds: list[DrillRound] = [] if ended is None else [round_ for round_ in ended.rounds if round_.judged]
     if ended is None or not rounds:
@@ -176,7 +176,7 @@ def _add_drill(pooled: _PooledSamples, run: StoredRun) -> None:
         pooled.lost += ended.verification.lost + ended.verification.diverged
 
 
-def _reliability_notes(run_id: str, result: ScenarioResult) -> list[str]:
+def _saturated_or_invalid_notes(run_id: str, result: ScenarioResult) -> list[str]:
     notes = []
     if result.generator_bound is not None:
         notes.append(f"{run_id}: the generator, not the cluster, was the limit: {result.generator_bound.reason}")

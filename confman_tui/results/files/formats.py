@@ -63,6 +63,7 @@ def write_json(path: Path, document: Mapping[str, Any]) -> Path:
 
 
 def write_rows(path: Path, columns: Sequence[str], rows: Iterable[Mapping[str, Any]]) -> Path:
+    """Write a CSV file with a header row, and return its path."""
     with replacing(path) as stream:
         writer = csv.DictWriter(stream, columns)
         writer.writeheader()

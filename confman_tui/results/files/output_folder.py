@@ -1,5 +1,4 @@
-"""Writes files so that a full disk, a read-only folder or a kill leaves earlier results intact: each file gets a
-temporary name until it is complete and fsynced."""
+"""Writes each file under a temporary name until it is fsynced, so a failed write or a kill keeps earlier results."""
 
 from __future__ import annotations
 
@@ -118,11 +117,9 @@ def copy_permissions(source: Path, target: Path) -> None:
 
 @contextmanager
 def replacing(path: Path) -> Iterator[TextIO]:
-    """Open a text stream that replaces the file only if the block succeeds. Raises ResultsError.
-
-    Symlinks are followed. Pipes, devices, this program's own output, and files that can't be replaced (in a read-only
-    folder, or mounted into a container) are written in place.
-    """
+    """Open a text stream that replaces the file only if the block succeeds. Raises ResultsError. Symlinks are followed.
+    Pipes, devices, this program's own output, and files that can't be replaced (in a read-only folder, or mounted into
+    a container) are written in place."""
     target = Path(os.path.realpath(path))
     partial = partial_path_of(target)
     try:
@@ -167,7 +164,7 @@ def scratch_folder(directory: Path) -> Path:
 
 def publish(target_by_source: Mapping[Path, Path]) -> tuple[Path, ...]:
     """Copy each existing file atomically to its target and return the targets. Raises ResultsError at the first error.
-    (Hard links would let stock Locust's ``--csv``, or an editor, change the saved run.)"""
+    Hard links are avoided because overwriting a target (Locust's ``--csv``, an editor) would change the source too."""
     placed = []
     for file, target in target_by_source.items():
         copy = partial_path_of(target)

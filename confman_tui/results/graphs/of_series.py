@@ -74,7 +74,7 @@ def step_tick_label(kind: SeriesKind, value: int) -> str:
 
 
 def _step_results(series: RunSeries, scenario: str) -> list[tuple[int, ScenarioResult]]:
-    """Return (x, result) of each step: x is the varied parameter's value or, in a key-count sweep, the actual count."""
+    """Return (x, result) of each step: x is the varied parameter or, in a key-count sweep, the counted keys."""
     return [
         (result.entries_before if series.kind is SeriesKind.ENTRIES else point.value, result)
         for point in series.points

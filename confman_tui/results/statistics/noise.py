@@ -35,7 +35,8 @@ def spread(values: Sequence[float]) -> Spread:
 
 
 def difference(before: Sequence[float], after: Sequence[float], measure: Measure = "rps") -> Change | None:
-    """Compare means by Welch's t-test at 95 %; None if a side is empty or the earlier mean is not positive."""
+    """Compare means by Welch's t-test at 95 %; None if a side is empty or the earlier mean is not positive. ``measure``
+    only labels the result with the metric that was compared."""
     if not before or not after or fmean(before) <= 0:
         return None
     old, new = fmean(before), fmean(after)

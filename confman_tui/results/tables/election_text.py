@@ -55,7 +55,7 @@ def short_cause(election: Election, name_of: NodeNamer = node_display_name) -> s
 
 
 def election_lines(results: Sequence[ScenarioResult], *, show_empty: bool = True) -> list[str]:
-    """Return lines with the election counts and incidents; without any, no lines unless ``show_empty`` is set."""
+    """Return lines on the elections and incidents. If there were none and ``show_empty`` is false, return []."""
     real = [one for result in results for one in result.elections if not one.stalled]
     # Results of stock Locust (recognized by their unknown key count) have no elections.
     watched = any(result.entries_before >= 0 for result in results)

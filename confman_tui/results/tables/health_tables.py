@@ -56,7 +56,7 @@ def database_size_text(member: MemberHealth) -> str:
     return format_size(member.db_bytes) + quota
 
 
-def _health_checks_text(member: MemberHealth) -> str:
+def _failed_checks_or_ok_text(member: MemberHealth) -> str:
     failed = [sign for sign in HEALTH_SIGNALS if getattr(member.evidence, sign) is False]
     return (
         f"failed: {', '.join(failed)}"
@@ -69,15 +69,15 @@ def _milliseconds_text(value: float | None) -> str:
     return "" if value is None else f"{three_digits(value)} ms"
 
 
-_TEXT_COLUMNS: dict[str, Callable[[MemberHealth], str]] = {
+_NON_NUMERIC_COLUMNS: dict[str, Callable[[MemberHealth], str]] = {
     "member": lambda member: member.name,
     "endpoint": lambda member: node_display_name(member.endpoint),
     "role": lambda member: member.role.replace("_", " "),
-    "checks": _health_checks_text,
+    "checks": _failed_checks_or_ok_text,
     "version": lambda member: member.version,
 }
 _COLUMNS: dict[str, Callable[[MemberHealth], str]] = {
-    **_TEXT_COLUMNS,
+    **_NON_NUMERIC_COLUMNS,
     "term": lambda member: "" if member.term is None else str(member.term),
     "lag": lambda member: "" if member.lag_entries is None else f"{member.lag_entries:,}",
     "db size / quota": database_size_text,
@@ -94,7 +94,7 @@ def members_table(health: ClusterHealth, title: str = "") -> Table:
         title,
         tuple(shown),
         [[cell or UNKNOWN_TEXT for cell in row] for row in zip(*shown.values(), strict=True)],
-        texts=len(shown.keys() & _TEXT_COLUMNS.keys()),
+        texts=len(shown.keys() & _NON_NUMERIC_COLUMNS.keys()),
         tones=[_member_row_tone(member, health) for member in health.members],
         optional_columns=("version", "endpoint", "latency", "term", "fsync p99"),
     )

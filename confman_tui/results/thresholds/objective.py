@@ -38,7 +38,7 @@ class CapacityObjective:
     @classmethod
     def of(cls, thresholds: Iterable[Threshold], scenario: Scenario, step_s: float) -> CapacityObjective:
         """Build the objective from the scenario's thresholds, with defaults for latency and failures. Raises UsageError
-        for a sliding window on throughput, or longer than a trial's ``step_s`` seconds."""
+        if a threshold's sliding window applies to throughput or is longer than a trial (``step_s`` seconds)."""
         given = [replace(one, scenario=None) for one in thresholds if applies_to_trials(one, scenario)]
         for one in given:
             if one.window_s is not None and (one.window_s > step_s or _is_throughput(one)):

@@ -1,4 +1,4 @@
-"""Existing data that is only read (``--namespace`` with ``--read-only``), never seeded, claimed or removed."""
+"""Existing data (``--namespace`` with ``--read-only``), which is only read: never seeded, reserved or removed."""
 
 from __future__ import annotations
 
@@ -40,10 +40,11 @@ class ExistingData(Dataset):
         """Do nothing: data left by earlier runs could not be removed anyway."""
 
     async def find_benchmark_data(self, *, claimed_elsewhere: bool = True) -> DataInventory:
+        """Return an empty inventory: a benchmark that only reads has no data of its own."""
         return DataInventory("", (), ())
 
     async def seed(self, payload_bytes: int | None = None) -> None:
-        """List the existing keys; after a stop they stay unknown. Raises ClusterError if a namespace is empty."""
+        """List the existing keys, but keep none if the user stops this. Raises ClusterError for an empty namespace."""
         keys: list[tuple[str, str]] = []
         progress = ProgressReporter(Phase.SEEDING, self._emit)
         with contextlib.suppress(StoppedError):

@@ -13,7 +13,7 @@ MAX_ELECTION_TIMEOUTS_TO_AGREE = 3
 
 
 async def require_one_cluster(monitor: Monitor, *, writing: bool) -> None:
-    """Raise UsageError if the endpoints differ in cluster ID or leader or, with ``writing``, are all Raft learners."""
+    """Raise UsageError if the endpoints differ in cluster ID or leader, or if ``writing`` to learners only."""
     membership = monitor.membership
     for node in monitor.view.nodes:
         if node.other_cluster:
@@ -35,6 +35,7 @@ async def require_one_cluster(monitor: Monitor, *, writing: bool) -> None:
 
 
 def refuse_inconsistent_members(health: ClusterHealth) -> None:
+    """Raise MixedClustersError if a health finding says that the members contradict each other."""
     for finding in health.contradictions:
         raise MixedClustersError(f"{finding.text}; writing to such a cluster is refused. {finding.advice}")
 

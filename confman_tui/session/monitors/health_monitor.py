@@ -41,6 +41,7 @@ class HealthMonitor:
             self.refresh(view)
 
     def refresh(self, view: ClusterView) -> ClusterHealth:
+        """Assess the health now, emit `HealthChanged` even if nothing changed, and return the health."""
         before, health = self.current, self.tracker.assess(view)
         self.current = health
         old = {finding.key: finding for finding in before.findings} if before is not None else {}

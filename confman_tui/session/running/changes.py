@@ -41,7 +41,8 @@ def set_series_options(
 
 
 def set_routing(session: Session, routing: str | None, keepalive_s: float) -> None:
-    """Set how the next runs spread requests over the nodes, unless that conflicts with ``--reads`` or ``--writes``."""
+    """Set how the next runs spread requests over the nodes, and how long a silent node stays in use. If ``--reads`` or
+    ``--writes`` selects nodes, any routing other than ``healthy`` gets a warning and changes nothing."""
     directed = {session.settings.reads, session.settings.writes} - {ReadRouting.ALL, None}
     if directed and routing not in (None, Routing.HEALTHY):
         session.notice(f"routing {routing} uses all nodes: start without --reads and --writes", Level.WARNING)
@@ -57,7 +58,7 @@ def _change_settings(session: Session, **changes: Any) -> None:
 
 
 def change_rate(session: Session, factor: float) -> None:
-    """Multiply the running open loop's rate within the limits of ``--rate``, or warn that none is running."""
+    """Multiply the current run's request rate, within the limits of ``--rate``; warn if no fixed-rate run is active."""
     if session.run is None or not session.run.change_rate(factor):
         session.notice("no fixed-rate run is in progress", Level.WARNING)
 

@@ -27,8 +27,8 @@ from confman_tui.settings.workload import OperationKind
 
 
 async def verify_and_build_result(session: Session, run: ScenarioRun, *, open_ended: bool = False) -> ScenarioResult:
-    """Close the run's history, read its writes back, run the checks, and return the result. ``open_ended``: the run has
-    no duration, so only a stop by the user counts as ending early."""
+    """Close the run's history, read its writes back, run the checks, and return the result. ``open_ended`` means that
+    the run has no duration. Such a run counts as stopped early only if the user stopped it."""
     cluster, outcome = session.cluster, run.outcome
     assert outcome is not None
     if run.plan.workload.locustfile and outcome.writes_ok + outcome.writes_failed:

@@ -39,8 +39,7 @@ from confman_tui.settings.scenarios import DRILL_NAME
 
 NODES_UP_TIMEOUT_S = 5.0
 STALL_REPORT_WAIT_S = 3.0
-"""How long to wait beyond the request timeout to learn how long clients were blocked: enough for one retry, and for the
-one-second sample that reports it."""
+"""How long after the request timeout to wait for a stall to end: one retry, plus the 1 s sample that reports it."""
 LOAD_STARTUP_S = 0.5
 """How long it takes until all users have started and their writes are observed."""
 
@@ -182,6 +181,7 @@ class SessionDrillHost:
         return self._incidents.recovery_after(undo)
 
     async def stall_since(self, began: float, *, wait: bool) -> ClientStall | None:
+        """Return the longest client stall since ``began``. With ``wait``, first give ongoing stalls time to end."""
         stalls, ended = self._incidents.stalls, self.now()
         deadline = ended + self._run.plan.request_timeout_s + STALL_REPORT_WAIT_S
         while wait and not (stalls.all_stalls_over(ended) or self.stopping) and self.now() < deadline:

@@ -74,6 +74,7 @@ class QuitActions(BaseApp):
             self.pop_screen()
 
     def begin_quit(self) -> None:
+        """Ask the session to clean up and end, and return to the dashboard meanwhile."""
         if self.quit_started_at is not None:
             return
         self.quit_started_at = self.options.clock()
@@ -95,6 +96,7 @@ class QuitActions(BaseApp):
             self.quit_now()
 
     def quit_now(self) -> None:
+        """Close the TUI without waiting for the session's cleanup."""
         self.quit_without_waiting = True
         self.skipped_cleanup = self.session.leftover_data_text()
         self.close_app()

@@ -88,7 +88,7 @@ class RunTable(DataTable[Text]):
         changed, look = before ^ set(marked_ids), self._theme_styles
         for row in self._all_rows[: self.row_count]:
             if row.id in changed:
-                self.update_cell(row.id, "mark", self._marker_cell(row, look))
+                self.update_cell(row.id, "mark", self._selection_and_verdict_cell(row, look))
 
     def on_mount(self) -> None:
         self.app.theme_changed_signal.subscribe(self, lambda _: self._rebuild(self.cursor_run_id()))
@@ -164,9 +164,9 @@ class RunTable(DataTable[Text]):
     def _add_chunk(self) -> None:
         look = self._theme_styles
         for row in self._all_rows[self.row_count : self.row_count + CHUNK_ROWS]:
-            self.add_row(self._marker_cell(row, look), *self._row_cells(row, look), key=row.id)
+            self.add_row(self._selection_and_verdict_cell(row, look), *self._row_cells(row, look), key=row.id)
 
-    def _marker_cell(self, row: RunRow, theme: ThemeStyles) -> Text:
+    def _selection_and_verdict_cell(self, row: RunRow, theme: ThemeStyles) -> Text:
         marked = row.id in self._marked
         mark = (MARKED_GLYPH if marked else " ", f"bold {theme.accent}")
         return Text.assemble(mark, (row.marker.value, marker_style(row.marker, theme)), end="")
@@ -177,7 +177,7 @@ class RunTable(DataTable[Text]):
         for column, width in self._columns:
             text = column.cell_text(row, width)
             pad = " " * max(width - cell_len(text), 0)
-            style = _highlight_style(column.title, row, theme) or plain
+            style = _cell_style(column.title, row, theme) or plain
             cells.append(Text(text + pad if column.left_aligned else pad + text, style, end=""))
         return cells
 
@@ -196,7 +196,7 @@ def marker_style(marker: RunMarker, theme: ThemeStyles) -> str:
     return colours[marker]
 
 
-def _highlight_style(column: str, row: RunRow, theme: ThemeStyles) -> str:
+def _cell_style(column: str, row: RunRow, theme: ThemeStyles) -> str:
     if column == "verdict" and row.marker is not RunMarker.PASSED:
         return marker_style(row.marker, theme)
     metrics = row.manifest.figures if row.manifest is not None else None

@@ -24,8 +24,6 @@ def is_offline(state: UiState) -> bool:
 
 
 class OfflinePanel(FrameLines):
-    """Shows why no cluster is connected, each node's state, and the keys that help."""
-
     keys_and_labels: tuple[tuple[str, str], ...] = ()
 
     def build_frame_lines(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:

@@ -1,4 +1,4 @@
-"""Formats a scenario's metrics for the scenario table and the running row."""
+"""Formats a scenario's metrics for its row in the scenario table, and for the line that shows the current run."""
 
 from __future__ import annotations
 
@@ -95,6 +95,7 @@ def format_change(change: Change) -> str:
 
 
 def beyond_noise(change: Change) -> bool:
+    """Return whether the change is known to exceed the variation between repeated runs."""
     return change.within_noise is False
 
 

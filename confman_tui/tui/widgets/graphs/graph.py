@@ -29,7 +29,7 @@ from confman_tui.tui.widgets.graphs.base import ChartWidget, TitlePart
 SpecBuilder = Callable[[int, int], GraphSpec | None]
 """Takes (width, height) in cells and returns the graph's spec; None when there is nothing to draw."""
 
-_graph_numbers = count(1)
+_graph_id_counter = count(1)
 _MEMBER_COLOR_ROLES = tuple(map(member_role, range(5)))
 
 
@@ -46,7 +46,7 @@ class GraphWidget(ChartWidget):
         self._long_text = long_text
         self._renderer = renderer
         self._empty_text = empty_text
-        self._key = f"graph-{next(_graph_numbers)}"
+        self._key = f"graph-{next(_graph_id_counter)}"
         self._build: SpecBuilder | None = None
         self._requested_spec: GraphSpec | None = None
 
@@ -160,7 +160,7 @@ class ThroughputGraph(TimeGraph):
         """The (short, long) placeholder texts that are shown while nothing runs."""
 
     def spec_builder(self, axis: TimeAxis, history: History, names: dict[str, str]) -> SpecBuilder:
-        """Return the spec builder, hiding the scenario menu during a run so that it can't flash up at the start."""
+        """Return the spec builder. During a run, "no request yet" replaces `idle_texts`, so they can't flash up."""
         self._empty_text, self._long_text = self.idle_texts if axis.origin is None else ("no request yet", "")
         return super().spec_builder(axis, history, names)
 
@@ -173,6 +173,7 @@ class LatencyGraph(TimeGraph):
     AGGREGATE = "worst"
     plot: LatencyPlot
     percentiles_key = ""
+    """The keyboard key that adds p95 and max to the graph, shown as a hint in the legend; empty for no hint."""
 
     def __init__(self, renderer: ChartRenderer, **options: Any) -> None:
         super().__init__(renderer, **options)
