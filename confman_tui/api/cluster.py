@@ -1,5 +1,5 @@
-"""The caller's side of the API. All work is done by a command process, because Locust, gevent and the signal handlers
-need an interpreter and a main thread of their own, and because the caller's own computing would distort latencies."""
+"""The caller's side of the API. A child process (the command process) runs all commands: Locust, gevent and the signal
+handlers need their own interpreter and main thread, and the caller's computing would distort latencies."""
 
 from __future__ import annotations
 
@@ -27,26 +27,22 @@ _FORWARDED_VARIABLES = (
     *("CONFMAN_BENCH_API_KEY", "CONFMAN_BENCH_PASSWORD", "CONFMAN_BENCH_WORKER_TOKEN"),
     *("ETCDCTL_", "CONSUL_"),
 )
-"""Prefixes of the variables that settings may come from. Other ``CONFMAN_BENCH_`` variables would make a test depend on
-the shell that runs it."""
+"""Prefixes of the environment variables that are passed to the command process as settings. Other ``CONFMAN_BENCH_``
+variables would make a test depend on the shell that runs it."""
 _ERROR_TYPE_BY_EXIT_CODE = {errors.EXIT_USAGE: errors.UsageError, errors.EXIT_NO_CLUSTER: errors.ClusterError}
 _INTERRUPT_TIMEOUT_S = 3.0
 """How long the command process gets after a second ^C before it is killed."""
 
 
 def demo(**flags: FlagValue) -> Cluster:
-    """Start a demo cluster, such as ``demo(system="etcd", demo_nodes=5)``, and wait until it has a leader.
-
-    Each flag also applies to all later commands that take it. Raises UsageError or ClusterError.
-    """
+    """Start a demo cluster, such as ``demo(system="etcd", demo_nodes=5)``, and wait until it has a leader. Each flag
+    also applies to all later commands that take it. Raises UsageError or ClusterError."""
     return Cluster("demo", flags)
 
 
 def connect(**flags: FlagValue) -> Cluster:
-    """Check that your own cluster responds, such as ``connect(nodes=[...], cacert="ca.pem")``. Writes nothing.
-
-    Each flag also applies to all later commands that take it. Raises UsageError or ClusterError.
-    """
+    """Check that your own cluster responds, such as ``connect(nodes=[...], cacert="ca.pem")``. Writes nothing. Each
+    flag also applies to all later commands that take it. Raises UsageError or ClusterError."""
     return Cluster(CONNECT, flags)
 
 

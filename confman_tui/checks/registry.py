@@ -1,4 +1,4 @@
-"""The checks that run over every history."""
+"""The correctness checks that are applied to every run's history of operations."""
 
 from __future__ import annotations
 

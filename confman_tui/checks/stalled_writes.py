@@ -30,6 +30,7 @@ class StalledWriteCounter:
         """Set when no write is in flight any more: nothing is left to wait for."""
 
     def with_stalled_writes(self, election: Election) -> Election:
+        """Return the election with its stalled writes so far, and remember it for `updated_elections`."""
         if election.first_write_s is None:
             return election
         resumed_at = election.origin + election.first_write_s

@@ -72,6 +72,7 @@ def redirected_again_error(node: str, location: str) -> RedirectedAgainError:
 
 
 def redirected_away_error(node: str, status: int, location: str) -> RedirectedAwayError:
+    """Return the error for a redirect that is not followed: not a 307 or 308, or not to a configured endpoint."""
     shown = format_location(location)
     if status not in FOLLOWED_STATUSES:
         why = "only 307 and 308 are followed"

@@ -1,5 +1,5 @@
-"""Decides which nodes have caught up with the cluster, why others have not, and how long to wait for them. Pure. A
-caught-up node is ready and reports the current leader and term. Only on such a node does a missing key prove a loss."""
+"""Decides which nodes have caught up, why others have not, and how long to wait for them. No I/O. A caught-up node is
+ready and reports the current leader and term. A key missing on any other node does not prove a lost write."""
 
 from __future__ import annotations
 
@@ -86,9 +86,9 @@ def nodes_to_wait_for(
     wait_s: float,
     run_started_at: float = 0.0,
 ) -> tuple[LaggingNode, ...]:
-    """Return the lagging nodes that are worth waiting for; none if no majority can come back. A node is waited for
-    until it has lagged for ``wait_s``, or been unresponsive for `GIVE_UP_AFTER_DOWN_S`. Nodes that were down before the
-    run or still have an injected fault (``faulted``) are skipped. Members without an endpoint count as up."""
+    """Return the lagging nodes that are worth waiting for; none if a quorum can't recover. A node is waited for until
+    it has lagged for ``wait_s``, or been unresponsive for `GIVE_UP_AFTER_DOWN_S`. Nodes that were down before the run
+    or still have an injected fault (``faulted``) are skipped. Members without an endpoint count as up."""
     down_since = max(run_started_at, now - GIVE_UP_AFTER_DOWN_S)
     able = [one for one in lagging if one.node not in faulted and (one.responds or one.since > down_since)]
     lost = membership.votes(one.node for one in lagging if one not in able)

@@ -35,8 +35,7 @@ _CLOCK_STEP_POLLS = 3
 
 
 class LeaderTracker:
-    """Determines the leader and the nodes' states. Call `record_poll` with a poll, then `update_leader`, then
-    `state`."""
+    """Determines the leader and the nodes' states. For each poll, call `record_poll`, `update_leader`, then `state`."""
 
     def __init__(self, membership: Membership) -> None:
         self.nodes: dict[str, NodeRecord] = {}
@@ -141,7 +140,7 @@ class LeaderTracker:
                     one.poll is not None and one.poll.kind is PollKind.REFUSED for one in self.nodes.values()
                 )
             return False
-        self._record_reported_names(node, poll)
+        self._record_reported_id_and_leader(node, poll)
         if poll.proxy:
             return False
         self._record_leadership_claim(node, poll)
@@ -161,7 +160,7 @@ class LeaderTracker:
             self.proven_term, self.proven_since, self._proof_received_at = proven, poll.sent, poll.answered
         return forgotten
 
-    def _record_reported_names(self, node: NodeRecord, poll: Poll) -> None:
+    def _record_reported_id_and_leader(self, node: NodeRecord, poll: Poll) -> None:
         names = self.node_names
         if poll.own_name is not None and poll.own_name != node.raft_id:
             if node.raft_id is not None and names.aliases.get(node.raft_id) == node.url:
@@ -259,6 +258,7 @@ class LeaderTracker:
         return len(self._voters) + self._unlisted_votes - against < self._quorum
 
     def claims_to_lead(self, node: NodeRecord) -> bool:
+        """Return whether the node responds, is ready, has the leader role and names itself as the leader."""
         return node.responding and node.claims_leadership and node.ready and node.named_leader == node.url
 
     def _is_valid_leader(self, node: NodeRecord) -> bool:
@@ -352,8 +352,9 @@ class LeaderTracker:
         return state is NodeState.LEADER or (state is NodeState.ELECTED and node.led_term != node.term)
 
     def _follows_dead_leader(self, node: NodeRecord) -> bool:
-        """Return whether the leader that this follower reports is unresponsive or no longer leads. The follower must
-        have been polled after the leader's loss, and the leader after the follower began to report it."""
+        """Return whether the leader that this follower reports is unresponsive or no longer leads. To rule out old
+        data, the follower's poll must be later than the leader's loss, and the leader's poll later than the follower's
+        first report of that leader."""
         if node.poll is None or node.named_leader == self.leader:
             return False
         if self.leader is not None and self.leader_term >= node.term and node.poll.sent > self.leader_since:

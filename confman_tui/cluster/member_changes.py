@@ -1,4 +1,4 @@
-"""Describes a membership and its changes. No I/O."""
+"""Describes changes to a cluster's member list, and what the configured endpoints can't show of it. No I/O."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from confman_tui.cluster.states import Fact, FactKind
 def membership_changes(
     before: Membership, after: Membership, at: float, uncertainty_s: float = 0.0
 ) -> tuple[Fact, ...]:
-    """Return a `Fact` for each difference between two memberships; none unless the cluster reported both."""
+    """Return an event (`Fact`) for each difference between two memberships; none unless the cluster reported both."""
     if not (before.reported and after.reported):
         return ()
     voters = len(after.voters)
@@ -45,7 +45,8 @@ def _differences(before: Membership, after: Membership) -> Iterator[tuple[FactKi
 
 
 def limitations(membership: Membership, *, discover: bool = False) -> Iterator[str]:
-    """Yield a sentence for each thing that can't be observed or used with these endpoints."""
+    """Yield a sentence for each thing that can't be observed or used with the configured endpoints, such as a member
+    without an endpoint. ``discover`` is whether ``--discover`` is already set, which changes the advice."""
     if membership.unreadable:
         yield f"the membership can't be read, so the given endpoints count as the cluster ({membership.unreadable})"
     if unlisted := membership.unlisted:

@@ -13,7 +13,7 @@ class NodeRecord:
 
     view: NodeView
     poll: Poll | None = None
-    """The latest poll, ignoring polls that arrived out of order. `consecutive_drops` counts those."""
+    """The latest poll. Polls that arrive out of order are dropped, and counted in `consecutive_drops`."""
     named_leader: str | None = None
     """The leader according to this node: the leader's URL, or its `Member.label` if it has no endpoint."""
     named_leader_and_term: tuple[str | None, int] = (None, -1)
@@ -24,7 +24,7 @@ class NodeRecord:
     """The term in which it claims to lead; None once it reports another role or its process ends."""
     claim_since: float = 0.0
     claim_jumped_term: bool = False
-    """Whether its claim to lead moved straight from an older term to `claimed_term`, as a resumed leader's does."""
+    """Whether it claimed to lead in an older term and then straight in `claimed_term`, as a resumed leader does."""
     jump_seen_at: float = 0.0
     """When the response arrived that set `claim_jumped_term`."""
     known_term: int = 0
@@ -75,6 +75,7 @@ class NodeRecord:
 
     @property
     def proxy(self) -> bool:
+        """Whether the endpoint only forwards requests to the members."""
         return self.poll is not None and self.poll.proxy
 
     @property

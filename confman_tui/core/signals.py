@@ -1,13 +1,9 @@
-"""Handles the signals that end the program, SIGINT (^C), SIGTERM and SIGHUP, from its first line to its last.
+"""Handles the signals that end the program, SIGINT (^C), SIGTERM and SIGHUP, during the program's whole lifetime.
 
-The first signal starts a graceful shutdown, a further one ends the program at once. Before a front end has started and
-after it has ended, the first signal also ends the program at once. The exit code is always 130.
-
-A signal that was ignored when the program started stays ignored: ``nohup`` does that with SIGHUP, and shells do it with
-SIGINT for commands in the background.
-
-This module imports next to nothing, so that its handlers are installed before anything else is imported.
-"""
+The first signal starts a graceful shutdown, a further one ends the program at once. Outside `handle_exit_signals`, the
+first signal also ends the program at once. The exit code is always 130. A signal that was ignored when the program
+started stays ignored: ``nohup`` does that with SIGHUP, and shells do it with SIGINT for commands in the background.
+This module imports next to nothing, so that its handlers are installed before anything else is imported."""
 
 from __future__ import annotations
 

@@ -32,7 +32,7 @@ from confman_tui.settings.fault_kinds import ENDS_PROCESS, FaultKind
 
 LINK_FAULTS_DEMO_ONLY_TEXT = "isolating nodes and impairing their links is possible on the demo cluster only (--demo)"
 PROCESS_LOOKUP_VALID_S = 3.0
-_GUARD_TIMEOUT_S = 10.0
+_GUARD_PROCESS_TIMEOUT_S = 10.0
 _MAX_COMMAND_LINE_CHARS = 2000
 BY_SIGNALS = FaultInjectionMethods(signals=True)
 """The default way to inject faults: by signals only, without user-supplied commands."""
@@ -111,7 +111,7 @@ class ExternalNodes:
             self._shown_processes.pop(node, None)
             self._ended_processes[node] = found
             if node in self._paused:
-                self._unregister_pause(node)
+                self._cancel_resume_at_exit(node)
             return None
 
     def terminate(self, node: str) -> FaultCommand:
@@ -130,14 +130,14 @@ class ExternalNodes:
             found = self._target_process(node)
             undo = Undo(pid=found.pid, created=found.created)
             try:
-                self.guard.submit(Task(node, lasting_fault=FaultKind.PAUSE, undo=undo)).result(_GUARD_TIMEOUT_S)
+                self.guard.submit(Task(node, lasting_fault=FaultKind.PAUSE, undo=undo)).result(_GUARD_PROCESS_TIMEOUT_S)
             except TimeoutError:
                 raise FaultRefusedError(
                     "nothing was paused: the guard that would resume it after a crash does not answer"
                 ) from None
             self._paused[node] = found
             if not found.send_signal(signal.SIGSTOP):
-                self._unregister_pause(node)
+                self._cancel_resume_at_exit(node)
                 raise FaultRefusedError(f"pid {found.pid} exited unexpectedly before it could be paused")
             self._shown_processes.pop(node, None)
             return None
@@ -149,7 +149,7 @@ class ExternalNodes:
             paused = self._paused.get(node)
             if paused is not None:
                 gone = not paused.send_signal(signal.SIGCONT)
-                self._unregister_pause(node)
+                self._cancel_resume_at_exit(node)
                 if gone:
                     raise FaultRefusedError(f"pid {paused.pid} has ended while it was paused")
             return None
@@ -162,7 +162,7 @@ class ExternalNodes:
         return self._run_command(FaultKind.PARTITION, node)
 
     def mute(self, node: str, amount: float = 0.0) -> FaultCommand:
-        """Raise FaultRefusedError, also as `deafen`, `slow` and `lose`: only the demo cluster can impair links."""
+        """Raise FaultRefusedError: only the demo cluster can impair links. `deafen`, `slow` and `lose` do the same."""
         raise FaultRefusedError(LINK_FAULTS_DEMO_ONLY_TEXT)
 
     deafen = slow = lose = mute
@@ -178,7 +178,7 @@ class ExternalNodes:
         return self._run_command(FaultKind.RESTART, node)
 
     def close(self) -> tuple[UndoFailed, ...]:
-        """Undo all pauses and isolations (only) and end the guard, which may take seconds. Return the failures."""
+        """Undo pauses and isolations, but no kills, and end the guard process. May take seconds; returns failures."""
         with self._lock:
             for node in tuple(self._paused):
                 with suppress(FaultRefusedError):
@@ -202,7 +202,7 @@ class ExternalNodes:
             )
         return found
 
-    def _unregister_pause(self, node: str) -> None:
+    def _cancel_resume_at_exit(self, node: str) -> None:
         del self._paused[node]
         with suppress(FaultRefusedError):
             self.guard.submit(Task(node, ends_fault=FaultKind.PAUSE))

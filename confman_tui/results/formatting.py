@@ -50,7 +50,7 @@ def seconds(value: float | None) -> str:
 
 
 def per_cent(part: int, whole: int) -> str:
-    """Format a share as ``0.91 %``, never rounding to 0 % or 100 %."""
+    """Format a share as ``0.91 %``. Only an exact 0 % or 100 % is shown as such; no other share is rounded to them."""
     if whole <= 0 or part <= 0:
         return "0 %"
     if part >= whole:
@@ -86,6 +86,7 @@ def rate(per_second: float | None) -> str:
 
 
 def format_target_rate(per_second: float) -> str:
+    """Format a requested rate with its unit and without trailing zeros: ``0.25/s``, ``12.5/s`` or ``1,200/s``."""
     text = (
         f"{per_second:,.0f}" if per_second >= 1000 else f"{per_second:.1f}" if per_second >= 10 else f"{per_second:.2f}"
     )

@@ -96,11 +96,11 @@ def headline_metrics(result: AnyResult) -> Iterator[HeadlineMetric]:
                 requests = sum(run.requests for run in repetitions_of(result))
                 yield _failed_requests_metric(failures, requests, " in all runs" * (len(result.repeats) > 1))
             yield from _election_and_downtime_metrics(result)
-            yield from _worst_stall_metrics([result])
+            yield from _longest_client_stall_metrics([result])
             yield from _durability_metrics(result.verification)
         case DrillEnded():
             yield from drill_headline_metrics(result.rounds)
-            yield from [_stall_metric(result.stall)] if result.stall else []
+            yield from [_client_stall_metric(result.stall)] if result.stall else []
             if result.is_rolling_restart or result.failures:
                 yield _failed_requests_metric(result.failures, result.requests)
             yield from _durability_metrics(result.verification)
@@ -129,7 +129,7 @@ def _failed_requests_metric(failures: int, requests: int, suffix: str = "") -> H
 def _combined_metrics(results: list[ScenarioResult]) -> Iterator[HeadlineMetric]:
     if outages := [outage.seconds for result in results for outage in result.outages]:
         yield HeadlineMetric(HeadlineTopic.DOWNTIME, f"write downtime max {seconds(max(outages))}")
-    yield from _worst_stall_metrics(results)
+    yield from _longest_client_stall_metrics(results)
     yield from _durability_metrics(merge_verifications(one.verification for one in results))
 
 
@@ -178,12 +178,12 @@ def _durability_metrics(verification: Verification | None) -> Iterator[HeadlineM
         yield HeadlineMetric(HeadlineTopic.OTHER, f"{v.acknowledged:,} acknowledged writes not verified")
 
 
-def _worst_stall_metrics(results: list[ScenarioResult]) -> Iterator[HeadlineMetric]:
+def _longest_client_stall_metrics(results: list[ScenarioResult]) -> Iterator[HeadlineMetric]:
     if stalls := [result.stall for result in results if result.stall]:
         if any(result.outcome.writes_ok for result in results) and not any(result.outages for result in results):
             yield HeadlineMetric(HeadlineTopic.DOWNTIME, "no write downtime")
-        yield _stall_metric(max(stalls))
+        yield _client_stall_metric(max(stalls))
 
 
-def _stall_metric(stall: ClientStall) -> HeadlineMetric:
+def _client_stall_metric(stall: ClientStall) -> HeadlineMetric:
     return HeadlineMetric(HeadlineTopic.CLIENT_STALL, str(stall), str(stall._replace(users=0)))

@@ -32,7 +32,7 @@ from confman_tui.settings import Settings
 from confman_tui.settings.volume import SeedVolume
 
 CLOSE_WITHIN_S = 4.5
-"""Time limit of the cleanup after the user has quit the TUI; remaining data is reported at the next start."""
+"""Time limit of the cleanup after the user quits the TUI. Keys left on the cluster are reported at the next start."""
 
 _Arguments = TypeVarTuple("_Arguments")
 _FIND_CLUSTER_ACTIVITY = Activity("finding the cluster", lambda session: session.open(), prepares_data=True)
@@ -151,9 +151,11 @@ class SessionThread:
         self._post(ActivityRunner.begin, Activity("the capacity search", search))
 
     def reset_data(self) -> None:
+        """Remove what runs have written, so that the benchmark's keys are as they were seeded."""
         self._post(ActivityRunner.begin, Activity("resetting the data", changes.reset_data, prepares_data=True))
 
     def choose_tier(self, tier: str) -> None:
+        """Replace the seeded keys with those of this tier (a named data set size)."""
         name = f"changing to tier {tier}"
         self._post(ActivityRunner.begin, Activity(name, partial(changes.choose_tier, tier=tier), prepares_data=True))
 
@@ -161,9 +163,11 @@ class SessionThread:
         self._post(ActivityRunner.confirm_seeding, volume)
 
     def remove_leftovers(self) -> None:
+        """Remove the keys of earlier runs that did not clean up."""
         self._post(ActivityRunner.begin, Activity("removing leftovers", changes.remove_leftovers))
 
     def compare_data(self) -> None:
+        """Compare hashes of the members' data."""
         comparison = Activity("comparing the data", lambda session: compare_and_publish_result(session.cluster))
         self._post(ActivityRunner.begin, comparison)
 
@@ -175,18 +179,19 @@ class SessionThread:
         self._post(ActivityRunner.cancel_connect_and_begin, _START_DEMO_ACTIVITY)
 
     def stop(self) -> None:
+        """Stop the current activity, such as a run or a drill. The session itself goes on."""
         self._post(ActivityRunner.stop)
 
     # -- commands: beside an activity
 
-    def _run_short_command(self, command: Callable[[Session], object]) -> None:
+    def _post_beside_current_activity(self, command: Callable[[Session], object]) -> None:
         self._post(ActivityRunner.run_short_command, command)
 
     def override(
         self, users: int | None, duration_s: float | None, payload_bytes: int | None = None, rate: float | None = None
     ) -> None:
         """Override these settings for the next runs."""
-        self._run_short_command(
+        self._post_beside_current_activity(
             lambda session: changes.override_run_settings(session, users, duration_s, payload_bytes, rate)
         )
 
@@ -199,15 +204,15 @@ class SessionThread:
         rate_steps: tuple[int, ...] = (),
     ) -> None:
         """Set the steps, warm-up and repeats of the next series of runs."""
-        self._run_short_command(
+        self._post_beside_current_activity(
             lambda session: changes.set_series_options(session, user_steps, payload_steps, warmup_s, repeat, rate_steps)
         )
 
     def set_routing(self, routing: str | None, keepalive_s: float) -> None:
-        self._run_short_command(lambda session: changes.set_routing(session, routing, keepalive_s))
+        self._post_beside_current_activity(lambda session: changes.set_routing(session, routing, keepalive_s))
 
     def change_rate(self, factor: float) -> None:
-        self._run_short_command(lambda session: changes.change_rate(session, factor))
+        self._post_beside_current_activity(lambda session: changes.change_rate(session, factor))
 
     def cause_fault(self, kind: FaultKind, node: str, peer: str = "") -> None:
         # Another node may have failed while the confirmation was open.
@@ -216,7 +221,7 @@ class SessionThread:
 
     def revive(self) -> None:
         """Undo all injected faults."""
-        self._run_short_command(lambda session: session.cluster.incidents.fault_tracker.undo_all(by=BY_USER))
+        self._post_beside_current_activity(lambda session: session.cluster.incidents.fault_tracker.undo_all(by=BY_USER))
 
     # -- commands: on the caller's thread
 
@@ -244,6 +249,7 @@ class SessionThread:
         return cluster.incidents.injector
 
     def leftover_data_text(self) -> str:
+        """Return a sentence on the data that would stay on the cluster if the program ended now, or ""."""
         return self._session.leftover_data_text() if self._session is not None else ""
 
     # -- commands: the end

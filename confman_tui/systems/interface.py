@@ -52,7 +52,7 @@ class Meaning(StrEnum):
 
 
 UNKNOWN_CLIENT = (Meaning.LOGIN, Meaning.FORBIDDEN)
-"""The possible meanings of a refused request without credentials (FORBIDDEN if it has a client certificate)."""
+"""The meanings that a refusal can have if the request had no credentials; FORBIDDEN if it had a client certificate."""
 
 
 class Outcome(NamedTuple):
@@ -113,10 +113,7 @@ class Access:
 
 @dataclass(frozen=True, slots=True)
 class Status:
-    """A node's Raft status, as the node reports it."""
-
     leads: bool
-    """Whether this node is the leader."""
     ready: bool
     """Whether the node knows a leader. Writes may still fail."""
     term: int | None
@@ -289,7 +286,7 @@ class Metrics:
 
 
 class StatusReader(Protocol):
-    """Reads one node's `Status` from poll to poll. It may cache, and is replaced on a failed poll or a new term."""
+    """Parses one node's status responses, and may cache them. A failed poll or a new term gets a new reader."""
 
     status_request: Request
 
@@ -335,7 +332,7 @@ class System(Protocol):
         self, namespace: str, key: str, known: KnownValue | None = None, *, compared: int = 0, consistency: str = ""
     ) -> Read:
         """Prepare a read of one key. An empty ``consistency`` means the system's default. `Read.is_in` checks responses
-        against the ``known`` value, if given, storing at most its first ``compared`` characters."""
+        against the ``known`` value, if given; at most ``compared`` characters of that value are kept in memory."""
 
     def create(self, namespace: str, description: str | None, owner: str | None) -> Request | None:
         """Build a request that creates or updates a namespace; None if the system has no namespaces."""
@@ -350,12 +347,12 @@ class System(Protocol):
         """List all namespaces; on a system without namespaces, those of ``among`` that have keys."""
 
     def count(self, beginning: str, without: Sequence[str]) -> Listing[int]:
-        """List partial counts of the keys in namespaces that start with ``beginning`` and are not in ``without``."""
+        """Count the keys of namespaces that start with ``beginning``, except ``without``, as numbers to be summed."""
 
 
 @runtime_checkable
 class ForwardsReads(Protocol):
-    """A system whose followers forward ordinary reads to the leader, so reading their own data takes other requests."""
+    """A system whose followers forward ordinary reads to the leader. The ``local_`` methods read a node's own data."""
 
     progress_request: Request
 

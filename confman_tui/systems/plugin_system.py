@@ -46,7 +46,7 @@ _OUTCOMES: Final = {
     public.Outcome.UNAVAILABLE: Outcome(Meaning.NOT_REPLICATED, False),
 }
 _NO_HEADERS: Final[dict[str, str]] = {}
-_SAMPLE_KEY: Final = "bench-probe", "key-none"
+_DUMMY_KEY: Final = "bench-probe", "key-none"
 _METRIC_NAMES: Final = (
     "flushes",
     "appends",
@@ -95,7 +95,7 @@ def _run_single_step(steps: public.Steps[Any], body: bytes) -> Any:
 
 
 def _validate_plugin(plugin: public.Plugin) -> None:
-    key = "/".join(_SAMPLE_KEY)
+    key = "/".join(_DUMMY_KEY)
     for method in ("status", "get", "keys", "members", "setup", "login"):
         if plugin.supports(method) and not inspect.isgeneratorfunction(getattr(plugin, method)):
             raise public.PluginError(f"{method} must get its response by `response = yield Request(...)`")
@@ -114,7 +114,9 @@ class PluginSystem:
     """Adapts a plug-in to `System`, which documents the methods. A namespace is the key prefix ``namespace/``."""
 
     members_rejoin = True
+    """Whether a removed member rejoins the cluster automatically when its process restarts."""
     members_permission = "a token that may list the members"
+    """What listing the members requires, for the error message if the request is denied."""
 
     def __init__(self, name: str, plugin: public.Plugin) -> None:
         """Wrap and validate a plug-in. Raises PluginError, or whatever the plug-in's own code raises."""
@@ -144,9 +146,9 @@ class PluginSystem:
         self.status_request = _StatusReader(self).status_request
         # `OffersSigns`, `Swaps` and `ListsMembers` are recognized by their attributes.
         if plugin.reads_need_leader:
-            self.signs = Signs(Sign(self.read(*_SAMPLE_KEY).request, self._quorum_read_succeeded, as_client=True))
+            self.signs = Signs(Sign(self.read(*_DUMMY_KEY).request, self._quorum_read_succeeded, as_client=True))
         if plugin.supports("swap"):
-            self.swap = self._swap
+            self.swap = self._compare_and_swap_request
         if plugin.supports("members"):
             self.members_request = request_of(next(plugin.members()))
 
@@ -155,7 +157,7 @@ class PluginSystem:
         meaning = self.outcome(code, body).meaning
         if meaning is Meaning.DONE:
             with suppress(ValueError):
-                self.read(*_SAMPLE_KEY).value(body)
+                self.read(*_DUMMY_KEY).value(body)
                 return True
         return {Meaning.MISSING: True, Meaning.NOT_REPLICATED: False}.get(meaning)
 
@@ -187,6 +189,7 @@ class PluginSystem:
         return outcome._replace(text=line(" ".join((body or b"")[:200].decode("utf-8", "replace").split()), 100))
 
     def encoded(self, value: bytes) -> bytes:
+        """Return the value unchanged, because the plug-in itself encodes values for its write requests."""
         return value
 
     def writer(self, namespace: str, beginning: str) -> _Writer:
@@ -196,7 +199,7 @@ class PluginSystem:
     def batch(self, entries: Sequence[Entry]) -> Request | None:
         if not self.plugin.supports("put_many"):
             return None
-        values = {f"{one.namespace}/{one.key}": one.value for one in entries or [Entry(*_SAMPLE_KEY, "")]}
+        values = {f"{one.namespace}/{one.key}": one.value for one in entries or [Entry(*_DUMMY_KEY, "")]}
         return request_of(self.plugin.put_many(values))
 
     def read(
@@ -211,7 +214,7 @@ class PluginSystem:
     def delete(self, namespace: str, key: str | None = None) -> Request:
         return self._unsupported() if key is None else request_of(self.plugin.delete(f"{namespace}/{key}"))
 
-    def _swap(self, namespace: str, key: str, revision: int, value: str) -> Request:
+    def _compare_and_swap_request(self, namespace: str, key: str, revision: int, value: str) -> Request:
         return request_of(self.plugin.swap(f"{namespace}/{key}", revision, value))
 
     def swap_result(self, body: bytes) -> Swap:
@@ -221,7 +224,7 @@ class PluginSystem:
 
     def versioned(self, body: bytes) -> Versioned:
         """Parse a key's value and revision from the response to a read."""
-        value = self.read(*_SAMPLE_KEY).value(body)
+        value = self.read(*_DUMMY_KEY).value(body)
         return (
             Versioned(0) if value is None else Versioned(self.plugin.revision(public.Response(200, body)) or 0, value)
         )
@@ -275,8 +278,8 @@ class _StatusReader:
 
 
 def member_list(found: Sequence[public.Member], endpoints: int) -> MemberList | None:
-    """Convert a plug-in's members; ``endpoints`` is the number of configured nodes. Return None if the members have no
-    IDs but are that many voters. Raise ClusterError for any other list without IDs, or an implausible list."""
+    """Convert a plug-in's members. Members without IDs give None if all are voters and there are ``endpoints`` (the
+    number of configured nodes) of them. Raise ClusterError for other lists without IDs, and implausible lists."""
     if not 0 < (voters := sum(one.voter for one in found)) <= len(found) <= MAX_MEMBERS:
         raise ClusterError(f"the cluster lists no voter, or more than {MAX_MEMBERS} members")
     if any(one.id is None for one in found):

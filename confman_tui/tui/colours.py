@@ -7,7 +7,7 @@ from confman_tui.results.tables.model import Tone
 from confman_tui.session.events import Level
 from confman_tui.tui.charts.palette import role_colors, term_color
 
-_COLORS_BY_MEANING: dict[bool, dict[str, str]] = {
+_COLORS_BY_IS_DARK: dict[bool, dict[str, str]] = {
     True: {
         "serves": role_colors(True)["good"],
         "follows": "#c9ced6",
@@ -67,11 +67,11 @@ STATE_HELP = {
 def state_color(state: NodeState, dark: bool) -> str:
     if state not in _COLOR_KEY_BY_STATE:
         return role_colors(dark)["dim"]
-    return _COLORS_BY_MEANING[dark][_COLOR_KEY_BY_STATE[state]]
+    return _COLORS_BY_IS_DARK[dark][_COLOR_KEY_BY_STATE[state]]
 
 
 class ThemeStyles:
-    """A theme's Textual style strings: fixed ones, and by Raft term, node state, log level or table row tone."""
+    """The Textual style strings of a dark or light theme. Each method returns the style for its argument."""
 
     def __init__(self, dark: bool) -> None:
         roles = role_colors(dark)
@@ -79,11 +79,11 @@ class ThemeStyles:
         self.dim = roles["dim"]
         self.text = roles["text"]
         self.strong = "bold $foreground"
-        self.good = _COLORS_BY_MEANING[dark]["serves"]
-        self.warn = _COLORS_BY_MEANING[dark]["waits"]
-        self.alarm = _COLORS_BY_MEANING[dark]["lost"]
+        self.good = _COLORS_BY_IS_DARK[dark]["serves"]
+        self.warn = _COLORS_BY_IS_DARK[dark]["waits"]
+        self.alarm = _COLORS_BY_IS_DARK[dark]["lost"]
         self.downtime_color = roles["band"]
-        self.accent = _COLORS_BY_MEANING[dark]["elected"]
+        self.accent = _COLORS_BY_IS_DARK[dark]["elected"]
 
     def term(self, term: int | None) -> str:
         return term_color(term, self.dark)

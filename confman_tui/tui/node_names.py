@@ -19,7 +19,7 @@ def display_names(nodes: Sequence[str], health: ClusterHealth | None) -> dict[st
 
 
 def address_names(nodes: Sequence[str]) -> dict[str, str]:
-    """Return each endpoint's short address, cleaned because it comes from a saved run."""
+    """Return each endpoint's short address, made safe to print because addresses in a saved run are untrusted."""
     return {node: clean(name, 40) for node, name in short_names(nodes).items()}
 
 

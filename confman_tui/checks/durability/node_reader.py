@@ -45,8 +45,6 @@ class _ReadAbortedError(Exception):
 
 
 class NodeReader:
-    """Reads keys from the nodes with retries, and drops the nodes that keep failing."""
-
     def __init__(self, client: EntryReader, nodes: Sequence[str], payload_bytes: int, stop: asyncio.Event) -> None:
         """``payload_bytes``, the size of the values, affects the choice between listing and single reads."""
         self.nodes = list(nodes)
@@ -56,11 +54,12 @@ class NodeReader:
         self._payload = payload_bytes
         self._stop = stop
         self.on_keys_read: Callable[[int], None] = lambda count: None
-        """Called with the number of keys of the current slice that were read from the first node so far."""
+        """Called with the number of keys of the current batch (`KeySlice`) read so far from the first node."""
         self._request_slots = asyncio.Semaphore(CONCURRENCY)
 
     @property
     def aborted(self) -> bool:
+        """Whether the stop event is set, or every node was dropped."""
         return self._stop.is_set() or not self.nodes
 
     async def gather(self, reads: Iterable[Awaitable[None]]) -> None:

@@ -25,7 +25,7 @@ class Basis(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class NodeAvailability:
-    """How one node served reads in a run. ``times`` is the number of separate periods in ``unserved_s``."""
+    """How one node served reads in a run. ``times`` counts the separate outages that add up to ``unserved_s``."""
 
     node: str
     unserved_s: float
@@ -58,6 +58,7 @@ class _FailureTracker:
         return [*self.periods, *self._current_period(end, read_timeout_s)]
 
     def _current_period(self, end: float, read_timeout_s: float) -> list[Period]:
+        """Return the ongoing failure period, if any: it needs a refusal, or silence for ``read_timeout_s``."""
         since = self.failing_since
         return [(since, end)] if since is not None and (self.refused or end - since >= read_timeout_s) else []
 

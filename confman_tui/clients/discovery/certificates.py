@@ -78,7 +78,8 @@ def _expiry_timestamp(der: bytes) -> float:
 
 
 def _is_issuer_of(ca: bytes, der: bytes) -> bool:
-    """Compare the CA's subject with the certificate's issuer, which ends where the validity field begins."""
+    """Return whether the subject of ``ca`` equals the issuer of ``der``. Both are DER, where the issuer is just before
+    the validity field and the subject just after it."""
     of_ca, of_der = _DER_VALIDITY_PATTERN.search(ca), _DER_VALIDITY_PATTERN.search(der)
     if of_ca is None or of_der is None:
         return False

@@ -29,7 +29,7 @@ _HTTP_STATUS: Final = {
 
 
 class Route:
-    """The gRPC headers and message codecs for the gateway requests that share a node, path and headers."""
+    """The gRPC headers and message codecs for one combination of node, JSON gateway path and HTTP headers."""
 
     def __init__(self, secure: bool, authority: str, path: str, headers: Iterable[tuple[str, str]]) -> None:
         method = METHODS[path]

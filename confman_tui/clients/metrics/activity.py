@@ -9,10 +9,8 @@ from functools import reduce
 
 @dataclass(frozen=True, slots=True)
 class Durations:
-    """The count, total and slowest of a node's timings of one kind of operation, in ms.
-
-    The slowest lies between ``slowest_over_ms`` and ``slowest_at_most_ms``, derived from the buckets, mean and sum.
-    """
+    """The count, total and slowest of a node's timings of one kind of operation, in ms. The slowest lies between
+    ``slowest_over_ms`` and ``slowest_at_most_ms``, which are derived from the histogram's buckets, mean and sum."""
 
     count: int = 0
     total_ms: float = 0.0
@@ -110,8 +108,6 @@ class HealthMetrics:
 
 @dataclass(frozen=True, slots=True)
 class NodeScrape:
-    """The result of one request for a node's metrics."""
-
     node: str
     at: float
     detail: str = ""

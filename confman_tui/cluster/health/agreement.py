@@ -1,4 +1,4 @@
-"""Finds members that disagree about the member list, the leader or the data. Pure."""
+"""Finds members that disagree about the member list, the leader or the data. No I/O."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ class MemberListComparison:
 
     def compare(self, members: Sequence[EndpointReports], membership: Membership, now: float) -> dict[str, str]:
         """Return a description of each lasting contradiction, keyed by the names of the members involved."""
-        self._track_departures({member.raft_id for member in membership.voters if membership.reported})
+        self._track_removed_voters({member.raft_id for member in membership.voters if membership.reported})
         listing = [member for member in members if member.poll and member.poll.listed]
         found = {
             (one.name, other.name): (min(one.listed_voters.at, other.listed_voters.at), text)
@@ -46,7 +46,7 @@ class MemberListComparison:
         self.pending = not lasting and (bool(found) or any(not member.listed_voters.at for member in listing))
         return {name: lasting[min(lasting)] for pair in lasting for name in pair}
 
-    def _track_departures(self, voters: set[str]) -> None:
+    def _track_removed_voters(self, voters: set[str]) -> None:
         if len(gone := self._voters - voters) < quorum_of(len(self._voters)):
             self._departed_voters |= gone
         self._departed_voters -= voters

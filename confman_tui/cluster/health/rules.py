@@ -1,4 +1,4 @@
-"""The findings about alarms, limits, the setup, and what could not be checked."""
+"""Health findings on alarms, exceeded limits, certificates, versions, the voter count, and what was not checked."""
 
 from __future__ import annotations
 
@@ -27,6 +27,7 @@ def check_alarms(
 
 
 def check_limits(member: MemberHealth, limits: HealthLimits) -> Iterator[HealthFinding]:
+    """Yield a finding if the member's replication lag, share of the quota or WAL fsync p99 exceeds its limit."""
     name = member.name
     if (limit := limits.lag_entries) and (severity := _severity_if_exceeded(member.lag_entries, limit)):
         text = f"{name} is {member.lag_entries:,} entries behind (limit {limit.warning:,.0f})"

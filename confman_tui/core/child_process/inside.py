@@ -18,11 +18,9 @@ _PR_SET_PDEATHSIG = 1
 
 
 def end_with_program() -> list[str]:
-    """Have the kernel kill this child when its parent ends, and return the arguments given to `start`.
-
-    Call this first, before slow imports. Exits at once if the parent is already gone. Also unblocks inherited signals,
-    so that the parent can stop the child. Outside Linux, the child only notices the end of its standard input.
-    """
+    """Have the kernel kill this child when its parent ends, and return the arguments that the parent passed. Call this
+    first, before slow imports. Exits at once if the parent is already gone. Also unblocks inherited signals, so that
+    the parent can stop the child. Outside Linux, the child only notices the end of its standard input."""
     if sys.platform == "linux":
         with contextlib.suppress(AttributeError, OSError):  # not every C library has it
             ctypes.CDLL(None).prctl(_PR_SET_PDEATHSIG, signal.SIGKILL, 0, 0, 0)

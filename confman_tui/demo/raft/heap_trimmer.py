@@ -1,9 +1,6 @@
-"""Returns a node's free memory to the system.
-
-glibc keeps freed memory below the end of its heap, so a node that once held large values would never shrink. Mapping
-large blocks one by one (``M_MMAP_THRESHOLD``) would return them at once, but doubles the CPU time of writes of 1 MB.
-Trimming the heap now and then costs next to nothing.
-"""
+"""Returns a node's free memory to the system. glibc keeps freed memory below the end of its heap, so a node that once
+held large values would never shrink. Mapping large blocks one by one (``M_MMAP_THRESHOLD``) would return them at once,
+but doubles the CPU time of writes of 1 MB. Trimming the heap now and then costs next to nothing."""
 
 from __future__ import annotations
 
@@ -23,8 +20,6 @@ def _glibc_trim() -> None:
 
 
 class HeapTrimmer:
-    """Trims the heap when the size of a node's data has changed enough."""
-
     def __init__(self, trim: Callable[[], None] = _glibc_trim) -> None:
         self._trim = trim
         self._data_bytes = 0

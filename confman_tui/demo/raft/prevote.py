@@ -2,9 +2,8 @@
 
 Without it, a node that was isolated or slow would start an election in a higher term and depose a healthy leader. With
 it, a majority must confirm that they too have not heard from a leader for the shortest election timeout, and that the
-node's log is at least as complete as theirs (Ongaro's thesis, section 9.6). Terms also don't rise while a majority is
-away.
-"""
+node's log is at least as complete as theirs (Ongaro's thesis, section 9.6). Pre-vote also keeps terms from rising
+while a majority is unreachable."""
 
 from __future__ import annotations
 
@@ -72,6 +71,7 @@ class PreVote:
         self._postponed_deadline = self._internals.election_deadline = now + self._max_election_timeout_s
 
     def next_tick_at(self) -> float:
+        """Return when `before_tick` is next due: at the next pre-vote round, or else at the election deadline."""
         return self._next_round_at if self.in_progress else self._internals.election_deadline
 
     def _request_pre_votes(self, now: float) -> None:

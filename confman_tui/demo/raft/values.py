@@ -12,8 +12,6 @@ class LogGapError(Exception):
 
 @dataclass(frozen=True, slots=True)
 class RaftStatus:
-    """A node's current view of the cluster."""
-
     term: int
     leader: str | None
     """The leader's name, which may be this node's; None if no leader is known."""

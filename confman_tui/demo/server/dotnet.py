@@ -12,7 +12,7 @@ _ESCAPED_SLASH = re.compile(r"%(?=2[fF])")
 _PERCENT_ESCAPE = re.compile(r"%([0-9a-fA-F]{2})")
 _NEEDS_ESCAPE_IN_REDIRECT_PATH = re.compile(r"%(?!2[fF])|[?#\[\]\\\x00-\x1f\x7f-\x9f]")
 _KEPT_ESCAPED = frozenset(b";/?:@&=+$,#[]!'()*%\\")
-"""Characters that .NET leaves escaped in a readable address (Uri.ToString)."""
+"""Characters that stay percent-encoded when .NET's ``Uri.ToString`` unescapes a URL."""
 
 
 def _fractional_seconds_text(ticks: int) -> str:

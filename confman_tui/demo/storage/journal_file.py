@@ -121,7 +121,7 @@ def read(data: bytes, path: Path) -> JournalContents:
         ends.append(end)
         at = end
     if at < mark:
-        raise DamagedError(path, f"it ends there, {mark - at} bytes too soon, {_after_last_entry_text(entries)}", at)
+        raise DamagedError(path, f"it ends there, {mark - at} bytes too soon, {_journal_position_text(entries)}", at)
     return JournalContents(entries, ends, "")
 
 
@@ -167,19 +167,19 @@ def _check_is_torn_tail(
 ) -> None:
     """Raise DamagedError unless the bytes from ``offset`` on are an incomplete record that was never acknowledged."""
     if offset < mark:
-        raise DamagedError(path, f"{error}, {_after_last_entry_text(entries)}", offset)
+        raise DamagedError(path, f"{error}, {_journal_position_text(entries)}", offset)
     if error.truncated:
         return
     later = data.find(_RECORD_TAG, offset + 1)
     while later >= 0:
         if _is_valid_record_header(data, later):
             raise DamagedError(
-                path, f"{error}, {_after_last_entry_text(entries)}, and further records follow at byte {later}", offset
+                path, f"{error}, {_journal_position_text(entries)}, and further records follow at byte {later}", offset
             )
         later = data.find(_RECORD_TAG, later + 1)
 
 
-def _after_last_entry_text(entries: list[RaftEntry]) -> str:
+def _journal_position_text(entries: list[RaftEntry]) -> str:
     return f"after entry {entries[-1][1]}" if entries else "before its first entry"
 
 

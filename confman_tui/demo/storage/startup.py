@@ -1,8 +1,6 @@
-"""Opens a node's stored data, journal and snapshot together, and refuses it if it is damaged.
-
-PySyncObj would accept any journal and any snapshot, even if one is missing or they don't match, and continue with what
-is left. But a node that has lost data on which others rely must neither vote nor acknowledge.
-"""
+"""Opens a node's stored data, journal and snapshot together, and refuses it if it is damaged. PySyncObj would accept
+any journal and any snapshot, even if one is missing or they don't match, and continue with what is left. But a node
+that has lost data on which others rely must neither vote nor acknowledge."""
 
 from __future__ import annotations
 
@@ -38,8 +36,8 @@ def open_storage(folder: Path, store: Store, *, fsync: bool) -> Storage:
 
 def align_journal(journal: NodeJournal, snapshot_end: LastEntries) -> None:
     """Shorten the journal to begin where the snapshot ends, before PySyncObj sees either. If the node was killed
-    between writing a snapshot and shortening the journal, the journal begins earlier. PySyncObj would take it for
-    another cluster's and empty it, losing the acknowledged entries after the snapshot."""
+    between writing a snapshot and shortening the journal, the journal begins earlier. PySyncObj would then treat the
+    journal as another cluster's and empty it, losing the acknowledged entries after the snapshot."""
     if not len(journal):
         return
     at = snapshot_end.previous[1] - journal[0][1]

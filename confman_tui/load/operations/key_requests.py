@@ -50,7 +50,7 @@ class _OptionalRead:
         self._read = read
 
     def is_in(self, body: bytes | None) -> bool:
-        """Return whether the body of a 200 response holds the key, or says that the key is missing."""
+        """Return True if the body of a 200 response is valid: it either holds the key or reports the key as missing."""
         try:
             return self._read.is_in(body) or self._read.value(body or b"") is None
         except ValueError:

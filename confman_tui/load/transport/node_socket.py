@@ -39,8 +39,8 @@ class ClientOptions:
 
 
 class _SocketOpener(ConnectionPool):
-    """Opens sockets, trying first the host's address that last accepted a connection, so that errors come from there
-    and not from an address where the node never listened."""
+    """Opens sockets. Of a host's IP addresses, the one that last accepted a connection is tried first, so that errors
+    come from that address and not from one where the node never listened."""
 
     tls_context: Any = None
     uses_proxy_tunnel = False
@@ -136,7 +136,7 @@ class NodeSocket:
             return self.receive(deadline)
 
     def _restart_timer(self) -> None:
-        """Set the timeout timer to the current deadline. Reusing it across requests is cheaper than a timer each."""
+        """Set the timeout timer to the current deadline. Reusing one timer is cheaper than creating one per request."""
         self._stop_timer()
         # with the lower priority, a response that is already there comes first
         self._timer = self._hub.loop.timer(max(0.0, self._deadline - perf_counter()), priority=-1)

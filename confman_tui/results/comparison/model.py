@@ -52,6 +52,7 @@ class ComparedMetric:
 
     @property
     def is_relative(self) -> bool:
+        """Whether changes are expressed as a fraction of the old value, rather than as a difference."""
         return self.unit is not ComparisonUnit.SHARE
 
 
@@ -78,17 +79,17 @@ class MetricComparison:
     @property
     def change(self) -> float | None:
         """`shift` divided by the old value (0.03 is 3 % more; None if `old` is 0). For a failure rate, just `shift`."""
-        return self._as_change(self.shift)
+        return self._shift_as_change(self.shift)
 
     @property
     def change_low(self) -> float | None:
-        return self._as_change(self.shift_low)
+        return self._shift_as_change(self.shift_low)
 
     @property
     def change_high(self) -> float | None:
-        return self._as_change(self.shift_high)
+        return self._shift_as_change(self.shift_high)
 
-    def _as_change(self, shift: float | None) -> float | None:
+    def _shift_as_change(self, shift: float | None) -> float | None:
         if shift is None or not self.metric.is_relative:
             return shift
         # a wide interval may begin below zero, where no value can be
@@ -123,8 +124,6 @@ class Side:
 
 @dataclass(frozen=True, slots=True)
 class RunComparison:
-    """The comparison of two sets of runs, metric by metric."""
-
     name: str
     """The scenario (``write-10u``), ``drill`` or, if ``--anyway`` compared two scenarios, both names."""
     old: Side

@@ -105,7 +105,7 @@ def export_history(settings: Settings) -> tuple[str, int]:
 
 
 def _as_register_operations(log: OperationLog) -> Iterator[Operation]:
-    """Yield the log as register operations: each key or counter is a register, whose final value is a last read."""
+    """Yield the log as register operations. Each key or counter is a register; its final value becomes a read."""
     yield from log.of_kinds(Kind.REGISTER_READ, Kind.REGISTER_WRITE)
     yield from log.of_kinds(Kind.CAS)
     for listing in log.of_kinds(Kind.LIST):

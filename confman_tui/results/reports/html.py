@@ -52,7 +52,7 @@ class RunSection:
     """The charts of throughput and latency across the steps of a series of runs."""
     left: int = LEFT
     width: int = WIDTH
-    """``left`` is the charts' left margin and ``width`` the width of their plot area, in SVG user units."""
+    """The width of the charts' plot area, which begins ``left`` from their left edge. Both are in SVG user units."""
 
 
 def render_html(reports: Sequence[RunReport], comparison: ComparisonReport | None = None) -> str:

@@ -36,7 +36,7 @@ _PERCENTILES = (
     *(("p99.9", 99.9, "p999_us"), ("p99.99", 99.99, "p9999_us"), ("max", 100.0, "max_us")),
 )
 """The (label, percentile, name of the result's field) of each row of the latency table."""
-_GAUGE_LABELS = {
+_USAGE_LABELS = {
     "engine_cpu": "cpu load thread, %",
     "engine_wait": "waiting for CPU, %",
     "program_cpu": "cpu whole program, %",
@@ -49,7 +49,7 @@ _GAUGE_LABELS = {
 }
 _PERCENT_GAUGES = ("engine_cpu", "engine_wait", "program_cpu", "machine_cpu")
 _UNKNOWN_MEMBER = "(unknown)"
-_MAX_DETAIL_LINES = 20
+_MAX_TABLE_NOTES = 20
 _HEADING = ("operation", "requests", "failed", "req/s", "p50 ms", "p95 ms", "p99 ms", "max ms")
 _GET_AND_PUT = {OperationKind.GET, OperationKind.PUT}
 
@@ -161,10 +161,11 @@ def failures_table(cause_counts: Mapping[Cause, int], error_counts: Mapping[str,
     rows = [(cause, count(many), per_cent(many, total_requests)) for cause, many in found.items()]
     notes = [f"{n:,} × {text}" for text, n in sorted(error_counts.items(), key=lambda e: -e[1]) if text not in found]
     heading = ("cause", "requests", "of all")
-    return Table("Failures by cause", heading, rows, notes[:_MAX_DETAIL_LINES], tones=["bad"] * len(rows))
+    return Table("Failures by cause", heading, rows, notes[:_MAX_TABLE_NOTES], tones=["bad"] * len(rows))
 
 
 def node_requests_table(result: ScenarioResult, name_of: NodeNamer = node_display_name) -> Table:
+    """Tabulate each node's request metrics, or only its request count if the result has no metrics by node."""
     outcome = result.outcome
     if not outcome.by_node:
         return requests_per_node_table(outcome.per_node, name_of)
@@ -194,6 +195,7 @@ def _request_metrics_table(
 
 
 def requests_per_node_table(per_node: Mapping[str, int], name_of: NodeNamer, row_noun: str = "node") -> Table:
+    """Tabulate only each node's request count and its share of all requests."""
     sent = sum(per_node.values())
     rows = [(name_of(node), count(many), per_cent(many, sent)) for node, many in sorted(per_node.items())]
     return Table(f"Requests per {row_noun}", (row_noun, "requests", "of all"), rows)
@@ -220,7 +222,7 @@ def verification_table(v: Verification | None, name_of: NodeNamer = node_display
         return NO_TABLE
     broken: list[NameValueRow] = [
         (str(one.breach), "; ".join([one.key, *(f"{name_of(at)}: {what}" for at, what in one.holds.items())]), "bad")
-        for one in v.broken[:_MAX_DETAIL_LINES]
+        for one in v.broken[:_MAX_TABLE_NOTES]
     ]
     more = len(v.broken) - len(broken)
     return Table.of_pairs(
@@ -253,7 +255,7 @@ def resource_usage_table(
     if use is None:
         return NO_TABLE
     found = {
-        label: (use.gauges[key], key in _PERCENT_GAUGES) for key, label in _GAUGE_LABELS.items() if key in use.gauges
+        label: (use.gauges[key], key in _PERCENT_GAUGES) for key, label in _USAGE_LABELS.items() if key in use.gauges
     }
     found |= {f"cpu {worker[:40]}, %": (used, True) for worker, used in sorted(use.worker_cpu.items())}
     found |= {f"cpu {name_of(node)}, %": (used, True) for node, used in sorted(use.node_cpu.items())}

@@ -57,6 +57,7 @@ CONTROL_TIMEOUT_S = 5.0
 DATA_TIMEOUT_S = 60.0
 """Timeout of seeding and removal requests, which may queue. A leader change ends the wait earlier."""
 MAX_PROBE_TIMEOUT_S = 10.0
+"""The longest timeout of a probe: a periodic test write that shows whether the cluster accepts writes."""
 FIRST_POLLS_TIMEOUT_S = 2.0
 CERTIFICATE_REFRESH_INTERVAL_S = 600.0
 """Certificates are re-read, so that a long ``watch`` notices their renewal."""
@@ -215,6 +216,7 @@ class ClusterConnection:
     # -- what the monitor calls
 
     def on_view(self, view: ClusterView) -> None:
+        """React to a new view of the cluster: redirect the load, report exited demo nodes, and check the quota."""
         self._pause_probe_while_full()
         if self.demo is not None and (view.leader is None or len(view.responding) < len(self.nodes)):
             for ended in self.demo.take_ended():
@@ -338,6 +340,7 @@ class ClusterConnection:
 
     @property
     def data_is_temporary(self) -> bool:
+        """Whether this is a demo cluster whose data is deleted when it ends (no ``--demo-data``)."""
         return self.demo is not None and self._settings.demo_data is None
 
     def summary(self) -> dict[str, object]:

@@ -89,9 +89,10 @@ class IncidentTracker:
             self._emit(ElectionAdvanced(election))
 
     def on_writes(self, drained: WriteActivity) -> None:
+        """Advance the election and recovery measurements to the time of ``drained``, the latest batch of writes."""
         self._report_elections(self._election_meter.tick(drained.at))
         if self.stalls.idle and not self._monitor.recording_writes:
-            self._report_stalls(final=True)
+            self._report_elections_with_client_stalls(final=True)
         self._report_elections(self._overload_explainer.pop_newly_explained(drained.at), overload_added=True)
         self._report_elections(self._stalled_write_counter.updated_elections(drained.at), stalled_writes_added=True)
         for recovery in self._recovery_timer.tick(drained.at):
@@ -101,9 +102,9 @@ class IncidentTracker:
         for start, end, ok, failed in sample.reads_within:
             self._election_meter.add_reads(start, end, ok, failed)
         self.stalls.add(sample)
-        self._report_stalls(final=False)
+        self._report_elections_with_client_stalls(final=False)
 
-    def _report_stalls(self, *, final: bool) -> None:
+    def _report_elections_with_client_stalls(self, *, final: bool) -> None:
         for waiting in tuple(self._elections_awaiting_stall.values()):
             election = self.stalls.with_client_stall(waiting, final=final)
             if election is not waiting or final:
@@ -118,7 +119,7 @@ class IncidentTracker:
         self._election_meter.load_changed(at)
         self._stalled_write_counter.load_ended = True
         self.stalls.mark_load_ended()
-        self._report_stalls(final=True)
+        self._report_elections_with_client_stalls(final=True)
         self._recovery_timer.load_changed(at)
 
     def current_election(self) -> Election | None:

@@ -74,7 +74,7 @@ class StreamMonitor:
         self._last_sample = StreamSample(0.0, 0.0)
 
     async def start(self, stop: asyncio.Event) -> bool:
-        """Open the watches and grant the leases. False if it was stopped. Raises ClusterError."""
+        """Open the watches and grant the leases; return False if ``stop`` is set meanwhile. Raises ClusterError."""
         if not (self.watchers or self.leases):
             return True
         started = False
@@ -129,7 +129,9 @@ class StreamMonitor:
         assert process.stdin is not None
         assert process.stdout is not None
         ends = (process.stdout.fileno(), process.stdin.fileno())
-        pipe = MessagePipe(asyncio.get_running_loop(), *ends, StreamReport, self._on_report, self._on_process_exit)
+        pipe = MessagePipe(
+            asyncio.get_running_loop(), *ends, StreamReport, self._on_process_report, self._on_process_exit
+        )
         self._process_and_pipe, self._members = (process, pipe), self._ready_members()
         target = (self._members, plan.api_key, plan.access, plan.tls, plan.namespaces[0], self._watched_key)
         pipe.send(StreamOptions(*target, self.watchers, self.leases, self._ttl_s, self._clock() - time.monotonic()))
@@ -162,13 +164,13 @@ class StreamMonitor:
         view = self._monitor.view
         return view.ready or self._members or tuple(self._monitor.nodes)
 
-    def _on_report(self, report: StreamReport) -> None:
+    def _on_process_report(self, report: StreamReport) -> None:
         self._record_operations(report.operations)
         self._error = report.error or self._error
         if report.ready:
             self._ready.set()
         if report.sample is not None:
-            self._report_sample(report.sample)
+            self._emit_sample_and_lease_notices(report.sample)
         if self._process_and_pipe is not None and (members := self._ready_members()) != self._members:
             self._members = members
             self._process_and_pipe[1].send(UseMembers(members))
@@ -180,7 +182,7 @@ class StreamMonitor:
                 self._monitor.recorder.ended(operation)
             self._unrecorded_operations.clear()
 
-    def _report_sample(self, sample: StreamSample) -> None:
+    def _emit_sample_and_lease_notices(self, sample: StreamSample) -> None:
         self._emit(StreamsSampled(sample))
         if sample.revoked > self._last_sample.revoked:
             self._emit_notice(Level.ERROR, f"leases revoked despite an acknowledged renewal: {sample.revoked:,} so far")

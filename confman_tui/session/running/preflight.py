@@ -69,8 +69,8 @@ async def preflight(
 
 
 def _unconfirmed_commands_error(session: Session, schedules: Sequence[Schedule]) -> UsageError:
-    """Return an error that lists each run's fault commands for confirmation. A target such as ``leader`` is replaced by
-    a node only in the first step, because it may change later."""
+    """Return an error that lists each run's fault commands, for the user to confirm. A role such as ``leader`` is
+    resolved to a node only for the first step, because another node may have that role later."""
     injector, seed = session.cluster.incidents.injector, session.settings.seed
     lines: list[str] = []
 

@@ -42,6 +42,7 @@ class RunFaults:
         return self._injector.log.cycles[self._first_cycle_index :]
 
     def record_scheduled_request(self, request: Fault, step: FaultStep, planned_s: float) -> None:
+        """Record that the fault ``request`` was made for this ``step`` of the schedule."""
         self._step_and_offset_by_fault[request] = (step, planned_s)
 
     def record_missed_step(
@@ -68,7 +69,7 @@ class RunFaults:
         return [log.member_name(node) or node for node in log.unexpectedly_down() if node not in hit]
 
     def as_results(self, began: float) -> tuple[RunFault, ...]:
-        """Return the requested and missed faults by time. ``began`` is the run's start if `self.began` is None."""
+        """Return the requested and missed faults in time order. ``began`` is the run's start if no user started."""
         origin, log = began if self.began is None else self.began, self._injector.log
         cycles = {cycle.fault: cycle for cycle in self.cycles}
         found = [self._to_run_fault(one, cycles.get(one), origin) for one in log.requests[self._first_request_index :]]

@@ -20,7 +20,7 @@ from confman_tui.session.session import Session
 from confman_tui.session.watch.unlisted_members import UnlistedMembers
 
 MIN_POLLING_S = 0.3
-"""Poll for this long at least, so that the latency is that of an open connection."""
+"""Poll for at least this long, so that the reported latency does not include opening the connection."""
 SLOW_MEMBER_WAIT_S = 2.0
 """A member gets this long to respond, so that one slow health check does not count as a failure."""
 

@@ -10,8 +10,6 @@ from confman_tui.settings.options import BY_NAME
 
 
 class Rank(IntEnum):
-    """The precedence of a source of settings; the higher rank wins."""
-
     DEFAULT = 0
     REMEMBERED = 1
     """The theme last chosen in the TUI."""

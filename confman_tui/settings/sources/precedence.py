@@ -1,4 +1,5 @@
-"""Finds the source of each setting: a flag, ``--from-env``, a variable, a context or the rest of the settings file."""
+"""Finds the source of each setting: a flag, ``--from-env``, an environment variable or the settings file. A context is
+a named table of settings in that file, ``[contexts.NAME]``."""
 
 from __future__ import annotations
 
@@ -30,7 +31,7 @@ _CLUSTER_SPECIFIC_SETTINGS = frozenset(
 
 
 def origins_of(flags: Flags, environ: Mapping[str, str], file: FileSettings, path: Path | None) -> _OriginByName:
-    """Return each given setting's winning source. Raise UsageError for a bad context or ``--from-env``."""
+    """Return each given setting's highest-ranking source. Raise UsageError for a bad context or ``--from-env``."""
     typed = {name: Origin(Rank.FLAG, "flag", _flag_text(value)) for name, value in flags.items()}
     variables = {
         setting.name: Origin(Rank.ENVIRONMENT, setting.env_variable, environ[setting.env_variable])

@@ -106,6 +106,7 @@ class TimeWindow:
 
     @property
     def live(self) -> bool:
+        """Whether the window moves with the clock: it is not scrolled, frozen or fitted to a finished run."""
         return self._end is None and self._frozen_at is None and self.fitted_run is None
 
     @property
@@ -153,11 +154,11 @@ class TimeWindow:
         if not wanted:
             return False
         if self.fitted_run is not None:
-            self._leave_fitted_run(wanted[0])
+            self._stop_fitting_run(wanted[0])
         self.span, self.zoomed = wanted[0], self.current_run is not None
         return True
 
-    def _leave_fitted_run(self, span: float) -> None:
+    def _stop_fitting_run(self, span: float) -> None:
         assert self.fitted_run is not None
         self.span, self._end, self.fitted_run = span, self.fitted_run[2], None
 
@@ -168,7 +169,7 @@ class TimeWindow:
                 self.go_live()  # the time after the run was idle
                 return
             _, start, stop = self.fitted_run
-            self._leave_fitted_run(next((span for span in ZOOM_SPANS_S if span >= stop - start), ZOOM_SPANS_S[-1]))
+            self._stop_fitting_run(next((span for span in ZOOM_SPANS_S if span >= stop - start), ZOOM_SPANS_S[-1]))
         elif self._followed_run is not None and fraction < 0:
             self.span = next(
                 (span for span in ZOOM_SPANS_S if span * (1 + MARGIN_FRACTION) >= self._followed_axis_span_s),
@@ -188,7 +189,7 @@ class TimeWindow:
         if axis.start <= at <= axis.end:
             return False
         if self.fitted_run is not None:
-            self._leave_fitted_run(ZOOM_SPANS_S[-1])
+            self._stop_fitting_run(ZOOM_SPANS_S[-1])
         self._end = min(at + self.span / 2, now)
         return True
 
@@ -206,6 +207,7 @@ class TimeWindow:
             self.fitted_run, self._go_live_on_unfreeze = (name, start, end), False
 
     def freeze(self, now: float) -> None:
+        """Stop the window's clock at ``now``, so that later data is not shown until `unfreeze`."""
         if self._frozen_at is None:
             self._frozen_at, self._frozen_run = now, self.current_run
 

@@ -27,6 +27,7 @@ NO_WRITES_SENT_TEXT = "\u00a0no\u00a0writes\u00a0sent\u00a0"
 StyleIndexOf = Callable[[str], int]
 """Returns a colour role's index in the widget's list of styles."""
 FRESH_GLYPH, STALE_GLYPH, REFUSED_GLYPH = "▁", "▓", "×"
+"""The glyphs in the reads lane for up-to-date, stale and refused reads."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -194,8 +195,8 @@ def _outage_cells(grid: Grid, outage: Outage) -> tuple[int, int]:
 
 
 def _mark_cells_without_writes(cells: list[str], roles: list[str], grid: Grid, since: float | None, now: float) -> None:
-    """Mark the cells in which no write was sent: they must look neither like an outage nor like success. An idle
-    cluster is probed once a second, so one acknowledgement covers the cells up to the next."""
+    """Mark the cells in which no write was sent, so that they look neither like an outage nor like success. An idle
+    cluster gets one probe write a second, so shorter gaps after an acknowledged write are drawn as success."""
     if since is None:
         return
     probe_cells = math.ceil(PROBE_IDLE_S * 1.5 / grid.cell_s)

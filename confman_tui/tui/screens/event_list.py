@@ -23,6 +23,8 @@ MAX_INDENTED_ROWS = 8
 
 
 class EventsDialog(Dialog[None]):
+    """Lists the events. ``filter_key`` is the keyboard key shown for cycling through the filters by topic."""
+
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("q,enter", "dismiss_dialog", "Close", show=False),
         Binding("l", "next_topic", "Filter", show=False, id="filter"),

@@ -1,4 +1,4 @@
-"""The result dialog of a series (runs at rising users, rates or sizes, or a capacity search)."""
+"""The result dialog of a series: runs with rising users, rates, value sizes or key counts, or a capacity search."""
 
 from __future__ import annotations
 
@@ -48,6 +48,7 @@ class SeriesDialog(ResultDialog):
             yield Static(id="rest", markup=False)
 
     def content_version(self) -> object:
+        """Return a value that changes whenever the dialog must be redrawn."""
         return self._state.series, self._capacity_trial_status()
 
     async def action_stop_search(self) -> None:

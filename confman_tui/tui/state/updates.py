@@ -52,10 +52,10 @@ MAX_ELECTIONS = 500
 def queue_scenarios(state: UiState, names: Sequence[str]) -> None:
     state.queued_scenarios = [name for name in names if name in state.rows]
     state.batch = Batch(tuple(names))
-    _mark_queued(state, names)
+    _mark_rows_queued(state, names)
 
 
-def _mark_queued(state: UiState, names: Sequence[str]) -> None:
+def _mark_rows_queued(state: UiState, names: Sequence[str]) -> None:
     for name in names:
         row = state.rows.get(name)
         if row is not None and row.status is not RowStatus.RUNNING:
@@ -67,7 +67,7 @@ def store_result(state: UiState, name: str, result: ScenarioResult | DrillEnded 
     state.results_by_name[name] = result
 
 
-def _unmark_queued(state: UiState, names: Sequence[str]) -> None:
+def _unmark_queued_rows(state: UiState, names: Sequence[str]) -> None:
     for name in names:
         row = state.rows.get(name)
         if row is not None and row.status is RowStatus.QUEUED:
@@ -100,7 +100,7 @@ def apply(state: UiState, event: Event, now: float) -> bool:
         if known is None:
             state.log.rename_nodes(state.names)
     if isinstance(event, WritesAcknowledged):
-        _record_acks(state, event)
+        _record_acknowledged_writes(state, event)
         return False
     if isinstance(event, ProgressMade):
         state.progress = event
@@ -207,10 +207,10 @@ def _apply_run_event(state: UiState, event: Event) -> None:
             row.start(event)
         case RunDeferred():
             state.deferred_run = event
-            _mark_queued(state, event.names)
+            _mark_rows_queued(state, event.names)
         case DeferredRunDropped(names):
             state.deferred_run = None
-            _unmark_queued(state, [name for name in names if name not in state.queued_scenarios])
+            _unmark_queued_rows(state, [name for name in names if name not in state.queued_scenarios])
         case RateChanged(name, _, rate):
             state.rate = rate
             if (row := state.row(name)) is not None:
@@ -249,7 +249,7 @@ def _change_phase(state: UiState, event: PhaseChanged) -> None:
     if event.phase is Phase.DRILL and state.drill_ended is not None:
         state.drill_rounds, state.drill_ended = (), None
     if event.phase in (Phase.IDLE, Phase.OFFLINE, Phase.CLOSED):
-        _unmark_queued(state, state.queued_scenarios)
+        _unmark_queued_rows(state, state.queued_scenarios)
         state.queued_scenarios, state.batch = [], replace(state.batch, finished=True)
         state.running_scenario = state.rate = None
         waiting, state.deferred_run = state.deferred_run, None
@@ -257,7 +257,7 @@ def _change_phase(state: UiState, event: PhaseChanged) -> None:
             queue_scenarios(state, waiting.names)  # their turn has come
 
 
-def _record_acks(state: UiState, event: WritesAcknowledged) -> None:
+def _record_acknowledged_writes(state: UiState, event: WritesAcknowledged) -> None:
     state.open_downtime = event.open_window
     state.last_ack_event_at = event.at
     if event.counts:

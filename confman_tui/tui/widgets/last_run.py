@@ -20,7 +20,7 @@ from confman_tui.tui.widgets.lines import FrameLines
 
 
 def batch_parts(state: UiState, look: ThemeStyles) -> list[Part]:
-    """Return the overall verdict and metrics of scenarios that were started together; empty until they have ended."""
+    """Return the text parts with the overall verdict and metrics of scenarios started together; empty until all end."""
     batch = state.batch
     if not (batch.finished and batch.results):
         return []

@@ -1,8 +1,6 @@
-"""Tracks the free space in a cluster's storage quota, and checks the server's limit on the size of a value.
-
-A full cluster refuses everybody's writes until an operator frees space. So nothing is started that would not fit, and a
-run is stopped before the quota is reached.
-"""
+"""Tracks the free space in a cluster's storage quota, and checks the server's limit on the size of a value. A full
+cluster refuses everybody's writes until an operator frees space. So nothing is started that would not fit, and a run is
+stopped before the quota is reached."""
 
 from __future__ import annotations
 
@@ -28,7 +26,7 @@ DEFAULT_QUOTA_BYTES = 2 * 1024**3
 QUERY_TIMEOUT_S = 5.0
 _KEY_OVERHEAD_BYTES, _MAX_PAGE_SLACK_BYTES = 200, 4096
 """Each write also stores its key and revisions, and may leave up to one database page unused."""
-_MAX_UNCHECKED_VALUE_BYTES = 2048
+_ALWAYS_ACCEPTED_VALUE_BYTES = 2048
 _TRIAL_KEY = "size-trial".ljust(40, "-")
 """The key in the request that tests a value's size. It is padded to be at least as long as any key of a run."""
 
@@ -64,6 +62,7 @@ class QuotaSpace:
 
     @classmethod
     def from_vitals(cls, nodes: Sequence[Vitals]) -> QuotaSpace:
+        """Return the free space of the fullest node, from the quota and database size that each node reported."""
         nodes = [node for node in nodes if (node.quota_bytes or 0) >= 0]  # a negative quota is none
         reported_quota = min(filter(None, (node.quota_bytes for node in nodes)), default=None)
         spaces = []
@@ -89,6 +88,7 @@ class QuotaSpace:
         self.check_bytes(writer_name, stored_bytes(writes, value_bytes))
 
     def check_bytes(self, writer_name: str, size: int) -> None:
+        """Raise UsageError unless ``size`` more bytes fit into the quota; ``writer_name`` is the message's subject."""
         if self.free_bytes is not None and size > self.free_bytes:
             fix = "compact its history and defragment it"
             if self.reclaimable_bytes >= size - self.free_bytes:
@@ -108,7 +108,7 @@ async def check_value_size(client: ClusterClient, node: str | None, size: int, *
     """Raise UsageError if the node rejects values of this size, in a put or a compare-and-swap. The server decides,
     because its operator can change the limit. No key is written."""
     system = client.system
-    if node is None or size <= _MAX_UNCHECKED_VALUE_BYTES or not isinstance(system, LimitsValues):
+    if node is None or size <= _ALWAYS_ACCEPTED_VALUE_BYTES or not isinstance(system, LimitsValues):
         return
     try:
         outcome = (
