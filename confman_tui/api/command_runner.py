@@ -1,4 +1,4 @@
-"""Runs the API's commands with the command line's own parser and headless front end."""
+"""Runs the Python API's commands with the command line's own parser and headless front end."""
 
 from __future__ import annotations
 
@@ -104,7 +104,7 @@ def _is_cluster_defining_flag(flag: str) -> bool:
 
 
 def _parse_flags(command: str, flags: FlagValues, variables: dict[str, str]) -> Flags:
-    """Parse the flags as a command line; flagless settings (the password) are added to the env ``variables``."""
+    """Parse the flags as a command line. Settings without a flag (the password) go into the env ``variables``."""
     words = [] if command == BENCH else [command]
     for name, value in flags.items():
         setting = _SETTING_BY_FLAG.get(name)
@@ -123,7 +123,7 @@ def _parse_flags(command: str, flags: FlagValues, variables: dict[str, str]) -> 
 
 
 class _PersistentDemo:
-    """The API's demo cluster as a session sees it: the end of the session does not stop it."""
+    """Wraps the demo cluster and ignores `stop`, so that the cluster keeps running after each command's session."""
 
     def __init__(self, demo: ProcessCluster | None) -> None:
         self._demo = demo

@@ -45,7 +45,7 @@ def parse_count(text: str) -> int:
 
 
 async def read_counters(client: ClusterClient, requests: LeaderRequests, keys: KeySpace) -> list[Operation]:
-    """Read the final counts linearizably: a get per counter, then a list that marks the end. Empty on failure."""
+    """Read the final counts linearizably. Return a GET per counter and a LIST as an end marker; [] on failure."""
     namespace, ok = keys.namespaces.counters, WriteOutcome.ACKNOWLEDGED
 
     async def read(node: str) -> list[Operation]:
@@ -80,7 +80,7 @@ class _CountSet:
 
 
 class _UpdateCounts:
-    """Counts lost and doubled updates in one pass. ``finals`` has each counter's final value; None if unknown."""
+    """Counts lost and doubled updates in one pass. ``final_counts`` has each counter's last value; None if unknown."""
 
     def __init__(self, history: RunHistory, final_counts: Mapping[str, int] | None) -> None:
         self.outcomes = Counter[WriteOutcome]()

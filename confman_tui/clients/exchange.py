@@ -1,4 +1,4 @@
-"""Sends one request to a node and reads its response, within limits on size, time and redirects (`policy`)."""
+"""Sends one request to a node and reads its response, within limits on size, time and redirects."""
 
 from __future__ import annotations
 
@@ -33,7 +33,6 @@ class OpenResponse:
     node: str
     response: httpx.Response
     redirected: bool
-    """Whether the request followed a redirect to reach this node."""
     body: bytes | None = None
     """The body if it was already read, which is the case unless the status is 200."""
     outcome: Outcome | None = None
@@ -55,7 +54,7 @@ def transport_for(protocol: str, tls: ssl.SSLContext) -> LightTransport:
 
 class RequestSender:
     """Sends a `ClusterClient`'s requests, following redirects and logging in. Bound to one event loop. ``light``
-    selects `LightTransport`; each ``limit`` is a response size in bytes. Methods raise httpx.HTTPError, TimeoutError,
+    selects our own HTTP transport. Each ``limit`` is a response's max bytes. Raises httpx.HTTPError, TimeoutError,
     OversizedError, UnknownSystemError (for a compressed response), RedirectedAgainError and RedirectedAwayError."""
 
     def __init__(
@@ -97,11 +96,9 @@ class RequestSender:
         await self._light_transport.aclose()
 
     async def send(self, node: str, request: Request, limit: int, *, bulk: bool = False) -> NodeResponse:
-        """Send a request and read the whole response, of at most ``limit`` bytes.
-
-        The caller limits the concurrency of ``bulk`` requests. Those with small responses bypass httpx's pool, which
-        takes more CPU time per request than a node does.
-        """
+        """Send a request and read the whole response, of at most ``limit`` bytes. A ``bulk`` request is exempt from the
+        concurrency limit, so the caller must apply its own. If its ``limit`` is small, it also bypasses httpx's
+        connection pool, which takes more CPU time per request than a node does."""
         sent = len(request.body or b"")
         turn = nullcontext() if bulk else self._concurrency_limit
         async with turn, asyncio.timeout(self._connect_s + self._timeout_s + bounds.transfer_time_s(sent + limit)):

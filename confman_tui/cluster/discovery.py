@@ -26,8 +26,6 @@ class MixedClustersError(UsageError):
 
 @dataclass(slots=True)
 class _EndpointReport:
-    """The status and member list read from one endpoint, or the error that prevented reading them."""
-
     endpoint: str
     status: Status | None = None
     member_list: MemberList | None = None
@@ -36,6 +34,7 @@ class _EndpointReport:
 
     @property
     def cluster_identity(self) -> set[str]:
+        """The cluster's ID or, without one, its members' IDs. Endpoints of one cluster share at least one ID."""
         return {
             *(self.status.identity if self.status else ()),
             *(self.member_list.identity if self.member_list else ()),

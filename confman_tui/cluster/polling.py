@@ -43,7 +43,7 @@ LogIn = Callable[[Mapping[str, str], str, Meaning], Awaitable[Mapping[str, str]]
 def parse_response(
     node: str, sent: float, received: float, status: int, body: bytes, system: StatusReader = CONFMAN
 ) -> Poll | None:
-    """Make a `Poll` from an HTTP response; None if the poll needs a further request. Never raises."""
+    """Make a `Poll` from an HTTP response; None if the node's status takes a further request to read. Never raises."""
     try:
         said = system.status(status, body)
     except StatusError as error:
@@ -202,11 +202,9 @@ class Poller:
         log_in: LogIn | None = None,
         protocol: str = HTTP,
     ) -> None:
-        """``on_poll`` and ``on_late`` (no response within `LATE_POLL_S`) must return at once.
-
-        Errors of ``on_poll`` go to the loop's exception handler. Without ``tls`` no certificate is accepted.
-        ``log_in`` logs in at nodes that require it.
-        """
+        """``on_poll`` and ``on_late`` (no response within `LATE_POLL_S`) must return at once. Errors of ``on_poll`` go
+        to the loop's exception handler. Without ``tls`` no certificate is accepted. ``log_in`` logs in where
+        required."""
         self._new_poller: Callable[[str], _NodePoller] = lambda node: _NodePoller(
             node, clock, deadline_s, tls, system, log_in, protocol
         )
@@ -223,7 +221,7 @@ class Poller:
         self._terms: dict[str, int] = {}
         self._skipped: set[str] = set()
         self.balancers: Collection[str] = ()
-        """Endpoints that get a new connection for each poll, which may lead to another member."""
+        """The endpoints that are load balancers. Each poll reconnects to them, and so may reach another member."""
 
     def start(self) -> None:
         """Start polling; needs a running event loop."""

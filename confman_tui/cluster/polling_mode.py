@@ -1,4 +1,4 @@
-"""Decides how often to poll and probe the cluster. No I/O.
+"""Decides how often to poll the nodes' status, and to send probe writes, which test that writing works. No I/O.
 
 Polls and probe writes take capacity from the load, so normally polls are few and there is no probe during a run. Any
 sign of trouble starts fast mode: polls and probe writes every 50 ms, until writes succeed and all nodes have agreed for
@@ -36,8 +36,6 @@ def late_write_s(p99_s: float | None) -> float:
 
 @dataclass(frozen=True, slots=True)
 class MonitoringIntervals:
-    """The configured intervals of polls and probe writes."""
-
     poll_s: float = DEFAULT_POLL_S
     """The interval between two polls of a node in normal mode."""
     poll_alert_s: float = DEFAULT_FAST_POLL_S
@@ -117,7 +115,7 @@ class PollingMode:
         responded = poll.kind is PollKind.ANSWER
         before, self._last_poll_succeeded[poll.node] = self._last_poll_succeeded.get(poll.node, True), responded
         if changed and not (self._starting and responded):
-            return self.report_trouble(poll.answered, f"{poll.node}: {_format_change(poll)}")
+            return self.report_trouble(poll.answered, f"{poll.node}: {_polled_state_text(poll)}")
         # only a node's first failed poll is a sign of trouble
         if before and not responded:
             return self.report_trouble(poll.answered, f"{poll.node}: {poll.detail or poll.kind.value}")
@@ -158,7 +156,7 @@ def all_follow_leader(view: ClusterView) -> bool:
     )
 
 
-def _format_change(poll: Poll) -> str:
+def _polled_state_text(poll: Poll) -> str:
     if poll.kind is not PollKind.ANSWER:
         return poll.detail or poll.kind.value
     ready = "ready" if poll.ready else "not ready"

@@ -2,7 +2,7 @@
 
 The p-th percentile of n values is the smallest value that at least p % of them do not exceed: the one at rank
 ``ceil(p / 100 * n)``, counted from 1. It is always a value that occurred; of fewer than 20 values the 95th is the
-greatest. A *median* (of runs, of a drill's rounds) is the usual one: of an even number the mean of the middle two.
+greatest. A *median* (of runs, of a drill's rounds) differs: for an even count, it is the mean of the middle two.
 """
 
 from __future__ import annotations
@@ -16,7 +16,6 @@ _UNITS_PER_PERCENT = 10_000
 
 
 def nearest_rank(percent: float, count: int) -> int:
-    """Return a percentile's rank, counted from 1, among ``count`` sorted values."""
     return max(1, -(-round(percent * _UNITS_PER_PERCENT) * count // (100 * _UNITS_PER_PERCENT)))
 
 

@@ -21,8 +21,7 @@ CONSOLE_ENCODING = "utf_8_console"
 
 
 def open_missing_streams() -> None:
-    """Open the null device for each closed standard stream (``2>&-``). Otherwise a socket could reuse the stream's
-    descriptor and receive what is printed."""
+    """Open the null device for each closed standard stream (``2>&-``), so that no socket gets its descriptor."""
     for number in range(3):
         try:
             os.fstat(number)

@@ -36,7 +36,7 @@ class Undo(msgspec.Struct, frozen=True):
     argv: tuple[str, ...] = ()
     pid: int = 0
     created: float = 0.0
-    """The process's creation time according to psutil, which guards against pid reuse."""
+    """When process `pid` was created, according to psutil. This tells it from a later process with the same pid."""
 
 
 class Task(msgspec.Struct, frozen=True, tag=True):
@@ -72,7 +72,6 @@ class UndoFailed(msgspec.Struct, frozen=True, tag=True):
 
     @property
     def warning_text(self) -> str:
-        """The warning for the user, with the command that ends the fault."""
         state = "paused" if self.task.lasting_fault is FaultKind.PAUSE else "isolated"
         way = f". Run it yourself: {shlex.join(redact_secrets(self.task.undo.argv))}" if self.task.undo.argv else ""
         return f"{self.task.node} may still be {state}: the command that ends that {self.problem}{way}"

@@ -91,7 +91,6 @@ def quorum_risk_without(health: ClusterHealth, endpoint: str, missing: Mapping[s
 
 
 def _why_unreliable(member: MemberHealth, unavailable_states: Mapping[str, str]) -> str:
-    """Return why the member can't be counted on for a quorum; empty if it can."""
     if member.endpoint is None:
         return "not in --nodes, so it may be down" if member.voter else "not a voter"
     return unavailable_states.get(member.endpoint) or (member.problem_text if member.voter else "not a voter")

@@ -91,6 +91,7 @@ def failed_to_recover(cycle: FaultCycle) -> bool:
 
 
 def leaderless_text(cycle: FaultCycle) -> str:
+    """Describe a fault that was cut short because the cluster had no working leader."""
     outage = f"the cluster had no working leader for {cycle.leaderless_s:.0f} s"
     return f"{outage} while {cycle.node} was {PAST_TENSE[cycle.fault.kind]}, so the fault was cut short"
 
@@ -125,6 +126,7 @@ def no_effect_text(cycle: FaultCycle) -> str:
 
 
 def external_undo_text(cycle: FaultCycle) -> str:
+    """Describe a fault that something else ended early, such as a supervisor that restarted the node."""
     after_s = (cycle.returned_early_at or 0.0) - cycle.observed_fault.at
     who = "a supervisor may have restarted it" if cycle.fault.kind in ENDS_PROCESS else "someone else resumed it"
     return f"{cycle.node} returned early, {after_s:.1f} s after it was {PAST_TENSE[cycle.fault.kind]}: {who}"

@@ -42,7 +42,7 @@ from confman_tui.workloads.data.key_registry import read_registry
 
 _MIN_TROUBLE_INTERVAL_S = 0.05
 """The minimum time between two reports of a failed or stalled request: an outage can cause thousands a second."""
-_LIST_ITEM_EXTRA_BYTES = 1024
+_OVERHEAD_BYTES_PER_LISTED_KEY = 1024
 _MAX_ERROR_TEXTS = 40
 """The limit on distinct error texts, so that a server that keeps inventing new ones can't fill the memory."""
 
@@ -78,7 +78,6 @@ class RunContext:
         self.schedule = Schedule(plan.rate) if plan.rate is not None else None
         """When requests are due in an open loop; None in a closed loop."""
         self.writes = WriteMaker(plan, digests=observer is not None)
-        """Builds the write requests and their values."""
         self.reads = seeded_key_reads(plan)
         """One prepared read request for each seeded key."""
         self.request_factories = request_factories(plan, self.reads, self.writes)
@@ -90,7 +89,7 @@ class RunContext:
         if plan.key_space is not None:
             # base64 adds a third to each value
             self.max_body_bytes += max(1, plan.key_space.listed_count) * (
-                plan.payload_bytes * 3 // 2 + _LIST_ITEM_EXTRA_BYTES
+                plan.payload_bytes * 3 // 2 + _OVERHEAD_BYTES_PER_LISTED_KEY
             )
         self._report_trouble: Callable[[str], None] | None = getattr(observer, "trouble", None)
         self._trouble_reported_at = 0.0
@@ -180,6 +179,7 @@ class RunContext:
         return self.board.current.member_names.get(member_id, member_id)
 
     def client_for_user(self, options: ClientOptions) -> RequestClient:
+        """Return a new client in a closed loop. In an open loop, return the pool of clients that all users share."""
         if self.schedule is None:
             return self.make_client(options)
         self._pool = self._pool or ClientPool(self.make_client, options)

@@ -53,7 +53,7 @@ class Balancer:
         return not self._pinned or self.choose(targets, user_number) == node
 
     def time_left_s(self, node: str) -> float:
-        """Return the seconds until a silent node is dropped, which ends its requests in flight; else infinity."""
+        """Return the seconds until the node is dropped and its requests are cut off; infinity if no drop is pending."""
         left_s = self._drop_at.get(node, inf) - self._clock()
         return left_s if left_s > 0 else inf
 

@@ -33,6 +33,7 @@ STOP_GRACE_S = 0.5
 LONGEST_REQUEST_S = CONNECTION_TIMEOUT_S + REQUEST_TIMEOUT_S
 """The default time limit of a request that is not redirected. Stopping a run waits this long, plus `STOP_GRACE_S`."""
 SHORTEST_SAMPLE_S = 0.001
+"""A run's last sample is left out if it is shorter than this and has no requests."""
 _MAX_SPAWN_RATE = 5000
 """The most users that are started per second: creating one takes some 30 µs on gevent's event loop."""
 _LAST_SECOND_EXTENSION_S = 0.25
@@ -154,7 +155,7 @@ class Run:
     def _drain_and_stop(
         self, environment: Any, sampling_greenlets: list[Any], stop_users: Callable[[], None]
     ) -> tuple[float, float]:
-        """Wait for the requests in flight and stop the users. Return the thread's CPU time and the time at the end."""
+        """Wait for requests in flight and stop the users. Return (thread CPU time, clock time) at the run's end."""
         self._context.stopping = True
         drained = self._wait_for_requests()
         gevent.killall(sampling_greenlets)
@@ -187,6 +188,7 @@ class Run:
             self._take_sample(now(), time.thread_time())
 
     def _close_second(self, at: float, thread_cpu_s: float) -> SecondCounts:
+        """End the current one-second sample at the time ``at``, and return its request counts, CPU use and lag."""
         assert self._recorder is not None
         seconds = at - self._recorder.second_start
         share = (thread_cpu_s - self._last_thread_cpu_s) / seconds if seconds > 0 else 0.0
@@ -206,7 +208,7 @@ class Run:
         self._on_sample(sample)
 
     def _tick(self) -> None:
-        """Every `TICK_S`, measure the event-loop lag, process recorded writes, and report stalled requests."""
+        """Every `TICK_S`, measure the event-loop lag, flush the observer's write queue, and report stalled requests."""
         due = now() + TICK_S
         while True:
             gevent.sleep(max(0.0, due - now()))

@@ -55,7 +55,7 @@ class Spread:
 
 @dataclass(frozen=True, slots=True)
 class Repetition:
-    """One repeat of a scenario. ``rps`` counts only successes; ``entries_before`` is the key count at the start."""
+    """One repeat of a scenario. ``rps`` counts only successes; ``entries_before``: keys stored at its start."""
 
     number: int
     started: float
@@ -90,7 +90,6 @@ class Change:
 
     @property
     def within_noise(self) -> bool | None:
-        """Whether run-to-run variation explains the change; None if not known."""
         return None if self.noise is None else abs(self.change) <= self.noise
 
 
@@ -135,7 +134,7 @@ class ThresholdResult:
     unit: Unit
     limit: float
     value: float | None = None
-    """The current value or, at the end, that of the whole run or the worst window; None if unknown."""
+    """The metric's value so far; after the run, its value for the whole run or the worst window. None if unknown."""
     why: str = ""
     """Why the value is unknown, or a remark about the value; may be empty."""
     aborted: bool = False
@@ -183,7 +182,7 @@ class RunFault:
     effect_s: float | None = None
     """When the fault took effect; None if it never did, or if this record undoes a fault."""
     confirmed_by: str = ""
-    """What confirmed the effect: health ``polls`` or else the user's ``command`` or this ``program``."""
+    """What confirmed the effect: ``polls`` (health polls), ``command`` (the user's) or ``program`` (this one)."""
     returned_early_s: float | None = None
     """When the node came back, if that happened before this program undid the fault."""
     recovered_s: float | None = None
@@ -235,7 +234,6 @@ class ScenarioResult:
     entries_before: int
     """Keys in the cluster before the scenario; -1 if unknown."""
     outcome: RunOutcome
-    """The request counts and latencies that the load generator measured."""
     elections: tuple[Election, ...]
     verification: Verification | None
     """The result of reading the acknowledged writes back; None if that was not done."""
@@ -296,7 +294,7 @@ class ScenarioResult:
     protocol: str = "http"
     membership_changes: tuple[Fact, ...] = ()
     findings: tuple[Finding, ...] = ()
-    """The saved outcome of each check; `findings_of` adds the findings that are computed from counts."""
+    """The saved outcome of each check, without the outcomes that are derived from the run's counts when needed."""
     workload: str = ""
     """A description of the workload file or preset that the run used; empty if it used none."""
     routing: Routing = Routing.HEALTHY
@@ -339,7 +337,7 @@ class DrillRound:
     """The phases of the node's recovery and their effect on writes; None in drills of early versions."""
     began: float | None = None
     ended: float | None = None
-    """The round lasts from the request for its fault (``began``) to after the recovery; both are epoch seconds."""
+    """``began`` is when the fault was requested, ``ended`` is after the node's recovery; both are epoch seconds."""
     was_leader: bool = True
     votes_s: float | None = None
     """Seconds from the end of the fault until the node was a voter again; None for a learner."""

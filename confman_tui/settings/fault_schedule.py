@@ -43,7 +43,7 @@ _RANDOM_PATTERN = re.compile(r"(?ai)random: ?([0-9]{1,9})")
 _parse_start_time = seconds(0.0, 86_400.0, "0 to 24 h", allow_zero=True)
 _parse_duration = seconds(0.0, 86_400.0, "more than 0 and at most 24 h")
 _parse_delay = seconds(0.0, MAX_DELAY_S, f"more than 0 and at most {MAX_DELAY_S:g} s")
-_MIN_S_PER_RANDOM_FAULT = 1.0
+_MIN_RUN_S_PER_RANDOM_FAULT = 1.0
 
 
 @dataclass(frozen=True, slots=True)
@@ -73,7 +73,6 @@ class FaultStep:
 
     @property
     def node_number(self) -> int | None:
-        """The N of a ``node:N`` target; None for any other target."""
         return int(self.target.removeprefix(NODE_TARGET_PREFIX)) if self.target.startswith(NODE_TARGET_PREFIX) else None
 
     @property
@@ -213,8 +212,7 @@ def _format_percent(share: float) -> str:
 
 
 def check(schedule: Schedule, methods: FaultInjectionMethods, *, nodes: int, ends_s: float | None) -> None:
-    """Raise ScheduleError for the first step that can't be carried out. ``ends_s`` is the run's end in seconds from its
-    first request, or None if unknown."""
+    """Raise ScheduleError for the first impossible step. ``ends_s`` is the run's length with warm-up, if known."""
     for step in schedule:
         if step.kind is not None and (why := methods.why_unsupported(step.kind)):
             raise ScheduleError(f"'{step}': {why}")
@@ -263,11 +261,11 @@ def _is_revived_later(later_steps: Schedule, step: FaultStep) -> bool:
 def random_schedule(count: int, seed: int, length_s: float, nodes: int, methods: FaultInjectionMethods) -> Schedule:
     """Return a reproducible schedule of random faults that don't overlap. Raise ScheduleError if they don't fit."""
     slot = length_s / count
-    if slot < _MIN_S_PER_RANDOM_FAULT or nodes < 2:
+    if slot < _MIN_RUN_S_PER_RANDOM_FAULT or nodes < 2:
         why = (
             "needs at least two nodes"
             if nodes < 2
-            else f"needs a run of at least {count * _MIN_S_PER_RANDOM_FAULT:g} s"
+            else f"needs a run of at least {count * _MIN_RUN_S_PER_RANDOM_FAULT:g} s"
         )
         raise ScheduleError(f"random:{count} {why}")
     known: tuple[FaultKind, ...] = (

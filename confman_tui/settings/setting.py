@@ -90,7 +90,7 @@ class Setting:
     bare: str = ""
     """The value if the flag is given without one; empty: the flag needs a value."""
     env_only: bool = False
-    """Whether only the environment can set this secret, since other users can see flags and files persist."""
+    """Whether only the environment can set this secret: other users can see flags, and a file would keep it on disk."""
     in_file: bool = False
     """Whether the settings file may set it although it is ``env_only``."""
 

@@ -15,7 +15,7 @@ MAX_WATCHERS = 1000
 MAX_LEASES = 10_000
 MAX_SEEDED_BYTES = 512 * MB
 MAX_LISTED_VALUE_BYTES = 32 * KB
-"""The max value size in bytes with list operations. A list is one response, from which Confman omits 64 KB values."""
+"""The max value size in a workload with list operations, because Confman leaves 64 KB values out of a list response."""
 MIN_UNIQUE_VALUE_BYTES = 16
 """The minimum size in bytes at which each written value can be unique."""
 
@@ -55,7 +55,7 @@ class Workload:
     think_s: tuple[float, float] = (0.0, 0.0)
     """The shortest and longest think time."""
     keys: int = 0
-    """Number of keys that are created for the run. 0: none, and reads go to the tier's seeded keys."""
+    """Number of keys that are created for the run. With 0, reads go to the data set that ``--tier`` seeded."""
     distribution: Distribution = Distribution.UNIFORM
     value_sizes: tuple[tuple[int, float], ...] = ()
     """The sizes of written values, as (bytes, weight) pairs. If empty, ``--payload`` gives the size."""
@@ -79,7 +79,7 @@ class Workload:
 
     @classmethod
     def put_get(cls, write_share: float, think_s: tuple[float, float] = (0.0, 0.0)) -> Workload:
-        """Build a mix of puts of new keys and gets of seeded ones, on HTTP so that saved runs remain comparable."""
+        """Build a mix of puts of new keys and gets of seeded keys. It prefers HTTP, for comparison with old runs."""
         weights = {OperationKind.GET: 1.0 - write_share, OperationKind.PUT: write_share}
         return cls({kind: weight for kind, weight in weights.items() if weight}, think_s, prefers_grpc=False)
 

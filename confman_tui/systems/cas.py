@@ -7,7 +7,7 @@ from typing import NamedTuple, Protocol, runtime_checkable
 from confman_tui.systems.interface import Request
 
 MALFORMED = (ValueError, LookupError, TypeError, AttributeError, OverflowError, RecursionError)
-"""The exceptions that the parsers of `Swaps` and `Streams` may raise for a malformed response."""
+"""The exceptions that a parser of compare-and-swap, watch or lease responses may raise for a malformed response."""
 
 
 class Versioned(NamedTuple):

@@ -34,7 +34,8 @@ _MAX_ERRORS: Final = 64
 
 
 def vitals_of(status: Mapping[str, Any]) -> Vitals:
-    """Parse the health data in a status response. Its ``errors`` list all members' alarms, with no Raft log write."""
+    """Parse the health data in a status response. All members' alarms are taken from its ``errors`` field, which needs
+    no write to the Raft log."""
     errors = status.get("errors")
     matches = (
         [_ALARM_PATTERN.search(line(text, 100)) for text in errors[:_MAX_ERRORS]] if isinstance(errors, list) else []
@@ -52,8 +53,8 @@ def vitals_of(status: Mapping[str, Any]) -> Vitals:
 
 
 def _quorum_read_succeeded(code: int, body: bytes) -> bool | None:
-    """Return whether a quorum confirmed the read (a refusal counts: etcd checks permissions afterwards); None if
-    unclear. ``/health`` does the same, but on 3.4 appends to the log."""
+    """Return whether a quorum confirmed the read; None if unclear. A permission error counts as success, as etcd checks
+    permissions after the quorum. ``/health`` would test the same, but etcd 3.4 appends to the Raft log for it."""
     if (code == 200 and b'"header"' in body) or b"user name is empty" in body or b"permission denied" in body:
         return True
     return False if code >= 500 and b"leader changed" not in body else None

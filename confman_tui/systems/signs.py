@@ -50,5 +50,4 @@ class OffersSigns(Protocol):
 
 
 def signs_of(system: object) -> Signs | None:
-    """Return a system's health checks, or None if it offers none."""
     return system.signs if isinstance(system, OffersSigns) else None

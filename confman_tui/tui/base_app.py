@@ -78,6 +78,7 @@ class BaseApp(CrashRecordingApp):
         self.drill_plan = (options.drill_fault, options.drill_rounds)
         """The fault kind and number of rounds for the next election drill."""
         self.sweep_sizes = options.sweep_sizes
+        """The number of keys at each step of the next sweep (a series of runs on a growing data set)."""
         self.frozen_frame: Frame | None = None
         self.quit_started_at: float | None = None
         self._lag = lag or LagMeter()
@@ -130,6 +131,7 @@ class BaseApp(CrashRecordingApp):
         self.refresh(layout=True)
 
     def key_context(self) -> KeyContext:
+        """Return the state that decides which keyboard actions are available."""
         dashboard = self.dashboard
         return KeyContext(
             self.state,
@@ -144,6 +146,7 @@ class BaseApp(CrashRecordingApp):
         )
 
     def current_frame(self) -> Frame:
+        """Return what the panes are drawn from: the live state, even while the view is frozen at `frozen_frame`."""
         behind = None if self.frozen_frame is None else self.state.event_count - self.frozen_frame.state.event_count
         now = self.options.clock()
         return Frame(self.state, self.history, now, behind, self._lag.worst(), self.quit_started_at)

@@ -18,8 +18,8 @@ from confman_tui.settings.tiers import PROBE_NAMESPACE
 
 MAX_IN_FLIGHT = 64
 HANGING_WRITE_GAP_S = 0.5
-"""The minimum time between a still pending write and the next write to the same node, if nodes limit connections. A
-write occupies its connection until the node finishes it, which may be long after its deadline."""
+"""If nodes limit connections, the probe waits this long after starting a write that hangs before it writes to that node
+again. A write occupies its connection until the node finishes it, which may be long after its deadline."""
 
 _log = logging.getLogger(__name__)
 
@@ -62,19 +62,16 @@ class WriteProbe:
         clock: Clock = now,
         run_id: str | None = None,
     ) -> None:
-        """``probe_s`` of 0 turns the probe off, and ``timeout_s`` is the deadline of one write.
-
-        ``last_started`` returns when any source last started a write, on the same ``clock``. ``live_nodes`` returns the
-        nodes to try in turn, or all nodes if none is live. ``run_id`` is six hex digits that make the probe's keys
-        unique; None picks random digits. For ``hanging_gap_s``, see `HANGING_WRITE_GAP_S`.
-        """
+        """``probe_s`` of 0 turns the probe off, and ``timeout_s`` is the deadline of one write. ``last_started``
+        returns when any source last started a write, on the same ``clock``. ``live_nodes`` returns the nodes to try in
+        turn, or all nodes if none is live. ``run_id`` is six hex digits that make the probe's keys unique; None picks
+        random digits. For ``hanging_gap_s``, see `HANGING_WRITE_GAP_S`."""
         self._probe_s = probe_s
         self._interval_changed = asyncio.Event()
         self.recording = recording
         """Whether each write gets its own key, so that it can be verified. Otherwise one key is overwritten, because
         ten new entries a second for hours would slow down the cluster's reads."""
         self.skipped = 0
-        """Writes skipped because too many were in flight."""
         self._client = client
         self._operation_sink = observer
         self._last_started = last_started
@@ -146,8 +143,8 @@ class WriteProbe:
             self._start_write(self._next_node(nodes), at)
 
     def write_now(self, node: str) -> None:
-        """Write to a new leader at once. The load's users may be stalled on the old leader, and the rotation may take
-        two more intervals to reach this node."""
+        """Write to ``node``, a new leader, at once. Otherwise its first write could come late: the load's users may be
+        stalled on the old leader, and the probe's rotation may need two more intervals to reach the node."""
         if self._task is not None and self._probe_s and len(self._in_flight) < self._max_in_flight:
             self._start_write(node, self._clock())
 

@@ -38,6 +38,7 @@ class RefusedWrites:
         """The phantoms that were already reported, as ``namespace/key``."""
         self._payload_bytes = self._max_cluster_keys = 1
         self.unread_count = 0
+        """The number of refused writes added since the last complete `reread`."""
         self.last_write_ended_at = 0.0
         """When the last refused write ended, on the program's clock."""
 
@@ -79,11 +80,11 @@ class RefusedWrites:
         for namespace in self._log.namespaces:
             async with aclosing(slices_of(self._log, namespace, None, others)) as key_slices:
                 async for key_slice in key_slices:
-                    await self._read_slice(reader, key_slice, all_nodes, result)
+                    await self._find_phantoms_in(reader, key_slice, all_nodes, result)
         if result.read_count == result.write_count:
             self.unread_count = 0
 
-    async def _read_slice(
+    async def _find_phantoms_in(
         self, reader: NodeReader, key_slice: KeySlice, all_nodes: Sequence[str], result: LatePhantomResult
     ) -> None:
         await asyncio.gather(*(reader.read(key_slice, node, key_slice.expectations) for node in reader.nodes))

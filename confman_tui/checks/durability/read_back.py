@@ -21,8 +21,8 @@ wrong on a node at first, but correct when read again."""
 def read_back_operations(
     namespace: str, key: str, values: Mapping[str, int], behind: Collection[str], healed: bool, at: float
 ) -> Iterator[Operation]:
-    """Yield `Kind.VERIFY` operations for a key's digest on each node (``values``). Nodes that agree share one
-    operation, with their URLs joined by spaces. ``behind`` and ``healed`` set the flags `BEHIND` and `HEALED`."""
+    """Yield the `Kind.VERIFY` operations of a key, given a hash of its value on each node (``values``). Nodes that
+    agree share one operation, with their URLs joined by spaces. ``behind`` and ``healed`` set `BEHIND` and `HEALED`."""
     nodes: dict[tuple[int, int], list[str]] = {}
     for node, value in values.items():
         nodes.setdefault((value, BEHIND * (node in behind) | HEALED * healed), []).append(node)

@@ -134,7 +134,6 @@ def broken_key(
     node_states: Mapping[str, KeyState],
     lagging_nodes: Collection[str] = (),
 ) -> BrokenKey:
-    """Build the record of a key that violates durability, with the key's state on each node."""
     holds = {}
     for node in all_nodes:
         text = _STATE_TEXT[node_states[node]] if node in node_states else "not read"
@@ -163,8 +162,7 @@ class VerificationCounts:
     violations: Violations = field(default_factory=Violations)
 
     def apply_to(self, verification: Verification, outcomes: tuple[int, int, int]) -> Verification:
-        """Return ``verification`` with these counts. ``outcomes`` counts (acknowledged, refused, indeterminate)
-        writes."""
+        """Return ``verification`` with these counts and the (acknowledged, refused, indeterminate) ``outcomes``."""
         names = ("checked", "lost", "diverged", "stale", "not_caught_up", "unproven", "recovered", "phantom")
         counts = {name: getattr(self, name) for name in names}
         counts.update(zip(("acknowledged", "refused", "unknown"), outcomes, strict=True))

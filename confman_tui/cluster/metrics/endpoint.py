@@ -74,7 +74,7 @@ class _WatchCollector(Collector):
         yield from self._counters()
 
     def _counters(self) -> Iterator[Metric]:
-        """Yield the counters. They never decrease, even if revised: Prometheus would take that for a restart."""
+        """Yield the counters. A total that was corrected downward keeps its value: Prometheus would see a restart."""
         with self._lock:
             self._causes = self._summary.causes | self._causes
             self._without_leader_s = max(self._without_leader_s, self._summary.total_leaderless_s(self._clock()))

@@ -41,7 +41,7 @@ def choose_ports(nodes: int, ports: Sequence[int] | Literal["auto"] | None) -> t
 
 
 def _free_ports(count: int) -> tuple[int, ...]:
-    """Return free ports below the ephemeral range, in which an outgoing connection could take a killed node's port."""
+    """Return free ports below the ephemeral range, so that no outgoing connection takes the port of a killed node."""
     low = 32768
     with contextlib.suppress(OSError, ValueError):
         low = int(Path("/proc/sys/net/ipv4/ip_local_port_range").read_text().split()[0])

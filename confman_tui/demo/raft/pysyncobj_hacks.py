@@ -2,7 +2,7 @@
 
 PySyncObj shows neither when its election timer ends nor whether a leader's first entry is committed, and creates its
 journal and its snapshots itself. Each workaround becomes unnecessary once PySyncObj has a public API for it.
-The exception: our subclasses of `Transport` and `Journal` use their base classes' private methods directly.
+Outside this module, only our subclasses of `Transport` and `Journal` use private names: those of their base classes.
 """
 
 from __future__ import annotations
@@ -29,14 +29,14 @@ CHECKED_VERSION = "0.3.17"
 """The PySyncObj version that this module and `log_matching` were written for."""
 
 TRANSITIONS: Final = {0: names.TO_FOLLOWER, 1: names.TO_CANDIDATE, 2: names.TO_LEADER}
-"""The transition metric for each of PySyncObj's state numbers."""
+"""Maps each of PySyncObj's Raft state numbers to the name of the metric that counts changes to that state."""
 
 clock = monotonic
 """The clock of PySyncObj's deadlines, in seconds."""
 
 
 def install_storage(journal: NodeJournal, snapshots: Snapshots) -> None:
-    """Make this process's next `SyncObj` use this journal, these snapshots, and `log_entries` instead of pickle."""
+    """Make this process's next `SyncObj` use this journal and these snapshots, and our log encoding, not pickle."""
     for name in ("createJournal", "Serializer", "pickle", "_COMMAND_TYPE"):
         if not hasattr(pysyncobj.syncobj, name):
             raise RuntimeError(_missing_name_message(name))

@@ -43,8 +43,8 @@ GAUGES = (
     "oldest_in_flight_s",
 )
 """The gauges' names in result files. ``machine_cpu`` is a share of all cores, other CPU gauges are in cores, and waits
-for a core are shares of time. The lags are the event-loop delays of the load (hub), the session (conductor) and the TUI
-(screen)."""
+for a core are shares of time. The lags are event-loop delays: ``hub_lag_ms`` of the load, ``conductor_lag_ms`` of the
+session, and ``screen_lag_ms`` of the TUI."""
 
 
 def gauges_of(sample: SecondSample, generator: GeneratorSample | None) -> dict[str, float | None]:

@@ -85,7 +85,7 @@ def save_history(folder: Path, history: RunHistory) -> bool:
 
 
 def _parts_within_limit(log: OperationLog) -> Iterator[_Part]:
-    """Decide how many operations of each section to save: small ones stay whole, and large ones share the rest."""
+    """Yield each section with its number of saved operations. Small sections stay whole; large ones are cut equally."""
     sizes = sorted((sum(map(len, chunks)) // RECORD.size, part) for part, chunks in log.parts.items())
     room = MAX_SAVED_OPERATIONS
     for place, (size, (read_back, namespace)) in enumerate(sizes):

@@ -1,4 +1,4 @@
-"""Describes for a report how a run was measured, with warnings and caveats about its results."""
+"""Describes for a report how a run was measured, with warnings (what went wrong) and caveats (how to read results)."""
 
 from __future__ import annotations
 

@@ -30,7 +30,7 @@ from confman_tui.results.verdict import ABORTED, Verdict, label_of
 HTML, MARKDOWN, JUNIT = "html", "markdown", "junit"
 FILE_NAMES = {HTML: "report.html", MARKDOWN: "report.md", JUNIT: "report.xml"}
 STEP_SUMMARY_VARIABLE = "GITHUB_STEP_SUMMARY"
-_SERIES_FILES = tuple(ending[1:] for ending in SERIES_SUFFIXES)
+_SERIES_FILE_ENDINGS = tuple(ending[1:] for ending in SERIES_SUFFIXES)
 
 
 def report_text(store: RunStore, runs: Sequence[StoredRun], format: str, *, anyway: bool = False) -> str:
@@ -179,7 +179,7 @@ def load_run_data(run: StoredRun, earlier: Sequence[StoredRun] = ()) -> RunData:
 
 def _read_run_environment(run: StoredRun) -> dict[str, Any]:
     known = _environment_from_manifest(run.manifest)
-    for kind in ("summary.json", *_SERIES_FILES):
+    for kind in ("summary.json", *_SERIES_FILE_ENDINGS):
         document = run.document(kind)
         if isinstance(document, dict):
             parts = {name: document[name] for name in known if isinstance(document.get(name), dict)}

@@ -1,4 +1,4 @@
-"""Tracks the leader, the term and each node's state over time, in epoch seconds on the steady clock."""
+"""Tracks the leader, the term and each node's state over time. Times are epoch seconds from a monotonic clock."""
 
 from __future__ import annotations
 

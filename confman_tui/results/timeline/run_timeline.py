@@ -126,7 +126,7 @@ class RunTimeline:
             self._abandoned.append(replace(before, end=event.at))
 
     def _drop_cut_off_downtimes(self, window: WriteWindow) -> None:
-        """Drop downtimes that were closed early, when no writes were attempted, and that ``window`` also covers."""
+        """Drop the downtimes whose end was not observed and that ``window`` also covers, to avoid counting twice."""
         while self._abandoned and self._abandoned[-1].start >= window.start - _FAULT_TOLERANCE_S:
             self._abandoned.pop()
 

@@ -67,7 +67,6 @@ class RecordedEvents:
             yield at, event
 
     def indexed_events(self, first: int, stop: int) -> Iterator[tuple[int, float, Event]]:
-        """Like `events`, but yield (index, time, event)."""
         for number in range(first, min(stop, len(self._lines))):
             if number in self._skipped_indexes:
                 continue
@@ -78,7 +77,6 @@ class RecordedEvents:
                 self.skip_invalid_event(number, error)
 
     def skip_invalid_event(self, index: int, error: ValueError) -> None:
-        """Count the event at this index as invalid, and skip it from now on."""
         if index not in self._skipped_indexes:
             self._skipped_indexes.add(index)
             self._reader.count_error(error)

@@ -37,8 +37,9 @@ START_RATE = 100
 RESOLUTION = 1.05
 """The search ends when the lowest failing rate is at most this many times the highest passing rate."""
 MAX_TRIALS, MAX_TRIALS_WITH_ELECTION = 40, 3
+"""The search ends after this many trials in total, or after this many trials that an election disturbed."""
 MAX_FREE_QUOTA_SHARE = 0.5
-"""The max share of the storage quota free at the start that the search may use."""
+"""The search may fill at most this share of the cluster's storage quota that was free when the search began."""
 MIN_WARMUP_S = 1.0
 """The shortest warm-up of a trial, during which connections are opened."""
 MIN_SUSTAINABLE_LATENCY_S = 0.25

@@ -40,12 +40,12 @@ from confman_tui.workloads.probe import WriteProbe
 from confman_tui.workloads.streams.calls import stream_connections
 
 NORMAL_POLLING_TIMEOUT_S = 5.0
-"""How long a run waits for fast polling to end. Seeding a slow cluster can trigger fast polling, which lowers a real
-cluster's read throughput by a quarter, and its write throughput by more."""
+"""How long a run waits for health polls to return to their normal rate. Seeding a slow cluster can trigger fast
+polling, which lowers a real cluster's read throughput by a quarter, and its write throughput by more."""
 _MAX_WRITES_PER_USER_PER_S, _MAX_BYTES_PER_S = 200, 100 * 1024**2
 """Throughput that hardly any cluster exceeds, used to estimate how much a run will write."""
 WRITE_STREAM_WAIT_S = 0.3
-"""Writes are reported with a short delay; without this wait after a run, an election near its end would be missed."""
+"""How long to wait after a run for the reports of its last writes, so that an election near its end is not missed."""
 CANARY_INTERVAL_S = 0.2
 _MAX_CANARIES_IN_FLIGHT = 4
 """Limited because canary writes (see `write_canaries`) share the session's client and must not delay its requests."""
@@ -85,7 +85,8 @@ def effective_settings(session: Session) -> Settings:
 
 
 def _routing(settings: Settings, scenario: Scenario) -> Routing:
-    """Return the routing; ``--reads`` and ``--writes`` need ``healthy`` routing and override the workload's own."""
+    """Return ``--routing`` if given, else the workload's routing, else ``healthy``. The workload's routing is ignored
+    if ``--reads`` or ``--writes`` selects nodes, because those options need ``healthy`` routing."""
     directed = {settings.reads, settings.writes} - {ReadRouting.ALL, None}
     return Routing(settings.routing or (None if directed else scenario.workload.routing) or Routing.HEALTHY)
 
@@ -213,8 +214,8 @@ def schedule_of(session: Session, plan: RunPlan, step: SeriesStep | None = None)
 async def new_run(
     session: Session, plan: RunPlan, step: SeriesStep | None = None, schedule: Schedule = ()
 ) -> ScenarioRun:
-    """Prepare the workers and count the keys; `Engine.run` starts the run. Returns soon after a stop, which the caller
-    must check. Raises UsageError if the writes would exceed the quota."""
+    """Prepare the workers and count the keys; `Engine.run` starts the run. If the user stops, this returns early, so
+    the caller must check ``session.stopping()``. Raises UsageError if the writes would exceed the storage quota."""
     reject_unsupported_locustfile_options(plan, session.settings)
     await session.wait_for_workers()
     plan = await with_locustfile_loaded(session, await _with_workload_keys_seeded(session, plan))
@@ -257,8 +258,8 @@ async def _with_workload_keys_seeded(session: Session, plan: RunPlan) -> RunPlan
 
 
 def planned_writes(plan: RunPlan) -> float:
-    """Estimate how many writes a run makes at most, from its rate or think time. With neither, estimate the writes made
-    at full speed during the time that a run needs to stop."""
+    """Estimate how many writes a run makes at most, from its rate or think time. A run with neither has no known speed,
+    so count only the writes that it could make at full speed between being told to stop and stopping."""
     pause_s = sum(plan.wait_s) / 2
     rate = plan.rate or (plan.users / pause_s if pause_s else 0.0)
     if not rate:

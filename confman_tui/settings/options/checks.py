@@ -15,8 +15,8 @@ _option = partial(setting, "checks")
 
 @dataclass(frozen=True, kw_only=True)
 class CheckOptions:
-    """Settings of the checks. ``strict`` fails a run whose bottleneck was the load generator. ``check_reads``
-    turns on the stale-read check; ``register_reads`` (per node) and ``register_writes`` are its rates per second."""
+    """Settings of the checks. ``strict`` fails a run whose bottleneck was the load generator. ``check_reads`` looks for
+    stale reads on test keys, with ``register_reads`` reads (per node) and ``register_writes`` writes per second."""
 
     thresholds: tuple[str, ...] = _option(
         "--threshold EXPR",

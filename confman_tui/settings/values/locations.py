@@ -89,7 +89,7 @@ def ports(value: str) -> tuple[int, ...]:
 
 
 def address(lowest_port: int) -> Callable[[str], tuple[str, int]]:
-    """Return a parser for ``HOST:PORT`` or ``[IPV6]:PORT``."""
+    """Return a parser for ``HOST:PORT`` or ``[IPV6]:PORT`` that rejects ports below ``lowest_port``."""
     zero = ", or 0 for a free one" if lowest_port == 0 else ""
     allowed = f"HOST:PORT, such as 10.0.0.1:5557, with a port from 1 to 65535{zero}"
 

@@ -27,15 +27,18 @@ class EtcdStreams:
     every_event = True
     """A watch delivers every change, not only the newest value."""
     limits_connections = False
+    """etcd does not limit the number of connections per client address."""
     max_watchers = 1000
     ttl_s = 5
     ttl_range_s = (2, 3600)
 
     def put(self, key: str, number: int) -> Call[int]:
+        """Set the key to ``number``, and return the revision of that write."""
         response = yield _post("kv/put", key=base64_of(key), value=base64_of(str(number)))
         return whole(response.json()["header"]["revision"])
 
     def watch(self, key: str, after: int, consistency: str) -> Request:
+        """Build a request that watches the key for changes after the revision ``after``; ``consistency`` is unused."""
         return _post("watch", create_request={"key": base64_of(key), "start_revision": str(after + 1)})
 
     def changes(self, response: Response) -> Changes:
@@ -56,6 +59,7 @@ class EtcdStreams:
         return GrantedLease(f"{run + serial:016x}", 0 if exists else whole(response.json()["TTL"]))
 
     def renew(self, lease: GrantedLease) -> Call[int]:
+        """Renew the lease, and return its TTL in seconds; 0 if etcd does not know the lease."""
         number = str(int(lease.id, 16))
         status, body = yield _post("lease/keepalive", ID=number)
         result = Response(status, body.partition(b"\n")[0]).json()["result"]

@@ -76,7 +76,7 @@ class ViewActions(BaseApp):
             self.draw(Panes.ALL)
 
     def action_filter(self) -> None:
-        """Narrow the event log to the next topic; where there is no room for the log, open it as a dialog."""
+        """Switch the event log's filter to the next topic. If the log is not on screen, open it as a dialog instead."""
         if not self.key_context().log_shown:
             self.clear_notifications()  # toasts would cover the log, which holds the same texts
             self.push_screen(EventsDialog(self.state, self.options.clock, self.shown_key("filter")))

@@ -60,7 +60,7 @@ class AckStore:
         return len(self._slots) + len(self._counts_per_second) + len(self._counts_per_ten_seconds)
 
     def per_cell(self, start: float, width: float, cells: int) -> list[float]:
-        """Return the count in each of ``cells`` intervals of ``width`` seconds from ``start``, pro rata."""
+        """Return the writes in each of ``cells`` intervals of ``width`` seconds from ``start``; counts may be split."""
         counts = [0.0] * cells
         end = start + cells * width
         by_second = width >= 1.0

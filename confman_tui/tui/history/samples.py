@@ -18,7 +18,7 @@ retained."""
 
 
 def merge_buckets(buckets: list[SecondsBucket], seconds: float) -> list[SecondsBucket]:
-    """Merge a scenario's buckets into slots of ``seconds``, aligned to the epoch so that scrolling is stable."""
+    """Merge each scenario's metrics into buckets of ``seconds``, aligned to the epoch so that scrolling is stable."""
     merged: list[SecondsBucket] = []
     slot: tuple[int, str] | None = None
     for bucket in buckets:

@@ -1,4 +1,4 @@
-"""Loads, compares and reports on saved runs. These functions read files, so call them through `on_thread`."""
+"""Loads, compares and reports on saved runs. These functions block on files, so call them on a worker thread."""
 
 from __future__ import annotations
 

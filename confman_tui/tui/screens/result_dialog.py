@@ -38,7 +38,7 @@ class ResultDialog(Dialog[None]):
         self._last_drawn_inputs: object = None
 
     def content_version(self) -> object:
-        """Return a value that changes whenever the dialog must be filled again."""
+        """Return any value that changes with the shown data. When it changes, `update_content` is called again."""
 
     def update_content(self) -> None:
         """Fill the dialog; subclasses do so with `write` and `draw`."""

@@ -91,11 +91,13 @@ class UiState:
     generator_bound: GeneratorBound | None = None
     """Since when and why the load generator limits the run; None if it doesn't."""
     open_downtime: WriteWindow | None = None
+    """The write downtime that is still going on, or None."""
     last_ack: float | None = None
     """The start time of the latest 50 ms interval in which a write was acknowledged."""
     ack_slots: list[tuple[float, int]] = field(default_factory=list)
     """(start time, acknowledged writes) of each 50 ms interval in the last two seconds."""
     last_ack_event_at: float = 0.0
+    """When the latest report of acknowledged writes was made, even if it had none."""
     last_fault_by_node: dict[str, Fault] = field(default_factory=dict)
     crashed_nodes: dict[str, NoticeGiven] = field(default_factory=dict)
     """Nodes whose process ended by itself, each until it responds again."""
@@ -105,7 +107,6 @@ class UiState:
     drill_ended: DrillEnded | None = None
     """The last drill's verdict; None while one runs."""
     results_by_name: dict[str, ScenarioResult | DrillEnded | RunSeries] = field(default_factory=dict)
-    """The latest result of each scenario, drill and series, by name."""
     batch: Batch = field(default_factory=Batch)
     last_result: ScenarioResult | None = None
     """The last run's result, until something new runs."""
@@ -125,6 +126,7 @@ class UiState:
 
     @property
     def pending_scenarios(self) -> tuple[str, ...]:
+        """The queued scenarios, followed by those of `deferred_run`."""
         return (*self.queued_scenarios, *(self.deferred_run.names if self.deferred_run is not None else ()))
 
     @property
@@ -169,6 +171,7 @@ class UiState:
 
     @property
     def shown_rows(self) -> tuple[Row, ...]:
+        """The results table's rows: the supported scenarios, and the drill once one has started."""
         drills = (self.drill_row,) if self.drill_row.start_event is not None else ()
         return (*self.supported_rows, *drills)
 

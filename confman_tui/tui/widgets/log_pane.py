@@ -212,6 +212,7 @@ def entry_or_card_lines(
     now: float,
     max_rows: int = _MAX_ROWS,
 ) -> list[Content]:
+    """Render a log entry. An election is shown as a card (a summary of several lines), anything else as text."""
     if entry.election is None:
         return entry_lines(entry, width, look, pane_height, max_rows, now)
     clock = numbers.log_time(entry.election.origin, now, 0)
@@ -227,7 +228,8 @@ def entry_lines(
     max_rows: int = _MAX_ROWS,
     now: float | None = None,
 ) -> list[Content]:
-    """Wrap an entry to ``max_rows`` rows. With ``pane_height``, show it all, indented less if it would not fit."""
+    """Wrap an entry to at most ``max_rows`` rows. If ``pane_height`` is given, wrap the whole text instead, and indent
+    it less if it would be taller than the pane."""
     clock = numbers.log_time(entry.at, entry.at if now is None else now, 2 if width >= 34 else 0)
     indent = len(clock) + 3
     texts = wrap(entry.text, width - indent, _UNLIMITED_ROWS if pane_height else max_rows) or [""]

@@ -10,6 +10,7 @@ _NAME_WIDTH, _COLUMNS = 16, 3
 
 
 def long_menu(state: UiState) -> str:
+    """Return the menu with a line per scenario (hotkey, name and load), and a last line for other kinds of run."""
     entries = [(row.scenario.key, row.scenario.name, describe_load(row.scenario)) for row in state.supported_rows]
     lines = [f"{key}  {fit(name, _NAME_WIDTH):<{_NAME_WIDTH}}  {about}" for key, name, about in entries]
     return _join_padded_to_same_width(
@@ -24,6 +25,7 @@ def other_run_menu_entries(state: UiState) -> list[tuple[str, str]]:
 
 
 def short_menu(state: UiState, scenario_keys: str) -> str:
+    """Return the menu as a grid of hotkeys and names. ``scenario_keys`` names the hotkeys in the heading."""
     cells = [f"{row.scenario.key} {fit(row.scenario.name, _NAME_WIDTH):<{_NAME_WIDTH}}" for row in state.supported_rows]
     rows = [" ".join(cells[first : first + _COLUMNS]).rstrip() for first in range(0, len(cells), _COLUMNS)]
     return f"{scenario_keys} start a scenario\n{_join_padded_to_same_width(rows)}"

@@ -10,9 +10,9 @@ from confman_tui.load.workers.plan import WorkerPlan
 from confman_tui.load.workers.protocol.envelope import Stats
 from confman_tui.load.workers.protocol.messages import FromMaster, Pulse, RunMessage, WorkerDrained
 
-_MESSAGE_BURST = 5_000
+_BURST_ALLOWANCE = 5_000
 _MAX_MESSAGES_PER_S = 500
-"""The limit per worker, which normally sends about 60. It is generous because messages queue up during a pause."""
+"""A worker above this mean rate is flooding. It normally sends about 60, but messages queue up during a pause."""
 
 
 @dataclass
@@ -36,7 +36,7 @@ class WorkerRecord:
 
     @property
     def is_flooding(self) -> bool:
-        return self.message_count > _MESSAGE_BURST + _MAX_MESSAGES_PER_S * (self.last_message_at - self.joined_at)
+        return self.message_count > _BURST_ALLOWANCE + _MAX_MESSAGES_PER_S * (self.last_message_at - self.joined_at)
 
 
 class RunListener(Protocol):
@@ -46,7 +46,7 @@ class RunListener(Protocol):
         """Handle a worker's report about the run. Raises Implausible if the report can't be true."""
 
     def on_stats(self, worker: WorkerRecord, report: Stats) -> bool:
-        """Check a worker's Locust statistics, and return whether they count. Raises Implausible."""
+        """Check a worker's Locust statistics, and return whether Locust should add them up. Raises Implausible."""
 
     def on_worker_lost(self, worker: WorkerRecord) -> None: ...
 
