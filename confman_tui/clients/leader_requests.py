@@ -29,6 +29,7 @@ _FAST_RESPONSE_S = 1.0
 STOP_GRACE_S = 0.5
 """How long `unless_stopped` lets work continue after a stop, so that most responses in flight are not lost."""
 CANCEL_TIMEOUT_S = 0.7
+"""How long `unless_stopped` waits for the work to end after cancelling it."""
 
 
 class StoppedError(Exception):

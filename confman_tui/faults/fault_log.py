@@ -103,6 +103,7 @@ class FaultLog:
         self._tracked_cycles = [cycle for cycle in self._tracked_cycles if cycle.needs_observation(view.at)]
 
     def take_transitions(self) -> Iterator[tuple[FaultCycle, FaultTransition]]:
+        """Remove and yield the queued life cycle steps, oldest first, each with its fault's cycle."""
         while self._changes:
             yield self._changes.popleft()
 

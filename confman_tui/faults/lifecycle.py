@@ -92,6 +92,7 @@ class FaultCycle:
     """Whether the node still responded when the fault should already have been visible."""
     _down_at: float | None = None
     _recovery_wait_started_at: float = 0.0
+    """The time from which the recovery's time limit counts; it is reset at each stage of the recovery."""
 
     def __post_init__(self) -> None:
         if self.fault.command is None:

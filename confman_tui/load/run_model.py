@@ -77,6 +77,7 @@ class RunPlan:
     duration_s: float | None
     """None: run until stopped."""
     target: Target
+    """Whether the scenario's requests are meant for the leader or for any node."""
     workload: Workload
     payload_bytes: int
     namespaces: tuple[str, ...]
@@ -372,6 +373,7 @@ class RunOutcome:
     per_node: Mapping[str, int]
     redirected: int
     files: tuple[Path, ...]
+    """The paths of Locust's CSV files that were written for this run."""
     stopped_early: bool
     reads_failed: int = 0
     writes_failed: int = 0

@@ -192,6 +192,7 @@ class ConfmanUser(FastHttpUser):
         shared.stalls.begin_think_time(self.number, now())
 
     def _would_route_to(self, route: Route, node: str) -> bool:
+        """Return whether this user's next request could still go to ``node``, given the current targets."""
         balancer, targets = self.shared.balancer, self.shared.board.current
         return balancer.would_use(targets, self.number, node) if balancer else route(targets, self.number) == node
 

@@ -197,6 +197,7 @@ class ObserverService:
         return (view.write_endpoint,) if view.write_endpoint else self._serving_endpoints()
 
     def _serving_endpoints(self) -> Sequence[str]:
+        """Return the endpoints that serve clients, preferring those that respond to polls."""
         membership, responding = self._view_machine.membership, self._view_machine.view(self._clock()).responding
         serving = membership.serving or membership.removed or membership.endpoints
         return [url for url in serving if url in responding] or serving
@@ -231,10 +232,12 @@ class ObserverService:
             self._on_polling_mode_changed()
 
     def _on_late_poll(self, node: str) -> None:
+        """Switch to fast polling because the node's response is overdue, unless its previous poll had failed too."""
         if self._polling_mode.on_late_poll(node, self._clock()):
             self._on_polling_mode_changed()
 
     def _on_polling_mode_changed(self) -> None:
+        """Report a switch between normal and fast polling, and adjust the register workload and the intervals."""
         self._report_polling_mode()
         self._registers.set_fast_polling(self._polling_mode.fast)
         self._update_intervals()

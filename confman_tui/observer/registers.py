@@ -16,6 +16,7 @@ from confman_tui.workloads.registers import REQUEST_TIMEOUT_S, RegisterWorkload
 RECOVERY_WRITES_PER_S = 10.0
 """The write rate of the register that shows whether a recovering node has caught up."""
 _RUN_WORKLOAD_NAME = ""
+"""The name of the run's own register workload; each of the others is named by its recovering node's URL."""
 
 
 class RegisterWorkloads:
@@ -41,10 +42,12 @@ class RegisterWorkloads:
         self._running: dict[str, tuple[RegisterWorkload, ClusterClient]] = {}
 
     async def start(self, run_id: str, nodes: Sequence[str], *, fast: bool) -> None:
+        """Start the run's register workload; with ``fast``, at the higher rates that are used during an incident."""
         await self._start_workload(_RUN_WORKLOAD_NAME, nodes, run_id, self._options.registers)
         self.set_fast_polling(fast)
 
     def set_fast_polling(self, fast: bool) -> None:
+        """Switch the run's register workload to its higher rates for an incident, or back to normal."""
         if _RUN_WORKLOAD_NAME in self._running:
             self._running[_RUN_WORKLOAD_NAME][0].set_fast(fast)
 

@@ -30,6 +30,7 @@ def _late_keys_text(keys: Sequence[BrokenKey]) -> str:
 
 
 def late_phantoms_reason(run_name: str, keys: Sequence[BrokenKey]) -> ExitReason:
+    """Return the exit reason that fails the named run because of these writes, with the exit code for data loss."""
     return ExitReason(EXIT_DATA_LOSS, late_phantoms_text(run_name, keys), "refused writes present")
 
 

@@ -41,6 +41,7 @@ class State(StrEnum):
 
 
 GENERATOR_BOUND = "generator-bound"
+"""The short reason for a run whose bottleneck was the load generator, and not the cluster."""
 THRESHOLD_FAILED = "threshold broken"
 NO_SUCCESS = "no request succeeded"
 STOPPED_EARLY = "stopped early"
@@ -107,6 +108,7 @@ def short_reason(reason: ExitReason) -> str:
 
 
 def text_without_drill_prefix(reason: ExitReason) -> str:
+    """Return the reason's text without the drill's name and colon at its start."""
     return reason.text.removeprefix(f"{DRILL_NAME}: ")
 
 
@@ -164,6 +166,7 @@ def trial_reasons(result: ScenarioResult) -> list[ExitReason]:
 
 
 def capacity_reasons(series: RunSeries, capacity: Capacity) -> Iterator[ExitReason]:
+    """Yield a capacity search's own failures and warnings, such as an unmet threshold or no sustained rate."""
     yield from (ExitReason(EXIT_THRESHOLD, text, THRESHOLD_FAILED) for text in capacity.unmet)
     if capacity.rps is None:
         measured = capacity.lowest_failed_trial is not None and not (capacity.generator_bound or series.stopped_early)

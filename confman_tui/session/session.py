@@ -49,6 +49,7 @@ CLEAN_KEY_BY_KEY_WITHIN_S = 86_400.0
 cleanup ends earlier if it makes no progress."""
 CLEANUP_TIMEOUT_S = 60.0
 PROBE_STOP_TIMEOUT_ON_QUIT_S = 0.7
+"""How long to wait for the probe's writes in flight when the user quits."""
 
 
 class Session:
@@ -159,6 +160,7 @@ class Session:
             self.report_phase(Phase.IDLE)
 
     def announce_configuration(self) -> None:
+        """Send the front end an event that describes the cluster in use and the current settings."""
         self.emit(self.cluster.configuration_event(self.settings))
 
     def cluster_summary(self) -> dict[str, object]:

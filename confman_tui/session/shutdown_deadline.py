@@ -28,6 +28,7 @@ class ShutdownDeadline:
         self._progressed_at = self._clock()
 
     def shorten_stall_timeout(self) -> None:
+        """Record that the user has quit during the cleanup, which may now stall for only `HURRIED_STALL_TIMEOUT_S`."""
         self._hurried_at = self._clock()
         self.quit_during_shutdown.set()
 

@@ -140,6 +140,7 @@ class FaultInjectionMethods:
         return "a cluster that is not the demo's needs --allow-faults (for nodes on this machine) or --fault-cmd"
 
     def why_drill_unsupported(self, fault: str) -> str:
+        """Return a clause that says why a drill with this value of ``--fault`` can't run; empty if it can."""
         return self.why_unsupported(fault_kind_of_drill(fault)) or (
             self.why_unsupported(FaultKind.RESTART) if fault == ROLLING_RESTART else ""
         )

@@ -120,6 +120,7 @@ class Confman:
         return self
 
     def headers(self, secret: str) -> dict[str, str]:
+        """Return the HTTP headers for all requests, with ``secret`` as the API key unless it is empty."""
         return {"X-Api-Key": secret, **ACCEPT_HEADERS} if secret else dict(ACCEPT_HEADERS)
 
     def login(self, account: Account) -> Request | None:

@@ -36,6 +36,7 @@ def reference(source: str, options: Mapping[str, str]) -> str:
 
 
 def file_reference(path: Path) -> str:
+    """Return the reference to the system in this plug-in file: the file's absolute path, URL-quoted."""
     return quote(str(path.absolute()))
 
 

@@ -13,9 +13,11 @@ from confman_tui.results.formatting import short_seconds as short_seconds
 from confman_tui.settings.values import format_size
 
 size = format_size
+"""Formats a number of bytes, such as ``1.5 MB``."""
 
 
 def short_interval(seconds: float) -> str:
+    """Format a duration as ``250 ms`` below one second, and otherwise as ``1.5 s``."""
     return f"{seconds * 1000:g} ms" if seconds < 1 else f"{seconds:g} s"
 
 

@@ -38,6 +38,7 @@ _FRAME: Final = Struct(">IBI")
 _SETTING: Final = Struct(">HI")
 
 _BANDWIDTH_PING: Final = bytes((2, 4, 16, 16, 9, 14, 7, 7))
+"""The payload of the PING frames with which grpc-go estimates the bandwidth."""
 _CALLS_PER_BANDWIDTH_PING: Final = 32
 """grpc-go pings after each request to estimate the bandwidth, unless a ping is outstanding. Delaying that
 acknowledgement spreads the cost over many calls. Other pings are acknowledged at once."""
@@ -154,6 +155,7 @@ class Channel:
 
     @property
     def reusable(self) -> bool:
+        """Whether a new call can start on this connection now."""
         return self.ready and self.status is not None and not self._closing and self._stream_id < LAST_STREAM_ID
 
     def start(self, headers: bytes, message: bytes, *, keep_open: bool = False) -> bytes:

@@ -57,6 +57,7 @@ class NodeTotals:
     deleted_bytes: int = 0
     """Bytes removed by log compaction."""
     slow_applies: int = 0
+    """The number of entries that the node itself reported as slow to apply."""
     pending: int = 0
     """The number of writes that are pending now. Unlike the other fields, it is not cumulative."""
     process_start: float | None = field(default=None, compare=False)

@@ -14,6 +14,7 @@ _MIN_FAILURE_SPACING_S = 0.002
 _MAX_RESPONSE_S = 0.1
 """A slower poll response is no evidence of leadership at its send time: a paused node responds on resuming."""
 _MAX_POLL_INTERVAL_S = 0.5
+"""The longest assumed time between two polls of a node; queries widen their period by this margin."""
 _MAX_FAILURES = 50_000
 
 

@@ -49,6 +49,7 @@ class Severity(StrEnum):
 
 class Problem(StrEnum):
     ALARM = "alarm"
+    """The cluster itself has raised an alarm, such as etcd's NOSPACE."""
     NO_QUORUM = "no_quorum"
     NO_LEADER = "no_leader"
     MEMBER_DOWN = "member_down"

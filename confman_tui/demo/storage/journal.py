@@ -162,6 +162,7 @@ class NodeJournal(Journal):  # type: ignore[misc]  # the library has no types
         return len(self._entries)
 
     def _destroy(self) -> None:
+        """Save the commit index, sync and close the file. Despite PySyncObj's name for this, nothing is deleted."""
         self.onOneSecondTimer()
         self.sync()
         self._close_file()

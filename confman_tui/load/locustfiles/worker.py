@@ -130,6 +130,7 @@ class LocustfileWorker:
         return False
 
     def serve(self, messages: Iterator[Any]) -> None:
+        """Handle the main process's messages: fire Locust's ``init`` event, do one run, and report its end."""
         environment, runner = self._environment, self._runner
         for message in messages:
             if isinstance(message, UseTargets):

@@ -20,6 +20,7 @@ MAX_NODES = 64
 MAX_TEXT_LENGTH = 300
 
 Number = Annotated[int, Meta(ge=0, le=10**9)]
+"""A count, a user's number or a time in ms, within the bounds that the master accepts."""
 UserCount = Annotated[int, Meta(ge=0, le=MAX_USERS)]
 Timestamp = Annotated[float, Meta(ge=-1e11, le=1e11)]
 """Seconds since the epoch, by a clock that may be wrong on another machine."""

@@ -64,6 +64,7 @@ class WorkerRun(Run):
 
     def __init__(self, prepared: PrepareRun, plan: RunPlan, worker: RunHost) -> None:
         self.board = TargetBoard(prepared.targets)
+        """Holds the nodes that requests currently go to, as chosen by the master."""
         self._batch = WriteBatch()
         self._write_activity = Event()
         super().__init__(plan, self.board, lambda sample: None, self if prepared.observed else None)

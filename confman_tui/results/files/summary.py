@@ -32,7 +32,7 @@ def json_document(
     problems: Sequence[str] = (),
     series: Sequence[Mapping[str, Any]] = (),
 ) -> dict[str, Any]:
-    """Build the ``--json`` document, omitting empty ``problems`` and ``series``. ``tier`` is None for mixed tiers."""
+    """Build the ``--json`` document, omitting empty ``problems`` and ``series``. ``tier`` is None if tiers differ."""
     document: dict[str, Any] = {
         "version": __version__,
         "cluster": cluster_document(cluster),

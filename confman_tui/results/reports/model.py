@@ -83,6 +83,7 @@ class RunReport:
     """The run's overall result, such as passed or failed, with the first reason for it."""
     tone: Tone
     headline: str
+    """The verdict and main metrics in one line, such as ``passed: 116.6 req/s, p99 3.4 ms``."""
     facts: tuple[SummaryTile, ...]
     """The key metrics shown at the top of the report."""
     warnings: tuple[str, ...]

@@ -28,6 +28,7 @@ _MAX_EXHAUSTIVE_SPLITS = 6_500
 """Up to this many splits of the runs into two sets (eight runs a side), all are tried; above, a random sample."""
 _RANDOM_SPLIT_COUNT = 4_999
 _TARGET_GROUPS_PER_SIDE = 100
+"""For speed, very many runs are permuted in groups, sized so that the smaller side has at least this many groups."""
 _MIN_METRICS_TO_POOL_VARIANCE = 3
 
 _SideSelector = Callable[[Sequence[float]], tuple[float, ...]]

@@ -17,6 +17,7 @@ from confman_tui.results.statistics.noise import spread
 from confman_tui.results.thresholds.evaluation import merge_worst_results
 
 MEASURES: tuple[Measure, ...] = get_args(Measure)
+"""The names of the metrics whose spread over repeats is computed, such as ``rps`` and ``p99_us``."""
 MAX_LISTED_VIOLATIONS = 1000
 VERIFICATION_COUNT_FIELDS = ("acknowledged", "refused", "unknown", "lost", "stale", "recovered", "phantom", "checked")
 _OPTIONAL_VERIFICATION_COUNT_FIELDS = ("diverged", "not_caught_up", "unproven", "late", "unread", "by_probe")

@@ -52,6 +52,7 @@ def t_two_sided_p(t: float, dof: float) -> float:
 
 
 def t_central_probability(t: float, dof: float) -> float:
+    """Return the probability that Student's t with ``dof`` degrees of freedom lies within ±t."""
     return 1 - t_two_sided_p(t, dof)
 
 

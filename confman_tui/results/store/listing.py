@@ -72,6 +72,7 @@ def _table_lines(
 
 
 def steps_list_text(series: Manifest, steps: Sequence[Manifest]) -> str:
+    """Format the steps of a series, or the trials of a capacity search, as a table with one row each."""
     rows = ((one_line(one.id, 200), step_setting_text(one, series), *_table_row(one)[3:]) for one in steps)
     return "\n".join(_table_lines(steps, ("trial" if series.objective else "step", "at"), rows, {}))
 

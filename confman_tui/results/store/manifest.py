@@ -223,6 +223,7 @@ def verdict_fields_of_result(result: ScenarioResult | DrillEnded | RunSeries) ->
 
 
 def with_verdict_of(metrics: ManifestMetrics, result: ScenarioResult | DrillEnded | RunSeries) -> ManifestMetrics:
+    """Return a copy of ``metrics`` whose verdict fields are set from the verdict on ``result``."""
     return msgspec.structs.replace(metrics, **verdict_fields_of_result(result))
 
 

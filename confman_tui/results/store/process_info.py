@@ -48,6 +48,7 @@ def without_python_and_platform(versions: Mapping[str, str]) -> dict[str, str]:
 
 
 def machine_of(machine_json: Mapping[str, Any], versions: Mapping[str, str]) -> Machine:
+    """Build a manifest's `Machine` from the machine details and versions in the form of a result's JSON file."""
     return Machine(
         cores=machine_json["cpu_usable"] or machine_json["cpu_count"],
         model=machine_json["cpu_model"],

@@ -196,9 +196,11 @@ class RunStore:
         )
 
     def repeats(self, run: StoredRun) -> tuple[StoredRun, ...]:
+        """Return all repeats (``--repeat``) of the run, including itself; only the run if it was not repeated."""
         return run.siblings(related_runs_in(run.folder.parent).repeats(run.manifest)) if run.manifest.group else (run,)
 
     def steps(self, run: StoredRun) -> tuple[StoredRun, ...]:
+        """Return the runs that are the steps of a series or sweep; empty for any other kind of run."""
         return (
             run.siblings(related_runs_in(run.folder.parent).steps(run.manifest))
             if run.manifest.kind in SERIES_KINDS
@@ -243,7 +245,7 @@ class RunStore:
 
 
 def _run_in_directory(reference: str) -> StoredRun | None:
-    """Return the run in the directory ``reference``; None if that may be an ID. Raises UsageError for other paths."""
+    """Return the run in the folder ``reference``; else raise UsageError for a path, or return None for a bare name."""
     # unlike those of Path, these functions raise nothing for a name that is too long or not accessible
     if reference and os.path.lexists(Path(reference, FILE_NAME)):
         folder = Path(os.path.realpath(reference))

@@ -74,11 +74,13 @@ def users_note(result: ScenarioResult) -> str:
 
 
 def payload_kind_note(result: ScenarioResult) -> str:
+    """Name the kind of values that the run wrote, unless they were the default random ones."""
     kind = result.payload_kind
     return PAYLOAD_KIND_LABELS[kind] if result.outcome.writes_ok and kind not in (None, PayloadKind.RANDOM) else ""
 
 
 def timeout_note(result: ScenarioResult) -> str:
+    """Say how many requests timed out, and under which time limit."""
     count = result.outcome.failures_by_cause.get(Cause.TIMEOUT, 0)
     if not count:
         return ""
@@ -164,6 +166,7 @@ def comparison_line(result: ScenarioResult, *, short: bool = False) -> str:
 
 
 def monitoring_load_line(result: ScenarioResult) -> str:
+    """Say how many polls, probe writes and metric scrapes monitoring added to the run's load."""
     use = result.watch
     if use is None or use.polls + use.probe_writes + use.scrapes <= _MIN_MONITORING_SHARE * result.outcome.requests:
         return ""

@@ -93,6 +93,7 @@ class Metric:
 
     @property
     def aggregation_labels(self) -> tuple[str, ...]:
+        """The supported aggregations as they are written in a threshold, such as ``avg`` and ``p(N)``."""
         return tuple("p(N)" if word == PERCENTILE else word for word in self.units)
 
 

@@ -15,6 +15,7 @@ from confman_tui.settings.workload import Workload
 
 _SETTING = "threshold"
 _NO_DATA_REASON_BY_SELECTION: dict[object, str] = {RequestGroup.WRITES: "only reads", RequestGroup.READS: "only writes"}
+"""For error messages: what a scenario does instead, keyed by the group of requests that it never sends."""
 
 
 def configured_thresholds(settings: Settings) -> tuple[Threshold, ...]:

@@ -155,6 +155,7 @@ class Dataset:
         return self._last_known_quota.with_db_size(max(sizes)) if sizes else self._last_known_quota
 
     async def count_keys(self, node: str) -> int:
+        """Count all keys on the cluster through ``node``, including other programs' keys, whose count may be cached."""
         if self._client.system.facts.has_namespaces:
             with contextlib.suppress(KeyReadOnlyError):
                 return await self._client.count_entries(node)

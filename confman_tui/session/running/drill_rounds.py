@@ -167,6 +167,7 @@ class _RoundRunner:
         return unsteady or quorum_risk(self._log, self._plan.kind, self._next_target_node())
 
     def _node_down_too_long_text(self, wait_began_at: float) -> str | None:
+        """Describe a node that has been down for `DrillPlan.down_limit_s` since ``wait_began_at``; None if none has."""
         for node in nodes_down(self._log.view):
             down_s = self._host.now() - max(wait_began_at, node.since or wait_began_at)
             if down_s >= self._plan.down_limit_s:

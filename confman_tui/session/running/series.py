@@ -161,6 +161,7 @@ def _steps_by_value(session: Session, scenario: Scenario) -> dict[int, SeriesSte
 
 
 def _make_reseed_callback(session: Session, scenario: Scenario, payload_bytes: int) -> Callable[[], Awaitable[None]]:
+    """Return an async function that seeds the data anew for a step with this payload size, if the step needs that."""
     # A scenario that only writes needs no seeded values of that size.
     size = payload_bytes if scenario.write_share < 1 else session.cluster.dataset.default_value_bytes
 

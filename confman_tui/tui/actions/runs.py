@@ -92,6 +92,7 @@ class RunActions(BaseApp):
         return f" The tier seeds {keys}; {self.shown_key('put_back')} removes what runs have written since."
 
     def confirm_seeding(self, volume: SeedVolume) -> None:
+        """Ask the user whether to seed this much data, and tell the session if the user agrees."""
         facts = (f"This writes {volume}.", "Each node keeps all of it in memory and on its disk.")
 
         def on_answer(agreed: bool | None) -> None:
@@ -120,4 +121,5 @@ class RunActions(BaseApp):
         self.session.retry()
 
     def action_demo(self) -> None:
+        """Start the demo cluster."""
         self.session.start_demo()

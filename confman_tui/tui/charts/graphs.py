@@ -74,6 +74,7 @@ class TimePlot:
         raise NotImplementedError
 
     def reset_scale(self) -> None:
+        """Make the next graph choose the range of its vertical axis anew."""
         self._last_view_key = None
 
     def _view_changed(self, axis: TimeAxis) -> bool:

@@ -160,6 +160,7 @@ class History:
         return [(float(at), worst) for at, worst in polls.max_by_second if worst is not None and start <= at < end]
 
     def samples(self, start: float, end: float, bucket_s: float = 1.0) -> list[SecondsBucket]:
+        """Return this period's request metrics per second, merged into buckets if ``bucket_s`` exceeds 1."""
         found = self._samples.between(start, end)
         return found if bucket_s <= 1.0 else merge_buckets(found, bucket_s)
 

@@ -116,6 +116,7 @@ KEY_BAR_GROUPS: tuple[tuple[tuple[str, ...], str], ...] = (
     (("zoom_in", "zoom_out"), "zoom"),
     (("back", "forward"), "time"),
 )
+"""The actions that share one entry of the key bar, as (action IDs, the entry's label)."""
 
 _KEY_SYMBOLS = {
     "question_mark": "?",
@@ -160,6 +161,7 @@ def with_locustfiles(files: Iterable[Scenario], keymap: Mapping[str, str]) -> Ke
 
 
 def binding_ids() -> frozenset[str]:
+    """Return the IDs of the actions whose keys the settings file may remap."""
     return frozenset(ACTIONS_BY_ID)
 
 

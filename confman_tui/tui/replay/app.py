@@ -101,6 +101,7 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
         return self.replay_session.pop_due_events()
 
     def announce(self, event: Event) -> None:
+        """Show a toast if the event is one of `_TOAST_EVENTS`, unless playback is faster than `MAX_TOAST_SPEED`."""
         if self.clock.speed <= MAX_TOAST_SPEED and isinstance(event, _TOAST_EVENTS):
             super().announce(event)
 
@@ -133,6 +134,7 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
     # -- keys -------------------------------------------------------------------------------------------------------
 
     def why_unavailable(self, action: str) -> str | None:
+        """Return why the key action with this ID can't be used now; None if it can."""
         return self._why_unavailable_in(action, self.key_context())
 
     def _why_unavailable_in(self, action: str, context: KeyContext) -> str | None:

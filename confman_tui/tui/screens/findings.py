@@ -19,6 +19,7 @@ from confman_tui.tui.screens.result_dialog import Block, ResultDialog, table_lin
 
 
 def finding_blocks(findings: Sequence[Finding], title: str = "Checks") -> list[Block]:
+    """Return the findings as dialog content: a table of all findings, then each finding's evidence."""
     return [replace(findings_table(findings), title=title), *(partial(_evidence_lines, one) for one in findings)]
 
 

@@ -154,6 +154,7 @@ def _election_step_node(event: Event) -> str | None:
 
 
 def next_topic(topic: Topic | None) -> Topic | None:
+    """Return the next topic in the cycle of the log's filter, in which None stands for all topics."""
     topics: list[Topic | None] = [None, *Topic]
     return topics[(topics.index(topic) + 1) % len(topics)]
 

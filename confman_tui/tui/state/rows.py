@@ -35,6 +35,7 @@ class Row:
     start_event: ScenarioStarted | None = None
     last_sample: SecondSample | None = None
     generator_sample: GeneratorSample | None = None
+    """The load generator's CPU use and event-loop lag in the run's latest second."""
     requests: int = 0
     failures_by_cause: Counter[Cause] = field(default_factory=Counter)
     error_texts: Counter[str] = field(default_factory=Counter)

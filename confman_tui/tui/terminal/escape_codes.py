@@ -26,6 +26,7 @@ def _sgr_codes(style: Style, system: ColorSystem) -> _SgrCodes:
 
 
 def _join_codes_unless_default(codes: Iterable[str], default: str) -> str:
+    """Join SGR codes with semicolons; return "" if the result equals ``default``."""
     text = ";".join(codes)
     return "" if text == default else text
 
@@ -71,6 +72,7 @@ class SegmentWriter:
         self._current = now
 
     def finish(self) -> str:
+        """Return all the encoded output, ending with a style reset if one is needed."""
         if self._current != _PLAIN:
             self.parts.append("\x1b[0m")
         return "".join(self.parts)

@@ -29,6 +29,7 @@ from confman_tui.workloads.streams.lease_registry import revoke_registered
 MAX_PASSES = 5
 """The maximum number of attempts to empty a namespace that late writes keep filling."""
 _MAX_KEYS_DELETED_ONE_BY_ONE = 2
+"""With more leftover keys than this, their namespace is deleted as a whole if the system can do that."""
 _MAX_KEYS_PER_DELETE_BATCH = 100_000
 _MAX_DELETE_BATCHES = 100
 _RECHECK_DELAY_S = 0.2

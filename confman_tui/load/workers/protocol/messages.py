@@ -6,8 +6,8 @@ plan and the targets. The counts of 10,000 requests take 3 KB (a few hundred dis
 The messages for joining use plain values that are the same in every version, so that two versions can refuse each other
 with a reason. Everything else is a `MessageKind.MESSAGE`: one of the structs below, as MessagePack. Each field has
 bounds, far beyond what an honest peer needs, but small enough for the other side to hold. Decoding a value outside its
-bounds raises ValueError, TypeError or, for endless nesting, RecursionError. `plausibility` then checks whether a report
-can be true.
+bounds raises ValueError, TypeError or, for endless nesting, RecursionError. The module `plausibility` then checks
+whether a report can be true.
 """
 
 from __future__ import annotations
@@ -61,6 +61,7 @@ class MessageKind(StrEnum):
     WAIT = "confman.wait"
     """From the master: the worker has to wait; the data is the reason."""
     MESSAGE = "confman.message"
+    """In either direction: the data is one of this module's structs, encoded as MessagePack."""
 
 
 def version_info() -> dict[str, Any]:

@@ -161,6 +161,7 @@ class MasterSocket:
 
     @property
     def has_backlog(self) -> bool:
+        """Whether received messages are waiting for `recv_from_client`."""
         return not self._queue.empty()
 
     def free_buffer_space(self, connection: GatedConnection) -> None:

@@ -119,6 +119,7 @@ class ClusterTimeline(ChartWidget, can_focus=True):
         self._draw()
 
     def action_drop_cursor(self) -> None:
+        """Hide the time cursor."""
         self._cursor_time = self._hovered_column = None
         self._draw()
 
