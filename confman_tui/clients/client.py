@@ -389,6 +389,7 @@ class ClusterClient:
     async def stream_lines(
         self, node: str, request: Request, max_line_bytes: int = bounds.MAX_BUFFERED_BYTES
     ) -> AsyncGenerator[bytes]:
+        """Send a request and yield the lines of its response as they arrive, as for a watch."""
         try:
             async with self._sender.stream_lines(node, request, max_line_bytes) as (opened, lines):
                 if opened.response.status_code != 200:

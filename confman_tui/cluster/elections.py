@@ -32,6 +32,7 @@ class Fault:
 
     @property
     def nodes(self) -> tuple[str, ...]:
+        """The faulted node and, for a partition, its ``peer``."""
         return (self.node, self.peer) if self.peer else (self.node,)
 
 
@@ -118,6 +119,7 @@ class Election:
     intended_writes: int = 0
     """The number of writes started during the write downtime."""
     longest_wait_s: float = 0.0
+    """The longest wait of a write that was held up by the downtime and finally succeeded."""
     reads_ok: int = 0
     """Reads served between origin and the first acknowledged write."""
     reads_failed: int = 0

@@ -102,6 +102,7 @@ class Membership:
         return {one.id: one.name + f"-{one.id[:6]}" * (names.count(one.name) > 1) for one in self.members}
 
     def member(self, label: str | None) -> Member | None:
+        """Return the member with this `Member.label` (its endpoint, if it has one), or None."""
         return next((member for member in self.members if member.label == label), None)
 
     def votes(self, endpoints: Iterable[str]) -> int:

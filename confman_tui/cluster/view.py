@@ -41,6 +41,7 @@ class ViewMachine:
         self.agreed_leader: str | None = None
         """The leader, serving or not, that all responding nodes name in the highest term; None while they differ."""
         self.agreed_since: float | None = None
+        """When the poll was sent that first showed the agreement on `agreed_leader`; None without agreement."""
         self._facts: list[Fact] = []
         self.changed = False
         """Whether the last poll changed the leader, a term or a state; latencies don't count."""

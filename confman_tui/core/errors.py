@@ -74,6 +74,7 @@ class ExitReason:
 
 
 def exit_code_of(reasons: Iterable[ExitReason]) -> int:
+    """Return the reasons' exit code that comes first in `EXIT_ORDER`; 0 if there is none."""
     codes = {reason.code for reason in reasons}
     return next((code for code in EXIT_ORDER if code in codes), EXIT_OK)
 

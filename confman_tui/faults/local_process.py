@@ -90,7 +90,8 @@ def _host_addresses(node: str) -> frozenset[str]:
 
 
 def listening_sockets() -> list[tuple[str, int, int | None]]:
-    """Return (address, port, pid) of each listening TCP socket; pid is None if hidden. Takes up to some 100 ms."""
+    """Return (address, port, pid) of each listening TCP socket; pid is None if the OS does not reveal it.
+    Takes up to some 100 ms."""
     found: list[tuple[str, int, int | None]] = []
     try:
         for one in psutil.net_connections(kind="tcp"):

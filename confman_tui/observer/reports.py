@@ -71,9 +71,11 @@ class ProbeWriteReporter:
 
     @property
     def stall_threshold_s(self) -> float:
+        """How long a probe write may take before it counts as stalled."""
         return late_write_s(max(self._recent_latencies_s, default=None))
 
     def last_started(self) -> float | None:
+        """Return when the latest write of the probe or the load started, or None."""
         return max(self._last_start, self._load_write_times.last_started_at) or None
 
     def last_effective_start(self) -> float | None:

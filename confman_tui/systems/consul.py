@@ -121,6 +121,7 @@ class Consul:
     )
     status_request = Request("GET", "/v1/agent/self")
     progress_request = Request("GET", "/v1/agent/self")
+    """Requests the server's commit and applied index."""
     members_request = _SERVERS_REQUEST
     members_rejoin = True
     """A removed server rejoins the cluster automatically when it restarts."""
@@ -204,6 +205,7 @@ class Consul:
         return _StatusReader(self)
 
     def headers(self, secret: str) -> dict[str, str]:
+        """Return the headers of every request, with ``secret`` as the ACL token unless it is empty."""
         return {**ACCEPT_HEADERS, "X-Consul-Token": secret} if secret else dict(ACCEPT_HEADERS)
 
     def login(self, account: Account) -> Request | None:
@@ -237,6 +239,7 @@ class Consul:
         return _Writer(namespace, beginning)
 
     def batch(self, entries: Sequence[Entry]) -> Request | None:
+        """Build one transaction that writes all the entries."""
         values = [(f"{one.namespace}/{one.key}", base64_of(one.value)) for one in entries]
         sets = [{"KV": {"Verb": "set", "Key": key, "Value": value}} for key, value in values]
         return Request("PUT", "/v1/txn", json.dumps(sets).encode())
@@ -279,6 +282,7 @@ class Consul:
         return Versioned(int(entry["ModifyIndex"]), text_of(entry["Value"] or ""))
 
     def is_deleted(self, body: bytes) -> bool:
+        """Return whether ``body`` is a successful response to a `delete` request."""
         return body.strip() == _SUCCESS_BODY
 
     def entries(self, namespace: str, *, values: bool = True, consistency: str = _CONSISTENT) -> Listing[Entry]:

@@ -200,9 +200,11 @@ class Etcd:
         return f"{int(found[1]):x}" if found else ""
 
     def status_reader(self) -> StatusReader:
+        """Return the parser of one node's status polls: this object, since etcd needs no state between polls."""
         return self
 
     def headers(self, secret: str) -> dict[str, str]:
+        """Return the headers of every request, with ``secret`` as the auth token unless it is empty."""
         return {**ACCEPT_HEADERS, "Authorization": secret} if secret else dict(ACCEPT_HEADERS)
 
     def login(self, account: Account) -> Request | None:
@@ -273,6 +275,7 @@ class Etcd:
         return self.swap(namespace, key, FUTURE_REVISION, value)
 
     def swap_result(self, body: bytes) -> Swap:
+        """Parse the response to `swap`: the new revision or, after a conflict, the key's value and revision."""
         response = json.loads(body)
         if response.get("succeeded") is True:
             return Swap(True, Versioned(int(response["header"]["revision"])))

@@ -91,6 +91,7 @@ class JsonListing(Generic[_T]):
         return (made for item in self._parser.feed(data) if (made := self._convert_item(item)) is not None)
 
     def end(self) -> Sequence[_T]:
+        """Finish the listing and return no further items. Raise ValueError if the list is incomplete."""
         self.request = None
         self._parser.close()
         return ()

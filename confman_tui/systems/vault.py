@@ -82,6 +82,7 @@ class Vault(Plugin):
         return [] if response.status == 404 else list(response.json()["data"]["keys"])
 
     def supports(self, method: str) -> bool:
+        """Return whether the plug-in method with this name can be used; `swap` needs KV version 2."""
         return self._version == "2" if method == "swap" else super().supports(method)
 
     def swap(self, key: str, revision: int, value: str) -> Request:

@@ -21,12 +21,14 @@ class UiOptions:
     keymap: Mapping[str, str] = field(default_factory=lambda: MappingProxyType({}))
     """The keyboard keys (comma separated) for each Textual binding ID, from the settings file."""
     remember_theme: Callable[[str], object] | None = None
+    """Saves the name of a theme that the user chose, for the next start."""
     clock: clock.Clock = clock.now
     drill_fault: str = FaultKind.KILL
     drill_rounds: int = 5
     sweep_sizes: tuple[int, ...] = (100, 1_000, 5_000, 10_000)
     """The default key counts in the form for a sweep, which repeats runs with different numbers of seeded keys."""
     workload: Scenario | None = None
+    """The user's own scenario, from ``--workload``."""
     locustfiles: tuple[Scenario, ...] = ()
     thresholds: tuple[str, ...] = ()
     max_rate: float | None = None

@@ -32,6 +32,7 @@ def register_value(run_id: str, value: int) -> str:
 
 
 def parse_register_value(run_id: str, text: str) -> int | None:
+    """Return the number in a `register_value` text; None if this run can't have written the text."""
     found = re.fullmatch(rf"(?a)register {re.escape(run_id)} ([1-9]\d{{0,8}})", text)
     return int(found[1]) if found else None
 

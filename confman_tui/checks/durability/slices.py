@@ -49,6 +49,7 @@ class KeySlice:
         return {node: self.digests_by_node[node][key] for node in nodes if key in self.digests_by_node.get(node, ())}
 
     def mismatched_keys(self, node: str) -> list[str]:
+        """Return the keys for which the node returned something that the recorded writes don't allow."""
         return [
             key
             for key, digest in self.digests_by_node.get(node, {}).items()

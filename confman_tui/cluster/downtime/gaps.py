@@ -74,6 +74,7 @@ class WriteStream:
         """How long to wait for late reports; longer if other processes report writes."""
         self._bounds = OutageBounds()
         self.evidence = self._bounds.evidence
+        """The polls and failed writes that show when a node could not accept writes."""
         self._start_queue: deque[float] = deque()
         self._withdrawn: deque[float] = deque()
         self._ack_queue: deque[_Ack] = deque()
@@ -111,6 +112,7 @@ class WriteStream:
         self._report_ack((at, started, started if intended is None else intended, node))
 
     def record_acknowledgements(self, acks: Sequence[_Ack]) -> None:
+        """Report several acknowledged writes at once, oldest first; see `acknowledged`."""
         if acks:
             self.last_ack = acks[-1][0]
             self._ack_queue.extend(acks)

@@ -95,6 +95,7 @@ class OutageBounds:
 
     def __init__(self) -> None:
         self.evidence = ServiceEvidence()
+        """The polls and failed writes that show when a node could not accept writes."""
         self.usual_latency = UsualLatency()
 
     def is_overdue(self, waited_s: float) -> bool:

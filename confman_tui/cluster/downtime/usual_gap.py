@@ -17,7 +17,7 @@ _MAX_GAPS = 255
 
 
 class UsualGap:
-    """The median gap between acknowledgements in the last 10 s (9 to 255 gaps), which one outage can't skew."""
+    """The median gap between acknowledgements in the last 10 s (9 to 255 gaps). A mean would be skewed by outages."""
 
     def __init__(self) -> None:
         self._gaps: deque[tuple[float, float]] = deque(maxlen=_MAX_GAPS)

@@ -55,6 +55,7 @@ class OpenElection:
     last_lost_at: float = 0.0
     """When the old leader was last lost: it may lead again for a moment without serving a write."""
     old_leader_since: float = 0.0
+    """When the old leader began to lead."""
     old_leader_rejoined_at: float | None = None
     """When the old leader first named a leader in a higher term. A cut-off node may raise its term alone."""
     old_leader_stepped_down: bool = False

@@ -82,6 +82,7 @@ class EndpointReports:
     metrics_at: float = -inf
     metrics_hint: str = ""
     scraped: bool = False
+    """Whether a scrape of the node's metrics has ended, even if the node refused it."""
     peer_missing_since: dict[str, float] = field(default_factory=dict)
     """For each peer's member ID, when the node first reported the connection as lost."""
     peers_first_listed_at: float = inf

@@ -65,6 +65,7 @@ class HealthTracker:
         self.cut_links: Callable[[], Iterable[tuple[str, str]]] = tuple
         """A callback that lists the endpoint pairs partitioned by an injected fault; overrides the members' reports."""
         self.agreement = ContradictionFinder()
+        """Finds contradictions between the members, such as in their data or their member lists."""
         self.hash_comparison_text = ""
         """The progress or result of comparing the hashes of the members' data, as shown to the user."""
         self.certificate_expiries: Sequence[Expiry] = ()

@@ -49,6 +49,7 @@ class EtcdLinks:
                 link.symlink_to(relayed if self.relay is not None else f"../{peer}/{peer}:0")
 
     def cut(self, member: str, peers: Iterable[str]) -> None:
+        """Block the traffic between the member and each of ``peers``, in both directions."""
         self._cut_pairs.update((member, peer) for peer in peers)
         self._update_relay()
 

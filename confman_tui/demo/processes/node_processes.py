@@ -71,6 +71,7 @@ class ProcessCluster:
 
     system: System = CONFMAN
     fsync: bool
+    """Whether the nodes fsync their data before they acknowledge a write."""
 
     def __init__(
         self,
@@ -352,6 +353,7 @@ def short_exit_reason(code: int) -> str:
 
 
 def recovery_advice(folder: Path, code: int) -> str:
+    """Tell the user how to bring back the node in ``folder``, which exited with ``code``."""
     back = "(r in the TUI, or the next start)"
     if code == EXIT_DAMAGED:
         return (

@@ -130,6 +130,7 @@ class Relay:
     def __init__(self, network: LinkStates) -> None:
         self.network = network
         self.open_sides: set[_MemberConnection] = set()
+        """Both ends of each relayed connection that has not been closed."""
         self._servers: list[asyncio.Server] = []
         """Kept only as references, because uvloop closes a Unix server that nothing refers to."""
         self._connect_tasks: set[asyncio.Task[None]] = set()

@@ -72,6 +72,7 @@ def as_heartbeat(message: Message, commit_index: int = 0) -> Message:
 def _with_replaced_entries(
     message: Message, log: Log, first_index: int, prev_index: int, entries: list[tuple[bytes, int, int]]
 ) -> Message:
+    """Return the message with ``entries`` following ``prev_index``. ``first_index`` is the Raft index of ``log[0]``."""
     return {**message, "prevLogIdx": prev_index, "prevLogTerm": log[prev_index - first_index][2], "entries": entries}
 
 

@@ -25,6 +25,7 @@ from confman_tui.load.transport.failures import RequestFailure, failure_from_err
 from confman_tui.load.workers.protocol.messages import sanitize_text
 
 MAX_NAMES, MAX_ERROR_TEXTS, MAX_TRACEBACKS, MAX_FRAMES = 50, 40, 10, 10
+"""Limits on distinct request names, error texts and tracebacks, and on the stack frames of one traceback."""
 OTHER = "(other)"
 """Replaces the request names, error texts and tracebacks beyond the limits above."""
 UNKNOWN_NODE = "elsewhere"

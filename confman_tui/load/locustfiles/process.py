@@ -75,6 +75,7 @@ class WorkerProcess:
         return loaded.digest
 
     def describe_exit(self) -> str:
+        """Return the worker's exit status as text, with the last line of its output."""
         self._reader.join(0.5)
         last_line = self.output.strip().rpartition("\n")[2]
         return self.process.exit_status_text() + f" ({sanitize_text(last_line, 200)})" * bool(last_line)

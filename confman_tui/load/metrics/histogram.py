@@ -117,6 +117,7 @@ def encode(histogram: HdrHistogram) -> str:
 
 
 def decode(text: str) -> HdrHistogram:
+    """Parse a histogram from the base64 text that `encode` returns."""
     return HdrHistogram.decode(text)
 
 

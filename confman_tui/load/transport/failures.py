@@ -1,4 +1,4 @@
-"""Classifies client errors and error responses by cause (refused, reset, timeout …). Error texts hold no key and no
+"""Classifies client errors and error responses by cause (refused, reset, timeout …). Error texts hold no key name or
 path, so that equal failures share one row in every table and file. The only address in a text is the target of a
 redirect that was not followed."""
 
@@ -51,6 +51,7 @@ class RequestFailure(Exception):
 
     @property
     def write_outcome(self) -> WriteOutcome:
+        """What this failure means for a write: not sent, certainly refused, or unknown."""
         if not self.did_not_happen:
             return WriteOutcome.UNKNOWN
         return WriteOutcome.NOT_SENT if self.cause in LOCAL_CAUSES else WriteOutcome.REFUSED

@@ -38,6 +38,7 @@ _SHORT_REASONS_BY_OLD_TEXT = {
     " s was broken in ": "unavailable too long",
     "the program was ended while it ran": "interrupted",
 }
+"""The short label of an exit reason, by a phrase in the text that old releases saved for the reason."""
 _T = TypeVar("_T")
 
 

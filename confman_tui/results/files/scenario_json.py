@@ -1,5 +1,6 @@
 """Converts a scenario's result to JSON (``*_document``) and back to constructor arguments (``*_fields``). Keys are the
-model's field names, but times are ISO texts, derived metrics are added, and the outcome is flattened."""
+model's field names, but times are ISO texts and derived metrics are added. The fields of
+`ScenarioResult.outcome` are at the top level."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Renders a report as JUnit XML: a suite per run, a test case per threshold, check and drill limit."""
+"""Renders a report as JUnit XML: a suite per run, a test case per threshold and check, and one per drill."""
 
 from __future__ import annotations
 

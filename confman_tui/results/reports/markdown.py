@@ -11,6 +11,7 @@ from confman_tui.results.tables.findings import evidence_table, findings_table
 from confman_tui.results.tables.model import Tone, as_markdown, escape_markdown
 
 MAX_BYTES = 64 * 1024 - 512
+"""The size at which the rendered report is cut off."""
 _MAX_TABLE_ROWS_TO_TRY = (60, 20, 8, 3)
 """Tried in turn until the report fits in `MAX_BYTES`."""
 _EMOJI: dict[Tone, str] = {"good": "✅ ", "bad": "❌ ", "warn": "⚠️ ", "plain": ""}

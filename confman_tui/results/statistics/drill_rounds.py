@@ -34,7 +34,8 @@ def round_metrics(round_: DrillRound) -> dict[str, float | None]:
     """Return a round's metrics in seconds; None for what was not seen. These count from the fault: ``detect_s`` (the
     leader's loss was detectable), ``elect_s`` (a node led), ``agree_s`` (all nodes agreed), ``first_write_s`` (a write
     succeeded) and ``recover90_s`` (throughput was back at 90 %). Write downtime (``without_writes_s``) may begin just
-    before or after the fault. ``return_s`` is the node's recovery time after the fault's end."""
+    before or after the fault. ``return_s`` is the node's recovery time after the fault's end, and
+    ``client_stall_s`` the longest time that a user went without a success."""
     metrics = {name: getattr(round_.election, field, None) for name, field in _ELECTION_FIELD_BY_METRIC.items()}
     if round_.downtime is not None:
         metrics["without_writes_s"], metrics["uncertainty_s"] = round_.downtime

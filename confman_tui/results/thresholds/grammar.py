@@ -99,6 +99,7 @@ class Threshold:
 
     @property
     def definition(self) -> Metric:
+        """The `Metric` that ``metric`` names, limited to the requests named ``request`` if that is set."""
         metric = METRICS_BY_NAME[self.metric]
         return replace(metric, selection=NamedRequests(self.request)) if self.request else metric
 

@@ -130,6 +130,7 @@ def _generator_was_busy(result: ScenarioResult) -> bool:
 
 
 def _workers_advice(result: ScenarioResult) -> str:
+    """Advise more load workers, for a trial that the load generator limited."""
     workers = len(result.generator.worker_cpu) if result.generator is not None else 0
     return f"--workers {max(2, 2 * workers)}, or workers on other machines"
 

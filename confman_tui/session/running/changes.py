@@ -99,6 +99,7 @@ async def reset_data(session: Session) -> None:
 
 
 async def remove_leftovers(session: Session) -> None:
+    """Remove the data that earlier runs left on the cluster."""
     session.begin_activity()
     await session.require_consistent_members()
     session.report_phase(Phase.CLEANING, "data of earlier runs")

@@ -38,6 +38,7 @@ from confman_tui.settings.fault_kinds import ROLLING_RESTART, fault_kind_of_dril
 from confman_tui.settings.scenarios import DRILL_NAME
 
 NODES_UP_TIMEOUT_S = 5.0
+"""How long a drill waits, before it begins, for nodes that are down to come up."""
 STALL_REPORT_WAIT_S = 3.0
 """How long after the request timeout to wait for a stall to end: one retry, plus the 1 s sample that reports it."""
 LOAD_STARTUP_S = 0.5

@@ -232,6 +232,7 @@ def _target_not_up_text(step: FaultStep) -> str:
 
 
 def target_nodes_of_step(log: FaultLog, step: FaultStep) -> list[str]:
+    """Return the nodes on which the step's fault would be injected now; for a partition, one end of the link."""
     if step.peer:
         return _partition_node_pair(log, step)[:1]
     return _candidate_nodes_of_step(log, step)[: 1 if step.target == FOLLOWER else None]
@@ -248,6 +249,7 @@ def _partition_node_pair(log: FaultLog, step: FaultStep) -> list[str]:
 
 
 def _candidate_nodes_of_step(log: FaultLog, step: FaultStep) -> list[str]:
+    """Return the nodes that match the step's target, including every follower where only one is needed."""
     view = log.view
     if step.node_number is not None:
         return [node.node for node in view.nodes[step.node_number - 1 : step.node_number]]

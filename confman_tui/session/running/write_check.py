@@ -25,7 +25,8 @@ from confman_tui.settings.fault_kinds import ALL_FAULTS, ISOLATING_FAULTS, REMOV
 
 async def verify_run(session: Session, run: ScenarioRun, history: RunHistory) -> Verification:
     """Read the run's acknowledged writes back from every responding node, once lagging nodes have caught up. The result
-    names nodes that are down or cut off. Rejected writes are stored for a later check that none was applied."""
+    names nodes that are down or cut off. Writes that the cluster rejected are remembered, to check later
+    that none was applied."""
     cluster, settings, phantoms = session.cluster, session.settings, set[str]()
     log, violations = history.log, Violations()
     status = _CatchUpStatus(cluster, settings.wait_s, run.outcome.started if run.outcome is not None else 0.0)

@@ -35,7 +35,7 @@ class RunFiles:
         on_write_error: Callable[[str], None],
     ) -> None:
         """Open the files. ``base_names`` is (file name stem in the run's folder, stem in the output folder). The two
-        differ for a step of a series, of which only the timeline is published. ``started`` is in seconds since the
+        differ for a step of a series, which publishes only its timeline file. ``started`` is in seconds since the
         epoch. ``on_write_error`` gets each error message, and may get "" when there is no error."""
         name, stem = base_names
         self._report_write_error = on_write_error

@@ -32,6 +32,7 @@ class ConsulStreams:
     max_watchers = 64
     """Each watcher takes one of the 200 connections that an agent allows per client address."""
     ttl_s = 10
+    """The default time to live of a lease; `ttl_range_s` has the lowest and highest allowed."""
     ttl_range_s = (10, 3600)
 
     def put(self, key: str, number: int) -> Call[int]:

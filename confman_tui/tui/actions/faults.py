@@ -45,6 +45,7 @@ class FaultActions(BaseApp):
         self.push_screen(FaultDialog(tuple(offers), dict(self.state.names)), on_chosen)
 
     def action_partition(self) -> None:
+        """Let the user choose two nodes, and cut the link between them."""
         assert self.state.view is not None
         dialog = PartitionDialog(self.state.view.responding, self.state.view.leader, self.state.names)
         self.push_screen(dialog, lambda link: self._inject_fault(FaultKind.PARTITION, *link) if link else None)

@@ -20,6 +20,7 @@ class QuitActions(BaseApp):
     """Actions for quitting. The TUI closes once the session has ended, or after a timeout."""
 
     quit_without_waiting = False
+    """Whether `quit_now` was used, so that the program does not wait for the session's cleanup."""
     skipped_cleanup = ""
     """Describes the cleanup that `quit_now` left undone; empty if there is none."""
     signal_exit_code: int | None = None
@@ -102,6 +103,7 @@ class QuitActions(BaseApp):
         self.close_app()
 
     def close_app(self) -> None:
+        """Exit the Textual app with the final exit code: the last step of quitting."""
         reasons = self.state.exit_reasons
         if self.signal_exit_code is not None:
             reasons.add(self.signal_exit_code, "interrupted", printed=True)

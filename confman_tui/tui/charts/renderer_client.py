@@ -25,6 +25,7 @@ RESPONSE_TIMEOUT_S = 30.0
 @dataclass(slots=True)
 class _DrawRequest:
     key: str
+    """Identifies the widget that requested the graph."""
     spec: GraphSpec
     on_drawn: OnDrawn
     crash_count: int = 0
@@ -77,6 +78,7 @@ class ChartRenderer:
 
     @property
     def idle(self) -> bool:
+        """Whether no graph is being drawn or waiting to be drawn."""
         return not self._in_flight_by_id and not self._waiting
 
     def request(self, key: str, spec: GraphSpec, on_drawn: OnDrawn, *, crash_count: int = 0) -> None:

@@ -56,6 +56,7 @@ def plot_area_columns(spec: GraphSpec) -> int:
 
 
 def set_y_axis(spec: GraphSpec, y: Axis) -> None:
+    """Set the range, scale and tick labels of the spec's y axis from ``y``, with room for labels at the top."""
     rows = max(spec.height - 2, 1)
     ticks = y.ticks(max(rows // 2, 2) if y.log else min(max(rows // 2, 2), 6))
     counted = y.unit in (AxisUnit.PER_SECOND, AxisUnit.NUMBER) and y.high >= 1

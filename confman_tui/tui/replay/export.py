@@ -34,6 +34,7 @@ STEP_S, NEAR_MARK_STEP_S = 1.0, 0.25
 NEAR_MARK_BEFORE_S, NEAR_MARK_AFTER_S = 1.0, 6.0
 """The period before and after a fault or an election in which frames are `NEAR_MARK_STEP_S` apart."""
 GRAPH_TIMEOUT_S = 5.0
+"""How long each frame waits for its graphs to be drawn."""
 _FRAMES_PER_LOG_LINE = 50
 _GRAPH_POLL_INTERVAL_S = 0.004
 _MAX_MARKER_LENGTH = 200
@@ -68,7 +69,7 @@ def _print_progress(done: int, total: int) -> None:
 
 
 def frame_times(start: float, end: float, marks: Sequence[Bookmark], max_frames: int = MAX_FRAMES) -> list[float]:
-    """Return frame times: one a second, four near a bookmark, and fewer if that would exceed ``max_frames``."""
+    """Return frame times: one a second, four near a fault or election, and fewer if over ``max_frames`` in all."""
     scale = 1.0
     while True:
         near_marks = _times_near_marks(start, end, marks, NEAR_MARK_STEP_S * scale)

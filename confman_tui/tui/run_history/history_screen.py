@@ -255,6 +255,7 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
         self._start_worker(work(), "compare")
 
     def action_label(self) -> None:
+        """Let the user edit the saved label (a free text) of the run under the cursor."""
         stored = self._run_at_cursor_or_warn()
         if stored is None:
             return

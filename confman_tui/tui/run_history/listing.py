@@ -269,6 +269,7 @@ def _searchable_text(row: RunRow) -> str:
 
 
 def details_line(row: RunRow) -> str:
+    """Return one line on a run's settings and results, or on why the run can't be read."""
     run = row.manifest
     if run is None:
         return clean(row.read_error or f"{row.id} can't be read", 400)

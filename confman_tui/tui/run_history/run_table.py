@@ -84,6 +84,7 @@ class RunTable(DataTable[Text]):
         self._rebuild(cursor_id, load_to_cursor=load_to_cursor)
 
     def set_marked(self, marked_ids: Sequence[str]) -> None:
+        """Show `MARKED_GLYPH` on exactly these runs, which the user has selected."""
         before, self._marked = set(self._marked), marked_ids
         changed, look = before ^ set(marked_ids), self._theme_styles
         for row in self._all_rows[: self.row_count]:
@@ -183,6 +184,7 @@ class RunTable(DataTable[Text]):
 
 
 def marker_style(marker: RunMarker, theme: ThemeStyles) -> str:
+    """Return the style of the glyph that shows how a run ended."""
     colours = {
         RunMarker.PASSED: theme.good,
         RunMarker.FAILED: f"bold {theme.alarm}",

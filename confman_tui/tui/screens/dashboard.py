@@ -76,6 +76,7 @@ class Dashboard(ScreenUnderDialogs[None]):
         """Posted when the layout changed or a dialog closed, so that the app redraws all panes."""
 
     def __init__(self, window: TimeWindow, renderer: ChartRenderer, state: UiState, scenario_keys: str) -> None:
+        """``scenario_keys`` is a text that names the hotkeys that start scenarios."""
         super().__init__()
         self._scenario_count = len(state.rows)
         self._unsupported: tuple[str, ...] = ()
@@ -102,6 +103,7 @@ class Dashboard(ScreenUnderDialogs[None]):
         self.running_row = RunningRow(scenario_keys, id="running")
         self.last_event = LastEvent(id="last-event")
         self.offline = offline.OfflinePanel(id="offline")
+        """The panel that is shown while the program has no cluster to use."""
         self.key_bar = KeyBar(id="keys")
         self.histogram = LiveHistogram(renderer, empty_text="no request yet", id="histogram")
         self.elections = ElectionsPane(id="elections")
@@ -152,6 +154,7 @@ class Dashboard(ScreenUnderDialogs[None]):
 
     @property
     def has_hidden_graph(self) -> bool:
+        """Whether graphs are shown and `switch_graph` has another page to switch to."""
         return self.graphs_shown and len(self._graph_pages) > 1
 
     @property
@@ -343,6 +346,7 @@ class Dashboard(ScreenUnderDialogs[None]):
             self.offline.show(live)
 
     def reset_scales(self) -> None:
+        """Make the timeline and the graphs forget their value scales, so that they fit the next data anew."""
         self.timeline.reset_scale()
         for graph in self._time_graphs:
             graph.plot.reset_scale()

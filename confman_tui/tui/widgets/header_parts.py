@@ -51,6 +51,7 @@ _PROGRESS_UNITS = {
 
 
 def writes_badge(frame: Frame, look: ThemeStyles) -> Part:
+    """Return the coloured label that says whether writes succeed, stall or are down, or that nothing writes."""
     state, now = frame.state, frame.now
     if state.open_downtime is not None:
         seconds = now - state.open_downtime.start

@@ -91,6 +91,7 @@ class Lines(DirectCellsWidget):
         self.redraw()
 
     def _restyle(self) -> None:
+        """Redraw all lines after a change of the theme."""
         self._shown_width = -1
         self.redraw()
 

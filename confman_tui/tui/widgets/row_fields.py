@@ -11,6 +11,7 @@ from confman_tui.tui.state.rows import Row, RowStatus
 from confman_tui.tui.verdict import verdict_glyph
 
 MAX_SHOWN_PERCENT = 999
+"""A change above this percentage is shown as ``>+999 %``."""
 
 
 def shown_users(row: Row) -> int:

@@ -71,6 +71,7 @@ class StreamCaller:
     ) -> None:
         self.client, self.record, self.clock = client, record, clock
         self.system = STREAMS[client.system.facts.name]
+        """The system's own requests for watches and leases."""
         self.members = members
         """The endpoints of the members that were ready at the latest polls; never empty."""
         self.last_error = ""

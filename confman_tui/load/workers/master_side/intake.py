@@ -48,6 +48,7 @@ class Intake:
         return client_id in self._master.workers
 
     def on_invalid(self, client_id: str | None, why: str) -> None:
+        """Handle an invalid message: expel the worker that sent it, or count it if the sender has not joined."""
         worker = self._master.workers.get(client_id or "")
         if worker is not None:
             self.expel(worker, why)

@@ -111,6 +111,7 @@ class Master:
         self._cancelled = True
 
     def clear_wait_cancellation(self) -> None:
+        """Undo `cancel_wait`, so that `wait_for_workers` waits again."""
         self._cancelled = False
 
     def _unjoined_local_workers(self) -> list[LocalWorker]:
@@ -214,6 +215,7 @@ class Master:
                 self._check_worker(worker, at)
 
     def _check_worker(self, worker: WorkerRecord, at: float) -> None:
+        """Drop a worker that has exited or missed its heartbeats, or report one that is late at the time ``at``."""
         how = worker.local.describe_exit() if worker.local is not None else ""
         if how and worker.local is not None:
             self._launcher.reap(worker.local)
@@ -256,6 +258,7 @@ class Master:
 
 
 def wait_until(timeout_s: float, condition: Callable[[], bool]) -> bool:
+    """Wait until ``condition`` holds, yielding to gevent; return False on timeout."""
     until = time.monotonic() + timeout_s
     while not condition():
         if time.monotonic() >= until:

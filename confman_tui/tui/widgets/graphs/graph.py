@@ -134,6 +134,7 @@ class TimeGraph(GraphWidget):
         self.plot = self.PLOT()
 
     def spec_builder(self, axis: TimeAxis, history: History, names: dict[str, str]) -> SpecBuilder:
+        """Return the function that builds this graph's spec. ``names`` maps base URLs to the nodes' short names."""
         self.plot.names = names
         return partial(self.plot.spec, axis, history)
 
