@@ -99,6 +99,7 @@ class CommandRunner:
 
 
 def _is_cluster_defining_flag(flag: str) -> bool:
+    """Return whether the flag selects the cluster or its system, or configures the demo cluster."""
     name = _SETTING_BY_FLAG[flag].name if flag in _SETTING_BY_FLAG else ""
     return name in _CLUSTER_SELECTION_FLAGS or name.startswith(("demo-", "system", "etcd"))
 

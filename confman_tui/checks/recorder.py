@@ -15,6 +15,7 @@ from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.settings.tiers import PROBE_NAMESPACE
 
 _SERVED = frozenset((WriteOutcome.ACKNOWLEDGED, WriteOutcome.CONFLICT))
+"""The outcomes that show that the cluster serves writes; a compare-and-swap conflict does so too."""
 _MAX_SLOW_WRITES = 10_000
 
 

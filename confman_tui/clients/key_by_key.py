@@ -38,6 +38,7 @@ class KeyByKeyClient(ClusterClient):
 
     system: PluginSystem
     key_by_key = True
+    """Tells callers that reading or deleting a namespace takes one request per key."""
 
     def __init__(self, written: WrittenKeys, *arguments: Any, **keywords: Any) -> None:
         super().__init__(*arguments, **keywords)

@@ -38,6 +38,7 @@ class NodeResponse:
     status: int
     body: bytes
     redirected: bool
+    """Whether a redirect was followed to get this response."""
     outcome: Outcome
 
 
@@ -58,6 +59,7 @@ def error_of(response: NodeResponse, node_name: str, system: System) -> ClusterE
 
 
 def unknown_system_error(response: NodeResponse, system: System) -> UnknownSystemError:
+    """Return the error for a response that does not look as if it came from ``system``."""
     text = printable_line(response.body[:1024].decode("utf-8", "replace"))
     shown = f"{text!r}" if text else "an empty body"
     return UnknownSystemError(
@@ -66,6 +68,7 @@ def unknown_system_error(response: NodeResponse, system: System) -> UnknownSyste
 
 
 def redirected_again_error(node: str, location: str) -> RedirectedAgainError:
+    """Return the error for a request that was redirected a second time; only one redirect is followed."""
     return RedirectedAgainError(
         f"redirected again: {node} redirects to {format_location(location)}, which redirects too"
     )

@@ -94,6 +94,7 @@ def _guess_urls_on_same_port(membership: Membership) -> dict[str, Member]:
 
 
 def _is_safe_to_add(url: str, endpoints: Sequence[str]) -> bool:
+    """Return whether an advertised URL is new, keeps TLS if that is in use, and can't wrongly lead to this machine."""
     downgrade = url.startswith("http:") and any(given.startswith("https:") for given in endpoints)
     # A remote member's "localhost" or wildcard address would lead to this machine instead.
     misleading = host_of(url) in ("0.0.0.0", "::") or (is_loopback(url) and not any(map(is_loopback, endpoints)))

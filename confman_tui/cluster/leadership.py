@@ -48,6 +48,7 @@ class LeaderTracker:
         """The highest term in which a node claimed or reported a leader, or that a majority has reached. No leader of a
         lower term can serve."""
         self.proven_since = 0.0
+        """When the earliest poll was sent that showed `proven_term`."""
         self._proof_received_at = 0.0
         """When the response came that proved `proven_term`."""
         self._lower_terms_since: float | None = None
@@ -348,6 +349,7 @@ class LeaderTracker:
         return NodeState.FOLLOWER_OF_DEAD if self._follows_dead_leader(node) else NodeState.FOLLOWER
 
     def leads_or_is_elected(self, node: NodeRecord) -> bool:
+        """Return whether the node is the leader, or has won its term's election and has not yet begun to serve."""
         state = self.state(node)
         return state is NodeState.LEADER or (state is NodeState.ELECTED and node.led_term != node.term)
 

@@ -38,6 +38,7 @@ class NodeRecord:
     premature_since: float | None = None
     """Since when the node has reported the next leader together with the previous leader's term."""
     failing_since: float | None = None
+    """When the first of its consecutive failed polls ended; None while it responds."""
     last_dropped_poll: Poll | None = None
     consecutive_drops: int = 0
 

@@ -119,6 +119,7 @@ class _NodePoller:
         self.reset_status_parser()
 
     def reset_status_parser(self) -> None:
+        """Start a new parser, to discard whatever the old one has cached from the node's status responses."""
         self._reader = self._system.status_reader()
 
     def _set_auth_headers(self, headers: Mapping[str, str]) -> None:

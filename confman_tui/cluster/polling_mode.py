@@ -70,6 +70,7 @@ class MonitoringLoad:
     """Requests for the nodes' metrics."""
 
     def since(self, before: MonitoringLoad) -> MonitoringLoad:
+        """Return the load that was added since the earlier totals ``before``."""
         return replace(
             self,
             polls=self.polls - before.polls,

@@ -27,6 +27,7 @@ def percentile(values: Sequence[float], percent: float) -> float:
 
 
 def percentile_is_max(percent: float, count: int) -> bool:
+    """Return whether ``count`` values are so few that this percentile is simply their maximum."""
     return count > 0 and nearest_rank(percent, count) == count
 
 

@@ -77,6 +77,7 @@ class _ConsoleEncoder(codecs.IncrementalEncoder):
 
     @classmethod
     def codec(cls) -> codecs.CodecInfo:
+        """Return a codec to register with `codecs`, which encodes with this class and decodes plain UTF-8."""
         return codecs.CodecInfo(
             lambda text, errors="strict": (cls(errors).encode(text), len(text)),
             codecs.lookup("utf-8").decode,

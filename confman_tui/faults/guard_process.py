@@ -32,7 +32,7 @@ _MAX_OUTPUT_CHARS = 200
 
 
 class _NodeTasks:
-    """The queue of one node's commands, which run in order, and the pauses and isolations to undo at exit."""
+    """One node's queue of commands, run in order. ``lasting_faults`` are its pauses and isolations to undo at exit."""
 
     def __init__(self) -> None:
         self.executor = ThreadPoolExecutor(1)

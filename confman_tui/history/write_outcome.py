@@ -20,6 +20,7 @@ class WriteOutcome(IntEnum):
 
 
 def value_digest(value: str) -> int:
+    """Return the `bytes_digest` of the value in UTF-8."""
     return bytes_digest(value.encode())
 
 

@@ -125,6 +125,7 @@ class Engine:
         return began
 
     def health(self) -> EngineHealth:
+        """Return whether a run is in progress or stopping, with its numbers of users and requests in flight."""
         run = self._run
         health: EngineHealth = run.health if run is not None else EngineHealth()
         return health

@@ -27,6 +27,7 @@ from confman_tui.systems.members import MAX_MEMBERS
 
 SLOW_INTERVAL_S: Final = 5.0
 FAST_INTERVAL_S: Final = 1.0
+"""Seconds between a node's scrapes while health polls are sped up after trouble; otherwise `SLOW_INTERVAL_S`."""
 NO_METRICS_INTERVAL_S: Final = 60.0
 """A node without metrics is scraped again after this long: it may have been replaced by a newer version."""
 TIMEOUT_S: Final = 1.0

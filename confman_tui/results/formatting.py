@@ -70,6 +70,7 @@ def one_line(text: str, max_chars: int = 200) -> str:
 
 
 def wrap_for_terminal(text: str, width: int = 100) -> str:
+    """Make untrusted text safe, cut it to 2,000 characters, and wrap it with a hanging indent."""
     return "\n".join(wrap(one_line(text, 2000), width, subsequent_indent="    ")) if text.strip() else ""
 
 

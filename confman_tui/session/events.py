@@ -268,6 +268,8 @@ class DrillRoundEnded:
 
 @dataclass(frozen=True, slots=True)
 class SeriesStepEnded:
+    """A series has advanced: a step ended, or a capacity search chose its next rate. ``series`` is its state so far."""
+
     series: RunSeries
 
 

@@ -160,6 +160,7 @@ class SessionThread:
         self._post(ActivityRunner.begin, Activity(name, partial(changes.choose_tier, tier=tier), prepares_data=True))
 
     def confirm_seeding(self, volume: SeedVolume) -> None:
+        """Accept this amount of data to seed, and restart the activity that needed the confirmation."""
         self._post(ActivityRunner.confirm_seeding, volume)
 
     def remove_leftovers(self) -> None:
@@ -235,6 +236,7 @@ class SessionThread:
             cluster.generator_monitor.report_tui_lag(seconds)
 
     def preview_fault(self, kind: FaultKind, node: str, peer: str = "") -> FaultPlan:
+        """Return what a fault would do, without injecting it. Blocks; raises FaultRefusedError."""
         plan = self._injector().preview(kind, node, peer)
         self._fault_previewed_as_losing_quorum = (kind, node) if plan.removes_quorum else None
         return plan

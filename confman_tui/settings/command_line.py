@@ -25,7 +25,7 @@ class ParsedCommandLine:
     """``bench`` (no subcommand), or one of `SUBCOMMANDS`."""
     flags: Flags
     help_keys: bool = False
-    """Whether ``--help-keys`` was given, which lists the TUI's key bindings."""
+    """Whether ``--help-keys`` (list the TUI's key bindings) was given; likewise `help_thresholds` for its flag."""
     words: tuple[str, ...] = ()
     """The command's positional arguments."""
     help_thresholds: bool = False

@@ -31,6 +31,7 @@ NODE_TARGET_PREFIX = "node:"
 EXAMPLE_SCHEDULE = "kill leader @10s for 8s"
 MAX_STEPS = 1000
 MAX_DELAY_S = 10.0
+"""The longest delay that a ``slow`` fault may add to a node's messages."""
 _MAX_FILE_BYTES = 256 * 1024
 _VERBS = (*(kind.value for kind in ALL_FAULTS), REVIVE)
 _TIME = r"[0-9.]+ ?(?:ms|s|m|h)?"

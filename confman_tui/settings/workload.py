@@ -92,6 +92,7 @@ class Workload:
 
     @property
     def seeded_key_count(self) -> int:
+        """How many keys must be seeded for the workload: `keys`, or 0 if none of its operations uses them."""
         return self.keys if self.request_share(*_KINDS_NEEDING_KEYS) else 0
 
     @property

@@ -18,6 +18,7 @@ SERIES: Final = HealthSeries(
         403: "use a token with agent:read",
     }
 )
+"""Names no Prometheus series for health data, only advice for a failed metrics scrape, by HTTP status."""
 LIMITS: Final = HealthLimits(
     lag_entries=Limit(250, 250, "Check the server's disk, CPU and network (the limit is autopilot's MaxTrailingLogs).")
 )

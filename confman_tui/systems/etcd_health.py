@@ -14,6 +14,7 @@ from confman_tui.systems.vitals import Alarm, HealthLimits, HealthSeries, Limit,
 SERIES: Final = HealthSeries(
     quota="etcd_server_quota_backend_bytes", peers="etcd_network_active_peers", member="etcd_server_id"
 )
+"""The names of etcd's Prometheus series with health data."""
 
 _FREE_SPACE_ADVICE: Final = (
     "Run `etcdctl compact REVISION` and `etcdctl defrag --cluster`, or raise --quota-backend-bytes"

@@ -209,7 +209,7 @@ class PluginSystem:
         return _Read(self.plugin.get, f"{namespace}/{key}", known, compared)
 
     def create(self, namespace: str, description: str | None, owner: str | None) -> None:
-        return None
+        """Return no request, because a plug-in's namespaces need not be created."""
 
     def delete(self, namespace: str, key: str | None = None) -> Request:
         return self._unsupported() if key is None else request_of(self.plugin.delete(f"{namespace}/{key}"))
@@ -241,9 +241,9 @@ class _StatusReader:
     def __init__(self, system: PluginSystem) -> None:
         self._system = system
         self._cache: dict[tuple[str, bytes | None], public.Response] = {}
-        self._restart()
+        self._begin_new_poll()
 
-    def _restart(self) -> None:
+    def _begin_new_poll(self) -> None:
         self._status_generator, self._requests_sent = self._system.plugin.status(), 0
         self._set_next_request(next(self._status_generator))
 
@@ -256,7 +256,7 @@ class _StatusReader:
     def status(self, code: int, body: bytes) -> Status | None:
         outcome, response = self._system.outcome(code, body), public.Response(code, body)
         if outcome.meaning in UNKNOWN_CLIENT:
-            self._restart()
+            self._begin_new_poll()
             raise StatusError(f"refuses to tell its status: {self._system.facts.explain(outcome)}", foreign=False)
         if self._may_cache_response and outcome.meaning is Meaning.DONE:
             self._cache[self.status_request[1:3]] = response
@@ -266,10 +266,10 @@ class _StatusReader:
                 while (cached := self._cache.get(self.status_request[1:3])) is not None:
                     self._set_next_request(self._status_generator.send(cached))
             except StopIteration as end:
-                self._restart()
+                self._begin_new_poll()
                 return _convert_status(end.value)
         except Exception as error:
-            self._restart()
+            self._begin_new_poll()
             if isinstance(error, public.PluginError):
                 raise StatusError(f"is not usable: {failure_text(error)}", foreign=False) from None
             text = described(code, body) + f": {failure_text(error)}" * (code < 300)

@@ -71,6 +71,7 @@ class BaseApp(CrashRecordingApp):
         self.history = History()
         self.window = TimeWindow(span=60.0)
         self.mailbox = Mailbox(self.post_message)
+        """Passes events from the session's thread to the TUI's thread."""
         self.renderer = ChartRenderer(
             on_notice=lambda text: self.mailbox.put(NoticeGiven(Level.INFO, text, options.clock()))
         )
@@ -152,6 +153,7 @@ class BaseApp(CrashRecordingApp):
         return Frame(self.state, self.history, now, behind, self._lag.worst(), self.quit_started_at)
 
     def draw_soon(self) -> None:
+        """Draw all panes now, or as soon as `MIN_REDRAW_GAP_S` has passed since the text panes were last drawn."""
         gap = self.event_loop_time() - self._text_drawn_at
         if gap >= MIN_REDRAW_GAP_S:
             self.draw(Panes.ALL)

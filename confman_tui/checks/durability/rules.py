@@ -123,7 +123,7 @@ _STATE_TEXT = {
     KeyState.OTHER: "another value",
     KeyState.PHANTOM: "a refused value",
 }
-_BREACHES = {WriteFate.LOST: Breach.LOST, WriteFate.DIVERGED: Breach.DIVERGED}
+_BREACH_BY_FATE = {WriteFate.LOST: Breach.LOST, WriteFate.DIVERGED: Breach.DIVERGED}
 
 
 def broken_key(
@@ -183,7 +183,7 @@ class VerificationCounts:
         self.checked += 1
         states = node_states.values()
         fate = write_fate(len(self.configured_nodes), node_states, behind) if expected.must_exist else None
-        breach = _BREACHES.get(fate) if fate is not None else None
+        breach = _BREACH_BY_FATE.get(fate) if fate is not None else None
         if KeyState.PHANTOM in states:
             self.phantom += 1
             self.phantoms.add(f"{namespace}/{key}")

@@ -37,7 +37,7 @@ class Expiry(NamedTuple):
 
 
 async def read_expiries(nodes: Sequence[str], options: TlsOptions) -> list[Expiry]:
-    """Return the expiry of each readable client, server and CA certificate. Nodes get only a TLS handshake."""
+    """Return the expiry of each readable client, server and CA certificate. Sends no request to the nodes."""
     nodes, found = [node for node in nodes if node.startswith("https:")], {}
     with suppress(OSError, ValueError, UsageError):  # the files may be replaced at this moment
         if not nodes:

@@ -241,6 +241,7 @@ def _entry_json(ns: str, key: str, entry: StoredEntry, value: str) -> dict[str, 
 
 
 def _entry_json_with_blob_info(ns: str, key: str, entry: StoredEntry) -> dict[str, Any]:
+    """Return an entry's JSON with Confman's blob fields; a large value (blob) is replaced by its hash."""
     blob = entry.blob_id if entry.is_blob else None
     row = _entry_json(ns, key, entry, entry.value if blob is None else f"[blob:{blob}]")
     del row["namespace"]

@@ -37,6 +37,7 @@ class StoredEntry(NamedTuple):
 
     @property
     def blob_id(self) -> str:
+        """The value's SHA-256 in hex."""
         return hashlib.sha256(self.value.encode("utf-8", "replace")).hexdigest()
 
 

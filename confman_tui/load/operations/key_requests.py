@@ -37,6 +37,7 @@ class KeyRequests:
         return _Delete(self._system, *self._keys.key(self._choose_key_number()))
 
     def list(self) -> _ListRequest:
+        """Return a request that lists keys and expects all of them, or fewer if the workload deletes keys."""
         keys = self._keys
         counts = range(0 if self._workload_deletes else keys.listed_count, keys.listed_count + 1)
         return _ListRequest(self._system.entries(keys.namespaces.listed), keys, counts)

@@ -99,6 +99,7 @@ class NodeSocket:
         self._read_watcher = self._hub.loop.io(self._fd, 1)
 
     def is_readable(self) -> bool:
+        """Return, without waiting, whether data has arrived or the connection was closed or has failed."""
         return bool(self._poll.poll(0))
 
     def send(self, data: bytes, deadline: float) -> None:

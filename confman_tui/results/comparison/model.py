@@ -111,6 +111,7 @@ class Side:
     """The mean number of keys at the start of a run; None if unknown."""
     sample_kind: str = "run"
     manifests: tuple[Manifest, ...] = ()
+    """The metadata of each saved run, such as its settings and cluster."""
     histograms: tuple[str, ...] = ()
     """The encoded latency histogram of each scenario run."""
 
@@ -145,6 +146,7 @@ class RunComparison:
 
     @property
     def is_worse(self) -> bool:
+        """Whether any metric has the verdict "worse"."""
         return bool(self.metrics_with_verdict(ComparisonVerdict.WORSE))
 
 

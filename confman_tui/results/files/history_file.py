@@ -64,6 +64,7 @@ class SavedHistory:
 
 
 def truncation_finding(status: FindingStatus) -> Finding:
+    """Return the check result that says that the history had too many operations to be saved in full."""
     summary = f"truncated at {MAX_SAVED_OPERATIONS:,} operations, so the run can't be checked again in full"
     return Finding(HISTORY_CHECK, status, summary, metrics={"saved": MAX_SAVED_OPERATIONS})
 

@@ -50,6 +50,7 @@ def _system_name_and_version(data: RunData) -> str:
 
 
 def cluster_text(data: RunData) -> str:
+    """Name the run's system, its version and its nodes in a few words."""
     nodes = node_urls(data)
     count = f"{len(nodes)} node{'s' * (len(nodes) != 1)}"
     if section_of(data.environment, "settings").get("demo") is True:

@@ -126,6 +126,7 @@ def _latency_charts(runs: Sequence[Latencies]) -> tuple[SvgChart, ...]:
 
 
 def _latencies_to_plot(report: RunReport) -> list[Latencies]:
+    """Return histograms of reads and writes (or of all requests), plus any uncorrected for coordinated omission."""
     if report.result is None:
         return []
     outcome = report.result.outcome

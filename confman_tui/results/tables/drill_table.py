@@ -49,6 +49,7 @@ _RECOVERY_NOTES = (
 
 
 def drill_table(drill: DrillEnded) -> str:
+    """Return a drill's whole summary as text: both tables, then its checks, problems and thresholds."""
     tables = [table.text() for table in (rounds_table(drill.rounds), recovery_table(drill.rounds)) if table]
     lines = finding_lines([drill])
     summaries = {finding.summary for finding in findings_of(drill)}

@@ -51,6 +51,7 @@ _PERCENT_GAUGES = ("engine_cpu", "engine_wait", "program_cpu", "machine_cpu")
 _UNKNOWN_MEMBER = "(unknown)"
 _MAX_TABLE_NOTES = 20
 _HEADING = ("operation", "requests", "failed", "req/s", "p50 ms", "p95 ms", "p99 ms", "max ms")
+"""The column titles of `operations_table`."""
 _GET_AND_PUT = {OperationKind.GET, OperationKind.PUT}
 
 
@@ -106,6 +107,7 @@ def latency_table(result: ScenarioResult) -> Table:
 
 
 def warmup_comparison_table(result: ScenarioResult) -> Table:
+    """Tabulate throughput and latency of the warm-up, or of the first seconds, beside the rest of the run."""
     first = result.outcome.opening
     if first is None:
         return NO_TABLE

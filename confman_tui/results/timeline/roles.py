@@ -17,7 +17,7 @@ MAX_RECORDS = 5_000
 
 
 class Track(Generic[V]):
-    """The history of a changing value; times are epoch seconds on the program's steady clock."""
+    """The history of a changing value; times are epoch seconds from a clock that never jumps."""
 
     MAX_CHANGES = 20_000
 

@@ -283,6 +283,7 @@ def rate_change_text(rate: float) -> str:
 
 
 def generator_bound_text(bound: GeneratorBound) -> str:
+    """Say why the load generator, not the cluster, limited the run."""
     return f"generator-bound: {bound.reason}"
 
 

@@ -363,6 +363,7 @@ class ClusterConnection:
         )
 
     def configuration_event(self, settings: Settings) -> ConfigurationChanged:
+        """Build the event that tells the TUI or headless output about this cluster and the next runs' settings."""
         tier, ours = self.dataset.tier, self.demo is not None
         return ConfigurationChanged(
             tier=tier.name,

@@ -70,6 +70,7 @@ class IncidentTracker:
             self.availability.record_poll(poll)
 
     def _on_register_operation(self, operation: Operation) -> None:
+        """Use a read or write of a test key (register) to time node recoveries and measure read availability."""
         self._recovery_timer.on_operation(operation)
         if self.availability is not None and operation.kind is Kind.REGISTER_READ:
             self.availability.record_read(operation)

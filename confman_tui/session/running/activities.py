@@ -135,6 +135,7 @@ class ActivityRunner:
     # -- short commands
 
     def run_short_command(self, command: Callable[[Session], object]) -> None:
+        """Call ``command`` at once, even during an activity, and show an expected error as a warning."""
         try:
             command(self._session)
         except (FaultRefusedError, ConfmanTuiError) as error:

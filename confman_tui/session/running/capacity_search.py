@@ -81,6 +81,7 @@ class _CapacitySearch:
         self._idle_latency_s = inf
 
     async def prepare(self) -> None:
+        """Check that the trials can run, seed the data, and measure the free quota and the idle cluster's latency."""
         session = self._session
         first, last = (
             plan_for(session, self._scenario, self._trial_step(rate)) for rate in (self._start_rate, self._max_rate)
@@ -177,6 +178,7 @@ class _CapacitySearch:
         return room / max(1, stored_bytes(planned_writes(plan), plan.value_bytes))
 
     def _trial_step(self, rate: int, number: int = 1) -> SeriesStep:
+        """Return the settings of trial ``number`` at this rate, including its warm-up and number of users."""
         settings, scenario = self._session.settings, self._scenario
         step = SeriesStep(
             f"trial {number}",

@@ -48,6 +48,7 @@ class RunFaults:
     def record_missed_step(
         self, at: float, kind: FaultKind, node: str, step: FaultStep, planned_s: float, why: str
     ) -> None:
+        """Record that a scheduled fault, or its undoing, could not be carried out on ``node``."""
         self._missed_steps.append((at, kind, node, step, planned_s, why))
         if kind is step.kind:
             self.skipped.append(f"'{step}' was skipped: {why}")

@@ -152,11 +152,13 @@ class RunSaver:
         )
 
     def close_series_recording(self) -> None:
+        """Stop recording the current series' events, and keep its folder."""
         recording, self._series_recording = self._series_recording, None
         if recording is not None:
             self._close_recording(recording)
 
     def discard_series(self) -> None:
+        """Stop recording the current series' events, and delete its folder."""
         recording, self._series_recording = self._series_recording, None
         if recording is not None:
             recording.close()

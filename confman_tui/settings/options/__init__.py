@@ -60,6 +60,7 @@ class Settings(
 
     @property
     def drill_scenario(self) -> Scenario:
+        """The load during a drill: the first custom scenario, or else `scenarios.DRILL_LOAD`."""
         return self.scenario(self.custom_scenarios[0].name if self.custom_scenarios else scenarios.DRILL_LOAD)
 
     def redact(self, text: str) -> str:

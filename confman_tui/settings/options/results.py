@@ -97,6 +97,7 @@ class ResultOptions:
         values.choice(("worse",)),
         flag_only=True,
     )
+    """``worse`` makes ``compare`` exit with 8 if any metric is worse; None: no verdict fails the command."""
     markdown: bool = _option("--markdown", frozenset({COMPARE}), "print the comparison as Markdown", flag_only=True)
     full_history: bool = _option(
         "--full-history",

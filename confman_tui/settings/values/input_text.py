@@ -29,7 +29,7 @@ def replace_lookalikes(text: str) -> str:
 
 
 def normalise_input(text: str) -> str:
-    """Replace look-alike characters, collapse whitespace and strip surrounding quotes. Not for free text."""
+    """Replace look-alike characters, collapse whitespace and strip quotes. Too lossy for text such as passwords."""
     text = re.sub(rf"(?a)(?<=\d)[{THIN_SPACES}](?=\d{{3}}(?!\d))", "_", text)
     text = " ".join(replace_lookalikes(text).split())
     quoted = re.fullmatch(r"""(["'])(.*)\1""", text)

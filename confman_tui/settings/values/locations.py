@@ -58,6 +58,7 @@ def add_missing_url_schemes(addresses: str, *, tls: bool) -> str:
 
 
 def parse_server_name(value: str) -> str:
+    """Parse the host name or IP address to expect in a server's TLS certificate."""
     name = normalise_input(value)
     if not re.fullmatch(r"(?ai)(?=.{1,253}$)[\w-]{1,63}(\.[\w-]{1,63})*|[0-9a-f]{0,4}(:[0-9a-f]{0,4}){2,7}", name):
         raise ValueError(f"{quote_input(value)} must be a host name without scheme or port, such as server.dc1.consul")

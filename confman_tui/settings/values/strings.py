@@ -18,6 +18,7 @@ from confman_tui.settings.values.numbers import integer_parser
 TRUE = ("1", "true", "yes", "on")
 FALSE = ("0", "false", "no", "off")
 OFF = "off"
+"""The choice that disables an option. A settings file may give a boolean for an option with this choice."""
 _MAX_THRESHOLD_CHARS = 200
 _MAX_LABEL_CHARS = 100
 

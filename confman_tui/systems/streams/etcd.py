@@ -30,6 +30,7 @@ class EtcdStreams:
     """etcd does not limit the number of connections per client address."""
     max_watchers = 1000
     ttl_s = 5
+    """The default time to live of a lease; `ttl_range_s` is the allowed minimum and maximum."""
     ttl_range_s = (2, 3600)
 
     def put(self, key: str, number: int) -> Call[int]:

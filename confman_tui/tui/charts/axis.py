@@ -48,6 +48,7 @@ class TimeAxis:
 
 
 def whole_run_axis(start: float, end: float, now: float, *, live: bool = False) -> TimeAxis:
+    """Return an axis that fits a run, plus a margin. ``live`` means that its right edge follows the clock."""
     margin = (end - start) * MARGIN_FRACTION
     return TimeAxis(start - margin, end + margin, now, live, start)
 

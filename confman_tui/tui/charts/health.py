@@ -29,6 +29,7 @@ class HealthPlot(TimePlot):
     TITLE = "health check latency · ms, log"
 
     def spec(self, axis: TimeAxis, history: History, width: int, height: int) -> GraphSpec | None:
+        """Describe the graph for the renderer, at a size of ``width`` by ``height`` cells."""
         leader = history.timeline.roles.leader.latest_value
         lines = []
         for place, node in enumerate(history.nodes[:_MAX_NODES]):

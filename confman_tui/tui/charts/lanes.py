@@ -41,6 +41,7 @@ class Grid:
 
     @classmethod
     def of(cls, axis: TimeAxis, cells: int) -> Grid:
+        """Divide the axis into this many cells; the last cell contains the end of the axis."""
         cell = axis.span / cells
         last = math.ceil(axis.end / cell - 1e-6)
         return cls((last - cells) * cell, cell, cells)

@@ -8,6 +8,7 @@ from typing import Literal
 import msgspec
 
 BAND_LABEL_ROLE = "band bold reverse"
+"""The name under which the widget looks up the style of the label on a shaded period (`Band`)."""
 
 LayerKind = Literal["area", "line", "points", "columns"]
 

@@ -31,6 +31,7 @@ class Keyframe:
         self.history = History()
         self.window = TimeWindow()
         self.window_fitter = WindowFitter(self.window)
+        """Sizes `window` to show the current or last run."""
 
     def apply(self, at: float, event: Event) -> None:
         self.history.apply(event)

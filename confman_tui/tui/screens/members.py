@@ -36,6 +36,7 @@ class MembersDialog(ResultDialog):
             yield Static(id="health", markup=False)
 
     def action_compare_data(self) -> None:
+        """Request a comparison of the members' data hashes."""
         self._compare_data()
 
     def content_version(self) -> object:

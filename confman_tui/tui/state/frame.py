@@ -27,5 +27,6 @@ class Frame:
     events_behind: int | None = None
     """Events that have arrived since the view was frozen; None while it is live."""
     tui_lag_s: float = 0.0
+    """The worst recent lag of the TUI's own event loop."""
     quit_started_at: float | None = None
     replay: ReplayPosition | None = None

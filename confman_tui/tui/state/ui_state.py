@@ -63,6 +63,7 @@ class UiState:
     """Everything that the TUI shows, except the charts' history. Times are epoch seconds; nodes are base URLs."""
 
     rows: dict[str, Row]
+    """The rows of the results table, by scenario name."""
     drill_row: Row = field(default_factory=lambda: Row(DRILL_SCENARIO))
     keymap: Mapping[str, str] = field(default_factory=dict)
     is_replay: bool = False
@@ -74,6 +75,7 @@ class UiState:
     phase_since: float = 0.0
     config: ConfigurationChanged | None = None
     view: ClusterView | None = None
+    """The leader, term and node states from the latest polls; None before the first poll."""
     health: ClusterHealth | None = None
     names: dict[str, str] = field(default_factory=dict)
     """Display names by node."""

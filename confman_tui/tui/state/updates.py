@@ -50,6 +50,7 @@ MAX_ELECTIONS = 500
 
 
 def queue_scenarios(state: UiState, names: Sequence[str]) -> None:
+    """Replace the queue with these scenarios, as a new batch, and mark their table rows as queued."""
     state.queued_scenarios = [name for name in names if name in state.rows]
     state.batch = Batch(tuple(names))
     _mark_rows_queued(state, names)

@@ -295,6 +295,7 @@ def metrics_line(history: MetricsHistory, node: str, now: float, width: int, loo
 
 
 def _mean_and_peak_part(name: str, durations: Durations, rank: int, look: ThemeStyles) -> Part:
+    """Format the mean and peak of ``durations``. In a narrow card, parts with a higher ``rank`` are dropped first."""
     if durations.mean_ms is None:
         return Part("")
     label, sign = ("max ", "≤") if durations.p99_ms is None else ("", "p99")

@@ -50,6 +50,7 @@ class EventLogPane(Lines, can_focus=True):
     def __init__(self, *, id: str | None = None) -> None:
         super().__init__(id=id)
         self.topic: Topic | None = None
+        """The only category of events that is shown; None shows all events."""
         self.cursor = 0
         """The selected entry's index, counted from the newest."""
         self._entries: tuple[LogLine, ...] = ()

@@ -30,6 +30,7 @@ class RunningRow(FrameLines):
     def __init__(self, scenario_keys: str, *, id: str | None = None) -> None:
         super().__init__(id=id)
         self.scenario_keys = scenario_keys
+        """The hotkeys that start scenarios, as text to display."""
         self.lists_scenarios = True
         """Whether the hotkeys shown before the first run are the scenarios', or those of the other kinds of run."""
 

@@ -34,6 +34,7 @@ _RELEASE_RETRY_FOR_S: Final = 3.0
 _RELEASE_TIMEOUT_S: Final = 5.0
 """How long to wait for a leader that accepts the request and never responds."""
 RELEASE_TIMEOUT_AFTER_STOP_S: Final = 0.5
+"""The time limit for deleting the claim from the cluster once the user has stopped the activity."""
 
 
 class LeaseHeldError(ClusterError):

@@ -78,6 +78,7 @@ class QuotaSpace:
         return min(spaces, key=lambda space: space.free_bytes or 0, default=cls())
 
     def with_db_size(self, db_bytes: int) -> QuotaSpace:
+        """Return a copy with the free space that is left at this database size; unchanged without a limit."""
         return self if self.limit_bytes is None else replace(self, free_bytes=max(0, self.limit_bytes - db_bytes))
 
     def fits(self, writes: float, value_bytes: int) -> bool:

@@ -11,6 +11,7 @@ from confman_tui.load.workers.protocol.envelope import Stats
 from confman_tui.load.workers.protocol.messages import FromMaster, Pulse, RunMessage, WorkerDrained
 
 _BURST_ALLOWANCE = 5_000
+"""How many messages a worker may send beyond `_MAX_MESSAGES_PER_S`, in total since it joined."""
 _MAX_MESSAGES_PER_S = 500
 """A worker above this mean rate is flooding. It normally sends about 60, but messages queue up during a pause."""
 
@@ -59,6 +60,7 @@ class MasterInterface(Protocol):
 
     plan: WorkerPlan
     runner: Any
+    """Locust's master runner."""
     address: str
     workers: dict[str, WorkerRecord]
     run: RunListener | None
@@ -74,6 +76,7 @@ class MasterInterface(Protocol):
 
     def send_locust_message(self, client_id: str, kind: str, data: Any) -> None: ...
 
-    def drop_worker(self, worker: WorkerRecord, message: str, *, report_reason: bool = True) -> None: ...
+    def drop_worker(self, worker: WorkerRecord, message: str, *, report_reason: bool = True) -> None:
+        """Remove a worker and tell it to quit. If ``report_reason`` is set, report ``message`` as the reason."""
 
     def report_problem(self, message: str) -> None: ...

@@ -247,6 +247,7 @@ class GatedConnection:
         return self._waiting_for_queue or bool(self._router.getsockopt(zmq.EVENTS) & zmq.POLLIN)
 
     def _drain(self) -> None:
+        """After the peer has closed the connection, wait until the messages that it had sent are delivered."""
         self._closed_by_peer = True
         with contextlib.suppress(OSError):
             self._unix_socket.shutdown(socket.SHUT_WR)

@@ -62,6 +62,7 @@ class WorkerReportChecker:
     def check_second(
         self, message: SecondCounted, run_started_at: float, received_at: float, nodes: Collection[str]
     ) -> None:
+        """Check a worker's request counts for one second of the run: their order, times, nodes and sums."""
         counts = message.counts
         if not self._last_second_number < message.number <= received_at - run_started_at + _MAX_SECONDS_AHEAD:
             raise Implausible("a second out of turn")
