@@ -72,15 +72,13 @@ class NodeReader:
         entries, seen = key_slice.namespace_key_count, key_slice.digests_by_node.setdefault(node, {})
         bulk = entries * self._payload <= MAX_LISTING_BYTES and self._payload < BLOB_BYTES
         bulk = bulk and not getattr(self._client, "key_by_key", False)
-        try:
+        with suppress(_ReadAbortedError):
             if bulk and len(keys) * LISTED_ENTRIES_PER_READ >= entries:
                 absent = await self._with_retries(node, lambda: self._read_listing(key_slice, node, keys, seen))
                 seen.update(dict.fromkeys(absent, NO_VALUE))
                 return
             left = iter(keys)
             await asyncio.gather(*(self._read_key_by_key(key_slice, node, left, seen) for _ in range(CONCURRENCY)))
-        except _ReadAbortedError:
-            return
 
     async def _read_listing(
         self, key_slice: KeySlice, node: str, keys: Collection[str], digests: dict[str, int]

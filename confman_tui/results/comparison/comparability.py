@@ -148,7 +148,8 @@ def same_settings(old: Manifest, new: Manifest) -> bool:
 
 def _load_differences(old: Sequence[Manifest], new: Sequence[Manifest]) -> list[str]:
     reasons = _difference_texts(_PROPERTIES[DifferenceKind.LOAD], old, new)
-    memory = _pair_if_beyond_tolerance(_mean_ram_bytes(old), _mean_ram_bytes(new), _MEMORY_TOLERANCE)
+    before, after = (_mean([run.machine.memory_bytes for run in side]) for side in (old, new))
+    memory = _pair_if_beyond_tolerance(before, after, _MEMORY_TOLERANCE)
     if memory is not None:
         reasons.append(f"machine's memory: {memory[0] / 2**30:.1f} against {memory[1] / 2**30:.1f} GiB")
     return reasons
@@ -173,10 +174,6 @@ def _distinct_values(describe: _PropertyGetter, runs: Sequence[Manifest]) -> lis
 
 def _join_values(values: Sequence[str]) -> str:
     return " and ".join(one_line(value, 200) for value in values)
-
-
-def _mean_ram_bytes(runs: Sequence[Manifest]) -> float | None:
-    return _mean([run.machine.memory_bytes for run in runs])
 
 
 def _mean_duration(runs: Sequence[Manifest]) -> float | None:

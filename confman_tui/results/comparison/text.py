@@ -145,12 +145,11 @@ def comparison_table(comparison: RunComparison) -> Table:
     columns = 4 if all(one.verdict is ComparisonVerdict.TOO_FEW for one in comparison.metrics) else len(_HEADING)
     rows = [
         (
-            *(
-                metric_label_with_unit(one),
-                format_value(one.old, one.metric.unit),
-                format_value(one.new, one.metric.unit),
-            ),
-            *(change_text(one), interval_text(one), str(one.verdict)),
+            metric_label_with_unit(one),
+            *(format_value(value, one.metric.unit) for value in (one.old, one.new)),
+            change_text(one),
+            interval_text(one),
+            str(one.verdict),
         )[:columns]
         for one in comparison.metrics
     ]

@@ -12,7 +12,7 @@ from confman_tui.clients.metrics.activity import Durations
 from confman_tui.cluster.elections import cause_counts
 from confman_tui.cluster.polling_mode import MonitoringLoad
 from confman_tui.load.metrics.generator_use import GAUGES, GeneratorUse
-from confman_tui.load.run_model import Cause, NodeOutcome, OperationOutcome, RunOutcome
+from confman_tui.load.run_model import Cause, NodeOutcome, OperationOutcome
 from confman_tui.results.files.election_files import (
     election_document,
     election_fields,
@@ -48,7 +48,12 @@ def scenario_document(result: ScenarioResult) -> dict[str, Any]:
         "request_timeout_s": result.request_timeout_s,
         "fsync": result.fsync,
         "failures_by_cause": {str(cause): outcome.failures_by_cause.get(cause, 0) for cause in Cause},
-        **_rate_and_latencies(outcome),
+        "rps": rounded(outcome.rps, 3),
+        "p50_us": outcome.p50_us,
+        "p95_us": outcome.p95_us,
+        "p99_us": outcome.p99_us,
+        "p999_us": outcome.p999_us,
+        "max_us": outcome.max_us,
         "client_stall_s": result.stall and result.stall.seconds,
         "stalled_users": result.stall.users if result.stall else 0,
         "protocol": result.protocol,
@@ -132,17 +137,6 @@ def verdict_document(result: ScenarioResult | DrillEnded | RunSeries) -> dict[st
     reasons = [{"exit_code": one.code, "word": short_reason(one), "text": one.text} for one in verdict.reasons]
     findings = to_json(findings_of(result))
     return {"state": str(verdict.state), "exit_code": verdict.exit_code, "reasons": reasons, "findings": findings}
-
-
-def _rate_and_latencies(outcome: RunOutcome) -> dict[str, Any]:
-    return {
-        "rps": rounded(outcome.rps, 3),
-        "p50_us": outcome.p50_us,
-        "p95_us": outcome.p95_us,
-        "p99_us": outcome.p99_us,
-        "p999_us": outcome.p999_us,
-        "max_us": outcome.max_us,
-    }
 
 
 def _requests_per_second(count: int, result: ScenarioResult) -> float | None:

@@ -78,9 +78,8 @@ def histogram_graph(runs: Sequence[Latencies], bins: int = 60) -> Graph | None:
                 corners += [(left, 0.0), (right, share)]
                 tips.append(f"{run.name}: {three_digits(share)} % took {three_digits(low)} to {three_digits(high)} ms")
         lines.append(Line(run.role, run.name, corners, "bars", tooltips=tips))
-    single = runs[0].buckets if len(runs) == 1 else {}
-    named = ("p50", "p95", "p99", "p99.9") if single else ()
-    ranked = histogram_percentiles(single, [PERCENTILES[name] for name in named]) if named else []
+    named = ("p50", "p95", "p99", "p99.9") if len(runs) == 1 else ()
+    ranked = histogram_percentiles(runs[0].buckets, [PERCENTILES[name] for name in named]) if named else []
     marks = tuple(Mark(us / 1000, name, name) for name, us in zip(named, ranked, strict=True))
     about = "Per cent of the successful requests, by latency in milliseconds (logarithmic)."
     return Graph("Latency histogram", about, x, Axis.up_to(highest, 3, AxisUnit.PER_CENT), tuple(lines), marks)

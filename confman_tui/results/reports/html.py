@@ -110,9 +110,7 @@ def _run_section(report: RunReport, anchor: str) -> RunSection:
         time=tuple(time_charts(chart)) if chart is not None else (),
         data=_script_safe_json(_hover_data(chart)) if chart is not None else Markup("null"),
         evidence=tuple(filter(None, map(evidence_chart, report.findings))),
-        waterfall=election_waterfall(
-            report.elections, report.time_chart_data.name_of if report.time_chart_data else node_display_name
-        ),
+        waterfall=election_waterfall(report.elections, chart.name_of if chart else node_display_name),
         latency=_latency_charts(_latencies_to_plot(report)),
         series=tuple(map(draw_graph, series_graphs(report.series))) if report.series is not None else (),
     )

@@ -31,7 +31,7 @@ from confman_tui.results.tables.result_notes import (
 )
 from confman_tui.results.tables.run_tables import operations_table, repeat_statistics_table
 from confman_tui.results.thresholds.text import threshold_lines
-from confman_tui.settings.scenarios import Scenario, builtin_names, by_name
+from confman_tui.settings.scenarios import builtin_names, by_name
 
 _COLUMN_TITLES = ("scenario", "requests", "failed", "req/s", "p50 ms", "p95 ms", "p99 ms", "max ms", "keys")
 _COLUMN_LEGEND = "req/s and latency: successful requests only; keys: in the cluster when the scenario started"
@@ -138,9 +138,8 @@ def _repeat_statistics_lines(results: Sequence[ScenarioResult]) -> list[str]:
 def peak_throughput_lines(results: Sequence[ScenarioResult]) -> list[str]:
     """Describe the peak read and write throughput, and their ratio for runs with equal users and payload. Only runs
     without think time or a fixed rate count, since either caps throughput on any cluster."""
-    unpaced = [
-        one for one in results if one.rate is None and (known := _built_in_scenario(one)) and not known.wait_s[1]
-    ]
+    built_in = [one for one in results if one.catalogue_name in builtin_names()]
+    unpaced = [one for one in built_in if one.rate is None and not by_name(one.catalogue_name).wait_s[1]]
     lines = []
     for kind in ("read", "write"):
         best = max(unpaced, key=lambda result: _successful_rps(result, kind), default=None)
@@ -171,10 +170,6 @@ def _read_write_ratio_lines(results: Sequence[ScenarioResult]) -> list[str]:
     ratio = three_digits(_successful_rps(read, "read") / _successful_rps(write, "write"))
     which = f"{one_line(read.name, 40)} to {one_line(write.name, 40)}"
     return [f"reads to writes, {_user_count_text(read)} each, without think time: {ratio} ({which})"]
-
-
-def _built_in_scenario(result: ScenarioResult) -> Scenario | None:
-    return by_name(result.catalogue_name) if result.catalogue_name in builtin_names() else None
 
 
 def _user_count_text(result: ScenarioResult) -> str:

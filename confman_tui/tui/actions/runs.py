@@ -94,12 +94,8 @@ class RunActions(BaseApp):
     def confirm_seeding(self, volume: SeedVolume) -> None:
         """Ask the user whether to seed this much data, and tell the session if the user agrees."""
         facts = (f"This writes {volume}.", "Each node keeps all of it in memory and on its disk.")
-
-        def on_answer(agreed: bool | None) -> None:
-            if agreed:
-                self.session.confirm_seeding(volume)
-
-        self.push_screen(ConfirmDialog("seed this much data?", facts, "", "seed it"), on_answer)
+        dialog = ConfirmDialog("seed this much data?", facts, "", "seed it")
+        self.push_screen(dialog, lambda sure: self.session.confirm_seeding(volume) if sure else None)
 
     def action_put_back(self) -> None:
         """Reset the cluster's data to the seeded keys."""

@@ -74,6 +74,37 @@ CAUSE_ROLES: dict[Cause, str] = {
 FAULT_GLYPH = "⚑"
 FAULT_UNDONE_GLYPH = "⚐"
 
+_DARK_AND_LIGHT_COLORS_BY_ROLE = {
+    "axis": ("#5f6773", "#858c97"),
+    "text": ("#a5adba", "#4a515c"),
+    "dim": ("#7d8590", "#6f7680"),
+    "band": ("#a8553f", "#c22648"),
+    "ok": ("#1fae8a", "#00795a"),
+    "peak": ("#93dcc8", "#3d9c83"),
+    "p50": ("#4e74d4", "#067ff6"),
+    "p95": ("#5fa9ea", "#122f3c"),
+    "p99": ("#e3d0fb", "#540efe"),
+    "p99.9": ("#6d49f4", "#210361"),
+    "max": ("#b34a90", "#d05aa6"),
+    "bar": ("#8fa3bd", "#5b708c"),
+    "member-0": ("#5fa9ea", "#067ff6"),
+    "member-1": ("#e3d0fb", "#122f3c"),
+    "member-2": ("#b34a90", "#d05aa6"),
+    "member-3": ("#93dcc8", "#3d9c83"),
+    "member-4": ("#6d49f4", "#540efe"),
+    "before": ("#7b8494", "#828a97"),
+    "after": ("#56b4e9", "#0076bd"),
+    "refused": ("#ff6b3d", "#9c2a00"),
+    "reset": ("#a33c64", "#5b0f0a"),
+    "timeout": ("#d01504", "#eb4074"),
+    "no_leader": ("#f94c75", "#ab1e3e"),
+    "not_replicated": ("#f8dbdb", "#4f1028"),
+    "other": ("#b92e38", "#ee4c3b"),
+    "alarm": ("#ff6b3d", "#9c2a00"),
+    "warn": ("#f0c24a", "#947600"),
+    "good": ("#1fae8a", "#00795a"),
+}
+
 
 def term_color(term: int | None, dark: bool = True) -> str:
     if term is None:
@@ -91,58 +122,4 @@ def member_role(member_index: int) -> str:
 
 
 def role_colors(dark: bool = True) -> dict[str, str]:
-    if dark:
-        return {
-            "axis": "#5f6773",
-            "text": "#a5adba",
-            "dim": "#7d8590",
-            "band": "#a8553f",
-            "ok": "#1fae8a",
-            "peak": "#93dcc8",
-            "p50": "#4e74d4",
-            "p95": "#5fa9ea",
-            "p99": "#e3d0fb",
-            "p99.9": "#6d49f4",
-            "max": "#b34a90",
-            "bar": "#8fa3bd",
-            **dict(
-                zip(map(member_role, range(5)), ("#5fa9ea", "#e3d0fb", "#b34a90", "#93dcc8", "#6d49f4"), strict=True)
-            ),
-            "before": "#7b8494",
-            "after": "#56b4e9",
-            "refused": "#ff6b3d",
-            "reset": "#a33c64",
-            "timeout": "#d01504",
-            "no_leader": "#f94c75",
-            "not_replicated": "#f8dbdb",
-            "other": "#b92e38",
-            "alarm": "#ff6b3d",
-            "warn": "#f0c24a",
-            "good": "#1fae8a",
-        }
-    return {
-        "axis": "#858c97",
-        "text": "#4a515c",
-        "dim": "#6f7680",
-        "band": "#c22648",
-        "ok": "#00795a",
-        "peak": "#3d9c83",
-        "p50": "#067ff6",
-        "p95": "#122f3c",
-        "p99": "#540efe",
-        "p99.9": "#210361",
-        "max": "#d05aa6",
-        "bar": "#5b708c",
-        **dict(zip(map(member_role, range(5)), ("#067ff6", "#122f3c", "#d05aa6", "#3d9c83", "#540efe"), strict=True)),
-        "before": "#828a97",
-        "after": "#0076bd",
-        "refused": "#9c2a00",
-        "reset": "#5b0f0a",
-        "timeout": "#eb4074",
-        "no_leader": "#ab1e3e",
-        "not_replicated": "#4f1028",
-        "other": "#ee4c3b",
-        "alarm": "#9c2a00",
-        "warn": "#947600",
-        "good": "#00795a",
-    }
+    return {role: on_dark if dark else on_light for role, (on_dark, on_light) in _DARK_AND_LIGHT_COLORS_BY_ROLE.items()}

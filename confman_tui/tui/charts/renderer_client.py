@@ -204,8 +204,7 @@ class ChartRenderer:
     def _on_child_lost(self) -> None:
         """Resend the requests in progress to a new renderer process, except those during which two renderers died."""
         self._terminate_child()
-        for number in sorted(self._in_flight_by_id):
-            request = self._in_flight_by_id[number]
+        for request in self._in_flight_by_id.values():
             request.crash_count += 1
             if request.crash_count < 2:
                 self._waiting.setdefault(request.key, request)

@@ -82,14 +82,8 @@ class StripCache:
         self._strips: list[Strip] = []
         self._styles: Sequence[Style] = ()
 
-    def __len__(self) -> int:
-        return len(self._strips)
-
     def line(self, y: int) -> Strip | None:
         return self._strips[y] if 0 <= y < len(self._strips) else None
-
-    def clear(self) -> None:
-        self._rows, self._strips, self._styles = [], [], ()
 
     def update(self, rows: Sequence[Row], styles: Sequence[Style], width: int) -> list[Region] | None:
         """Store new rows; return the regions that changed, or None if everything did."""

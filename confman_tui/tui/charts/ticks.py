@@ -46,7 +46,7 @@ class LinearScale:
     def fit(self, highest: float, max_steps: int, now: float) -> float:
         """Update and return ``top``, a round value that covers ``highest`` in at most ``max_steps`` tick steps."""
         wanted, _ = linear_top_and_step(highest, max_steps)
-        if wanted >= self.top or self.top == 0:
+        if wanted >= self.top:
             self.top, self._oversized_since = wanted, None
         elif wanted > 0.7 * self.top:
             self._oversized_since = None

@@ -72,12 +72,9 @@ class AckStore:
                         _spread_over_cells(counts, (second + index * SLOT_S - start) / width, SLOT_S / width, count)
                 continue
             total = sum(slots) if slots is not None else self._counts_per_second.get(second, 0)
-            if total:
-                _spread_over_cells(counts, (second - start) / width, 1 / width, total)
-            elif self._counts_per_ten_seconds:
-                tenth = self._counts_per_ten_seconds.get(second // 10, 0) / 10
-                if tenth:
-                    _spread_over_cells(counts, (second - start) / width, 1 / width, tenth)
+            total_or_average = total or self._counts_per_ten_seconds.get(second // 10, 0) / 10
+            if total_or_average:
+                _spread_over_cells(counts, (second - start) / width, 1 / width, total_or_average)
         return counts
 
 

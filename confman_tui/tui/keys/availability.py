@@ -166,7 +166,8 @@ def _why_fault_action_unavailable(action: str, state: UiState) -> str | None:
     if not state.config.faults:
         return FAULTS_NOT_ALLOWED_TEXT
     if action == "revive":
-        if state.nodes_with_fault(*ALL_FAULTS) or (state.config.demo and _any_node_down(state)):
+        any_node_down = any(node.state is NodeState.REFUSED for node in state.view.nodes)
+        if state.nodes_with_fault(*ALL_FAULTS) or (state.config.demo and any_node_down):
             return None
         return "No node is down, paused or isolated by us."
     if state.phase is Phase.DRILL:
@@ -182,10 +183,6 @@ def _why_fault_action_unavailable(action: str, state: UiState) -> str | None:
     if state.view.leader_has_no_endpoint:
         return "The leader has no endpoint here: add it to --nodes, or use --discover."
     return None if state.view.leader is not None else "There is no leader."
-
-
-def _any_node_down(state: UiState) -> bool:
-    return state.view is not None and any(node.state is NodeState.REFUSED for node in state.view.nodes)
 
 
 def followers(state: UiState) -> tuple[str, ...]:

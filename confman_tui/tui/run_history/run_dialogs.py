@@ -195,19 +195,13 @@ class SavedWatchDialog(OpenedScenario):
 
 class SavedDrillDialog(RoundsDialog, SavedRunDialog):
     def __init__(self, run: OpenedRun, renderer: ChartRenderer, actions: SavedRunActions) -> None:
-        assert run.drill is not None
-        state = initial_ui_state(run)
-        state.drill_rounds, state.drill_ended = run.drill.rounds, run.drill
-        super().__init__(state, renderer)
+        super().__init__(initial_ui_state(run), renderer)
         self.saved_run, self.run_actions = run, actions
 
 
 class SavedSeriesDialog(SeriesDialog, SavedRunDialog):
     def __init__(self, run: OpenedRun, renderer: ChartRenderer, actions: SavedRunActions) -> None:
-        assert run.series is not None
-        state = initial_ui_state(run)
-        state.series = run.series
-        super().__init__(state, renderer)
+        super().__init__(initial_ui_state(run), renderer)
         self.saved_run, self.run_actions = run, actions
 
 
@@ -228,6 +222,8 @@ def dialog_title(run: Manifest) -> str:
 def initial_ui_state(run: OpenedRun) -> UiState:
     state = initial_state(CATALOGUE)
     state.names = address_names(run.stored.manifest.cluster.nodes)
+    state.series, state.drill_ended = run.series, run.drill
+    state.drill_rounds = run.drill.rounds if run.drill is not None else ()
     return state
 
 

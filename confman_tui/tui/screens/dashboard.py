@@ -243,8 +243,8 @@ class Dashboard(ScreenUnderDialogs[None]):
             self.cards: 0 if self._member_rows else layout.cards,
             self.members: layout.cards if self._member_rows else 0,
             self.timeline: layout.timeline,
-            self.elections: layout.elections,
-            self.running_row: layout.running_row,
+            self.elections: 0 if away else layout.elections,
+            self.running_row: 0 if away else layout.running_row,
             self.last_event: layout.last_event,
             self.key_bar: layout.key_bar,
         }
@@ -264,7 +264,6 @@ class Dashboard(ScreenUnderDialogs[None]):
         self.last_run.display = self._run_is_over and self._graphs.display and layout.table > 0
         self._graphs.styles.height = layout.graphs - self.last_run.display
         self._place_graphs(layout, chosen)
-        self.elections.display = layout.elections > 0 and not away
         beside = layout.log_beside
         self._table_and_log.display = (layout.table > 0 or layout.log > 0) and not away
         self._table_and_log.styles.height = layout.table_and_log_rows
@@ -284,7 +283,6 @@ class Dashboard(ScreenUnderDialogs[None]):
         self.table.styles.width = max(low, min(high, int(width * share))) if beside else width
         self.table.styles.height = layout.table
         self.log_pane.styles.height = layout.log
-        self.running_row.display = layout.running_row > 0 and not away
         self.running_row.lists_scenarios = not (self._graphs.display and self.throughput.display)
         self.offline.display = away
 

@@ -249,9 +249,8 @@ def generator_status(frame: Frame, look: ThemeStyles) -> list[Part]:
     if frame.tui_lag_s >= TUI_LAG_LIMIT_S:
         return [Part(f"generator ● ok, TUI lag {frame.tui_lag_s * 1000:.0f} ms", look.warn, 4)]
     parts = [Part("load generator ● ok", look.good, 4, "generator ● ok", 7)]
-    cpu = _busiest_cpu(sample) if sample is not None else None
-    if cpu is not None:
-        parts.append(Part(f"cpu {numbers.per_cent(cpu)}", look.dim, 8))
+    if sample is not None:
+        parts.append(Part(f"cpu {numbers.per_cent(_busiest_cpu(sample))}", look.dim, 8))
     lag = max(sample.hub_lag_s if sample is not None else frame.state.event_loop_lag_s, frame.tui_lag_s)
     parts.append(Part(f"event-loop lag {lag * 1000:.1f} ms", look.dim, 9))
     if sample is not None:

@@ -93,9 +93,8 @@ class EventLogPane(Lines, can_focus=True):
     def _index_of(self, line: LogLine, default: int) -> int:
         return next((at for at, entry in enumerate(self._entries) if entry is line), default)
 
-    def next_topic(self) -> Topic | None:
+    def next_topic(self) -> None:
         self.topic = next_topic(self.topic)
-        return self.topic
 
     @property
     def selected_line(self) -> LogLine | None:

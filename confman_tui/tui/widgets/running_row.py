@@ -69,9 +69,7 @@ class RunningRow(FrameLines):
             metrics.append(Part(f"uncorrected p99 {fields['uncorr']}", look.text, 3, f"uncorr. {fields['uncorr']}"))
         if running and frame.state.phase is Phase.VERIFYING:
             text = f"{fields['requests']} requests; results follow after verification"
-            return (fit_line(width, head, right), fit_line(width, [Part(" ", ""), Part(text, look.dim)], gap=""))[
-                :height
-            ]
+            return (fit_line(width, head, right), fit_line(width, [Part(" "), Part(text, look.dim)], gap=""))[:height]
         if row.result is not None:
             ended = frame.state.last_drill or row.result
             summary = fit_line(
@@ -80,9 +78,7 @@ class RunningRow(FrameLines):
             return (summary, fit_line(width, [*head[1:], *metrics, Part("ms", look.dim, 5)], right))[:height]
         if not metrics:
             return (fit_line(width, head, right),)
-        return (fit_line(width, head, right), fit_line(width, [Part(" ", ""), *metrics, Part("ms", look.dim, 5)]))[
-            :height
-        ]
+        return (fit_line(width, head, right), fit_line(width, [Part(" "), *metrics, Part("ms", look.dim, 5)]))[:height]
 
     def _start_hotkey_lines(self, state: UiState, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         scenarios = [(row.scenario.key, row.scenario.name) for row in state.supported_rows]
