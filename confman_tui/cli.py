@@ -134,7 +134,9 @@ def _run(resolved: ResolvedSettings) -> int:
     settings = resolved.settings
     check_settings(resolved)
     if settings.command == DEMO:
-        return _run_demo(settings)
+        from confman_tui.demo.foreground import run_foreground
+
+        return run_foreground(make_demo(settings), try_print, settings.demo_timing)
     if settings.command == WORKER:
         from confman_tui.load.workers.foreground import run_worker
 
@@ -221,9 +223,3 @@ def _check_thresholds(resolved: ResolvedSettings) -> None:
         from confman_tui.results.thresholds.selection import validate_thresholds
 
         validate_thresholds(resolved)
-
-
-def _run_demo(settings: Settings) -> int:
-    from confman_tui.demo.foreground import run_foreground
-
-    return run_foreground(make_demo(settings), try_print, settings.demo_timing)

@@ -128,28 +128,25 @@ def find_listener(node: str) -> ListeningProcess:
         raise FaultRefusedError(f"{node} is not on this machine's loopback, and faults stay on this machine")
     sockets = _sockets_on_port(port)
     exact = [pid for address, pid in sockets if strip_ipv4_mapped_prefix(address) in _host_addresses(node)]
-    pids = set(exact or [pid for address, pid in sockets if address in WILDCARD_ADDRESSES])
-    if not pids:
-        if not sockets and accepts_connections(node):
-            raise FaultRefusedError(f"the process that listens on port {port} belongs to another user")
-        raise FaultRefusedError(f"no process listens on port {port}")
-    if None in pids:
+    owners = exact or [pid for address, pid in sockets if address in WILDCARD_ADDRESSES]
+    if None in owners or (not sockets and accepts_connections(node)):
         raise FaultRefusedError(f"the process that listens on port {port} belongs to another user")
+    pids = {pid for pid in owners if pid is not None}
+    if not pids:
+        raise FaultRefusedError(f"no process listens on port {port}")
     for pid in tuple(pids):
         pids |= _relatives_listening(pid, port)
     if len(pids) > 1:
-        several = ", ".join(str(pid) for pid in sorted(pid for pid in pids if pid is not None))
+        several = ", ".join(map(str, sorted(pids)))
         raise FaultRefusedError(
             f"several processes listen on port {port} (pid {several}): can't tell which is the node"
         )
-    (pid,) = pids
-    assert pid is not None
-    return _validated_listener(pid, port)
+    return _validated_listener(pids.pop(), port)
 
 
-def _relatives_listening(pid: int | None, port: int) -> set[int | None]:
+def _relatives_listening(pid: int, port: int) -> set[int]:
     """Return the pids of ancestors and descendants that also listen on the port; the OS names only one per socket."""
-    found: set[int | None] = set()
+    found: set[int] = set()
     with suppress(psutil.Error):
         process = psutil.Process(pid)
         for relative in (*process.parents(), *process.children(recursive=True)):

@@ -66,8 +66,6 @@ class ExitReasons:
                 )
             case NoticeGiven(calls_for=code) if code:
                 self._add_all([ExitReason(code, event.text)])
-            case _:
-                pass
 
     def _add_all(self, reasons: Iterable[ExitReason]) -> None:
         for reason in reasons:

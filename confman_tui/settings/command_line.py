@@ -38,22 +38,18 @@ def _click_option(setting: Setting) -> click.Option:
     return click.Option(flags, is_flag=setting.switch or None, multiple=setting.many)
 
 
+_NON_SETTING_FLAGS = ("--help", "--help-all", "--help-keys", "--help-thresholds", "--version")
 _COMMAND_LINE = click.Command(
     PROGRAM,
     params=[
         # Flags may come before or after the command; whether the command takes them is checked afterwards.
         *(_click_option(setting) for setting in SETTINGS if not setting.env_only),
-        click.Option(["--help", "-h"], is_flag=True),
-        click.Option(["--help-all"], is_flag=True),
-        click.Option(["--help-keys"], is_flag=True),
-        click.Option(["--help-thresholds"], is_flag=True),
-        click.Option(["--version"], is_flag=True),
+        *(click.Option([flag, "-h"] if flag == "--help" else [flag], is_flag=True) for flag in _NON_SETTING_FLAGS),
         click.Argument(["words"], nargs=-1),
     ],
     add_help_option=False,
 )
 
-_NON_SETTING_FLAGS = ("--help", "--help-all", "--help-keys", "--help-thresholds", "--version")
 _FLAG_SYNONYMS = {
     **dict.fromkeys(("time", "run-time", "length", "period"), "duration"),
     **dict.fromkeys(("clients", "concurrency", "connections", "threads", "vus"), "users"),

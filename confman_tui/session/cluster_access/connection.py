@@ -202,7 +202,7 @@ class ClusterConnection:
 
     def _fault_injector(self) -> FaultInjector:
         monitor, clock, demo = self.monitor, self._clock, self.demo
-        means = self._fault_means = FaultInjectionMethods.from_settings(vars(self._settings), demo=demo is not None)
+        means = FaultInjectionMethods.from_settings(vars(self._settings), demo=demo is not None)
         limits = FaultTimeLimits(self._settings.wait_s, monitor.facts.longest_election_timeout_s)
         log = FaultLog(monitor.view, limits, link_faults_end_with_process=means.demo, health=monitor.health.tracker)
         if demo is not None:
@@ -357,7 +357,7 @@ class ClusterConnection:
         return {**summary, "insecure": True} if self.insecure else summary
 
     def _possible_faults(self) -> tuple[FaultKind, ...]:
-        means, near = self._fault_means, all(map(is_loopback, self.nodes))
+        means, near = self.incidents.injector.fault_methods, all(map(is_loopback, self.nodes))
         return tuple(
             kind for kind in ALL_FAULTS if not means.why_unsupported(kind) and (near or kind in means.commands)
         )

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
 from collections.abc import Callable
 from dataclasses import replace
 from typing import Protocol
@@ -23,7 +22,7 @@ from confman_tui.cluster.states import STATE_TEXT, ClusterView, Fact, NodeState,
 from confman_tui.cluster.view import ViewMachine
 from confman_tui.core.clock import Clock, now
 from confman_tui.core.errors import ClusterError
-from confman_tui.core.event_loop import threadsafe
+from confman_tui.core.event_loop import cancel_and_wait, sleep_or_until_set, threadsafe
 from confman_tui.core.shared_times import SharedWriteTimes
 from confman_tui.history.log import OperationLog
 from confman_tui.history.operation import Operation
@@ -138,9 +137,7 @@ class Monitor:
         ]
 
     async def stop(self) -> None:
-        for task in self._tasks:
-            task.cancel()
-        await asyncio.gather(*self._tasks, return_exceptions=True)
+        await cancel_and_wait(self._tasks)
         self._tasks = []
         await self.observer.stop()
 
@@ -338,12 +335,9 @@ class Monitor:
 
     async def _drain_forever(self) -> None:
         while True:
-            with contextlib.suppress(TimeoutError):
-                async with asyncio.timeout(
-                    QUIET_RUN_DRAIN_INTERVAL_S if self._is_undisturbed_run() else DRAIN_INTERVAL_S
-                ):
-                    await self._fast_polling_began.wait()
-                    self._fast_polling_began.clear()
+            wait_s = QUIET_RUN_DRAIN_INTERVAL_S if self._is_undisturbed_run() else DRAIN_INTERVAL_S
+            await sleep_or_until_set(wait_s, self._fast_polling_began)
+            self._fast_polling_began.clear()
             self.drain_writes()
 
     async def _measure_loop_lag_forever(self) -> None:

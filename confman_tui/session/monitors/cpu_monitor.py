@@ -15,7 +15,7 @@ from typing import TypeVar
 import psutil
 
 from confman_tui.core.clock import Clock, now
-from confman_tui.core.event_loop import sleep_or_until_set
+from confman_tui.core.event_loop import cancel_and_wait, sleep_or_until_set
 from confman_tui.faults.local_nodes import local_nodes, processes_of
 from confman_tui.load.metrics.cpu_wait import run_queue_wait_s
 from confman_tui.load.metrics.saturation import GeneratorSample
@@ -215,10 +215,7 @@ class GeneratorMonitor:
         self._task = asyncio.create_task(self._sample_forever(), name="generator watch")
 
     async def stop(self) -> None:
-        task, self._task = self._task, None
-        if task is not None:
-            task.cancel()
-            await asyncio.gather(task, return_exceptions=True)
+        await cancel_and_wait([self._task])
 
     def report_tui_lag(self, seconds: float) -> None:
         """Record the TUI's event-loop lag. Thread-safe; called about once a second."""

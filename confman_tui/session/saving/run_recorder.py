@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
@@ -15,6 +14,7 @@ from confman_tui.cluster.states import ClusterView
 from confman_tui.core.clock import Clock
 from confman_tui.core.cores import usable_cores
 from confman_tui.core.errors import EXIT_INTERRUPTED, EXIT_SAVE_FAILED, ExitReason
+from confman_tui.core.event_loop import threadsafe
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.engine import Engine
@@ -66,14 +66,10 @@ class ScenarioRun:
     """Set by the caller within `recording` when the engine's run has ended."""
     unmerged_result: ScenarioResult | None = None
     """The saved result of this run alone, not merged with earlier repeats; None until it is saved."""
-    is_series_step: bool
     name: str
     """The scenario's name, with its number of users."""
     stem: str
     """The base name of the run's files, without the tier prefix."""
-    faults: RunFaults
-    _reported_errors: set[str]
-    _last_scrape_end_by_node: dict[str, float]
 
     def __init__(
         self,
@@ -113,15 +109,15 @@ class ScenarioRun:
         self._monitor = cluster.monitor
         self._emit = emit
         self._clock = clock
-        self._loop = asyncio.get_running_loop()
+        self._record_sample_on_loop = threadsafe(self.record_sample)
         self._pending_timeline_notes: list[str] = []
         self._in_write_downtime = False
-        self._reported_errors = set()
+        self._reported_errors: set[str] = set()
         self._generator_bound_rule = GeneratorBoundDetector(plan, usable_cores())
         self._generator_use = GeneratorUseTotals()
         self._monitoring_overhead: MonitoringLoad | None = None
         self._began = clock()
-        self._last_scrape_end_by_node = {}
+        self._last_scrape_end_by_node: dict[str, float] = {}
         self._quota_before_run, self._successful_writes, self._quota_stop_reason = free_quota or QuotaSpace(), 0, ""
         self._consecutive_seconds_with_resets = 0
         self._rate = plan.rate
@@ -180,9 +176,7 @@ class ScenarioRun:
 
     def post_sample(self, sample: SecondSample) -> None:
         """Hand a second's sample to the session's loop. Called on the engine's thread; must return at once."""
-        # The loop may be gone if the user left at once.
-        if not self._loop.is_closed():
-            self._loop.call_soon_threadsafe(self.record_sample, sample)
+        self._record_sample_on_loop(sample)
 
     def record_sample(self, sample: SecondSample) -> None:
         view = self._monitor.view
