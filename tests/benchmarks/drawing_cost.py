@@ -6,7 +6,8 @@ In each round both have 3 s, in random order (`within_run` says why). Without ``
 answers at once is asked; others are listed with the entry first, their key is taken from CONFMAN_BENCH_API_KEY.
 
 Printed are requests/s as a ratio to the same round's rest, and the latencies of all rounds
-together, each as a ratio to those at rest.
+together, each as a ratio to those at rest. Noise can hide a few per cent, so the CPU time of the TUI's thread is printed
+too: that is the most for which it can hold the GIL.
 """
 
 from __future__ import annotations
@@ -19,10 +20,12 @@ import tempfile
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
+import psutil
+
 from confman_tui.settings.scenarios import CATALOGUE, Scenario, by_name
 from tests.benchmarks.resting_screen import DRAW, REST, VARIABLE
 from tests.benchmarks.terminal import in_terminal, leave, read_for, wait
-from tests.benchmarks.within_run import Control, Stretch, alternate, length_s, report
+from tests.benchmarks.within_run import STRETCH_S, Control, Stretch, alternate, length_s, report
 from tests.support.confman_server import Server
 
 BEFORE_S = 5.0
@@ -40,6 +43,11 @@ def asked_nodes(given: str) -> Iterator[str]:
         yield server.url
 
 
+def main_thread_cpu_s(pid: int) -> float:
+    thread = psutil.Process(pid).threads()[0]
+    return thread.user_time + thread.system_time
+
+
 def run(nodes: str, scenario: Scenario, ways: Sequence[str], rounds: int, folder: Path) -> list[Stretch]:
     """One run of the program, its results in the folder."""
     control = Control(folder / "control", ways[1])
@@ -52,7 +60,12 @@ def run(nodes: str, scenario: Scenario, ways: Sequence[str], rounds: int, folder
         read_for(*screen, 2.0)
         os.write(screen[0], scenario.key.encode())
         read_for(*screen, BEFORE_S)
-        stretches = list(alternate(control, ways, rounds, lambda passing_s: read_for(*screen, passing_s)))
+        stretches, drawing_cpu_s, before_s = [], 0.0, main_thread_cpu_s(screen[1].pid)
+        for stretch in alternate(control, ways, rounds, lambda passing_s: read_for(*screen, passing_s)):
+            stretches.append(stretch)
+            after_s = main_thread_cpu_s(screen[1].pid)
+            drawing_cpu_s, before_s = drawing_cpu_s + (after_s - before_s) * (stretch.way == DRAW), after_s
+        print(f"while it draws, the TUI's thread uses {drawing_cpu_s / (rounds * STRETCH_S):.1%} of a core")
         control.set(ways[1])
         wait((folder / f"small-{scenario.name}_summary.json").exists, *screen, seconds, every_s=1.0)
         leave(*screen)
