@@ -11,11 +11,7 @@ from confman_tui.core.clock import Clock
 from confman_tui.core.shared_times import SharedWriteTimes
 from confman_tui.history.operation import Operation
 from confman_tui.history.write_outcome import WriteOutcome
-from confman_tui.observer.messages import (
-    OperationEnded,
-    ProbeWriteStarted,
-    ToProgram,
-)
+from confman_tui.observer.messages import OperationEnded, ProbeWriteStarted, ToProgram
 
 REPORT_WITHIN_S = 0.04
 """The longest time that a message is held back to be batched with others, unless it reports a change."""

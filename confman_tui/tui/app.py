@@ -101,6 +101,7 @@ class ConfmanApp(
                 self.bind(action.key, action.command, description=action.label, show=False)
         self._ticks = 0
         self.window_fitter = WindowFitter(self.window)
+        """Fits the graphs' time range to the current or last run."""
 
     # -- life -------------------------------------------------------------------------------------------------------
 
@@ -294,6 +295,7 @@ class ConfmanApp(
             await self.run_action("workload")
 
     async def on_last_event_opened(self) -> None:
+        """Do what the event filter's key does when the line with the latest event is clicked."""
         await self.run_action(self.KEY_TABLE.by_id["filter"].command)
 
     def on_scenario_table_row_opened(self, message: ScenarioTable.RowOpened) -> None:

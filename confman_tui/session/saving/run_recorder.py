@@ -21,10 +21,7 @@ from confman_tui.load.engine import Engine
 from confman_tui.load.metrics.generator_use import GeneratorUseTotals
 from confman_tui.load.metrics.saturation import GeneratorBoundDetector, GeneratorSample
 from confman_tui.load.run_model import Cause, RunOutcome, RunPlan, SecondSample
-from confman_tui.results.files.timeline_csv import (
-    downtime_mark,
-    election_mark,
-)
+from confman_tui.results.files.timeline_csv import downtime_mark, election_mark
 from confman_tui.results.model import NodeMetrics, RateChange, ScenarioResult
 from confman_tui.results.store.run_folder import RunFolder
 from confman_tui.results.store.writer import ResultWriter

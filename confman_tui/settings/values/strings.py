@@ -7,12 +7,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from typing import Literal
 
-from confman_tui.settings.values.input_text import (
-    describe_character,
-    normalise_input,
-    quote_input,
-    with_suggestion,
-)
+from confman_tui.settings.values.input_text import describe_character, normalise_input, quote_input, with_suggestion
 from confman_tui.settings.values.numbers import integer_parser
 
 TRUE = ("1", "true", "yes", "on")
