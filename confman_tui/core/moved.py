@@ -565,12 +565,12 @@ settings.sources: origins_of>settings.sources.precedence.origins_of Flags>settin
 settings.themes: chosen_last>last_chosen_theme remember>save_chosen_theme
 settings.tiers: namesakes>case_collisions tier_and_rest>split_tier_prefix BEGINNING>NAMESPACE_PREFIX
   is_ours>is_benchmark_namespace
-settings.values: MOST_STEPS>MAX_SERIES_STEPS plain>replace_lookalikes shown>quote_input size_words>format_size
-  tidy>normalise_input host_port>format_host_port server_name>parse_server_name terminal_size>parse_terminal_size
-  integer>integer_parser per_second>rate_parser Verify>VerifyMode label>parse_label verify>parse_verify
-  file>parse_file_path folder>parse_folder_path with_scheme>add_missing_url_schemes MAX_ENTRIES>MAX_SWEEP_KEYS
-  ascending>ascending_list_parser number>parse_number payload>parse_payload_size rate>parse_rate rates>parse_rates
-  probe>probe_interval_parser since>parse_past_time
+settings.values: MOST_STEPS>settings.values.numbers.MAX_SERIES_STEPS plain>replace_lookalikes shown>quote_input
+  size_words>format_size tidy>normalise_input host_port>format_host_port server_name>parse_server_name
+  terminal_size>parse_terminal_size integer>integer_parser per_second>rate_parser Verify>VerifyMode label>parse_label
+  verify>parse_verify file>parse_file_path folder>parse_folder_path with_scheme>add_missing_url_schemes
+  MAX_ENTRIES>MAX_SWEEP_KEYS ascending>ascending_list_parser number>parse_number payload>parse_payload_size
+  rate>parse_rate rates>parse_rates probe>probe_interval_parser since>parse_past_time
 settings.values.numbers: with_unit>split_unit size_words>format_size several>split_list MOST_STEPS>MAX_SERIES_STEPS
   integer>integer_parser per_second>rate_parser MAX_ENTRIES>MAX_SWEEP_KEYS number>parse_number rate>parse_rate
   rates>parse_rates payload>parse_payload_size ascending>ascending_list_parser
