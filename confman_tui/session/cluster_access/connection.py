@@ -45,6 +45,7 @@ from confman_tui.settings.scenarios import ReadRouting
 from confman_tui.settings.setting import MONITORING_COMMANDS
 from confman_tui.systems import CONFMAN, SYSTEMS
 from confman_tui.systems.interface import System
+from confman_tui.systems.members import NamesResponder
 from confman_tui.workloads.compatibility import unsupported_scenarios
 
 MakeDemo = Callable[[Settings], DemoControl]
@@ -226,6 +227,8 @@ class ClusterConnection:
                 self._emit(notice)
         nodes, aliases = self._nodes_in_assignment_order, self.monitor.view_machine.names.aliases
         balancers = self.monitor.health.tracker.balancers(view.membership)
+        if balancers and not isinstance(self.system, NamesResponder):
+            balancers = ()  # no request could be attributed to a member
         member_names = view.membership.names_by_id if balancers else None
         self._engine.set_targets(view.write_endpoint, view.ready, nodes, aliases, balancers, member_names)
 
