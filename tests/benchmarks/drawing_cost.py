@@ -6,8 +6,8 @@ In each round both have 3 s, in random order (`within_run` says why). Without ``
 answers at once is asked; others are listed with the entry first, their key is taken from CONFMAN_BENCH_API_KEY.
 
 Printed are requests/s as a ratio to the same round's rest, and the latencies of all rounds
-together, each as a ratio to those at rest. Noise can hide a few per cent, so the CPU time of the TUI's thread is printed
-too: that is the most for which it can hold the GIL.
+together, each as a ratio to those at rest. Noise can hide a few per cent, so the CPU time of the TUI's thread is
+printed too: that is the most for which it can hold the GIL.
 """
 
 from __future__ import annotations
