@@ -82,3 +82,21 @@ def test_tolerance_and_guard_agree_with_brute_force(cluster):
 
 def test_the_guard_names_the_link():
     assert "the link between :6200 and :6300 is down" in quorum_risk_without(health_of(*FOLLOWERS_APART), URLS[0], {})
+
+
+@pytest.mark.parametrize(
+    ("follower_serves", "unmatched_serve", "state"),
+    [(False, False, "unavailable"), (False, None, "degraded"), (False, True, "degraded"), (True, False, "degraded")],
+)
+def test_endpoints_whose_status_hangs_count_towards_an_outage(follower_serves, unmatched_serve, state):
+    """As when the disk of Consul's leader hangs: only one follower still says who it is."""
+    members = [
+        MemberHealth("n1", None, Role.LEADER, True),
+        MemberHealth("n2", "http://b", Role.FOLLOWER, True, evidence=MemberEvidence(True, follower_serves)),
+        MemberHealth("n3", None, Role.UNKNOWN, True),
+        *(
+            MemberHealth(url, url, Role.UNKNOWN, False, error="hangs", evidence=MemberEvidence(True, unmatched_serve))
+            for url in ("http://a", "http://c")
+        ),
+    ]
+    assert assess(0.0, members, has_leader=True).state == state

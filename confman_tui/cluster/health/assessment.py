@@ -87,7 +87,12 @@ def _outage_findings(members: Sequence[MemberHealth], has_leader: bool, may_serv
     quorum, down = quorum_of(len(voters)), sum(member.role is Role.DOWN for member in voters)
     able = sum(member.works is not False for member in voters)
     failing = [member for member in members if member.evidence.serves is False]
-    leader_fails = any(one.role is Role.LEADER for one in failing) and not any(one.evidence.serves for one in members)
+    # An endpoint whose status hangs can't be matched to its member, so it may be the leader's or any other voter's.
+    unmatched = sum(one.role is Role.UNKNOWN and not one.voter for one in failing)
+    leader_or_quorum_fails = any(one.role is Role.LEADER for one in failing) or (
+        unmatched and able - unmatched < quorum
+    )
+    none_serves = not any(one.evidence.serves for one in members)
     if not voters:
         # An etcd learner lists no members, and keeps naming a leader that is gone.
         text = "no voter is observed, so the quorum is unknown"
@@ -98,7 +103,7 @@ def _outage_findings(members: Sequence[MemberHealth], has_leader: bool, may_serv
         text = f"no quorum ({down} of {len(voters)} voters down, {quorum} needed)"
         advice = "Bring the members back. If they are lost for good, restore the cluster from a snapshot."
         yield HealthFinding(Problem.NO_QUORUM, Severity.CRITICAL, text, advice)
-    elif failing and (leader_fails or (able < quorum and (has_leader or len(voters) == 1))):
+    elif failing and ((leader_or_quorum_fails and none_serves) or (able < quorum and (has_leader or len(voters) == 1))):
         text = f"linearizable reads fail on {', '.join(member.name for member in failing)}"
         advice = "Check the disks, the leader's first: a leader whose disk hangs may keep sending heartbeats."
         yield HealthFinding(Problem.NOT_SERVING, Severity.CRITICAL, text, advice)

@@ -145,6 +145,11 @@ class HealthTracker:
             member.endpoint and ((member.works is None and not member.error) or member.evidence.unconfirmed_links)
             for member in members
         )
+        # Reads that fail through one member are an outage only if they fail through those without a status too.
+        if {member.evidence.serves for member in members} == {False, None}:
+            outstanding |= any(
+                one.role is Role.UNKNOWN and one.evidence.responds and one.works is None for one in members
+            )
         # Two leaders are an election that is about to end, or a split brain that the next checks will show.
         leaders = {node.names_leader for node in view.nodes if node.ready}
         outstanding |= self._has_checks and len(leaders) > 1 and not health.contradictions
