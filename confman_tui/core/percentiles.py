@@ -10,9 +10,28 @@ from __future__ import annotations
 from bisect import bisect_left
 from collections.abc import Iterable, Mapping, Sequence
 from itertools import accumulate
+from typing import NamedTuple
 
 _UNITS_PER_PERCENT = 10_000
 """Scales percents to integers (99.9999 is the finest), because floating point would make some ranks off by one."""
+
+
+class Percentile(NamedTuple):
+    """A latency percentile that results report. ``field`` is its name in the models and in JSON."""
+
+    label: str
+    percent: float
+    field: str
+
+    def is_hidden_by_max(self, count: int) -> bool:
+        """Return whether this percentile, unless it is the maximum, can only equal the maximum of ``count`` values."""
+        return self.percent < 100 and percentile_is_max(self.percent, count)
+
+
+PERCENTILES = (
+    *(Percentile(f"p{one:g}", one, f"p{one:g}_us".replace(".", "")) for one in (50.0, 90.0, 95.0, 99.0, 99.9, 99.99)),
+    Percentile("max", 100.0, "max_us"),
+)
 
 
 def nearest_rank(percent: float, count: int) -> int:

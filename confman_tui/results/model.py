@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from enum import StrEnum
-from typing import Literal
 
 from confman_tui.checks.client_stall import ClientStall, worst_stall
 from confman_tui.checks.reads.analysis import ReadsVerdict
@@ -24,8 +23,8 @@ from confman_tui.results.capacity import Capacity
 from confman_tui.settings.payload_kinds import PayloadKind
 from confman_tui.settings.scenarios import REQUEST_TIMEOUT_S, ReadRouting, Routing
 
-Measure = Literal["rps", "p50_us", "p95_us", "p99_us", "max_us"]
-"""The name of a metric for which statistics over repeated runs are computed."""
+Measure = str
+"""The name of a row of `confman_tui.results.metrics`."""
 
 
 @dataclass(frozen=True, slots=True)

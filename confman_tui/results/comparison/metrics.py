@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from statistics import fmean, median
 
 from confman_tui.cluster.elections import Election
-from confman_tui.core.percentiles import histogram_percentiles, percentile_is_max
-from confman_tui.load.run_model import RunOutcome
+from confman_tui.results import metrics as table
 from confman_tui.results.comparison.model import (
     ComparedMetric,
     ComparisonUnit,
@@ -16,84 +15,38 @@ from confman_tui.results.comparison.model import (
     MetricComparison,
     SignificanceTest,
 )
-from confman_tui.results.latencies import Latencies
 from confman_tui.results.model import DrillRound, Repetition, ScenarioResult
 from confman_tui.results.statistics.drill_rounds import round_metrics
 from confman_tui.results.statistics.joint_test import ERROR_RATE, MetricSamples, adjusted_p_values, has_enough_runs
 from confman_tui.results.statistics.two_samples import Shift, mann_whitney, welch
-from confman_tui.results.tables.election_text import PHASE_NAMES
-
-MIN_CHANGE = 0.01
-"""Throughput or median latency must change by at least this fraction to be reported as better or worse."""
-MIN_TAIL_CHANGE = 0.05
-"""Like `MIN_CHANGE`, for capacity, tail latencies and the durations of an election's phases."""
-MIN_FAILURE_CHANGE = 0.001
-"""Like `MIN_CHANGE`, for the failure rate, as a share of all requests."""
 
 SECONDARY_WEIGHT = 0.8
 """The weight of secondary metrics in the significance test over all metrics; lower, so they don't mask main ones."""
 
-_PERCENTILES = {"p50": 50.0, "p90": 90.0, "p95": 95.0, "p99": 99.0, "p999": 99.9}
-_PERCENTILE_LABELS = {"p999": "p99.9"}
-_ELECTION_STEP_LABELS = {
-    "detect_s": PHASE_NAMES["detected_s"],
-    "claim_s": PHASE_NAMES["claim_s"],
-    "elect_s": PHASE_NAMES["serving_s"],
-    **{name: PHASE_NAMES[name] for name in ("agree_s", "first_write_s", "recover90_s")},
-    "without_writes_s": "write downtime",
-    "return_s": "node recovery",
-}
 
-
-def _latency_metrics(request_kind: str) -> tuple[ComparedMetric, ...]:
-    prefix = f"{request_kind} " if request_kind else ""
+def _compared(rows: Iterable[table.RunMetric]) -> tuple[ComparedMetric, ...]:
     return tuple(
         ComparedMetric(
-            name=f"{request_kind}_{name}_us" if request_kind else f"{name}_us",
-            label=prefix + _PERCENTILE_LABELS.get(name, name),
-            unit=ComparisonUnit.MICROSECONDS,
-            min_change=MIN_CHANGE if name == "p50" else MIN_TAIL_CHANGE,
-            weight=1.0 if name in ("p50", "p99") else SECONDARY_WEIGHT,
+            row.name,
+            row.label,
+            ComparisonUnit[row.unit.name],
+            row.min_change,
+            row.more_is_better,
+            SignificanceTest.WELCH if row.compares_means else SignificanceTest.MANN_WHITNEY,
+            SECONDARY_WEIGHT if row.is_secondary else 1.0,
+            row.floor,
         )
-        for name in (*_PERCENTILES, "max")
+        for row in rows
+        if row.min_change is not None
     )
 
 
-THROUGHPUT = ComparedMetric(
-    "rps", "throughput", ComparisonUnit.PER_SECOND, MIN_CHANGE, more_is_better=True, method=SignificanceTest.WELCH
+METRICS, ELECTION_METRICS = _compared(table.METRICS), _compared(table.ROUND_METRICS)
+OVERALL_LATENCIES, READ_LATENCIES, WRITE_LATENCIES = map(
+    _compared, (table.LATENCIES, table.READ_LATENCIES, table.WRITE_LATENCIES)
 )
-CAPACITY = ComparedMetric(
-    "capacity_rps",
-    "capacity",
-    ComparisonUnit.PER_SECOND,
-    MIN_TAIL_CHANGE,
-    more_is_better=True,
-    method=SignificanceTest.WELCH,
-)
-FAILURE_RATE = ComparedMetric("failed", "failed", ComparisonUnit.SHARE, MIN_FAILURE_CHANGE)
-OVERALL_LATENCIES = _latency_metrics("")
-READ_LATENCIES = _latency_metrics("reads")
-WRITE_LATENCIES = _latency_metrics("writes")
-ELECTION_METRICS = tuple(
-    ComparedMetric(
-        *(name, words, ComparisonUnit.SECONDS, MIN_TAIL_CHANGE),
-        weight=1.0 if name in ("elect_s", "without_writes_s") else SECONDARY_WEIGHT,
-    )
-    for name, words in _ELECTION_STEP_LABELS.items()
-)
-CLIENT_STALL = ComparedMetric(
-    "client_stall_s", "client stall", ComparisonUnit.SECONDS, MIN_TAIL_CHANGE, weight=SECONDARY_WEIGHT, floor=0.3
-)
-"""The longest time that a user went without a success. Values under 0.3 s are just slow requests, and are ignored."""
-METRICS = (
-    CAPACITY,
-    THROUGHPUT,
-    *OVERALL_LATENCIES,
-    *READ_LATENCIES,
-    *WRITE_LATENCIES,
-    FAILURE_RATE,
-    *ELECTION_METRICS,
-    CLIENT_STALL,
+CAPACITY, THROUGHPUT, FAILURE_RATE, CLIENT_STALL = _compared(
+    table.BY_NAME[name] for name in ("capacity_rps", "rps", "failed", "client_stall_s")
 )
 
 MetricValues = Mapping[str, float | None]
@@ -114,14 +67,8 @@ class Sample:
 def latest_run_sample(result: ScenarioResult) -> Sample:
     outcome = result.outcome
     elections = [one for one in result.elections if outcome.started - result.warmup_s <= one.origin <= outcome.ended]
-    values = {
-        "rps": outcome.rps,
-        CLIENT_STALL.name: outcome.client_stall_s,
-        "failed": _share(outcome.failures, outcome.requests),
-        **_overall_latencies(outcome),
-        **_read_write_latencies(outcome),
-        **_election_medians(elections),
-    }
+    compared = table.values_in(result, lambda metric: metric.min_change is not None)
+    values = _without_vague_percentiles(compared, outcome.reads_ok + outcome.writes_ok) | _election_medians(elections)
     return Sample(values, outcome.started, _none_if_negative(result.entries_before), not outcome.stopped_early)
 
 
@@ -132,17 +79,13 @@ def repetition_samples(result: ScenarioResult) -> tuple[Sample, ...]:
 
 def _repetition_sample(result: ScenarioResult, run: Repetition) -> Sample:
     first, last = run.started - result.warmup_s, run.started + run.duration_s
-    values: dict[str, float | None] = {
-        "rps": run.rps,
+    saved = ((metric, getattr(run, metric.name)) for metric in table.METRICS if metric.per_repeat)
+    values = {
+        **_without_vague_percentiles(saved, run.requests - run.failures),
         CLIENT_STALL.name: run.client_stall_s,
-        "failed": _share(run.failures, run.requests),
-        "p50_us": run.p50_us,
-        "max_us": run.max_us,
+        FAILURE_RATE.name: run.failures / run.requests if run.requests else None,
         **_election_medians([one for one in result.elections if first <= one.origin <= last]),
     }
-    for name in ("p95", "p99"):
-        greatest = percentile_is_max(_PERCENTILES[name], run.requests - run.failures)
-        values[f"{name}_us"] = None if greatest else getattr(run, f"{name}_us")
     return Sample(values, run.started, _none_if_negative(run.entries_before), not run.stopped_early)
 
 
@@ -150,42 +93,24 @@ def round_sample(round_: DrillRound, drill_started: float, keys_before: int | No
     return Sample(round_metrics(round_), round_.fault.at if round_.fault else drill_started, keys_before)
 
 
-def _overall_latencies(outcome: RunOutcome) -> dict[str, float | None]:
-    """Return the percentiles, with None for those that equal the maximum because of too few requests."""
-    ok = outcome.reads_ok + outcome.writes_ok
-    values: dict[str, float | None] = {
-        f"{name}_us": None if percentile_is_max(percent, ok) else getattr(outcome, f"{name}_us")
-        for name, percent in _PERCENTILES.items()
+def _without_vague_percentiles(
+    values: Iterable[tuple[table.RunMetric, float | None]], successes: int
+) -> dict[str, float | None]:
+    """Return the values by name, with None for the percentiles that equal the maximum because of too few requests."""
+    return {
+        metric.name: None if metric.percentile and metric.percentile.is_hidden_by_max(successes) else value
+        for metric, value in values
     }
-    return {**values, "max_us": outcome.max_us}
-
-
-def _read_write_latencies(outcome: RunOutcome) -> dict[str, float | None]:
-    if not (outcome.reads_ok and outcome.writes_ok):
-        return {}
-    values: dict[str, float | None] = {}
-    for kind, text in (("reads", outcome.read_histogram), ("writes", outcome.write_histogram)):
-        if not (slots := Latencies.decode(text).buckets):
-            return {}  # the overall latencies can still be compared
-        found = histogram_percentiles(slots, _PERCENTILES.values())
-        for (name, percent), value in zip(_PERCENTILES.items(), found, strict=True):
-            values[f"{kind}_{name}_us"] = None if percentile_is_max(percent, sum(slots.values())) else value
-        values[f"{kind}_max_us"] = max(slots)
-    return values
 
 
 def _election_medians(elections: list[Election]) -> dict[str, float | None]:
     """Return the median duration of each election phase, since a run is one sample however many elections it had."""
     rounds = [round_metrics(DrillRound(1, 1, one.fault, True, "", one)) for one in elections if not one.stalled]
     found: dict[str, float | None] = {}
-    for name in _ELECTION_STEP_LABELS:
+    for name in (metric.name for metric in ELECTION_METRICS):
         values = [value for row in rounds if (value := row[name]) is not None]
         found[name] = median(values) if values else None
     return found
-
-
-def _share(part: int, whole: int) -> float | None:
-    return part / whole if whole else None
 
 
 def _none_if_negative(key_count: int) -> int | None:

@@ -25,6 +25,7 @@ from confman_tui.results.files.election_files import (
 from confman_tui.results.files.formats import from_json, to_json
 from confman_tui.results.findings import findings_of
 from confman_tui.results.formatting import from_iso, iso, rounded
+from confman_tui.results.metrics import values_in
 from confman_tui.results.model import DrillEnded, NodeMetrics, RunSeries, ScenarioResult
 from confman_tui.results.statistics.repeats import spread_by_metric
 from confman_tui.results.tables.result_notes import first_seconds_differ
@@ -115,6 +116,7 @@ def scenario_document(result: ScenarioResult) -> dict[str, Any]:
         "strict_reads": result.strict_reads,
         "remarks": list(result.remarks),
         "troubles": to_json(result.troubles),
+        **{metric.name: to_json(value) for metric, value in values_in(result, lambda metric: metric.is_further)},
     }
 
 

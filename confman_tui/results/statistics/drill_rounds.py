@@ -8,17 +8,12 @@ from statistics import median
 from confman_tui.core.percentiles import percentile, percentile_is_max
 from confman_tui.results.formatting import rounded
 from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
+from confman_tui.results.metrics import ROUND_METRICS
 from confman_tui.results.model import DrillRound
 
 _ELECTION_FIELD_BY_METRIC = {
-    "detect_s": "detected_s",
-    "claim_s": "claim_s",
-    "elect_s": "serving_s",
-    "agree_s": "agree_s",
-    "first_write_s": "first_write_s",
-    "without_writes_s": "without_writes_s",
+    **{metric.name: metric.election_field for metric in ROUND_METRICS if metric.election_field},
     "uncertainty_s": "write_uncertainty_s",
-    "recover90_s": "recover90_s",
     "writes_missed": "writes_missed",
 }
 P95 = 95.0

@@ -7,16 +7,16 @@ from collections.abc import Iterable
 from dataclasses import replace
 from itertools import chain
 from statistics import median
-from typing import get_args
 
 from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.history.finding import worst_of_each
 from confman_tui.history.write_verdict import Verification
-from confman_tui.results.model import Measure, Repetition, ScenarioResult, Spread
+from confman_tui.results.metrics import METRICS
+from confman_tui.results.model import Repetition, ScenarioResult, Spread
 from confman_tui.results.statistics.noise import spread
 from confman_tui.results.thresholds.evaluation import merge_worst_results
 
-MEASURES: tuple[Measure, ...] = get_args(Measure)
+MEASURES: tuple[str, ...] = tuple(metric.name for metric in METRICS if metric.per_repeat)
 """The names of the metrics whose spread over repeats is computed, such as ``rps`` and ``p99_us``."""
 MAX_LISTED_VIOLATIONS = 1000
 VERIFICATION_COUNT_FIELDS = ("acknowledged", "refused", "unknown", "lost", "stale", "recovered", "phantom", "checked")

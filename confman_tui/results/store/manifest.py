@@ -10,6 +10,7 @@ import msgspec
 
 from confman_tui.results.files.formats import INVALID_DOCUMENT_ERRORS, from_json, read_json, to_json, write_json
 from confman_tui.results.files.output_folder import ResultsError
+from confman_tui.results.metrics import values_in
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.verdict import NO_ROUND_CHECKED, NO_SUCCESS, Verdict, short_reason, verdict_of
 
@@ -258,19 +259,8 @@ def manifest_fields_of(result: ScenarioResult) -> dict[str, Any]:
 
 
 def scenario_run_metrics(result: ScenarioResult) -> ManifestMetrics:
-    outcome, verification = result.outcome, result.verification
-    return ManifestMetrics(
-        requests=outcome.requests,
-        failed=outcome.failures,
-        rps=outcome.rps,
-        p50_us=outcome.p50_us,
-        p99_us=outcome.p99_us,
-        elections=sum(not one.stalled for one in result.elections),
-        longest_without_writes_s=max((one.seconds for one in result.outages), default=None),
-        client_stall_s=outcome.client_stall_s,
-        lost=verification.lost if verification is not None and verification.conclusive else None,
-        **verdict_fields_of_result(result),
-    )
+    listed: dict[str, Any] = {row.listed_as: value for row, value in values_in(result, lambda row: row.listed_as)}
+    return ManifestMetrics(**listed, **verdict_fields_of_result(result))
 
 
 def series_run_metrics(series: RunSeries) -> ManifestMetrics:

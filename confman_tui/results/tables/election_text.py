@@ -7,20 +7,11 @@ from math import inf
 
 from confman_tui.cluster.elections import Election, ElectionCause, cause_counts
 from confman_tui.results.formatting import UNKNOWN_TEXT, clock_time, node_display_name, two_decimals
+from confman_tui.results.metrics import PHASE_NAMES as PHASE_NAMES
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.tables.model import NO_TABLE, Table
 from confman_tui.results.timeline.run_timeline import Incident, NodeNamer, election_cause_text, incidents_of
 
-PHASE_NAMES = {
-    "lost_s": "leader lost",
-    "detected_s": "detected",
-    "claim_s": "leader named",
-    "serving_s": "elected",
-    "agree_s": "agreed",
-    "first_write_s": "write ok",
-    "recover90_s": "90 % rate",
-}
-"""The display name of each election phase, keyed by the `Election` field that has its time."""
 CHARTED_PHASES = tuple((field, name) for field, name in PHASE_NAMES.items() if field not in ("detected_s", "agree_s"))
 """The (`Election` field, display name) of each phase that is drawn in an election's bar chart."""
 

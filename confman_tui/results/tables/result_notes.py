@@ -10,7 +10,8 @@ from confman_tui.core.protocol_names import ETCD_PROTOCOLS, protocol_line
 from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.load.run_model import CAUSE_TEXT, Cause, NodeOutcome
 from confman_tui.results.formatting import milliseconds, node_display_name, per_cent, rate, seconds, three_digits
-from confman_tui.results.model import Change, ScenarioResult
+from confman_tui.results.metrics import METRICS
+from confman_tui.results.model import Change, ScenarioResult, Unit
 from confman_tui.settings.payload_kinds import PAYLOAD_KIND_LABELS, PayloadKind
 from confman_tui.settings.scenarios import ReadRouting
 
@@ -20,7 +21,11 @@ READ_TARGET_LABELS = {
     ReadRouting.LEADER: "the leader",
     ReadRouting.FOLLOWERS: "the followers",
 }
-METRIC_LABELS = {"rps": "req/s", "p50_us": "p50 ms", "p95_us": "p95 ms", "p99_us": "p99 ms", "max_us": "max ms"}
+METRIC_LABELS = {
+    metric.name: "req/s" if metric.unit is Unit.PER_SECOND else f"{metric.label} ms"
+    for metric in METRICS
+    if metric.per_repeat
+}
 _MIN_MONITORING_SHARE = 0.01
 """The load that monitoring adds is mentioned above this share of the requests."""
 

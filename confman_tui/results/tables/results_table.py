@@ -7,6 +7,7 @@ from itertools import groupby
 
 from confman_tui.load.metrics.failure_rows import failure_rows
 from confman_tui.results.formatting import milliseconds, one_line, per_cent, rate, three_digits, wrap_for_terminal
+from confman_tui.results.metrics import further_metric_texts
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.tables.election_text import election_lines
 from confman_tui.results.tables.findings import finding_lines
@@ -123,6 +124,7 @@ def _measurement_notes(results: Sequence[ScenarioResult]) -> list[str]:
     notes = peak_throughput_lines(results)
     for result in results:
         texts = [users_note(result), payload_kind_note(result), read_back_note(result), target_rate_note(result)]
+        texts.append(", ".join(f"{label} {value}" for label, value in further_metric_texts(result)))
         texts += [*read_distribution_notes(result), *redirect_notes(result)]
         notes += [f"{one_line(result.name, 40)}: {word}" for word in texts if word]
         notes += filter(None, (first_seconds_line(result), comparison_line(result), monitoring_load_line(result)))

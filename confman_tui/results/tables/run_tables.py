@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from confman_tui.core.percentiles import histogram_percentiles, percentile_is_max
+from confman_tui.core.percentiles import PERCENTILES, histogram_percentiles
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.metrics.failure_rows import failure_rows
 from confman_tui.load.metrics.generator_use import GeneratorUse
@@ -21,6 +21,7 @@ from confman_tui.results.formatting import (
     three_digits,
 )
 from confman_tui.results.latencies import Latencies
+from confman_tui.results.metrics import further_metric_texts
 from confman_tui.results.model import ScenarioResult, ThresholdResult, ThresholdState
 from confman_tui.results.statistics.repeats import repetitions_of, spread_by_metric
 from confman_tui.results.tables.model import NO_TABLE, NameValueRow, Table, Tone
@@ -31,11 +32,6 @@ from confman_tui.settings.scenarios import Routing
 from confman_tui.settings.values import format_size
 from confman_tui.settings.workload import OperationKind
 
-_PERCENTILES = (
-    *(("p50", 50.0, "p50_us"), ("p90", 90.0, "p90_us"), ("p95", 95.0, "p95_us"), ("p99", 99.0, "p99_us")),
-    *(("p99.9", 99.9, "p999_us"), ("p99.99", 99.99, "p9999_us"), ("max", 100.0, "max_us")),
-)
-"""The (label, percentile, name of the result's field) of each row of the latency table."""
 _USAGE_LABELS = {
     "engine_cpu": "cpu load thread, %",
     "engine_wait": "waiting for CPU, %",
@@ -83,6 +79,7 @@ def run_overview_table(result: ScenarioResult) -> Table:
         ("never sent", result.rate and count(outcome.not_started), "warn" if outcome.not_started else "plain"),
         ("max send delay", result.rate and f"{outcome.schedule_lag_s * 1000:.1f} ms"),
         ("request timeout", not outcome.named and f"{result.request_timeout_s:g} s"),
+        *further_metric_texts(result),
         ("note", result.note, "warn"),
     )
 
@@ -91,18 +88,18 @@ def latency_table(result: ScenarioResult) -> Table:
     outcome = result.outcome
     if outcome.max_us is None:
         return NO_TABLE
-    columns = {"all": [getattr(outcome, field) for _, _, field in _PERCENTILES]}
+    columns = {"all": [getattr(outcome, one.field) for one in PERCENTILES]}
     for name, text in (("reads", outcome.read_histogram), ("writes", outcome.write_histogram)):
         if outcome.reads_ok and outcome.writes_ok and (buckets := Latencies.decode(text).buckets):
-            columns[name] = list(histogram_percentiles(buckets, [percent for _, percent, _ in _PERCENTILES]))
+            columns[name] = list(histogram_percentiles(buckets, [one.percent for one in PERCENTILES]))
     notes = []
     if outcome.uncorrected is not None:
-        columns["uncorrected"] = [getattr(outcome.uncorrected, field) for _, _, field in _PERCENTILES]
+        columns["uncorrected"] = [getattr(outcome.uncorrected, one.field) for one in PERCENTILES]
         notes.append("Uncorrected: from the actual start of each request, the others from when it was due.")
     succeeded = outcome.reads_ok + outcome.writes_ok
-    if vague := [name for name, percent, _ in _PERCENTILES[:-1] if succeeded and percentile_is_max(percent, succeeded)]:
+    if vague := [one.label for one in PERCENTILES if one.is_hidden_by_max(succeeded)]:
         notes.append(f"Of {succeeded:,} requests {' and '.join(vague)} can only be the slowest one.")
-    rows = [(one[0], *map(milliseconds, found)) for one, *found in zip(_PERCENTILES, *columns.values(), strict=True)]
+    rows = [(one.label, *map(milliseconds, found)) for one, *found in zip(PERCENTILES, *columns.values(), strict=True)]
     return Table("Latency in ms", ("", *columns), rows, notes)
 
 

@@ -11,10 +11,11 @@ from typing import Protocol
 
 from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.cluster.elections import Election, ElectionCause, cause_counts
-from confman_tui.core.percentiles import histogram_percentiles, percentile
+from confman_tui.core.percentiles import PERCENTILES, histogram_percentiles, percentile
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.metrics.histogram import decode_buckets
 from confman_tui.load.run_model import merged_latencies
+from confman_tui.results.metrics import values_in
 from confman_tui.results.model import ScenarioResult, ThresholdResult, ThresholdState
 from confman_tui.results.thresholds.grammar import Threshold, ThresholdError, parse_saved
 from confman_tui.results.thresholds.metrics import (
@@ -83,8 +84,7 @@ class _FinishedRunStatistics:
         self._saved_percentiles: dict[float, int | None] = {}
         if self.ok == every_ok:  # there are no others
             self._histograms = (outcome.histogram,)
-            names = {50.0: "p50", 90.0: "p90", 95.0: "p95", 99.0: "p99", 99.9: "p999", 99.99: "p9999", 100.0: "max"}
-            self._saved_percentiles = {percent: getattr(outcome, f"{name}_us") for percent, name in names.items()}
+            self._saved_percentiles = {one.percent: getattr(outcome, one.field) for one in PERCENTILES}
 
     def mean(self) -> float | None:
         slots = _merged_buckets(self._histograms)
@@ -109,6 +109,9 @@ def check_against_result(threshold: Threshold, result: ScenarioResult) -> Thresh
     outcome, watch, family = result.outcome, result.watch, threshold.definition.family
     if family is MetricFamily.WRITE_VERIFICATION:
         return check_value(threshold, *_verification_value(threshold, result.verification))
+    if family is MetricFamily.RESULT:
+        ((row, value),) = values_in(result, lambda row: row.name == threshold.definition.field)
+        return check_value(threshold, value, f"{row.label} was not measured")
     if family is MetricFamily.STALE_READS:
         return check_value(threshold, *_stale_reads_value(threshold, result.reads_verdict))
     if family is MetricFamily.CLIENT_STALL:

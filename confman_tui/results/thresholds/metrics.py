@@ -8,6 +8,8 @@ from enum import Enum, StrEnum
 from typing import TypeVar
 
 from confman_tui.cluster.elections import ElectionCause
+from confman_tui.results.metrics import METRICS as RUN_METRICS
+from confman_tui.results.metrics import ROUND_METRICS, RunMetric
 from confman_tui.results.model import Unit
 from confman_tui.settings.workload import READ_KINDS, WRITE_KINDS, OperationKind
 
@@ -72,6 +74,8 @@ class MetricFamily(Enum):
     """The check of reads (``--check-reads``); known after the run."""
     SCHEDULE = "schedule"
     """How well the load generator kept to a fixed request rate."""
+    RESULT = "result"
+    """A row of `confman_tui.results.metrics`, which is read from the result; known after the run."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -84,7 +88,7 @@ class Metric:
     units: Mapping[str, Unit]
     """The unit of each aggregation that the metric supports."""
     field: str = ""
-    """The field of `Election` or `Verification` that holds the metric's values; empty for other metrics."""
+    """The field of `Election` or `Verification` that holds the values, or the `RunMetric`'s name; may be empty."""
 
     @property
     def supports_windows(self) -> bool:
@@ -110,15 +114,14 @@ def _failure_metric(name: str, selection: RequestGroup | OperationKind, descript
     return Metric(name, description, MetricFamily.FAILURES, selection, {"rate": Unit.SHARE, "count": Unit.COUNT})
 
 
-def _election_phase_metric(name: str, field: str, description: str) -> Metric:
-    return Metric(
-        f"elections.{name}",
-        description,
-        MetricFamily.ELECTIONS,
-        RequestGroup.ALL,
-        _units_by_aggregation(Unit.SECONDS),
-        field,
-    )
+def _metric_of(row: RunMetric) -> Metric:
+    if row.election_field:
+        units = _units_by_aggregation(row.unit)
+        return Metric(
+            row.threshold, row.description, MetricFamily.ELECTIONS, RequestGroup.ALL, units, row.election_field
+        )
+    name, _, aggregation = row.threshold.rpartition(".")
+    return Metric(name, row.description, MetricFamily.RESULT, RequestGroup.ALL, {aggregation: row.unit}, row.name)
 
 
 def _write_verification_metric(name: str, field: str, description: str) -> Metric:
@@ -153,11 +156,7 @@ METRICS: tuple[Metric, ...] = (
         RequestGroup.ALL,
         dict.fromkeys(("count", *ELECTION_CAUSES), Unit.COUNT),
     ),
-    _election_phase_metric("detect", "detected_s", "time until the loss of the leader was detected"),
-    _election_phase_metric("serving", "serving_s", "time until a new leader was serving"),
-    _election_phase_metric("agree", "agree_s", "time until all live nodes named the new leader"),
-    _election_phase_metric("first_write", "first_write_s", "time until a write was acknowledged again"),
-    _election_phase_metric("recovery", "recover90_s", "time until throughput was back at 90 %"),
+    *(_metric_of(row) for row in ROUND_METRICS if row.threshold),
     _write_verification_metric("lost", "lost", "acknowledged writes that are missing or differ on a majority"),
     _write_verification_metric("diverged", "diverged", "acknowledged writes that permanently differ on a node"),
     _write_verification_metric("phantom", "phantom", "rejected writes that were applied"),
@@ -185,6 +184,7 @@ METRICS: tuple[Metric, ...] = (
         RequestGroup.ALL,
         {"max": Unit.SECONDS},
     ),
+    *(_metric_of(row) for row in RUN_METRICS if row.threshold and row.read is not None),
     *(_latency_metric(kind.value, kind, f"successful {kind} requests") for kind in OperationKind),
     *(_failure_metric(f"{kind}.failures", kind, f"failed {kind} requests") for kind in OperationKind),
 )

@@ -1,0 +1,202 @@
+"""The table of a run's metrics. Comparisons, thresholds, repeats, JSON, reports and the run history read its rows."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from dataclasses import KW_ONLY, dataclass
+from functools import partial
+from operator import attrgetter
+
+from confman_tui.core.percentiles import PERCENTILES, Percentile, histogram_percentiles
+from confman_tui.results.formatting import milliseconds, rate, seconds, three_digits
+from confman_tui.results.latencies import Latencies
+from confman_tui.results.model import ScenarioResult, Unit
+
+MIN_CHANGE = 0.01
+"""Throughput or median latency must change by at least this fraction to be reported as better or worse."""
+MIN_TAIL_CHANGE = 0.05
+"""Like `MIN_CHANGE`, for capacity, tail latencies and the durations of an election's phases."""
+MIN_FAILURE_CHANGE = 0.001
+"""Like `MIN_CHANGE`, for the failure rate, as a share of all requests."""
+
+PHASE_NAMES = {
+    "lost_s": "leader lost",
+    "detected_s": "detected",
+    "claim_s": "leader named",
+    "serving_s": "elected",
+    "agree_s": "agreed",
+    "first_write_s": "write ok",
+    "recover90_s": "90 % rate",
+}
+"""The display name of each election phase, keyed by the `Election` field that has its time."""
+
+_FORMATS: dict[Unit, Callable[[float], str]] = {
+    Unit.MICROSECONDS: lambda value: f"{milliseconds(value)} ms",
+    Unit.SECONDS: seconds,
+    Unit.SHARE: lambda value: f"{three_digits(value * 100)} %",
+    Unit.PER_SECOND: lambda value: f"{rate(value)} req/s",
+    Unit.COUNT: lambda value: f"{value:,.0f}",
+}
+
+
+@dataclass(frozen=True, slots=True)
+class RunMetric:
+    """One number that describes a run or a drill's round, and where it is used."""
+
+    name: str
+    """The key in JSON, which ends in the unit."""
+    label: str
+    unit: Unit
+    read: Callable[[ScenarioResult], float | None] | None = None
+    """Returns the value in a result's latest run, or None if unknown. Metrics of elections and series have none."""
+    _: KW_ONLY
+    more_is_better: bool = False
+    min_change: float | None = None
+    """The smallest change that counts in a comparison: a fraction of the old value or, for a share, a difference.
+    None: the metric is not compared."""
+    floor: float = 0.0
+    """No change counts while both values are below this one."""
+    compares_means: bool = False
+    """Whether two sides are compared by their means instead of their medians."""
+    is_secondary: bool = False
+    """Whether the metric weighs less in the test over all metrics, so that it doesn't mask the main ones."""
+    percentile: Percentile | None = None
+    """Set for a percentile of all requests, which is not compared if too few requests make it their maximum."""
+    election_field: str = ""
+    """The field of `Election` that holds the value."""
+    per_repeat: bool = False
+    """Whether `Repetition` has a field of this name, so that the spread over ``--repeat`` is reported."""
+    listed_as: str = ""
+    """The field of `ManifestMetrics` under which the run history lists the value."""
+    threshold: str = ""
+    """The name in thresholds: ``elections.agree``, or with its aggregation ``memory.max``. Thresholds on requests and
+    others that are checked during the run are in `confman_tui.results.thresholds.metrics`."""
+    description: str = ""
+    """The text in ``--help-thresholds``."""
+    is_further: bool = False
+    """Whether summaries, reports and JSON show the metric after those that have a column or tile of their own."""
+
+    def format(self, value: float) -> str:
+        """Return the value with its unit, such as ``3.21 ms``."""
+        return _FORMATS[self.unit](value)
+
+
+def _latency_of(kind: str, percentile: Percentile, result: ScenarioResult) -> float | None:
+    """Return a percentile of a mixed run's ``reads`` or ``writes``; None if too few requests make it their maximum."""
+    outcome = result.outcome
+    buckets = {
+        "reads": Latencies.decode(outcome.read_histogram).buckets if outcome.reads_ok and outcome.writes_ok else {},
+        "writes": Latencies.decode(outcome.write_histogram).buckets,
+    }
+    if not all(buckets.values()) or percentile.is_hidden_by_max(sum(buckets[kind].values())):
+        return None
+    return histogram_percentiles(buckets[kind], [percentile.percent])[0]
+
+
+def _latency_metrics(kind: str = "") -> tuple[RunMetric, ...]:
+    """Return the percentiles of all requests, or of the ``reads`` or ``writes`` of a mixed run."""
+    return tuple(
+        RunMetric(
+            f"{kind}_{one.field}" if kind else one.field,
+            f"{kind} {one.label}".strip(),
+            Unit.MICROSECONDS,
+            partial(_latency_of, kind, one) if kind else attrgetter(f"outcome.{one.field}"),
+            min_change=MIN_CHANGE if one.label == "p50" else MIN_TAIL_CHANGE,
+            is_secondary=one.label not in ("p50", "p99"),
+            percentile=None if kind else one,
+            per_repeat=not kind and one.label in ("p50", "p95", "p99", "max"),
+            listed_as=one.field if not kind and one.label in ("p50", "p99") else "",
+        )
+        for one in PERCENTILES
+        if one.label != "p99.99"
+    )
+
+
+def _election_phase(name: str, field: str, threshold: str = "", description: str = "") -> RunMetric:
+    return RunMetric(
+        name,
+        PHASE_NAMES[field],
+        Unit.SECONDS,
+        min_change=MIN_TAIL_CHANGE,
+        is_secondary=field != "serving_s",
+        election_field=field,
+        threshold=threshold and f"elections.{threshold}",
+        description=description,
+    )
+
+
+def _failed_share(result: ScenarioResult) -> float | None:
+    return result.outcome.failures / result.outcome.requests if result.outcome.requests else None
+
+
+def _lost_writes(result: ScenarioResult) -> int | None:
+    return result.verification.lost if result.verification is not None and result.verification.conclusive else None
+
+
+_throughput = partial(RunMetric, unit=Unit.PER_SECOND, more_is_better=True, compares_means=True)
+_duration = partial(RunMetric, unit=Unit.SECONDS, min_change=MIN_TAIL_CHANGE)
+
+LATENCIES, READ_LATENCIES, WRITE_LATENCIES = _latency_metrics(), _latency_metrics("reads"), _latency_metrics("writes")
+ROUND_METRICS = (
+    _election_phase("detect_s", "detected_s", "detect", "time until the loss of the leader was detected"),
+    _election_phase("claim_s", "claim_s"),
+    _election_phase("elect_s", "serving_s", "serving", "time until a new leader was serving"),
+    _election_phase("agree_s", "agree_s", "agree", "time until all live nodes named the new leader"),
+    _election_phase("first_write_s", "first_write_s", "first_write", "time until a write was acknowledged again"),
+    _election_phase("recover90_s", "recover90_s", "recovery", "time until throughput was back at 90 %"),
+    _duration("without_writes_s", "write downtime", election_field="without_writes_s"),
+    _duration("return_s", "node recovery", is_secondary=True),
+)
+"""The metrics of an election or a drill's round. A run's value is the median over its elections."""
+METRICS: tuple[RunMetric, ...] = (
+    _throughput("capacity_rps", "capacity", min_change=MIN_TAIL_CHANGE),
+    _throughput(
+        "rps", "throughput", read=attrgetter("outcome.rps"), min_change=MIN_CHANGE, per_repeat=True, listed_as="rps"
+    ),
+    *LATENCIES,
+    *READ_LATENCIES,
+    *WRITE_LATENCIES,
+    RunMetric("failed", "failed", Unit.SHARE, _failed_share, min_change=MIN_FAILURE_CHANGE),
+    *ROUND_METRICS,
+    # a stall under 0.3 s is just a slow request
+    _duration(
+        "client_stall_s",
+        "client stall",
+        read=attrgetter("outcome.client_stall_s"),
+        floor=0.3,
+        is_secondary=True,
+        listed_as="client_stall_s",
+    ),
+    RunMetric("requests", "requests", Unit.COUNT, attrgetter("outcome.requests"), listed_as="requests"),
+    RunMetric("failures", "failed requests", Unit.COUNT, attrgetter("outcome.failures"), listed_as="failed"),
+    RunMetric(
+        "elections",
+        "elections",
+        Unit.COUNT,
+        lambda result: sum(not one.stalled for one in result.elections),
+        listed_as="elections",
+    ),
+    RunMetric(
+        "longest_without_writes_s",
+        "longest write downtime",
+        Unit.SECONDS,
+        lambda result: max((one.seconds for one in result.outages), default=None),
+        listed_as="longest_without_writes_s",
+    ),
+    RunMetric("lost", "lost writes", Unit.COUNT, _lost_writes, listed_as="lost"),
+)
+"""All metrics, in the order of a comparison's rows."""
+BY_NAME = {metric.name: metric for metric in METRICS}
+
+
+def values_in(
+    result: ScenarioResult, wanted: Callable[[RunMetric], object]
+) -> Iterator[tuple[RunMetric, float | None]]:
+    """Yield each ``wanted`` metric that a result can have, with its value in the latest run."""
+    return ((metric, metric.read(result)) for metric in METRICS if metric.read is not None and wanted(metric))
+
+
+def further_metric_texts(result: ScenarioResult) -> list[tuple[str, str]]:
+    """Return (label, value with its unit) of each known metric that has no column or tile of its own."""
+    further = values_in(result, attrgetter("is_further"))
+    return [(metric.label, metric.format(value)) for metric, value in further if value is not None]
