@@ -8,6 +8,7 @@ from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from pathlib import Path
+from typing import NamedTuple
 
 from confman_tui.clients.tls import DEFAULT_TLS_OPTIONS, TlsOptions
 from confman_tui.core.local_limits import LocalLimit
@@ -165,6 +166,24 @@ def merged_latencies(parts: Iterable[Mapping[int, int]]) -> Mapping[int, int]:
     return whole
 
 
+SLICES_PER_S = 10
+
+
+class Slice(NamedTuple):
+    """The requests that ended within 100 ms, for graphs. Percentiles are up to 3 % too low, and are shared with
+    neighbouring slices where one has too few requests. Two samples may each hold a part of the same slice."""
+
+    number: int
+    """The slice's start in tenths of a second since the epoch."""
+    reads_ok: int
+    writes_ok: int
+    failed: Mapping[Cause, int]
+    p50_us: int | None = None
+    p95_us: int | None = None
+    p99_us: int | None = None
+    max_us: int | None = None
+
+
 @dataclass(frozen=True, slots=True)
 class SecondSample:
     """The exact metrics of the requests that ended within one second of a run, [start, end). Latencies are of the
@@ -222,6 +241,8 @@ class SecondSample:
     """The requests to load balancers by the name of the member that responded, which is empty if unknown."""
     unsent: Mapping[LocalLimit, int] = field(default_factory=dict)
     """The number of requests that failed because this machine ran out of a resource, by resource."""
+    slices: tuple[Slice, ...] = field(default=(), repr=False)
+    """The slices in which a request ended; empty if unknown, as in older saved runs."""
 
     def combined(self, kinds: Collection[OperationKind]) -> OperationSample:
         """Return the sum of this second's samples of the given kinds of operation."""

@@ -6,14 +6,17 @@ from __future__ import annotations
 
 from typing import Any, Protocol
 
-from confman_tui.load.metrics.second_counts import OperationCounts, SecondCounts, add_counts
+from confman_tui.core.clock import Clock, now
+from confman_tui.load.metrics.second_counts import MAX_SLICES, OperationCounts, SecondCounts, SliceCounts, add_counts
 from confman_tui.load.metrics.stalls import StallMeter
-from confman_tui.load.run_model import LOCAL_CAUSES, LOCUST_ROWS, Cause
+from confman_tui.load.run_model import LOCAL_CAUSES, LOCUST_ROWS, SLICES_PER_S, Cause
 from confman_tui.load.schedule import Schedule
 from confman_tui.load.transport.failures import RequestFailure
 from confman_tui.settings.workload import READ_KINDS
 
 _KIND_BY_REQUEST_TYPE = {request_type: kind for kind, (request_type, _name) in LOCUST_ROWS.items()}
+_SLICE_LATENCY_BITS = 6
+"""The significant bits of a latency that a slice counts: 32 values per doubling."""
 
 
 class UsersState(Protocol):
@@ -30,8 +33,11 @@ class UsersState(Protocol):
 class Recorder:
     """Counts the request events of one Locust environment. Used on the thread that runs the users."""
 
-    def __init__(self, started: float) -> None:
+    def __init__(self, started: float, clock: Clock = now) -> None:
         self._second = SecondCounts(started, started)
+        self._clock = clock
+        self._slice = SliceCounts(0)
+        self._slice_ends = 0.0
         self._reads_ok = 0
         self._reads_failed = 0
         self._last_read_mark = (started, 0, 0)
@@ -69,6 +75,8 @@ class Recorder:
         if counts is None:
             counts = sent[kind] = OperationCounts()
         took_us = int(response_time * 1000)
+        at = self._clock()
+        part = self._slice if at < self._slice_ends else self._begin_slice(at)
         if (member := getattr(response, "member", None)) is not None:
             second.count_for_member(member, kind, None if exception else took_us + (late_us or 0))
         if exception is None:
@@ -76,7 +84,14 @@ class Recorder:
                 second.uncorrected[took_us] = second.uncorrected.get(took_us, 0) + 1
                 took_us += late_us
             counts.latencies[took_us] = counts.latencies.get(took_us, 0) + 1
-            self._reads_ok += kind in READ_KINDS
+            shift = took_us.bit_length() - _SLICE_LATENCY_BITS
+            rounded_us = took_us >> shift << shift if shift > 0 else took_us
+            part.latencies[rounded_us] = part.latencies.get(rounded_us, 0) + 1
+            if kind in READ_KINDS:
+                self._reads_ok += 1
+                part.reads_ok += 1
+            else:
+                part.writes_ok += 1
             if redirect_us is not None:
                 second.redirected += 1
                 second.redirects[redirect_us] = second.redirects.get(redirect_us, 0) + 1
@@ -87,12 +102,20 @@ class Recorder:
         if redirect_us is not None:
             second.redirected += 1
         counts.failed += 1
+        add_counts(part.failed, {failure.cause: 1})
         if kind in READ_KINDS:
             # a request that never left this machine says nothing about an election
             self._reads_failed += failure.cause not in LOCAL_CAUSES
         add_counts(second.failures, {(kind, failure.cause, failure.text): 1})
         if failure.local_limit is not None:
             add_counts(second.unsent, {failure.local_limit: 1})
+
+    def _begin_slice(self, at: float) -> SliceCounts:
+        number = int(at * SLICES_PER_S)
+        self._slice_ends = (number + 1) / SLICES_PER_S
+        self._slice = SliceCounts(max(round((number / SLICES_PER_S - self.second_start) * 1000), -100))
+        self._second.slices.append(self._slice)
+        return self._slice
 
     def mark_reads(self, at: float) -> None:
         """Record how many reads ended since the last call, for the sub-second resolution that election timing needs."""
@@ -111,7 +134,9 @@ class Recorder:
         self.mark_reads(at)
         self._last_read_mark, self._reads_ok, self._reads_failed = (at, 0, 0), 0, 0
         second, self._second = self._second, SecondCounts(at, at)
-        second.end = at
+        second.end, self._slice_ends = at, 0.0
+        if len(second.slices) > MAX_SLICES:
+            second.slices = []
         second.users = users
         second.in_flight = len(context.in_flight)
         second.oldest_in_flight_s = context.oldest_s(at)

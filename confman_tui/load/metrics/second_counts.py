@@ -7,7 +7,7 @@ from __future__ import annotations
 from collections.abc import Hashable, Iterable, Mapping
 from typing import Annotated, TypeVar
 
-from msgspec import Meta, Struct
+from msgspec import Meta, Struct, structs
 
 from confman_tui.core.local_limits import LocalLimit
 from confman_tui.load.run_model import Cause
@@ -18,6 +18,8 @@ MAX_REQUESTS_PER_SECOND = 1_000_000
 """The limit for one worker; a process really sends about 10,000."""
 MAX_NODES = 64
 MAX_TEXT_LENGTH = 300
+MAX_SLICES = 100
+"""A second has ten or eleven slices, and more only if its process was blocked."""
 
 Number = Annotated[int, Meta(ge=0, le=10**9)]
 """A count, a user's number or a time in ms, within the bounds that the master accepts."""
@@ -55,6 +57,22 @@ class OperationCounts(Struct, array_like=True):
     @property
     def requests(self) -> int:
         return sum(self.latencies.values()) + self.failed
+
+
+class SliceCounts(Struct, array_like=True):
+    """The requests that ended within one tenth of a second of the clock."""
+
+    start_ms: Annotated[int, Meta(ge=-100, le=10**10)]
+    """Since `SecondCounts.start`; negative for a slice that began in the previous second."""
+    reads_ok: Number = 0
+    writes_ok: Number = 0
+    failed: dict[Cause, Number] = {}
+    latencies: Latencies = {}
+    """Rounded down by up to 3 %, so that there are few distinct values."""
+
+    @property
+    def requests(self) -> int:
+        return self.reads_ok + self.writes_ok + sum(self.failed.values())
 
 
 class SecondCounts(Struct, forbid_unknown_fields=True):
@@ -100,6 +118,8 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
     """Requests to load balancers by the responding member's name (empty if unknown); `by_node` counts them too."""
     unsent: dict[LocalLimit, Annotated[int, Meta(ge=1, le=MAX_REQUESTS_PER_SECOND)]] = {}
     """The number of requests that failed because this machine ran out of a resource, by resource."""
+    slices: Annotated[list[SliceCounts], Meta(max_length=MAX_SLICES)] = []
+    """When the requests ended. After merging, several may cover the same time."""
 
     @classmethod
     def merged(cls, parts: Iterable[SecondCounts]) -> SecondCounts:
@@ -117,6 +137,7 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
             add_counts(whole.failures, part.failures)
             add_counts(whole.unsent, part.unsent)
             whole.read_marks += _shift_marks(part.read_marks, part.start - whole.start)
+            whole.slices += _shift_slices(part.slices, part.start - whole.start)
             for name in ("users", "redirected", "in_flight", "not_started", "rate", "still_stalled"):
                 setattr(whole, name, getattr(whole, name) + getattr(part, name))
             for name in ("oldest_in_flight_s", "engine_cpu", "hub_lag_s", "schedule_lag_s", "client_stall_s"):
@@ -145,8 +166,9 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
         return sum(request_counts(self.by_node).values())
 
     def move_start(self, start: float) -> None:
-        """Change ``start``; the intervals in `read_marks` keep their absolute times."""
+        """Change ``start``; `slices` and the intervals in `read_marks` keep their absolute times."""
         self.read_marks = _shift_marks(self.read_marks, self.start - start)
+        self.slices = _shift_slices(self.slices, self.start - start)
         self.start = start
 
     def reads_within(self) -> tuple[tuple[float, float, int, int], ...]:
@@ -170,6 +192,11 @@ def _add_operations(into: dict[_Key, OperationCounts], added: Mapping[_Key, Oper
         else:
             add_counts(existing.latencies, counts.latencies)
             existing.failed += counts.failed
+
+
+def _shift_slices(slices: list[SliceCounts], seconds: float) -> list[SliceCounts]:
+    """Return `SecondCounts.slices` relative to a start that lies ``seconds`` earlier."""
+    return [structs.replace(part, start_ms=part.start_ms + round(seconds * 1000)) for part in slices]
 
 
 def _shift_marks(marks: list[int], seconds: float) -> list[int]:

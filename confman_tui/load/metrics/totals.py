@@ -10,6 +10,7 @@ from confman_tui.cluster.polling_mode import late_write_s
 from confman_tui.core.percentiles import histogram_percentiles
 from confman_tui.load.metrics.histogram import LatencyCounts, encode, percentiles_us
 from confman_tui.load.metrics.second_counts import FailureKey, OperationCounts, SecondCounts, add_counts, request_counts
+from confman_tui.load.metrics.slices import slices_of
 from confman_tui.load.run_model import (
     Cause,
     NodeOutcome,
@@ -213,6 +214,7 @@ class RunTotals:
             named={name: _operation_sample(counts, None) for name, counts in second.named.items()},
             per_member=request_counts(second.by_member),
             unsent=second.unsent,
+            slices=slices_of(second),
         )
 
     def _record_stalled_users(self, second: SecondCounts) -> None:

@@ -80,6 +80,7 @@ class WorkerReportChecker:
         if not all(name.isprintable() for name in counts.by_member):
             raise Implausible("a member's name that can't be shown")
         _check_counts_add_up(counts)
+        _check_slices(counts)
         self._last_second_number = message.number
         self.requests += counts.requests
 
@@ -140,6 +141,13 @@ def _check_counts_add_up(counts: SecondCounts) -> None:
         raise Implausible("more responses of members than requests")
     if sum(counts.redirects.values()) > counts.redirected or counts.redirected > requests:
         raise Implausible("redirects that do not add up")
+
+
+def _check_slices(counts: SecondCounts) -> None:
+    if any(counts.start + part.start_ms / 1000 > counts.end + MAX_CLOCK_ERROR_S for part in counts.slices):
+        raise Implausible("requests of another time")
+    if any(sum(part.latencies.values()) != part.reads_ok + part.writes_ok for part in counts.slices):
+        raise Implausible("requests that do not add up")
 
 
 def check_plan(plan: RunPlan, share: WorkerShare) -> None:
