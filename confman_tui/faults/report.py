@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from math import inf
 
-from confman_tui.cluster.elections import BY_USER, Election
+from confman_tui.cluster.elections import Election
 from confman_tui.core.errors import EXIT_UNAVAILABLE
 from confman_tui.faults.lifecycle import FaultCycle
 from confman_tui.history.finding import Finding, FindingStatus
-from confman_tui.settings.fault_kinds import ENDS_PROCESS, PAST_TENSE, FaultKind
+from confman_tui.settings.fault_kinds import DEGRADES_LINKS, ENDS_PROCESS, PAST_TENSE, FaultKind
 
 FAULTS_CHECK_NAME = "faults"
 NOT_RECOVERED_LABEL = "node did not come back"
@@ -56,16 +56,12 @@ def faults_finding(
     missed += [f"{cycle.node} was {PAST_TENSE[cycle.fault.kind]} only after the load had ended" for cycle in late]
     problems += [(FindingStatus.INCONCLUSIVE, NOT_INJECTED_LABEL, text) for text in missed]
     problems += [(FindingStatus.WARNING, brief, text) for brief, text in _warning_labels_and_texts(cycles, elections)]
-    for cycle in left:
-        if not failed_to_recover(cycle):
-            # Whoever pressed the key knows that the node is down.
-            brief = (
-                "" if cycle.fault.by == BY_USER else "node left down" if cycle.needs_undo else "recovery not observed"
-            )
-            problems.append((FindingStatus.WARNING, brief, left_down_text(cycle, advice_for)))
-    status, brief, _ = next(
-        (one for one in problems if one[1]), problems[0] if problems else (FindingStatus.PASSED, "", "")
-    )
+    problems += [
+        (FindingStatus.WARNING, left_down_label(one), left_down_text(one, advice_for))
+        for one in left
+        if not failed_to_recover(one)
+    ]
+    status, brief, _ = problems[0] if problems else (FindingStatus.PASSED, "", "")
     counts = f"{confirmed} of {requested} took effect, {recovered} recovered"
     return Finding(
         FAULTS_CHECK_NAME,
@@ -99,6 +95,13 @@ def leaderless_text(cycle: FaultCycle) -> str:
 def no_recovery_text(cycle: FaultCycle) -> str:
     failure = f"{cycle.undo.kind} failed: {cycle.undo_error}" if cycle.undo and cycle.undo_error else ""
     return f"did not come back: {', '.join(filter(None, (cycle.overdue_reason, failure)))}"
+
+
+def left_down_label(cycle: FaultCycle) -> str:
+    """Return the verdict's short reason for a node that has not recovered."""
+    if not cycle.needs_undo:
+        return "recovery not observed"
+    return "fault not undone" if cycle.fault.kind in DEGRADES_LINKS else "node left down"
 
 
 def left_down_text(cycle: FaultCycle, advice_for: RecoveryAdvice) -> str:

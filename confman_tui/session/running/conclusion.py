@@ -7,6 +7,7 @@ import asyncio
 from confman_tui.checks.alarms import alarms_finding
 from confman_tui.checks.counters import read_counters
 from confman_tui.checks.end_state import end_state_finding, gray_failures, member_problems
+from confman_tui.checks.failed_requests import failed_requests_finding
 from confman_tui.checks.reads.finding import check_reads, read_promise
 from confman_tui.checks.registry import run_checks
 from confman_tui.checks.run_history import RunHistory
@@ -56,10 +57,11 @@ async def verify_and_build_result(session: Session, run: ScenarioRun, *, open_en
     if not session.stop_verifying.is_set():
         await UnlistedMembers().check(cluster)
         await cluster.monitor.wait_for_conclusive_health(session.stop_verifying.is_set)
-    members += _member_problems(cluster, run, outcome.started)
+    members += _member_problems(cluster, run, outcome.started) + run.faults.left_down_before()
     if not (run.faults.cycles or cluster.incidents.fault_tracker.log.unrecovered()):
         members += gray_failures(run.timeline.watched.health)
     findings += filter(None, _cluster_findings(run, started, outcome.ended, members))
+    findings += filter(None, [failed_requests_finding(run.unexplained_failures(), outcome.requests)])
     findings += [locustfile_finding(outcome)] if run.plan.workload.locustfile else []
     reads = None
     if has_registers:

@@ -9,7 +9,7 @@ from math import inf
 from confman_tui.cluster.elections import Election, Fault
 from confman_tui.faults.injector import FaultInjector
 from confman_tui.faults.lifecycle import FaultCycle
-from confman_tui.faults.report import failed_to_recover, faults_finding
+from confman_tui.faults.report import failed_to_recover, faults_finding, left_down_label, left_down_text
 from confman_tui.history.finding import Finding
 from confman_tui.results.model import CommandRun, RunFault
 from confman_tui.settings.fault_kinds import FaultKind
@@ -33,6 +33,8 @@ class RunFaults:
         """A message for each scheduled fault that was not injected, with the reason."""
         self._injector = injector
         self._first_request_index, self._first_cycle_index = len(injector.log.requests), len(injector.log.cycles)
+        self._inherited_cycles = injector.log.unrecovered()
+        """The faults from before the run whose nodes had not recovered when it began."""
         self._step_and_offset_by_fault: dict[Fault, tuple[FaultStep, float]] = {}
         self._missed_steps: list[tuple[float, FaultKind, str, FaultStep, float, str]] = []
 
@@ -40,6 +42,18 @@ class RunFaults:
     def cycles(self) -> list[FaultCycle]:
         """The run's faults, each with its progress from injection to the node's recovery."""
         return self._injector.log.cycles[self._first_cycle_index :]
+
+    def periods(self) -> list[tuple[float, float]]:
+        """Return (request, recovery) of each fault that may have affected the run; infinite without a recovery."""
+        cycles = (*self._inherited_cycles, *self.cycles)
+        return [(cycle.fault.at, cycle.recovered_at or inf) for cycle in cycles if not cycle.no_effect_reason]
+
+    def left_down_before(self) -> list[tuple[str, str]]:
+        """Return (short reason, sentence) for each node that an earlier fault has kept down throughout the run."""
+        advice = self._injector.recovery_advice
+        return [
+            (left_down_label(cycle), left_down_text(cycle, advice)) for cycle in self._inherited_cycles if cycle.open
+        ]
 
     def record_scheduled_request(self, request: Fault, step: FaultStep, planned_s: float) -> None:
         """Record that the fault ``request`` was made for this ``step`` of the schedule."""

@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
 
+from confman_tui.checks.failed_requests import FailedRequests, election_periods, unexplained_failures
 from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.checks.reads.availability import Basis, NodeAvailability, ReadAvailability
 from confman_tui.clients.metrics.activity import NodeActivity
@@ -117,6 +118,8 @@ class ScenarioRun:
         self._last_scrape_end_by_node: dict[str, float] = {}
         self._quota_before_run, self._successful_writes, self._quota_stop_reason = free_quota or QuotaSpace(), 0, ""
         self._consecutive_seconds_with_resets = 0
+        self._failures: list[FailedRequests] = []
+        self._oldest_in_flight_s = 0.0
         self._rate = plan.rate
         self._rate_changes: list[tuple[float, float]] = []
         self._files: RunFiles | None = None
@@ -185,12 +188,26 @@ class ScenarioRun:
         self._thresholds.check_second(sample, self.timeline.elections, running=self.outcome is None)
         self._stop_before_quota_is_full(sample)
         self._warn_of_connection_limit(sample)
+        self._record_failures(sample)
         self._cluster.incidents.on_sample(sample)
         sample = sample.compacted()
         self._emit(
             SampleRecorded(self.plan.scenario, sample, view.leader, view.term, used, self._generator_bound_rule.ongoing)
         )
         self._write_timeline_row(sample, view, used)
+
+    def _record_failures(self, sample: SecondSample) -> None:
+        if sample.failures and not sample.warmup:
+            # a locustfile's requests are seen only when they end
+            age_s = self.plan.request_timeout_s if self.plan.workload.locustfile else self._oldest_in_flight_s
+            self._failures.append(FailedRequests(sample.start - age_s, sample.end, sample.failures, sample.error_texts))
+        self._oldest_in_flight_s = sample.oldest_in_flight_s
+
+    def unexplained_failures(self) -> list[FailedRequests]:
+        """Return the requests that failed outside any fault or election, second by second, without the warm-up."""
+        return unexplained_failures(
+            self._failures, [*self.faults.periods(), *election_periods(self.timeline.elections)]
+        )
 
     def _stop_before_quota_is_full(self, sample: SecondSample) -> None:
         self._successful_writes += sample.writes_ok

@@ -87,7 +87,7 @@ def test_only_the_schedules_own_faults_are_undone_at_the_end():
     host.due.append((1001.5, lambda: host.tracker.inject(FaultKind.SLOW, C, "you")))
     finding, records = conducted("kill node:1 @1s", host, 5.0)
     assert timeline(records) == [(0.5, "slow", C), (1.0, "kill", A), (5.0, "restart", A)]
-    assert (finding.summary, finding.exit_reason) == (f"{C} is still slowed", None)
+    assert (finding.summary, finding.exit_code, finding.brief) == (f"{C} is still slowed", 0, "fault not undone")
 
 
 def test_an_impossible_step_is_inconclusive_and_the_others_still_happen():

@@ -1,0 +1,61 @@
+"""Counts the requests that failed outside any fault or election. No I/O."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass, field
+from math import inf
+
+from confman_tui.cluster.elections import Election
+from confman_tui.history.finding import Finding, FindingStatus
+
+CHECK = "failed requests"
+AFTERMATH_S = 1.0
+"""Requests may still fail for this long after a recovery or an election, on connections from before."""
+Period = tuple[float, float]
+"""(start, end) in seconds since the epoch; the end is infinite while the period lasts."""
+
+
+@dataclass(frozen=True, slots=True)
+class FailedRequests:
+    """Requests that failed, were all sent at ``since`` or later, and had all ended by ``until``."""
+
+    since: float
+    until: float
+    count: int
+    error_texts: Mapping[str, int] = field(default_factory=dict)
+
+
+def election_periods(elections: Iterable[Election]) -> list[Period]:
+    """Return the period of each election. A leader that only stalled and then went on explains no failure."""
+    periods = []
+    for one in elections:
+        if not one.stalled:
+            steps = (one.serving_s, one.agree_s, one.first_write_s)
+            periods.append((one.origin, one.origin + max((step for step in steps if step is not None), default=inf)))
+    return periods
+
+
+def unexplained_failures(failures: Iterable[FailedRequests], disturbances: Iterable[Period]) -> list[FailedRequests]:
+    """Return the failures that overlap none of the ``disturbances``, which are the periods of faults and elections."""
+    periods = tuple(disturbances)
+    return [
+        one
+        for one in failures
+        if not any(start <= one.until and one.since <= end + AFTERMATH_S for start, end in periods)
+    ]
+
+
+def failed_requests_finding(unexplained: Iterable[FailedRequests], requests: int) -> Finding | None:
+    """Return a warning with the most frequent error; None if no failure is unexplained."""
+    count, texts = 0, Counter[str]()
+    for one in unexplained:
+        count += one.count
+        texts.update(one.error_texts)
+    if not count:
+        return None
+    summary = f"{count:,} of {requests:,} requests failed outside any fault or election"
+    if texts:
+        summary += f" ({'most often ' if len(texts) > 1 else ''}{texts.most_common(1)[0][0]})"
+    return Finding(CHECK, FindingStatus.WARNING, summary, brief="requests failed", metrics={"unexplained": count})

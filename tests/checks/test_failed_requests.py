@@ -1,0 +1,38 @@
+"""Which failed requests a fault or an election explains."""
+
+from math import inf
+
+import pytest
+
+from confman_tui.checks.failed_requests import (
+    FailedRequests,
+    election_periods,
+    failed_requests_finding,
+    unexplained_failures,
+)
+from tests.support.result_samples import election
+
+
+@pytest.mark.parametrize(
+    ("since", "until", "explained"),
+    [(8.0, 9.0, False), (9.5, 10.5, True), (12.5, 13.5, True), (13.5, 14.5, False), (11.0, 19.0, True)],
+    ids=["before", "at the start", "just after", "long after", "sent during it"],
+)
+def test_a_disturbance_explains_only_the_requests_that_overlap_it(since, until, explained):
+    failures = [FailedRequests(since, until, 3)]
+    assert unexplained_failures(failures, [(10.0, 12.0)]) == ([] if explained else failures)
+
+
+def test_an_election_lasts_until_its_last_step_and_a_stall_is_none():
+    won = election(origin=10.0)
+    undecided = election(origin=20.0, new_leader=None, serving_s=None, agree_s=None, first_write_s=None)
+    stall = election(origin=30.0, new_leader=won.old_leader, term_after=won.term_before)
+    assert election_periods([won, undecided, stall]) == [(10.0, 11.6), (20.0, inf)]
+
+
+def test_the_warning_counts_the_failures_and_names_the_usual_error():
+    failures = [FailedRequests(0, 1, 60, {"500 from :1": 60}), FailedRequests(1, 2, 40, {"timeout": 40})]
+    reason = failed_requests_finding(failures, 205).exit_reason
+    assert (reason.code, reason.word) == (0, "requests failed")
+    assert reason.text == "100 of 205 requests failed outside any fault or election (most often 500 from :1)"
+    assert failed_requests_finding([], 205) is None
