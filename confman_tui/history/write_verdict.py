@@ -21,6 +21,8 @@ class Breach(StrEnum):
     `DIVERGED` if a caught-up minority does. A `PHANTOM` is a refused write that is present."""
 
     LOST = "lost"
+    UNREADABLE = "unreadable"
+    """An acknowledged write that no node can return, although all serve other keys."""
     DIVERGED = "diverged"
     PHANTOM = "phantom"
     LATE_PHANTOM = "late phantom"
@@ -36,7 +38,7 @@ class BrokenKey:
     breach: Breach
     holds: dict[str, str] = field(default_factory=dict)
     """The key's state on each configured node, by base URL: ``as written``, ``nothing``, ``another value``, ``a refused
-    value`` or ``not read``, followed by ``(not caught up)`` where the state proves nothing."""
+    value``, ``an error`` or ``not read``, followed by ``(not caught up)`` where the state proves nothing."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -49,7 +51,7 @@ class Verification:
     unknown: int = 0
     """Indeterminate: the write may or may not have happened."""
     lost: int = 0
-    """Acknowledged, but absent or different on a majority of the configured nodes."""
+    """Acknowledged, but absent or different on a majority of the configured nodes. Includes ``unreadable``."""
     stale: int = 0
     """Acknowledged, at first absent or different on a node, but correct within 5 s."""
     recovered: int = 0
@@ -84,6 +86,10 @@ class Verification:
     """The number of nodes that were read; over several runs, the minimum."""
     nodes: int = 0
     """The number of configured nodes; 0: not known (results of early versions)."""
+    unreadable: int = 0
+    """How many of the lost writes no node can return, although all serve other keys."""
+    read_errors: int = 0
+    """Keys whose reads keep failing on at least one node that serves other keys."""
 
     @property
     def lost_keys(self) -> tuple[str, ...]:

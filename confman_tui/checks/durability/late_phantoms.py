@@ -92,6 +92,7 @@ class RefusedWrites:
             states = {
                 node: expected.classify(digest)
                 for node, digest in key_slice.digests_of(key, key_slice.digests_by_node).items()
+                if digest >= 0  # a failed read shows nothing
             }
             name = f"{key_slice.namespace}/{key}"
             if KeyState.PHANTOM in states.values() and name not in self._known_phantoms:

@@ -1,16 +1,20 @@
 """Reads the value digests (hashes) of written keys from the nodes, by listing a namespace or key by key, whichever is
-cheaper. A node that stays unreadable is dropped, and the stop event ends all reading promptly."""
+cheaper. After an error, a read of another key shows whether the key or the node is at fault. A node that serves
+nothing is dropped, and the stop event ends all reading promptly."""
 
 from __future__ import annotations
 
 import asyncio
+from collections import Counter
 from collections.abc import AsyncGenerator, Awaitable, Callable, Collection, Iterable, Iterator, Sequence
 from contextlib import aclosing, suppress
 from functools import partial
+from itertools import count
 from typing import Protocol, TypeVar
 
+from confman_tui.checks.durability.rules import ERROR_RESPONSE, NO_USABLE_RESPONSE
 from confman_tui.checks.durability.slices import KeySlice
-from confman_tui.clients.errors import RETRYABLE
+from confman_tui.clients.errors import RETRYABLE, NoLeaderError, NotReplicatedError, RejectedError, UnreachableError
 from confman_tui.clients.leader_requests import StoppedError, unless_stopped
 from confman_tui.core.errors import ClusterError
 from confman_tui.history.operation import NO_VALUE
@@ -30,6 +34,11 @@ RETRY_DELAYS_S = (0.25, 0.5, 1.0)
 """Seconds before the second, third and each further attempt."""
 
 _ATTEMPTS = 6
+_UNUSED_KEY = "key-none"
+_SERVER_ERRORS = (NoLeaderError, NotReplicatedError, RejectedError)
+"""The errors with which a node itself says that it can't return a key. A refusal of the client is none of them."""
+_MAX_UNANSWERED_READS = 2 * CONCURRENCY
+"""A node is dropped after leaving this many reads of single keys unanswered, because each may take several timeouts."""
 _T = TypeVar("_T")
 
 
@@ -44,6 +53,14 @@ class _ReadAbortedError(Exception):
     """A node can't be read any more, or the user has stopped."""
 
 
+class _ReadFailedError(Exception):
+    """One read keeps failing on a node that serves other keys."""
+
+    def __init__(self, error: ClusterError) -> None:
+        super().__init__(str(error))
+        self.digest = ERROR_RESPONSE if isinstance(error, _SERVER_ERRORS) else NO_USABLE_RESPONSE
+
+
 class NodeReader:
     def __init__(self, client: EntryReader, nodes: Sequence[str], payload_bytes: int, stop: asyncio.Event) -> None:
         """``payload_bytes``, the size of the values, affects the choice between listing and single reads."""
@@ -56,6 +73,7 @@ class NodeReader:
         self.on_keys_read: Callable[[int], None] = lambda count: None
         """Called with the number of keys of the current batch (`KeySlice`) read so far from the first node."""
         self._request_slots = asyncio.Semaphore(CONCURRENCY)
+        self._unanswered_reads = Counter[str]()
 
     @property
     def aborted(self) -> bool:
@@ -74,9 +92,10 @@ class NodeReader:
         bulk = bulk and not getattr(self._client, "key_by_key", False)
         with suppress(_ReadAbortedError):
             if bulk and len(keys) * LISTED_ENTRIES_PER_READ >= entries:
-                absent = await self._with_retries(node, lambda: self._read_listing(key_slice, node, keys, seen))
-                seen.update(dict.fromkeys(absent, NO_VALUE))
-                return
+                with suppress(_ReadFailedError):  # one bad key can break a whole listing
+                    read_listing = partial(self._read_listing, key_slice, node, keys, seen)
+                    seen.update(dict.fromkeys(await self._with_retries(node, key_slice, read_listing), NO_VALUE))
+                    return
             left = iter(keys)
             await asyncio.gather(*(self._read_key_by_key(key_slice, node, left, seen) for _ in range(CONCURRENCY)))
 
@@ -103,27 +122,52 @@ class NodeReader:
         self, key_slice: KeySlice, node: str, keys: Iterator[str], digests: dict[str, int]
     ) -> None:
         for key in keys:
-            async with self._request_slots:
-                entry = await self._with_retries(
-                    node, partial(self._client.get_entry, node, key_slice.namespace, key, self._payload)
-                )
-            digests[key] = NO_VALUE if entry is None else value_digest(entry.value)
+            read_key = partial(self._client.get_entry, node, key_slice.namespace, key, self._payload)
+            try:
+                async with self._request_slots:
+                    entry = await self._with_retries(node, key_slice, read_key)
+                digests[key] = NO_VALUE if entry is None else value_digest(entry.value)
+            except _ReadFailedError as failure:
+                digests[key] = failure.digest
+                key_slice.errors.setdefault(key, {})[node] = str(failure)
             if len(digests) % KEYS_PER_PROGRESS_REPORT == 0 and self.nodes and node == self.nodes[0]:
                 self.on_keys_read(len(digests))
 
-    async def _with_retries(self, node: str, read: Callable[[], Awaitable[_T]]) -> _T:
-        for attempt in range(_ATTEMPTS):
+    async def _with_retries(self, node: str, key_slice: KeySlice, read: Callable[[], Awaitable[_T]]) -> _T:
+        """Repeat a read until it succeeds. Raises _ReadFailedError if the node served another key both before and after
+        a failed attempt, which an election does not explain, and _ReadAbortedError if the node serves nothing."""
+        served_before = False
+        for attempt in count(1):
             if self._stop.is_set() or node not in self.nodes:
-                raise _ReadAbortedError
+                break
             try:
                 return await read()
             except ClusterError as error:
-                if node in self.nodes and (attempt == _ATTEMPTS - 1 or not isinstance(error, RETRYABLE)):
+                is_last = attempt >= _ATTEMPTS or not isinstance(error, RETRYABLE)
+                serves = self._may_concern_one_key(node, error, is_last) and await self._serves(node, key_slice)
+                if serves and served_before:
+                    self._unanswered_reads[node] += isinstance(error, UnreachableError)
+                    raise _ReadFailedError(error) from error
+                if is_last and not serves and node in self.nodes:
                     self.nodes.remove(node)
                     self.unreadable[node] = str(error)
-                    raise _ReadAbortedError from error
-            await self.sleep_unless_stopped(RETRY_DELAYS_S[min(attempt, len(RETRY_DELAYS_S) - 1)])
+                served_before = serves
+            if not served_before and node in self.nodes:
+                await self.sleep_unless_stopped(RETRY_DELAYS_S[min(attempt, len(RETRY_DELAYS_S)) - 1])
         raise _ReadAbortedError
+
+    def _may_concern_one_key(self, node: str, error: ClusterError, is_last_attempt: bool) -> bool:
+        """Return whether to try another key. A node that did not respond is spared that until the last attempt."""
+        if isinstance(error, UnreachableError):
+            return is_last_attempt and self._unanswered_reads[node] < _MAX_UNANSWERED_READS
+        return True
+
+    async def _serves(self, node: str, key_slice: KeySlice) -> bool:
+        try:
+            await self._client.get_entry(node, key_slice.namespace, _UNUSED_KEY, self._payload)
+        except ClusterError:
+            return False
+        return True
 
     async def sleep_unless_stopped(self, seconds: float) -> None:
         with suppress(TimeoutError):

@@ -7,9 +7,9 @@ from dataclasses import replace
 from itertools import groupby
 
 from confman_tui.checks.durability.evidence import Violations
-from confman_tui.checks.durability.rules import KeyExpectation, VerificationCounts, expectation_of
+from confman_tui.checks.durability.rules import ERROR_RESPONSE, KeyExpectation, VerificationCounts, expectation_of
 from confman_tui.history.log import OperationLog
-from confman_tui.history.operation import Kind, Operation
+from confman_tui.history.operation import NO_VALUE, Kind, Operation
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.history.write_verdict import Verification
 
@@ -22,13 +22,16 @@ def read_back_operations(
     namespace: str, key: str, values: Mapping[str, int], behind: Collection[str], healed: bool, at: float
 ) -> Iterator[Operation]:
     """Yield the `Kind.VERIFY` operations of a key, given a hash of its value on each node (``values``). Nodes that
-    agree share one operation, with their URLs joined by spaces. ``behind`` and ``healed`` set `BEHIND` and `HEALED`."""
+    agree share one operation, with their URLs joined by spaces. ``behind`` and ``healed`` set `BEHIND` and `HEALED`.
+    An `ERROR_RESPONSE` becomes a failed operation."""
     nodes: dict[tuple[int, int], list[str]] = {}
     for node, value in values.items():
         nodes.setdefault((value, BEHIND * (node in behind) | HEALED * healed), []).append(node)
-    ok = WriteOutcome.ACKNOWLEDGED
     for (value, flags), alike in nodes.items():
-        yield Operation(Kind.VERIFY, namespace, key, value, at, at, " ".join(alike), ok, revision=flags)
+        read, outcome = (
+            (NO_VALUE, WriteOutcome.REFUSED) if value == ERROR_RESPONSE else (value, WriteOutcome.ACKNOWLEDGED)
+        )
+        yield Operation(Kind.VERIFY, namespace, key, read, at, at, " ".join(alike), outcome, revision=flags)
 
 
 def read_back_keys(log: OperationLog) -> Iterator[tuple[KeyExpectation, list[Operation]]]:
@@ -47,7 +50,11 @@ def verify_again(log: OperationLog, recorded: Verification, violations: Violatio
     that could not be read, and phantoms that appeared after the run was saved."""
     counts = VerificationCounts([""] * recorded.nodes, violations=violations)
     for wanted, reads in read_back_keys(log):
-        states = {node: wanted.classify(read.value) for read in reads for node in read.node.split()}
+        states = {
+            node: wanted.classify(read.value if read.ok else ERROR_RESPONSE)
+            for read in reads
+            for node in read.node.split()
+        }
         behind = [node for read in reads if read.revision & BEHIND for node in read.node.split()]
         counts.count_key(
             reads[0].namespace, reads[0].key, wanted, states, behind, healed=bool(reads[0].revision & HEALED)

@@ -9,6 +9,9 @@ The write is *lost* if b >= m: a majority can elect a leader without it, whateve
 may lack it too. With b = 0, it is *not caught up* if lagging nodes lack it, which may still get it; otherwise it is
 *durable* if g >= m, and *unproven* if g < m.
 
+A node that answers the read of a key with an error, while it serves other keys, counts in neither g nor b. If all
+nodes have caught up, were read, and some answer so while g = 0, the write is *unreadable*, which counts as lost.
+
 So lost, diverged and phantom writes count however few nodes were read, while *durable* needs a majority. On a lagging
 node a missing write proves nothing, but a present write does.
 """
@@ -25,6 +28,10 @@ from confman_tui.history.operation import NO_VALUE, Operation
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.history.write_verdict import Breach, BrokenKey, Verification
 
+ERROR_RESPONSE, NO_USABLE_RESPONSE = -1, -2
+"""Stand-ins for the digest of a key whose read keeps failing on a node that serves other keys: with the node's own
+error, or in a way that proves nothing, such as a timeout."""
+
 
 class KeyState(Enum):
     """The state of a key on one node, compared with what was written."""
@@ -39,6 +46,8 @@ class KeyState(Enum):
     """No value, and none is required."""
     PHANTOM = "phantom"
     """The value of a certainly refused write."""
+    ERROR = "error"
+    """The node serves other keys, but not this one."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -66,12 +75,15 @@ class KeyExpectation:
         return self.outcome is WriteOutcome.ACKNOWLEDGED
 
     def violated_by(self, digest: int) -> bool:
-        return self.must_exist and digest not in self.allowed
+        """Return whether a read failed, or returned something that an acknowledged write rules out."""
+        return digest < 0 or (self.must_exist and digest not in self.allowed)
 
     def classify(self, digest: int | None) -> KeyState:
         """Return the state that a read shows; a ``digest`` of None or `NO_VALUE` means that the key is absent."""
         if (NO_VALUE if digest is None else digest) in self.allowed:
             return KeyState.GOOD
+        if digest in (ERROR_RESPONSE, NO_USABLE_RESPONSE):
+            return KeyState.ERROR
         if digest in self.forbidden:
             return KeyState.PHANTOM
         if not self.must_exist:
@@ -97,6 +109,7 @@ class WriteFate(Enum):
 
     DURABLE = "kept"
     LOST = "lost"
+    UNREADABLE = "unreadable"
     DIVERGED = "diverged"
     NOT_CAUGHT_UP = "not caught up"
     UNPROVEN = "unproven"
@@ -107,10 +120,17 @@ def write_fate(node_count: int, node_states: Mapping[str, KeyState], lagging_nod
     good = list(node_states.values()).count(KeyState.GOOD)
     if good == len(node_states):  # the usual case, which must be fast for a million keys
         return WriteFate.DURABLE if good >= quorum_of(node_count) else WriteFate.UNPROVEN
-    wrong = sum(state is not KeyState.GOOD and node not in lagging_nodes for node, state in node_states.items())
+    bad = [state for node, state in node_states.items() if state is not KeyState.GOOD and node not in lagging_nodes]
+    wrong = len(bad) - bad.count(KeyState.ERROR)
     if wrong >= quorum_of(node_count):
         return WriteFate.LOST
-    return WriteFate.DIVERGED if wrong else WriteFate.NOT_CAUGHT_UP
+    if len(bad) == node_count:
+        return WriteFate.UNREADABLE
+    if wrong:
+        return WriteFate.DIVERGED
+    if good + len(bad) < len(node_states):
+        return WriteFate.NOT_CAUGHT_UP
+    return WriteFate.DURABLE if good >= quorum_of(node_count) else WriteFate.UNPROVEN
 
 
 MAX_LISTED_KEYS = 1000
@@ -122,8 +142,13 @@ _STATE_TEXT = {
     KeyState.NOTHING: "nothing",
     KeyState.OTHER: "another value",
     KeyState.PHANTOM: "a refused value",
+    KeyState.ERROR: "an error",
 }
-_BREACH_BY_FATE = {WriteFate.LOST: Breach.LOST, WriteFate.DIVERGED: Breach.DIVERGED}
+_BREACH_BY_FATE = {
+    WriteFate.LOST: Breach.LOST,
+    WriteFate.UNREADABLE: Breach.UNREADABLE,
+    WriteFate.DIVERGED: Breach.DIVERGED,
+}
 
 
 def broken_key(
@@ -150,6 +175,7 @@ class VerificationCounts:
     configured_nodes: Sequence[str]
     checked: int = 0
     lost: int = 0
+    unreadable: int = 0
     diverged: int = 0
     stale: int = 0
     not_caught_up: int = 0
@@ -164,7 +190,7 @@ class VerificationCounts:
     def apply_to(self, verification: Verification, outcomes: tuple[int, int, int]) -> Verification:
         """Return ``verification`` with these counts and the (acknowledged, refused, indeterminate) ``outcomes``."""
         names = ("checked", "lost", "diverged", "stale", "not_caught_up", "unproven", "recovered", "phantom")
-        counts = {name: getattr(self, name) for name in names}
+        counts = {name: getattr(self, name) for name in (*names, "unreadable")}
         counts.update(zip(("acknowledged", "refused", "unknown"), outcomes, strict=True))
         return replace(verification, broken=tuple(self.broken_keys), **counts)
 
@@ -178,7 +204,7 @@ class VerificationCounts:
         *,
         healed: bool = False,
     ) -> WriteFate | None:
-        """Count one key by its last state on each node that was read (at least one). ``behind`` are the lagging nodes;
+        """Count one key by its last state on each node that was read. ``behind`` are the lagging nodes;
         ``healed``: the key was wrong on a node at first. Returns None unless a write to the key was acknowledged."""
         self.checked += 1
         states = node_states.values()
@@ -188,7 +214,8 @@ class VerificationCounts:
             self.phantom += 1
             self.phantoms.add(f"{namespace}/{key}")
             breach = breach or Breach.PHANTOM
-        self.lost += fate is WriteFate.LOST
+        self.lost += fate in (WriteFate.LOST, WriteFate.UNREADABLE)
+        self.unreadable += fate is WriteFate.UNREADABLE
         self.diverged += fate is WriteFate.DIVERGED
         self.not_caught_up += fate is WriteFate.NOT_CAUGHT_UP
         self.unproven += fate is WriteFate.UNPROVEN

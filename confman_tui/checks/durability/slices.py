@@ -43,13 +43,15 @@ class KeySlice:
     expectations: dict[str, KeyExpectation] = field(default_factory=dict)
     digests_by_node: dict[str, dict[str, int]] = field(default_factory=dict)
     """The digests (hashes) of the values last read, by node and key."""
+    errors: dict[str, dict[str, str]] = field(default_factory=dict)
+    """The text of the latest error of each failed read, by key and node."""
 
     def digests_of(self, key: str, nodes: Iterable[str]) -> dict[str, int]:
         """Return, by node, the digest of the value that each of ``nodes`` returned for the key."""
         return {node: self.digests_by_node[node][key] for node in nodes if key in self.digests_by_node.get(node, ())}
 
     def mismatched_keys(self, node: str) -> list[str]:
-        """Return the keys for which the node returned something that the recorded writes don't allow."""
+        """Return the keys for which the node returned an error, or something that the recorded writes don't allow."""
         return [
             key
             for key, digest in self.digests_by_node.get(node, {}).items()

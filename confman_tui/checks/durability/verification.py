@@ -1,7 +1,7 @@
 """Verifies after a run that every acknowledged write is still on every node. All writes are read from all responding
-nodes. A missing or wrong key is read again until it is correct, its node has been caught up for 5 s and still differs,
-or the node is no longer waited for. `confman_tui.checks.durability.rules` decides what that proves. An indeterminate
-write that any node has counts as recovered. A refused write that any node has is called a phantom."""
+nodes. A missing, wrong or failing key is read again until it is correct, its node has been caught up for 5 s and still
+differs, or the node is no longer waited for. `confman_tui.checks.durability.rules` decides what that proves. An
+indeterminate write that any node has counts as recovered. A refused write that any node has is called a phantom."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from typing import Literal, Protocol
 from confman_tui.checks.durability.evidence import Violations
 from confman_tui.checks.durability.node_reader import RETRY_DELAYS_S, EntryReader, NodeReader
 from confman_tui.checks.durability.read_back import read_back_operations
-from confman_tui.checks.durability.rules import VerificationCounts
+from confman_tui.checks.durability.rules import ERROR_RESPONSE, NO_USABLE_RESPONSE, VerificationCounts
 from confman_tui.checks.durability.slices import (
     MAX_SLICE_KEYS,
     KeySlice,
@@ -68,6 +68,7 @@ async def verify(
     catch_up_status: CatchUpStatus | None = None,
     phantoms: set[str] | None = None,
     violations: Violations | None = None,
+    has_other_members: bool = False,
 ) -> Verification:
     """Read the logged writes back from ``nodes``, compare them, and add the reads to ``log``.
 
@@ -80,6 +81,7 @@ async def verify(
     A difference is permanent once its node has been caught up for ``reread_s``. Nodes that fall behind meanwhile get up
     to ``wait_s``; without ``catch_up_status`` all count as caught up. ``skipped_nodes`` lists the other configured
     nodes. ``phantoms`` receives each phantom's ``namespace/key``, and ``violations`` each violated write.
+    With ``has_other_members``, some members have no endpoint, so a key that no node returns may still be readable.
     """
     begun = clock()
     counts, by_probe = log.outcome_counts(), log.outcome_counts(PROBE_NAMESPACE)[0]
@@ -97,7 +99,7 @@ async def verify(
         log,
         clock,
     )
-    run.counts.violations = violations or Violations()
+    run.counts.violations, run.has_other_members = violations or Violations(), has_other_members
     chosen = sample_writes(log, sample) if mode == "sample" else None
     run.total_writes = sum(len(some) for some in chosen.values()) if chosen is not None else log.read_back_write_count()
     await run.check_all(chosen, entries_before // max(1, len(log.namespaces)))
@@ -126,6 +128,10 @@ class _ReadBack:
         """How many more read-back results fit in the saved history. One extra is logged to mark the truncation."""
         self.counts = VerificationCounts((*reader.nodes, *(one.node for one in skipped_nodes)))
         self.total_writes = 0
+        self.has_other_members = False
+        self._example_error = (0, "")
+        """Of the key that the most nodes fail to return: their number, and the key with one's error."""
+        self._keys_with_errors = 0
         self._reader = reader
         self._skipped_nodes = skipped_nodes
         self._catch_up_status = catch_up_status
@@ -173,6 +179,8 @@ class _ReadBack:
                 again.expectations[key], self._first_wrong_nodes[key_slice.namespace, key] = expected, wrong
                 for node, digest in observed.items():
                     again.digests_by_node.setdefault(node, {})[key] = digest
+                if key in key_slice.errors:
+                    again.errors[key] = key_slice.errors[key]
             else:
                 self._count_key(key_slice, key, observed)
         self._report_progress(self._keys_read)
@@ -207,10 +215,22 @@ class _ReadBack:
     ) -> None:
         """Log and count a key. ``behind`` are the lagging nodes; ``healed``: the key was correct only when reread."""
         expected = batch.expectations[key]
+        if key in batch.errors:
+            digests = self._note_errors(batch, key, digests)
         if self.counts.checked <= self._log_capacity:
             self._log.extend(read_back_operations(batch.namespace, key, digests, behind, healed, self._clock()))
         observed = {node: expected.classify(digest) for node, digest in digests.items()}
         self.counts.count_key(batch.namespace, key, expected, observed, behind, healed=healed)
+
+    def _note_errors(self, batch: KeySlice, key: str, digests: Mapping[str, int]) -> dict[str, int]:
+        """Remember a key that a node still fails to return, and return the digests without the failures that prove
+        nothing."""
+        if failing := [node for node, digest in digests.items() if digest < 0]:
+            self._keys_with_errors += 1
+            if len(failing) > self._example_error[0]:
+                self._example_error = len(failing), f"{batch.namespace}/{key}: {batch.errors[key][failing[0]]}"
+        unproven = (NO_USABLE_RESPONSE, ERROR_RESPONSE) if self.has_other_members else (NO_USABLE_RESPONSE,)
+        return {node: digest for node, digest in digests.items() if digest not in unproven}
 
     async def _reread_until_settled(self, mismatched: Collection[KeySlice]) -> dict[str, str] | None:
         """Reread with back-off while a mismatch may resolve. Return each lagging node's reason; None if aborted."""
@@ -266,7 +286,7 @@ class _ReadBack:
         found = Verification(
             seconds=seconds, without=self.excluded_nodes, unread=self._unread_writes, nodes_read=read, nodes=nodes
         )
-        found = counts.apply_to(found, outcomes)
+        found = replace(counts.apply_to(found, outcomes), read_errors=self._keys_with_errors)
         return replace(found, note="; ".join(self._result_notes(found)))
 
     @property
@@ -285,6 +305,9 @@ class _ReadBack:
             notes.append(f"{'checked without' if result.checked else 'not read:'} {' and '.join(left_out)}")
         if result.not_caught_up:
             notes.append(f"{result.not_caught_up:,} acknowledged writes differ there and had not caught up")
+        if result.read_errors:
+            keys = "1 key" if result.read_errors == 1 else f"{result.read_errors:,} keys"
+            notes.append(f"reads of {keys} keep failing on nodes that serve other keys ({self._example_error[1]})")
         notes += [f"{node} could not be read: {why}" for node, why in reader.unreadable.items()]
         if not reader.nodes:
             notes.append(f"no node was left to read from after {result.checked:,} of {self.total_writes:,} writes")

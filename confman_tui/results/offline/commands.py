@@ -116,7 +116,7 @@ def _as_register_operations(log: OperationLog) -> Iterator[Operation]:
         yield replace(write, kind=Kind.REGISTER_WRITE, value=write.value & _JSON_SAFE_MASK)
     for wanted, reads in read_back_keys(log):
         for read in reads:
-            if not read.revision & BEHIND:
+            if read.ok and not read.revision & BEHIND:
                 # a key that still has its seeded value is in its initial state
                 value = 0 if wanted.classify(read.value) is KeyState.NOTHING else read.value & _JSON_SAFE_MASK
                 yield replace(read, kind=Kind.REGISTER_READ, value=value)

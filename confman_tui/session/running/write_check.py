@@ -37,6 +37,8 @@ async def verify_run(session: Session, run: ScenarioRun, history: RunHistory) ->
     # A client agent or a balancer has no copy of its own, so it is read only if no server can be.
     servers = [node for node in nodes if node not in cluster.monitor.membership.proxies]
     absent += await reader.catch_up(servers, settings.wait_s, session.stop_verifying) if wanted else ()
+    read = cluster.monitor.view.readable
+    skipped = [member for member in cluster.monitor.membership.members if member.endpoint not in read]
     verification = await verify(
         reader,
         log,
@@ -53,13 +55,12 @@ async def verify_run(session: Session, run: ScenarioRun, history: RunHistory) ->
         catch_up_status=status,
         phantoms=phantoms,
         violations=violations,
+        has_other_members=any(member.voter for member in skipped),
     )
-    read = cluster.monitor.view.readable
-    skipped = [member.name for member in cluster.monitor.membership.members if member.endpoint not in read]
     if verification.checked:
         notes = (
             verification.note,
-            f"not read from {', '.join(skipped)} (no endpoint, or a learner)" if skipped else "",
+            f"not read from {', '.join(one.name for one in skipped)} (no endpoint, or a learner)" if skipped else "",
             UNVERIFIED_WRITES_NOTE if run.plan.workload.locustfile else "",
             "followers may have served the leader's copy" if cluster.system.facts.is_plugin else "",
         )
