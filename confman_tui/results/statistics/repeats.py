@@ -20,7 +20,10 @@ MEASURES: tuple[str, ...] = tuple(metric.name for metric in METRICS if metric.pe
 """The names of the metrics whose spread over repeats is computed, such as ``rps`` and ``p99_us``."""
 MAX_LISTED_VIOLATIONS = 1000
 VERIFICATION_COUNT_FIELDS = ("acknowledged", "refused", "unknown", "lost", "stale", "recovered", "phantom", "checked")
-_OPTIONAL_VERIFICATION_COUNT_FIELDS = ("diverged", "not_caught_up", "unproven", "late", "unread", "by_probe")
+_OPTIONAL_VERIFICATION_COUNT_FIELDS = (
+    *("diverged", "not_caught_up", "unproven", "late", "unread", "by_probe"),
+    *("unreadable", "read_errors"),
+)
 """Counts that may be missing in documents of early versions."""
 _READ_CHECK_COUNT_FIELDS = (
     *("reads", "refused", "writes", "registers", "stale", "stale_unready"),

@@ -232,6 +232,7 @@ def verification_table(v: Verification | None, name_of: NodeNamer = node_display
             "warn" if v.inconclusive else "plain",
         ),
         ("lost", (v.conclusive or v.failed) and count(v.lost), "bad" if v.lost else "good"),
+        ("unreadable", v.unreadable and f"{v.unreadable:,} of the lost (no node can return them)", "bad"),
         ("diverged", v.diverged and f"{v.diverged:,} (permanently different on one node)", "bad"),
         ("phantom", v.phantom and f"{v.phantom:,} (refused, but there{f'; {v.late:,} late' * bool(v.late)})", "bad"),
         ("stale", v.stale and f"{v.stale:,} (different for less than 5 s)", "warn"),
@@ -244,7 +245,7 @@ def verification_table(v: Verification | None, name_of: NodeNamer = node_display
         ("not read back", v.unread, "warn"),
         ("checked without", ", ".join(f"{name_of(one.node)} ({one.why})" for one in v.without), "warn"),
         *broken,
-        notes=(v.note * v.conclusive, f"{more:,} more such writes are in the run's _lost.csv." * (more > 0)),
+        notes=(v.note if v.conclusive else "", f"{more:,} more such writes are in the run's _lost.csv." * (more > 0)),
     )
 
 
