@@ -23,7 +23,7 @@ def test_a_lost_blob_fails_the_run(tmp_path):
     writes = WritesOfTheRun()
 
     def lose_one(trio, number, namespace, key, value):
-        if writes.takes(namespace, key) and writes.count == 1:
+        if writes.takes(namespace, key) and writes.count == 2:
             trio.bad_keys[namespace, key] = dict.fromkeys(range(3), BLOB_MISSING)
 
     done = run_on(TroubledConfman(lose_one), [*WRITE, "--json", "--payload", "100KB"], tmp_path)

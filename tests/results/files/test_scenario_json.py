@@ -53,7 +53,8 @@ _KEYS = {
     "election_causes": "injected node_gone partition spurious transfer unknown",
     "verification": (
         "acknowledged refused unknown lost stale recovered phantom checked judged passed seconds lost_keys note "
-        "without unread asked by_probe broken diverged not_caught_up unproven late nodes_read nodes"
+        "without unread asked by_probe broken diverged not_caught_up unproven late nodes_read nodes "
+        "unreadable read_errors"
     ),
     "verification.broken": "key breach holds",
     "verification.without": "node why",
