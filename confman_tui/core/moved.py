@@ -541,8 +541,7 @@ settings: Resolved>ResolvedSettings check_keys>check_key_bindings Verify>VerifyM
 settings.client_variables > settings.sources.client_variables: variables_set>present_variable_names
 settings.command_line: Parsed>ParsedCommandLine
 settings.fault_kinds: drill_kind>fault_kind_of_drill amount_words>format_amount done_words>format_fault DONE>PAST_TENSE
-  USUAL>COMMON_FAULTS ONE_WAY>ONE_WAY_FAULTS WORSE_LINKS>DEGRADES_LINKS AWAY>REMOVES_NODE CUT_OFF>ISOLATING_FAULTS
-  HURTING>ALL_FAULTS LINKS>LINK_FAULTS USUAL_DELAY_S>DEFAULT_DELAY_S USUAL_LOSS>DEFAULT_LOSS_SHARE
+  HURTING>ALL_FAULTS USUAL_DELAY_S>DEFAULT_DELAY_S USUAL_LOSS>DEFAULT_LOSS_SHARE
 settings.fault_means > settings.fault_injection: Target>CommandTarget COMMANDED>FAULT_CMD_KINDS UNDOING>REQUIRED_UNDO
   FaultMeans>FaultInjectionMethods FLAGS>COMMAND_FLAGS node_command>parse_node_command fault_command>parse_fault_command
 settings.fault_schedule: written>format_schedule draw>random_schedule NODE>NODE_TARGET_PREFIX MOST_STEPS>MAX_STEPS

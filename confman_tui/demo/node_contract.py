@@ -6,6 +6,8 @@ from dataclasses import dataclass
 
 import msgspec
 
+from confman_tui.core.link_impairment import Impair as Impair
+
 EXIT_PORT_TAKEN = 98
 """Linux's number for EADDRINUSE: this node's HTTP port is taken."""
 EXIT_DAMAGED = 65
@@ -49,16 +51,6 @@ class Partition(msgspec.Struct, frozen=True, tag=True):
     """Cut the Raft link with one other node in both directions."""
 
     peer: str
-
-
-class Impair(msgspec.Struct, frozen=True, tag=True):
-    """Impair the Raft links: `mute` drops all outgoing messages, `delay_s` delays them, `deaf` drops all incoming
-    messages, and `loss` is the fraction of them to drop (0 to 1). False or 0 leaves an earlier impairment in place."""
-
-    mute: bool = False
-    deaf: bool = False
-    delay_s: float = 0.0
-    loss: float = 0.0
 
 
 class Heal(msgspec.Struct, frozen=True, tag=True):

@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from typing import NamedTuple, Protocol
 
 from confman_tui.cluster.fault_command import FaultCommand
+from confman_tui.core.link_impairment import Impair
 
 
 class FaultRefusedError(Exception):
@@ -31,17 +32,8 @@ class NodeControl(Protocol):
     def partition(self, node: str, peer: str) -> FaultCommand | None:
         """Cut the Raft link between two nodes, until it is healed."""
 
-    def mute(self, node: str) -> FaultCommand | None:
-        """Drop the node's outgoing Raft messages."""
-
-    def deafen(self, node: str) -> FaultCommand | None:
-        """Drop the node's incoming Raft messages."""
-
-    def slow(self, node: str, seconds: float, /) -> FaultCommand | None:
-        """Delay the node's outgoing Raft messages."""
-
-    def lose(self, node: str, share: float, /) -> FaultCommand | None:
-        """Drop this fraction (0 to 1) of the node's incoming Raft messages."""
+    def impair(self, node: str, impairment: Impair) -> FaultCommand | None:
+        """Delay or drop single Raft messages of the node."""
 
     def heal(self, node: str) -> FaultCommand | None:
         """Restore the node's Raft links, and end all their impairments."""

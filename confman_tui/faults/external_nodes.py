@@ -18,6 +18,7 @@ from confman_tui.clients.addresses import host_of, port_of
 from confman_tui.clients.http_failures import printable_line
 from confman_tui.cluster.elections import FaultCommand
 from confman_tui.core.clock import Clock, now
+from confman_tui.core.link_impairment import Impair
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.guard import Guard, Task, Undo, UndoFailed
 from confman_tui.faults.local_process import ListeningProcess, accepts_connections, find_listener, redact_secrets
@@ -28,7 +29,7 @@ from confman_tui.settings.fault_injection import (
     FaultInjectionMethods,
     has_peer_placeholder,
 )
-from confman_tui.settings.fault_kinds import ENDS_PROCESS, FaultKind
+from confman_tui.settings.fault_kinds import FaultKind
 
 LINK_FAULTS_DEMO_ONLY_TEXT = "isolating nodes and impairing their links is possible on the demo cluster only (--demo)"
 PROCESS_LOOKUP_VALID_S = 3.0
@@ -161,18 +162,15 @@ class ExternalNodes:
         self._peers[node] = peer
         return self._run_command(FaultKind.PARTITION, node)
 
-    def mute(self, node: str, amount: float = 0.0) -> FaultCommand:
-        """Raise FaultRefusedError: only the demo cluster can impair links. `deafen`, `slow` and `lose` do the same."""
+    def impair(self, node: str, impairment: Impair) -> FaultCommand:
         raise FaultRefusedError(LINK_FAULTS_DEMO_ONLY_TEXT)
-
-    deafen = slow = lose = mute
 
     def heal(self, node: str) -> FaultCommand:
         return self._run_command(FaultKind.HEAL, node)
 
     def restart(self, node: str) -> FaultCommand:
         """Start the node again; it outlives this program."""
-        by_signal = node in self._ended_processes or self._methods.commands.keys().isdisjoint(ENDS_PROCESS)
+        by_signal = node in self._ended_processes or not any(kind.ends_process for kind in self._methods.commands)
         if by_signal and accepts_connections(node):
             raise FaultRefusedError(f"nothing was started: a process listens on port {port_of(node)} already")
         return self._run_command(FaultKind.RESTART, node)

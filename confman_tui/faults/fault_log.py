@@ -11,11 +11,6 @@ from confman_tui.cluster.health.tracker import HealthTracker
 from confman_tui.cluster.states import NO_RESPONSE_STATES, ClusterView, NodeState, Poll
 from confman_tui.faults.lifecycle import FaultCycle, FaultTimeLimits, FaultTransition
 from confman_tui.settings.fault_kinds import (
-    ENDS_PROCESS,
-    LINK_FAULTS,
-    ONE_WAY_FAULTS,
-    PARTIAL_FAULTS,
-    REMOVES_NODE,
     UNDONE_BY,
     FaultKind,
 )
@@ -26,7 +21,6 @@ BY_OTHERS = "someone else"
 _REJOIN_ELECTION_WINDOW_S = 5.0
 """For this long after an undo, the rejoining node may cause an election with its higher term."""
 _SILENCE_COUNTS_AS_DOWN_S = 2.0
-_FAULTS_BLOCKING_INCOMING = (FaultKind.ISOLATE, FaultKind.DEAFEN)
 
 
 class FaultLog:
@@ -63,7 +57,7 @@ class FaultLog:
         for cycle in self.awaiting_undo(request.node):
             kind = cycle.fault.kind
             new_process = request.kind is FaultKind.RESTART or (request.kind is FaultKind.KILL and not request.command)
-            superseded = new_process and (self._links_in_process or kind not in LINK_FAULTS)
+            superseded = new_process and (self._links_in_process or not kind.affects_links)
             if superseded or UNDONE_BY[kind] is request.kind:
                 self._changes.extend((cycle, change) for change in cycle.record_undo_request(request, undo_error))
         if request.kind in UNDONE_BY:
@@ -89,7 +83,7 @@ class FaultLog:
         if not self._tracked_cycles:
             return
         removed = {
-            cycle.node for cycle in self.unrecovered() if cycle.ended_at is None and cycle.fault.kind in REMOVES_NODE
+            cycle.node for cycle in self.unrecovered() if cycle.ended_at is None and cycle.fault.kind.removes_node
         }
         for cycle in self._tracked_cycles:
             leaderless = bool(removed) and view.leader is None and cycle.node in view.responding
@@ -149,13 +143,13 @@ class FaultLog:
     @property
     def isolated(self) -> frozenset[str]:
         """The nodes that an injected fault keeps from receiving Raft messages."""
-        return frozenset(cycle.node for cycle in self.awaiting_undo() if cycle.fault.kind in _FAULTS_BLOCKING_INCOMING)
+        return frozenset(cycle.node for cycle in self.awaiting_undo() if cycle.fault.kind.traits.blocks_incoming)
 
     def attribute_leader_loss(self, old_leader: str, lost: float) -> Fault | None:
         """Return the fault that deposed ``old_leader`` at the time ``lost``, if any. A fault explains only one loss."""
         active = [cycle for cycle in self.cycles if _may_have_deposed_leader(cycle, lost)]
         suspects = [cycle for cycle in active if old_leader in cycle.fault.nodes and cycle not in self._blamed]
-        away = [cycle for cycle in active if cycle.fault.kind in REMOVES_NODE]
+        away = [cycle for cycle in active if cycle.fault.kind.removes_node]
         membership = self.view.membership
         if not suspects and len(membership.voters) - membership.votes(one.node for one in away) < membership.quorum:
             suspects = [cycle for cycle in away[-1:] if cycle not in self._blamed]
@@ -170,7 +164,7 @@ class FaultLog:
             kind, ended = cycle.fault.kind, cycle.ended_at
             if not cycle.no_effect_reason and ended is not None and 0.0 <= lost - ended < _REJOIN_ELECTION_WINDOW_S:
                 return f"this program had ended the {kind} of a node {lost - ended:.1f} s before"
-            if kind in (*ONE_WAY_FAULTS, *PARTIAL_FAULTS) and _may_have_deposed_leader(cycle, lost):
+            if (kind.drops_messages or kind.is_partial) and _may_have_deposed_leader(cycle, lost):
                 return f"this program was disturbing a node's links ({kind})"
         return ""
 
@@ -193,7 +187,7 @@ def _may_have_deposed_leader(cycle: FaultCycle, at: float) -> bool:
     if cycle.undo is not None and (cycle.undo.command is not None or cycle.undo_error):
         undo_command = cycle.undo.command if cycle.undo_applied else None
         ended = (undo_command.seen or undo_command.returned) if undo_command else cycle.recovered_at
-    if ended is not None and fault.kind in ENDS_PROCESS:
+    if ended is not None and fault.kind.ends_process:
         ended += POLL_TOLERANCE_S  # a new process does not lead, however soon it was started
     return any(start is not None and start <= at + POLL_TOLERANCE_S for start in starts) and (
         ended is None or ended >= at

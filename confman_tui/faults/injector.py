@@ -16,12 +16,7 @@ from confman_tui.faults.lifecycle import FaultCycle
 from confman_tui.faults.quorum import quorum_risk
 from confman_tui.settings.fault_injection import FaultInjectionMethods
 from confman_tui.settings.fault_kinds import (
-    DEFAULT_DELAY_S,
-    DEFAULT_LOSS_SHARE,
-    DEGRADES_LINKS,
-    ENDS_PROCESS,
     PAST_TENSE,
-    REMOVES_NODE,
     UNDONE_BY,
     format_fault,
 )
@@ -82,9 +77,9 @@ class FaultInjector:
             self._check(kind, node, peer)
             hurts, risk = kind in UNDONE_BY, self.quorum_risk(kind, node, peer)
             target = self._control.describe(node, kind, peer) if hurts else self.short_name(node)
-            effect = "Writes may fail" if kind in DEGRADES_LINKS else "No write will succeed"
+            effect = "Writes may fail" if kind.takes_amount else "No write will succeed"
             warnings = [f"{effect} until a node is back: {risk}."] if risk else []
-            if kind in ENDS_PROCESS and (why := self.fault_methods.why_unsupported(FaultKind.RESTART)):
+            if kind.ends_process and (why := self.fault_methods.why_unsupported(FaultKind.RESTART)):
                 warnings.append(f"This can't be undone from here: {why}.")
             if kind in (FaultKind.PAUSE, FaultKind.ISOLATE) and not self.fault_methods.demo:
                 warnings.append(_HANGING_CLIENTS_WARNING)
@@ -180,7 +175,7 @@ class FaultInjector:
 
     def undo_unconfirmed(self, cycle: FaultCycle) -> None:
         """Undo a pause or isolation that showed no effect: its command may have partly succeeded."""
-        if cycle.undo is None and cycle.fault.kind not in ENDS_PROCESS:
+        if cycle.undo is None and not cycle.fault.kind.ends_process:
             with self._lock, suppress(FaultRefusedError):  # the guard tries again at the end
                 cycle.undo = self._apply(UNDONE_BY[cycle.fault.kind], cycle.node, cycle.fault.by, None)
 
@@ -219,19 +214,8 @@ class FaultInjector:
 
     def _apply(self, kind: FaultKind, node: str, by: str, amount: float | None, peer: str = "") -> Fault:
         at = self._clock()
-        if kind is FaultKind.SLOW:
-            amount = DEFAULT_DELAY_S if amount is None else amount
-            command = self._control.slow(node, amount)
-        elif kind is FaultKind.LOSE:
-            amount = DEFAULT_LOSS_SHARE if amount is None else amount
-            command = self._control.lose(node, amount)
-        elif kind is FaultKind.PARTITION:
-            command = self._control.partition(node, peer)
-        elif kind is FaultKind.STOP:
-            command = self._control.terminate(node)
-        else:
-            apply: Callable[[str], FaultCommand | None] = getattr(self._control, kind)
-            command = apply(node)
+        amount = kind.traits.default_amount if amount is None else amount
+        command = self._send_to_nodes(kind, node, amount, peer)
         if command is None and not self.fault_methods.demo:
             # The signal was sent last: finding the process and starting the guard take a while.
             at = self._clock()
@@ -240,6 +224,22 @@ class FaultInjector:
         fault = Fault(kind, node, at, by, amount, command, peer)
         self.log.record(fault)
         return fault
+
+    def _send_to_nodes(self, kind: FaultKind, node: str, amount: float | None, peer: str) -> FaultCommand | None:
+        control = self._control
+        if kind.traits.impairment is not None:
+            return control.impair(node, kind.traits.impairment(amount or 0.0))
+        actions: dict[FaultKind, Callable[[str], FaultCommand | None]] = {
+            FaultKind.KILL: control.kill,
+            FaultKind.STOP: control.terminate,
+            FaultKind.RESTART: control.restart,
+            FaultKind.PAUSE: control.pause,
+            FaultKind.RESUME: control.resume,
+            FaultKind.ISOLATE: control.isolate,
+            FaultKind.PARTITION: lambda node: control.partition(node, peer),
+            FaultKind.HEAL: control.heal,
+        }
+        return actions[kind](node)
 
     def _check(self, kind: FaultKind, node: str, peer: str) -> None:
         """Raise FaultRefusedError unless this fault or undo is possible on the node now."""
@@ -272,18 +272,18 @@ class FaultInjector:
 
     def _why_fault_refused(self, kind: FaultKind, node: str) -> str:
         for active in (cycle.fault.kind for cycle in self.log.awaiting_undo(node)):
-            if active in ENDS_PROCESS:
+            if active.ends_process:
                 return f"was {PAST_TENSE[active]} already: bring it back first"
             if active is kind:
                 return f"is {PAST_TENSE[kind]} already" + ": name it as the second node" * (kind is FaultKind.PARTITION)
             if active is FaultKind.PAUSE and kind is FaultKind.STOP:
                 return "is paused and can't shut down: resume it first"
-        away = {fault.node for fault in self.active_faults() if fault.kind in REMOVES_NODE}
+        away = {fault.node for fault in self.active_faults() if fault.kind.removes_node}
         if node in away:
             return ""
         serving = set(self.log.view.responding) - away
         if node not in serving:
             return "does not answer like a node of the cluster, so the process there is left alone"
-        if len(serving) == 1 and kind in REMOVES_NODE:
+        if len(serving) == 1 and kind.removes_node:
             return "is the last live node, and a cluster without any can't be measured"
         return ""

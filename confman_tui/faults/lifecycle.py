@@ -14,7 +14,7 @@ from enum import Enum, auto
 from confman_tui.cluster.caught_up import why_behind
 from confman_tui.cluster.elections import Fault
 from confman_tui.cluster.states import NO_RESPONSE_STATES, ClusterView, NodeState
-from confman_tui.settings.fault_kinds import ENDS_PROCESS, LINK_FAULTS, FaultKind
+from confman_tui.settings.fault_kinds import FaultKind
 
 EFFECT_WITHIN_S = 5.0
 """How long after its command has finished a fault may take to become visible in polls."""
@@ -132,7 +132,7 @@ class FaultCycle:
     @property
     def can_undo(self) -> bool:
         """Whether the injection has completed, so that an undo can't overtake it (as a restart could a slow kill)."""
-        return self.finished_at is not None and not (self.effect_pending and self.fault.kind in ENDS_PROCESS)
+        return self.finished_at is not None and not (self.effect_pending and self.fault.kind.ends_process)
 
     @property
     def recovering(self) -> bool:
@@ -164,7 +164,7 @@ class FaultCycle:
         if node.state in NO_RESPONSE_STATES:
             self._down_at = self._down_at or view.at
         elif self._down_at is not None:
-            self._down_at, back = None, self.fault.kind not in LINK_FAULTS
+            self._down_at, back = None, not self.fault.kind.affects_links
         if self.ended_at is None and self._responds_again(view):
             self.returned_early_at = self._recovery_wait_started_at = view.at
             yield FaultTransition.RETURNED_EARLY
@@ -174,7 +174,7 @@ class FaultCycle:
 
     def needs_observation(self, now: float) -> bool:
         """Return whether further calls of `observe` can still change this cycle's state."""
-        late = self.fault.kind in ENDS_PROCESS and now - self.fault.at < _LATE_EXIT_WINDOW_S
+        late = self.fault.kind.ends_process and now - self.fault.at < _LATE_EXIT_WINDOW_S
         succeeded = self.fault.command is not None and not self.fault.command.problem
         return self.open or (bool(self.no_effect_reason) and late and succeeded)
 
@@ -192,7 +192,7 @@ class FaultCycle:
             self.effect_at, self.confirmed_by = self.finished_at, "command"
             yield FaultTransition.CONFIRMED
             return
-        shows_at = self.finished_at + _SIGNAL_DELAY_S + self.limits.election_timeout_s * (kind in LINK_FAULTS)
+        shows_at = self.finished_at + _SIGNAL_DELAY_S + self.limits.election_timeout_s * (kind.affects_links)
         self._still_responded = (view.node(self.node).last_answer or 0.0) > shows_at
         limit_s = SHUTDOWN_WITHIN_S if kind is FaultKind.STOP else EFFECT_WITHIN_S
         if view.at > shows_at + (_EFFECT_AFTER_FAILURE_S if command.problem else limit_s):
@@ -211,7 +211,7 @@ class FaultCycle:
         if self.fault.peer and (replaced or (view.leader and why_behind(view, view.node(self.fault.peer)))):
             return view.at
         cut_off = (
-            self.fault.kind in LINK_FAULTS and (self.was_leader or view.leader is not None) and why_behind(view, node)
+            self.fault.kind.affects_links and (self.was_leader or view.leader is not None) and why_behind(view, node)
         )
         return view.at if cut_off else None
 
@@ -225,7 +225,7 @@ class FaultCycle:
     def _responds_again(self, view: ClusterView) -> bool:
         """Return whether a killed, stopped or paused node has responded to a later poll."""
         if (
-            self.fault.kind in LINK_FAULTS
+            self.fault.kind.affects_links
             or self.finished_at is None
             or self.effect_at is None
             or self._down_at is not None
@@ -251,7 +251,7 @@ class FaultCycle:
     def _observe_recovery(self, view: ClusterView, ended_at: float, lagging: bool) -> Iterator[FaultTransition]:
         node = view.node(self.node)
         # A node whose links were cut a moment ago still looks healthy.
-        unproven = self.fault.kind in LINK_FAULTS and not self.undo_applied and self.confirmed_by != "polls"
+        unproven = self.fault.kind.affects_links and not self.undo_applied and self.confirmed_by != "polls"
         self.unrecovered_reason = why_behind(view, node) or ("behind the leader's log" if lagging else "")
         if (
             self.fault.peer in view.responding

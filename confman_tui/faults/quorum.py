@@ -13,7 +13,7 @@ from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.states import NO_RESPONSE_STATES
 from confman_tui.core.quorum import quorum_of
 from confman_tui.faults.fault_log import FaultLog
-from confman_tui.settings.fault_kinds import DEGRADES_LINKS, PAST_TENSE, REMOVES_NODE, FaultKind
+from confman_tui.settings.fault_kinds import PAST_TENSE, FaultKind
 
 
 def unavailable_endpoints(log: FaultLog) -> dict[str, str]:
@@ -27,7 +27,7 @@ def unavailable_endpoints(log: FaultLog) -> dict[str, str]:
     for cycle in log.unconfirmed_kills():
         found.setdefault(cycle.node, f"possibly still being {PAST_TENSE[cycle.fault.kind]}")
     for cycle in log.unrecovered():
-        if cycle.fault.kind in REMOVES_NODE:
+        if cycle.fault.kind.removes_node:
             active = cycle.ended_at is None
             found[cycle.node] = (
                 PAST_TENSE[cycle.fault.kind] if active else f"still {cycle.unrecovered_reason or 'recovering'}"
@@ -54,12 +54,12 @@ def why_never_safe(membership: Membership, activity_name: str) -> str:
 
 def quorum_risk(log: FaultLog, kind: FaultKind, node: str) -> str:
     """Return why this fault may leave no quorum, as part of a sentence; empty if the fault is safe."""
-    already_away = any(cycle.fault.kind in REMOVES_NODE for cycle in log.awaiting_undo(node))
+    already_away = any(cycle.fault.kind.removes_node for cycle in log.awaiting_undo(node))
     membership = log.view.membership
-    if kind not in (*REMOVES_NODE, *DEGRADES_LINKS) or already_away or not membership.votes([node]):
+    if not (kind.removes_node or kind.takes_amount) or already_away or not membership.votes([node]):
         return ""
     # Worse links may take a voter out. Where none can ever be spared, it is enough that all of them work.
-    stays = kind in DEGRADES_LINKS and len(membership.voters) == membership.quorum
+    stays = kind.takes_amount and len(membership.voters) == membership.quorum
     return quorum_risk_without(log.health.assess(log.view), "" if stays else node, unavailable_endpoints(log))
 
 

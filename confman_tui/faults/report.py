@@ -9,7 +9,7 @@ from confman_tui.cluster.elections import Election
 from confman_tui.core.errors import EXIT_UNAVAILABLE
 from confman_tui.faults.lifecycle import FaultCycle
 from confman_tui.history.finding import Finding, FindingStatus
-from confman_tui.settings.fault_kinds import DEGRADES_LINKS, ENDS_PROCESS, PAST_TENSE, FaultKind
+from confman_tui.settings.fault_kinds import PAST_TENSE, FaultKind
 
 FAULTS_CHECK_NAME = "faults"
 NOT_RECOVERED_LABEL = "node did not come back"
@@ -101,7 +101,7 @@ def left_down_label(cycle: FaultCycle) -> str:
     """Return the verdict's short reason for a node that has not recovered."""
     if not cycle.needs_undo:
         return "recovery not observed"
-    return "fault not undone" if cycle.fault.kind in DEGRADES_LINKS else "node left down"
+    return "fault not undone" if cycle.fault.kind.takes_amount else "node left down"
 
 
 def left_down_text(cycle: FaultCycle, advice_for: RecoveryAdvice) -> str:
@@ -111,7 +111,7 @@ def left_down_text(cycle: FaultCycle, advice_for: RecoveryAdvice) -> str:
     elif cycle.effect_pending:
         state = f"may have been {PAST_TENSE[cycle.fault.kind]}"
     elif cycle.needs_undo:
-        state = "is left down" if cycle.fault.kind in ENDS_PROCESS else f"is still {PAST_TENSE[cycle.fault.kind]}"
+        state = "is left down" if cycle.fault.kind.ends_process else f"is still {PAST_TENSE[cycle.fault.kind]}"
     else:
         state = "was not yet seen to recover"
     advice = advice_for(cycle) if cycle.needs_undo else ""
@@ -119,7 +119,7 @@ def left_down_text(cycle: FaultCycle, advice_for: RecoveryAdvice) -> str:
 
 
 def _down_again_text(cycle: FaultCycle, advice_for: RecoveryAdvice) -> str:
-    advice = advice_for(cycle) if cycle.fault.kind in ENDS_PROCESS else ""
+    advice = advice_for(cycle) if cycle.fault.kind.ends_process else ""
     return f"{cycle.node} came back, but is down again" + (f" ({advice})" if advice else "")
 
 
@@ -131,7 +131,7 @@ def no_effect_text(cycle: FaultCycle) -> str:
 def external_undo_text(cycle: FaultCycle) -> str:
     """Describe a fault that something else ended early, such as a supervisor that restarted the node."""
     after_s = (cycle.returned_early_at or 0.0) - cycle.observed_fault.at
-    who = "a supervisor may have restarted it" if cycle.fault.kind in ENDS_PROCESS else "someone else resumed it"
+    who = "a supervisor may have restarted it" if cycle.fault.kind.ends_process else "someone else resumed it"
     return f"{cycle.node} returned early, {after_s:.1f} s after it was {PAST_TENSE[cycle.fault.kind]}: {who}"
 
 

@@ -14,7 +14,7 @@ from confman_tui.settings.fault_injection import (
     FaultInjectionMethods,
     has_peer_placeholder,
 )
-from confman_tui.settings.fault_kinds import LINK_FAULTS, ROLLING_RESTART, FaultKind
+from confman_tui.settings.fault_kinds import ROLLING_RESTART, FaultKind, fault_kind_of_drill
 from confman_tui.settings.fault_schedule import RandomFaults, parse
 from confman_tui.settings.locustfiles import locustfile_scenarios
 from confman_tui.settings.options import BY_NAME, EXPORT_FORMATS, REPORT_FORMATS
@@ -240,13 +240,13 @@ def _needs_peer_proxy(draft: SettingsDraft) -> bool:
     values = draft.values
     if values["system"] != ETCD.facts.name or not (values["demo"] or draft.command == BENCH):
         return False
-    if values["demo_rtt_ms"] or (draft.command == DRILL and values["fault"] in LINK_FAULTS):
+    if values["demo_rtt_ms"] or (draft.command == DRILL and fault_kind_of_drill(values["fault"]).affects_links):
         return True
     if draft.command != BENCH:
         return False
     steps = parse(values["faults"]) if values["faults"] else ()
     return not values["headless"] or (
-        not isinstance(steps, RandomFaults) and any(one.kind in LINK_FAULTS for one in steps)
+        not isinstance(steps, RandomFaults) and any(one.kind and one.kind.affects_links for one in steps)
     )
 
 

@@ -10,8 +10,6 @@ from dataclasses import dataclass, field
 from typing import Any, Final
 
 from confman_tui.settings.fault_kinds import (
-    DROPS_MESSAGES,
-    LINK_FAULTS,
     ROLLING_RESTART,
     UNDONE_BY,
     FaultKind,
@@ -20,7 +18,7 @@ from confman_tui.settings.fault_kinds import (
 from confman_tui.settings.values import text
 from confman_tui.systems import ETCD
 
-SIGNALS: Final = {FaultKind.KILL: "KILL", FaultKind.STOP: "TERM", FaultKind.PAUSE: "STOP", FaultKind.RESUME: "CONT"}
+SIGNALS: Final = {kind: kind.traits.signal for kind in FaultKind if kind.traits.signal}
 """The value of ``{signal}`` for each kind."""
 FAULT_CMD_KINDS: Final = tuple(map(FaultKind, ("kill", "restart", "pause", "resume", "isolate", "heal", "stop")))
 """The kinds of faults that ``--fault-cmd`` can inject or undo. A partition needs a command of its own."""
@@ -122,14 +120,14 @@ class FaultInjectionMethods:
 
     def why_unsupported(self, kind: FaultKind) -> str:
         """Return a clause that says why this fault can't be injected; empty if it can."""
-        if not self.relays_messages and kind in DROPS_MESSAGES:
+        if not self.relays_messages and kind.drops_messages:
             return (
                 f"{kind} drops single Raft messages, which the relay between etcd's members can't do in a byte stream "
                 "(use isolate, partition or slow)"
             )
         if self.demo or kind in self.commands or (self.signals and kind in SIGNALS):
             return ""
-        if kind in (*LINK_FAULTS, FaultKind.HEAL):
+        if kind.affects_links or kind is FaultKind.HEAL:
             cut = kind if kind is FaultKind.PARTITION else FaultKind.ISOLATE
             own = f" or with --{cut}-cmd and --heal-cmd" if kind in _KINDS_WITH_CMD_FLAG else ""
             return f"Raft links can be touched on the demo cluster only (--demo){own}"

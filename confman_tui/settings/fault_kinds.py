@@ -1,77 +1,137 @@
-"""The kinds of faults, their groups, the actions that undo them, and their display texts."""
+"""The table of faults: what each does to a node, what undoes it, and how it is described."""
 
 from __future__ import annotations
 
+from collections.abc import Callable
+from dataclasses import KW_ONLY, dataclass
 from enum import StrEnum
+from typing import Self
+
+from confman_tui.core.link_impairment import Impair
+
+ROLLING_RESTART = "rolling-restart"
+"""The value of ``--fault`` for a drill that stops and restarts each member in turn."""
+DEFAULT_DELAY_S = 0.2
+DEFAULT_LOSS_SHARE = 0.2
+
+
+@dataclass(frozen=True, slots=True)
+class FaultTraits:
+    past_tense: str
+    description: str
+    """What happens to the node, as the dialogs say it."""
+    undone_by: str = ""
+    """The value of the kind that undoes the fault; empty for those kinds themselves."""
+    _: KW_ONLY
+    signal: str = ""
+    """The signal that a local process gets, without ``SIG``."""
+    removes_node: bool = False
+    """Whether the node is separated from all others, and so no longer counts towards the quorum."""
+    blocks_incoming: bool = False
+    """Whether the node keeps running but gets no Raft message."""
+    impairment: Callable[[float], Impair] | None = None
+    """Turns the fault's amount into its effect on single Raft messages, which only the demo cluster can have."""
+    default_amount: float | None = None
+    """A delay in seconds or a share of messages; None if the fault takes no amount."""
 
 
 class FaultKind(StrEnum):
     """A fault on one node, or the action that undoes it."""
 
-    KILL = "kill"
-    """SIGKILL."""
-    STOP = "stop"
-    """SIGTERM: a graceful shutdown."""
-    PAUSE = "pause"
-    """SIGSTOP."""
-    RESUME = "resume"
-    """SIGCONT."""
-    ISOLATE = "isolate"
-    """The node's Raft links are cut, but it still serves HTTP (demo cluster, or with a user's fault command)."""
-    HEAL = "heal"
-    RESTART = "restart"
-    MUTE = "mute"
-    """The node's outgoing Raft messages are lost, but incoming ones arrive and it serves HTTP (demo cluster only)."""
-    DEAFEN = "deafen"
-    """The node's incoming Raft messages are lost, but its own arrive and it serves HTTP (demo cluster only)."""
-    SLOW = "slow"
-    """The node's messages to other nodes are delayed (demo cluster only)."""
-    LOSE = "lose"
-    """A share of the messages that other nodes send to the node is lost (demo cluster only)."""
-    PARTITION = "partition"
-    """The node's Raft link with one other node, the peer, is cut (demo cluster, or with a user's fault command)."""
+    traits: FaultTraits
+
+    def __new__(cls, value: str, traits: FaultTraits | None = None) -> Self:
+        assert traits is not None  # optional only so that type checkers accept the look-up FaultKind("kill")
+        member = str.__new__(cls, value)
+        member._value_, member.traits = value, traits
+        return member
+
+    KILL = "kill", FaultTraits("killed", "end its process (SIGKILL)", "restart", signal="KILL", removes_node=True)
+    PAUSE = "pause", FaultTraits("paused", "freeze its process (SIGSTOP)", "resume", signal="STOP", removes_node=True)
+    ISOLATE = (
+        "isolate",
+        FaultTraits(
+            "isolated", "cut its Raft links, its HTTP stays up", "heal", removes_node=True, blocks_incoming=True
+        ),
+    )
+    STOP = (
+        "stop",
+        FaultTraits("stopped", "shut it down gracefully (SIGTERM)", "restart", signal="TERM", removes_node=True),
+    )
+    MUTE = (
+        "mute",
+        FaultTraits(
+            *("muted", "its messages to the others are lost; its HTTP stays up", "heal"),
+            removes_node=True,
+            impairment=lambda _: Impair(mute=True),
+        ),
+    )
+    DEAFEN = (
+        "deafen",
+        FaultTraits(
+            *("deafened", "the others' messages to it are lost; its HTTP stays up", "heal"),
+            removes_node=True,
+            blocks_incoming=True,
+            impairment=lambda _: Impair(deaf=True),
+        ),
+    )
+    SLOW = (
+        "slow",
+        FaultTraits(
+            *("slowed", f"its messages to the others are {DEFAULT_DELAY_S * 1000:g} ms late", "heal"),
+            impairment=lambda seconds: Impair(delay_s=seconds),
+            default_amount=DEFAULT_DELAY_S,
+        ),
+    )
+    LOSE = (
+        "lose",
+        FaultTraits(
+            *("losing messages", f"{DEFAULT_LOSS_SHARE * 100:g} % of the others' messages to it are lost", "heal"),
+            impairment=lambda share: Impair(loss=share),
+            default_amount=DEFAULT_LOSS_SHARE,
+        ),
+    )
+    PARTITION = "partition", FaultTraits("partitioned", "cut its Raft link with one follower", "heal")
+    RESTART = "restart", FaultTraits("restarted", "start it again")
+    RESUME = "resume", FaultTraits("resumed", "resume its process (SIGCONT)", signal="CONT")
+    HEAL = "heal", FaultTraits("healed", "restore its Raft links")
+
+    @property
+    def removes_node(self) -> bool:
+        return self.traits.removes_node
+
+    @property
+    def ends_process(self) -> bool:
+        return self.traits.undone_by == FaultKind.RESTART
+
+    @property
+    def affects_links(self) -> bool:
+        """Whether the fault leaves the node's process and its HTTP alone."""
+        return self.traits.undone_by == FaultKind.HEAL
+
+    @property
+    def is_partial(self) -> bool:
+        """Whether a leader may remain leader under the fault."""
+        return self.affects_links and not self.removes_node
+
+    @property
+    def takes_amount(self) -> bool:
+        return self.traits.default_amount is not None
+
+    @property
+    def drops_messages(self) -> bool:
+        return self.traits.impairment is not None and self.traits.impairment(1.0).drops_messages
+
+    @property
+    def is_common(self) -> bool:
+        """Whether dialogs offer the fault; the others are only available by name (``--fault``, ``--faults``)."""
+        return self.removes_node and self.traits.impairment is None
 
 
-PAST_TENSE = {
-    FaultKind.KILL: "killed",
-    FaultKind.STOP: "stopped",
-    FaultKind.PAUSE: "paused",
-    FaultKind.RESUME: "resumed",
-    FaultKind.ISOLATE: "isolated",
-    FaultKind.HEAL: "healed",
-    FaultKind.RESTART: "restarted",
-    FaultKind.MUTE: "muted",
-    FaultKind.DEAFEN: "deafened",
-    FaultKind.SLOW: "slowed",
-    FaultKind.LOSE: "losing messages",
-    FaultKind.PARTITION: "partitioned",
-}
-ROLLING_RESTART = "rolling-restart"
-"""The value of ``--fault`` for a drill that stops and restarts each member in turn."""
-ENDS_PROCESS = (FaultKind.KILL, FaultKind.STOP)
-COMMON_FAULTS = (FaultKind.KILL, FaultKind.PAUSE, FaultKind.ISOLATE, FaultKind.STOP)
-"""Kinds offered in dialogs; the others are only available by name (``--fault``, ``--faults``)."""
-ONE_WAY_FAULTS = (FaultKind.MUTE, FaultKind.DEAFEN)
-DEGRADES_LINKS = (FaultKind.SLOW, FaultKind.LOSE)
-"""Kinds that take an amount (a delay or a share of lost messages). They impair a node but leave it in the cluster."""
-DROPS_MESSAGES = (*ONE_WAY_FAULTS, FaultKind.LOSE)
-"""Kinds that drop individual Raft messages, which a proxy of byte streams can't do."""
-REMOVES_NODE = (*COMMON_FAULTS, *ONE_WAY_FAULTS)
-"""Kinds that separate a node from the others."""
-ISOLATING_FAULTS = (FaultKind.ISOLATE, *ONE_WAY_FAULTS)
-"""Kinds that separate a node but leave its process and its HTTP alone."""
-PARTIAL_FAULTS = (*DEGRADES_LINKS, FaultKind.PARTITION)
-"""Kinds under which the leader may remain leader."""
-ALL_FAULTS = (*REMOVES_NODE, *PARTIAL_FAULTS)
+PAST_TENSE = {kind: kind.traits.past_tense for kind in FaultKind}
+UNDONE_BY = {kind: FaultKind(kind.traits.undone_by) for kind in FaultKind if kind.traits.undone_by}
+ALL_FAULTS = tuple(UNDONE_BY)
 """All faults, without the kinds that undo them."""
-LINK_FAULTS = (*ISOLATING_FAULTS, *PARTIAL_FAULTS)
-UNDONE_BY = {
-    **dict.fromkeys(ENDS_PROCESS, FaultKind.RESTART),
-    FaultKind.PAUSE: FaultKind.RESUME,
-    **dict.fromkeys(LINK_FAULTS, FaultKind.HEAL),
-}
-DEFAULT_DELAY_S = 0.2
-DEFAULT_LOSS_SHARE = 0.2
 
 
 def fault_kind_of_drill(fault: str) -> FaultKind:

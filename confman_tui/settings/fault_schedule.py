@@ -17,9 +17,6 @@ from confman_tui.core.text_encoding import decode_text
 from confman_tui.settings.fault_injection import FaultInjectionMethods
 from confman_tui.settings.fault_kinds import (
     ALL_FAULTS,
-    ENDS_PROCESS,
-    ONE_WAY_FAULTS,
-    REMOVES_NODE,
     UNDONE_BY,
     FaultKind,
 )
@@ -66,6 +63,10 @@ class FaultStep:
     def kind(self) -> FaultKind | None:
         """The kind of fault; None for a ``revive`` step."""
         return None if self.verb == REVIVE else FaultKind(self.verb)
+
+    @property
+    def removes_node(self) -> bool:
+        return self.kind is not None and self.kind.removes_node
 
     @property
     def ends_s(self) -> float:
@@ -221,9 +222,10 @@ def check(schedule: Schedule, methods: FaultInjectionMethods, *, nodes: int, end
             raise ScheduleError(f"'{step}': there is no node {number}, the cluster has {_format_node_count(nodes)}")
         if step.peer and nodes < 3:
             raise ScheduleError(f"'{step}' needs at least three nodes, and the cluster has {_format_node_count(nodes)}")
-        if nodes == 1 and step.kind in REMOVES_NODE:
+        if nodes == 1 and step.removes_node:
             raise ScheduleError(f"'{step}' takes the cluster's only node, and a cluster without any can't be measured")
-        if step.kind in ENDS_PROCESS and step.for_s is not None and (why := methods.why_unsupported(FaultKind.RESTART)):
+        restarts = step.kind is not None and step.kind.ends_process and step.for_s is not None
+        if restarts and (why := methods.why_unsupported(FaultKind.RESTART)):
             raise ScheduleError(f"'{step}': {why}, so leave for out")
         if ends_s is not None and (step.at_s >= ends_s or step.ends_s > ends_s):
             raise ScheduleError(f"'{step}' is after the end of the run, which lasts {_format_time(ends_s)} in all")
@@ -241,7 +243,7 @@ def _check_quorum(schedule: Schedule, nodes: int) -> None:
     for number, step in enumerate(schedule):
         if step.kind is None:
             lasting = [one for one in lasting if step.target not in (ALL, one.target)]
-        elif step.kind in REMOVES_NODE and step.for_s is None and not _is_revived_later(schedule[number:], step):
+        elif step.removes_node and step.for_s is None and not _is_revived_later(schedule[number:], step):
             if step.node_number is None or step.node_number not in [one.node_number for one in lasting]:
                 lasting.append(step)
             taken = sum(quorum_of(nodes) if one.target == MAJORITY else 1 for one in lasting)
@@ -273,7 +275,8 @@ def random_schedule(count: int, seed: int, length_s: float, nodes: int, methods:
         FaultKind.PAUSE,
         FaultKind.KILL,
         FaultKind.ISOLATE,
-        *ONE_WAY_FAULTS,
+        FaultKind.MUTE,
+        FaultKind.DEAFEN,
         FaultKind.SLOW,
         FaultKind.LOSE,
     )
@@ -292,7 +295,7 @@ def random_schedule(count: int, seed: int, length_s: float, nodes: int, methods:
         begin = round(slot * (number + 0.05 + 0.35 * chance()), 1)
         length = round(slot * (0.2 + 0.3 * chance()), 1)
         amount = None
-        if kind is FaultKind.SLOW or kind is FaultKind.LOSE:
+        if kind.takes_amount:
             amount = round(0.05 + 0.45 * chance(), 2)
         steps.append(FaultStep(kind.value, target, begin, length, amount))
     return tuple(steps)

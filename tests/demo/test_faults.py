@@ -5,6 +5,7 @@ import time
 
 import pytest
 
+from confman_tui.core.link_impairment import Impair
 from confman_tui.demo.processes.supervisor import DemoCluster
 from confman_tui.faults.control import FaultRefusedError, NodeControl
 from tests.support.demo_client import Health, ask, find_leader, health, leader_of, wait_agreed
@@ -288,7 +289,7 @@ def test_five_nodes_bear_the_loss_of_two_but_not_of_three():
 def test_a_muted_leader_is_replaced_and_follows_because_it_still_receives(cluster):
     leader = leader_of(cluster)
     old_term = health(leader).term
-    cluster.mute(leader)
+    cluster.impair(leader, Impair(mute=True))
 
     def followed():
         # asked anew each time: on a busy machine the other two elect more than once
@@ -306,7 +307,7 @@ def test_a_muted_leader_is_replaced_and_follows_because_it_still_receives(cluste
 @pytest.mark.slow
 def test_a_deaf_leader_acknowledges_nothing_and_steps_down(cluster):
     leader = leader_of(cluster)
-    cluster.deafen(leader)
+    cluster.impair(leader, Impair(deaf=True))
     refused = put(leader, "on-the-deaf")
     assert refused.status == 503
     new = wait_for(
@@ -323,7 +324,7 @@ def test_a_deaf_follower_does_not_disturb_the_others(cluster):
     leader = leader_of(cluster)
     follower = others(cluster, leader)[0]
     before = health(leader)
-    cluster.deafen(follower)
+    cluster.impair(follower, Impair(deaf=True))
     wait_for(lambda: health(follower).status == 503, "it gives its leader up")
     assert put(leader, "unheard").status == 200
     cluster.heal(follower)
@@ -337,12 +338,12 @@ def test_slow_links_delay_writes_and_lossy_ones_lose_none(cluster):
     leader = leader_of(cluster)
     began = time.monotonic()
     for url in others(cluster, leader):
-        cluster.slow(url, 0.1)
+        cluster.impair(url, Impair(delay_s=0.1))
     assert put(leader, "slow").status == 200
     assert time.monotonic() - began >= 0.1, "a majority's word is late"
     for url in cluster.urls:
         cluster.heal(url)
-        cluster.lose(url, 0.2)
+        cluster.impair(url, Impair(loss=0.2))
     acknowledged = []
     for number in range(60):
         answer = put(leader_of(cluster), f"lossy-{number}")

@@ -4,6 +4,7 @@ import time
 
 import pytest
 
+from confman_tui.core.link_impairment import Impair
 from confman_tui.demo.processes.supervisor import DemoCluster
 from tests.support.demo_client import ask, find_leader, leader_of, wait_agreed
 from tests.support.waiting import wait_for
@@ -22,7 +23,7 @@ def test_a_long_round_trip_delays_each_write_once_and_outlasts_a_heal():
     with DemoCluster(ports="auto", rtt_ms=150) as cluster:
         wait_agreed(cluster)
         leader = leader_of(cluster)
-        cluster.slow(leader, 0.01)
+        cluster.impair(leader, Impair(delay_s=0.01))
         cluster.heal(leader)
         assert 0.148 <= min(write_s(leader) for _ in range(5)) < 0.3  # timers have a resolution of 1 ms
 

@@ -66,8 +66,8 @@ def test_what_is_possible_by_which_means():
     signals = of(fault_cmd="ssh {host} kill -s {signal} etcd")
     assert [kind for kind in FaultKind if not signals.why_unsupported(kind)] == [
         KILL,
-        FaultKind.STOP,
         PAUSE,
+        FaultKind.STOP,
         FaultKind.RESUME,
     ]
     every = of(fault_cmd="fault {fault} {host}", kill_cmd="own {host}")

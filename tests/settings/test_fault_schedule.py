@@ -10,7 +10,7 @@ from hypothesis import strategies as st
 from confman_tui.core.errors import UsageError
 from confman_tui.settings import resolve
 from confman_tui.settings.fault_injection import FaultInjectionMethods
-from confman_tui.settings.fault_kinds import ALL_FAULTS, REMOVES_NODE, FaultKind, format_fault
+from confman_tui.settings.fault_kinds import ALL_FAULTS, FaultKind, format_fault
 from confman_tui.settings.fault_schedule import (
     ALL,
     REVIVE,
@@ -171,7 +171,7 @@ def test_random_faults_can_always_be_done_and_repeated(count, seed, demo, restar
     schedule = random_schedule(count, seed, 60.0, 3, means)
     assert schedule == random_schedule(count, seed, 60.0, 3, means)
     assert len(schedule) == count
-    assert all(step.kind in REMOVES_NODE or demo for step in schedule)
+    assert all(step.removes_node or demo for step in schedule)
     assert all(step.ends_s < after.at_s for step, after in pairwise(schedule))
     check(schedule, means, nodes=3, ends_s=60.0)
     assert parse(format_schedule(schedule)) == schedule

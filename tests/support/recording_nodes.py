@@ -6,6 +6,7 @@ from collections.abc import Sequence
 
 from confman_tui.cluster.fault_command import FaultCommand
 from confman_tui.cluster.states import ClusterView, NodeState, NodeView
+from confman_tui.core.link_impairment import Impair
 from confman_tui.faults.control import FaultRefusedError
 
 NODES = tuple(f"http://127.0.0.1:{port}" for port in (6100, 6200, 6300))
@@ -70,19 +71,12 @@ class Nodes:
     def partition(self, node: str, peer: str) -> None:
         self._did(f"partition from {peer}", node)
 
-    def mute(self, node: str) -> None:
-        self._did("mute", node)
-        self.cut.add(node)
-
-    def deafen(self, node: str) -> None:
-        self._did("deafen", node)
-        self.cut.add(node)
-
-    def slow(self, node: str, seconds: float) -> None:
-        self._did(f"slow {seconds:g}", node)
-
-    def lose(self, node: str, share: float) -> None:
-        self._did(f"lose {share:g}", node)
+    def impair(self, node: str, impairment: Impair) -> None:
+        if impairment.mute or impairment.deaf:
+            self._did("mute" if impairment.mute else "deafen", node)
+            self.cut.add(node)
+        else:
+            self._did(f"lose {impairment.loss:g}" if impairment.loss else f"slow {impairment.delay_s:g}", node)
 
     def heal(self, node: str) -> None:
         self._did("heal", node)

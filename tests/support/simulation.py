@@ -12,6 +12,7 @@ from confman_tui.cluster.election_analysis.meter import ElectionMeter
 from confman_tui.cluster.elections import Election, Fault, FaultCommand, FaultKind
 from confman_tui.cluster.states import ClusterView, Poll, PollKind
 from confman_tui.cluster.view import ViewMachine
+from confman_tui.core.link_impairment import Impair
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.injector import FaultInjector
@@ -25,7 +26,7 @@ from confman_tui.history.write_verdict import Verification
 from confman_tui.session.events import DrillRound, Event
 from confman_tui.session.monitors.fault_tracker import FaultTracker
 from confman_tui.settings.fault_injection import FaultInjectionMethods
-from confman_tui.settings.fault_kinds import DEGRADES_LINKS, ENDS_PROCESS, UNDONE_BY
+from confman_tui.settings.fault_kinds import UNDONE_BY
 from tests.support.operations import register_read, register_write
 
 NODES = tuple(f"http://127.0.0.1:{port}" for port in (6100, 6200, 6300))
@@ -139,6 +140,11 @@ class SimulatedHost:
         self.due.append((self.clock + planned.finishes, finish))
         return command
 
+    def impair(self, node: str, impairment: Impair) -> FaultCommand | None:
+        amount = impairment.delay_s or impairment.loss
+        (kind,) = (one for one in FaultKind if one.traits.impairment and one.traits.impairment(amount) == impairment)
+        return self.request(kind, node, amount)
+
     def __getattr__(self, name: str) -> Any:
         """The methods of `NodeControl`."""
         if name not in (*FaultKind, "terminate"):
@@ -152,7 +158,7 @@ class SimulatedHost:
                 self.due.append((self.clock + self.return_s, lambda: self._answers_again(node)))
             return
         self.faults.append(Fault(kind, node, self.clock))
-        if kind in DEGRADES_LINKS:
+        if kind.takes_amount:
             self.worse.add(node)
             return
         self.down[node] = kind
@@ -206,7 +212,7 @@ class SimulatedHost:
     def _poll(self, node: str) -> None:
         at = self.clock - 0.002
         if node in self.down:
-            kind = PollKind.REFUSED if self.down[node] in ENDS_PROCESS else PollKind.TIMEOUT
+            kind = PollKind.REFUSED if self.down[node].ends_process else PollKind.TIMEOUT
             poll = Poll(node, at, self.clock, kind, detail="gone")
         else:
             role = "leader" if node == self.leader else "follower"

@@ -19,7 +19,7 @@ from itertools import pairwise
 from confman_tui.cluster.elections import Election, ElectionCause
 from confman_tui.cluster.states import Poll, PollKind
 from confman_tui.core.quorum import quorum_of
-from confman_tui.settings.fault_kinds import ENDS_PROCESS, FaultKind
+from confman_tui.settings.fault_kinds import FaultKind
 
 GONE_AFTER_SILENCE_S = 1.0
 """A node that is silent for this long counts as gone. This is the shortest usual election timeout."""
@@ -290,7 +290,7 @@ def transfer_evidence(evidence: ElectionEvidence, election: Election) -> str:
     fault, old_term = election.fault, election.term_before or 0
     if election.rounds != 1 or election.new_leader == election.old_leader:
         return ""
-    if fault is not None and (fault.command is None or fault.kind not in ENDS_PROCESS):
+    if fault is not None and (fault.command is None or not fault.kind.ends_process):
         return ""  # SIGKILL, a pause and a cut link leave no chance to hand over
     polls = [poll for poll in evidence.responses.polls if poll.sent >= evidence.leading_since]
     replies = [poll for poll in polls if poll.kind is PollKind.ANSWER]

@@ -12,7 +12,6 @@ from confman_tui.cluster.election_analysis.open_election import ElectionStep, Op
 from confman_tui.cluster.elections import Election, Fault
 from confman_tui.cluster.recovery import MAX_MEASURING_SPAN_S, rate_before, recovered_at
 from confman_tui.cluster.states import NO_RESPONSE_STATES, ClusterView, Fact, FactKind, Poll
-from confman_tui.settings.fault_kinds import LINK_FAULTS
 
 RECOVERY_LIMIT_S = 60.0
 """How long to wait for throughput to recover after an election; after that the recovery time stays unknown."""
@@ -196,7 +195,7 @@ class ElectionMeter:
         if election.fault is not None and election.fault.command is None:
             # a command takes effect at some later time, so the leader's last sign of life stays the origin
             election.origin = election.fault.at
-        elif election.fault is not None and election.fault.kind in LINK_FAULTS and election.fault.command is not None:
+        elif election.fault is not None and election.fault.kind.affects_links and election.fault.command is not None:
             # a leader that is cut off may still claim to lead after its successor's first write
             election.origin = min(election.origin, election.fault.command.returned or election.origin)
         for seen, term in self._term_increases:

@@ -9,6 +9,7 @@ from typing import Literal
 
 from confman_tui.core.child_process.start import ChildProcess, start
 from confman_tui.core.errors import UsageError
+from confman_tui.core.link_impairment import Impair
 from confman_tui.demo.processes.data_folder import DataFolder
 from confman_tui.demo.processes.etcd_links import EtcdLinks
 from confman_tui.demo.processes.node_processes import NodeProcess, ProcessCluster
@@ -136,10 +137,12 @@ class EtcdCluster(ProcessCluster):
             self._check_node_and_get_links(node).cut(self._find_node(node).name, [self._find_node(peer).name])
             self._find_node(node).impaired = True
 
-    def slow(self, node: str, seconds: float) -> None:
+    def impair(self, node: str, impairment: Impair) -> None:
         """Delay all bytes from the node to the others."""
+        if impairment.drops_messages:
+            raise FaultRefusedError("a relay of byte streams can't drop single messages")
         with self._lock:
-            self._check_node_and_get_links(node).slow(self._find_node(node).name, seconds)
+            self._check_node_and_get_links(node).slow(self._find_node(node).name, impairment.delay_s)
             self._find_node(node).impaired = True
 
     def heal(self, node: str) -> None:
@@ -149,12 +152,6 @@ class EtcdCluster(ProcessCluster):
             assert self._links is not None
             self._links.heal(found.name)
             found.isolated = found.impaired = False
-
-    def mute(self, node: str, share: float = 1.0) -> None:
-        """Raise FaultRefusedError: the relay can't drop single messages. `deafen` and `lose` are aliases."""
-        raise FaultRefusedError("mute, deafen and lose drop single messages, which a relay of byte streams can't do")
-
-    deafen = lose = mute
 
     def _check_node_and_get_links(self, node: str) -> EtcdLinks:
         self._refuse_if_only_node(node)

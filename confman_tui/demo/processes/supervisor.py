@@ -65,21 +65,8 @@ class DemoCluster(ProcessCluster):
         with self._lock:
             self._send_command(node, Partition(self._find_node(peer).name))
 
-    def mute(self, node: str) -> None:
-        """Drop all Raft messages from the node, which still receives messages."""
-        self._send_command(node, Impair(mute=True))
-
-    def deafen(self, node: str) -> None:
-        """Drop all Raft messages to the node, which still sends messages."""
-        self._send_command(node, Impair(deaf=True))
-
-    def slow(self, node: str, seconds: float) -> None:
-        """Delay all Raft messages from the node by ``seconds``."""
-        self._send_command(node, Impair(delay_s=seconds))
-
-    def lose(self, node: str, share: float) -> None:
-        """Drop this fraction (0 to 1) of the Raft messages to the node, at random."""
-        self._send_command(node, Impair(loss=share))
+    def impair(self, node: str, impairment: Impair) -> None:
+        self._send_command(node, impairment)
 
     def heal(self, node: str) -> None:
         self._send_command(node, Heal())

@@ -32,7 +32,6 @@ from confman_tui.results.tables.result_notes import read_outage_text
 from confman_tui.results.thresholds.text import threshold_line
 from confman_tui.results.timeline.run_timeline import NodeNamer, stalled_writes_text
 from confman_tui.results.verdict import text_without_drill_prefix, verdict_of
-from confman_tui.settings.fault_kinds import ENDS_PROCESS
 
 _ELECTION_PHASE_TITLES = tuple(
     PHASE_NAMES[field] for field in ("detected_s", "serving_s", "agree_s", "first_write_s", "recover90_s")
@@ -57,7 +56,7 @@ def drill_table(drill: DrillEnded) -> str:
         if (text := text_without_drill_prefix(reason)) not in summaries and reason.code != EXIT_THRESHOLD:
             lines.append(f"{'✗' if reason.code else '▲'} {one_line(text, 600)}")
     # A node that the drill shut down is expected to serve no reads.
-    ended_by_us = {one.fault.node for one in drill.rounds if one.fault and one.fault.kind in ENDS_PROCESS}
+    ended_by_us = {one.fault.node for one in drill.rounds if one.fault and one.fault.kind.ends_process}
     others = [one for one in drill.availability if one.node not in ended_by_us]
     lines += [f"{node_display_name(one.node)} {words}" for one in others if (words := read_outage_text(one))]
     if drill.thresholds:

@@ -17,7 +17,7 @@ from confman_tui.faults.lifecycle import FaultCycle, FaultTransition
 from confman_tui.faults.recovery_timer import RecoveryTimer
 from confman_tui.session.events import FaultCaused, Level, NoticeGiven, Sink
 from confman_tui.session.monitors.cluster_monitor import Monitor
-from confman_tui.settings.fault_kinds import ALL_FAULTS, ENDS_PROCESS, UNDONE_BY
+from confman_tui.settings.fault_kinds import ALL_FAULTS, UNDONE_BY
 
 COMMAND_LIMIT_S = 60.0
 """The max time to wait for a fault or undo command to finish and take effect."""
@@ -116,7 +116,7 @@ class FaultTracker:
                 report.NOT_RECOVERED_LABEL,
             )
             for cycle in self.log.unrecovered()
-            if cycle.fault.kind in ENDS_PROCESS and not cycle.in_verdict
+            if cycle.fault.kind.ends_process and not cycle.in_verdict
             if cycle.needs_undo or cycle.node not in self.log.view.responding
         ]
 

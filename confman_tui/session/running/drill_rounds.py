@@ -32,7 +32,7 @@ from confman_tui.session.running.drill_rules import (
     nodes_down,
     why_not_steady,
 )
-from confman_tui.settings.fault_kinds import PARTIAL_FAULTS, UNDONE_BY
+from confman_tui.settings.fault_kinds import UNDONE_BY
 from confman_tui.settings.scenarios import DRILL_NAME
 
 _CHECK_EVERY_S = 0.05
@@ -192,7 +192,7 @@ class _RoundRunner:
             return election_has("first_write_s")
 
         # The leader may be kept, which is not a failure.
-        if plan.kind in PARTIAL_FAULTS and not await self._wait_for(
+        if plan.kind.is_partial and not await self._wait_for(
             lambda: resumed() or host.current_election() is not None, IMPAIRED_LINK_ELECTION_WAIT_S
         ):
             return False
@@ -285,7 +285,7 @@ class _RoundRunner:
             return "stopped"
         if cycle.effect_at is None:
             return no_effect_text(cycle)
-        if election is None and plan.kind in PARTIAL_FAULTS:
+        if election is None and plan.kind.is_partial:
             return f"no election within {IMPAIRED_LINK_ELECTION_WAIT_S:g} s: the leader was kept despite impaired links"
         missing = "election was seen" if election is None and cycle.was_leader else "write was acknowledged"
         return f"no {missing} within {plan.recovery_limit_s:g} s of the fault"

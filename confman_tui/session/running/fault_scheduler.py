@@ -23,7 +23,7 @@ from confman_tui.session.monitors.fault_tracker import COMMAND_LIMIT_S, FaultTra
 from confman_tui.session.saving.run_faults import BY_SCHEDULE, RunFaults
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
-from confman_tui.settings.fault_kinds import ENDS_PROCESS, REMOVES_NODE, UNDONE_BY
+from confman_tui.settings.fault_kinds import UNDONE_BY
 from confman_tui.settings.fault_schedule import ALL, FOLLOWER, LEADER, MAJORITY, FaultStep
 
 FAST_POLLING_LEAD_S = 1.0
@@ -49,7 +49,7 @@ class _ActiveFault:
         if not (self.cycle.can_undo and self.cycle.needs_undo):
             return inf
         began = self.cycle.effect_at or inf
-        if self.cycle.fault.kind not in ENDS_PROCESS:
+        if not self.cycle.fault.kind.ends_process:
             # Polls show a pause or a cut link late or never.
             began = min(began, self.cycle.finished_at or inf)
         return -inf if self.undo_immediately else began + (self.step.for_s or inf)
@@ -184,7 +184,7 @@ class FaultScheduler:
             node if node in active.cycle.fault.nodes else active.cycle.node
             for active in self._active
             if active.cycle.needs_undo and active.planned_end_s > step.at_s
-            if active.cycle.fault.kind in (*REMOVES_NODE, FaultKind.PARTITION)
+            if active.cycle.fault.kind.removes_node or active.cycle.fault.kind is FaultKind.PARTITION
         }
         planned_left = len(membership.voters) - membership.votes({*overlapping, node})
         return step.target == MAJORITY or (bool(overlapping) and planned_left < membership.quorum)
@@ -253,7 +253,7 @@ def _candidate_nodes_of_step(log: FaultLog, step: FaultStep) -> list[str]:
     view = log.view
     if step.node_number is not None:
         return [node.node for node in view.nodes[step.node_number - 1 : step.node_number]]
-    away = {cycle.node for cycle in log.awaiting_undo() if cycle.fault.kind in REMOVES_NODE}
+    away = {cycle.node for cycle in log.awaiting_undo() if cycle.fault.kind.removes_node}
     leader = [view.leader] if view.leader is not None and view.leader not in away else []
     if step.target == LEADER:
         return leader
@@ -263,7 +263,7 @@ def _candidate_nodes_of_step(log: FaultLog, step: FaultStep) -> list[str]:
         return followers
     targets = followers if view.leader_has_no_endpoint else [*leader, *followers]
     # The last node is spared if the quorum is lost without it: with one of two voters, for instance.
-    spare_last = step.kind in REMOVES_NODE and not view.membership.unlisted
+    spare_last = step.removes_node and not view.membership.unlisted
     return targets[: min(view.membership.quorum, len(targets) - spare_last)]
 
 

@@ -18,7 +18,7 @@ from confman_tui.session.running.fault_scheduler import peer_of_step, target_nod
 from confman_tui.session.running.locustfiles import reject_unsupported_locustfile_options
 from confman_tui.session.running.runs import planned_writes, schedule_of
 from confman_tui.session.session import Session
-from confman_tui.settings.fault_kinds import LINK_FAULTS, REMOVES_NODE, FaultKind
+from confman_tui.settings.fault_kinds import ALL_FAULTS, FaultKind
 from confman_tui.settings.fault_schedule import MAJORITY, FaultStep, Schedule
 from confman_tui.settings.scenarios import DRILL_NAME
 from confman_tui.settings.workload import OperationKind
@@ -26,7 +26,7 @@ from confman_tui.workloads.compatibility import check_workload
 from confman_tui.workloads.data.space import check_value_size, stored_bytes
 from confman_tui.workloads.streams.calls import stream_connections
 
-_FAULTS_THAT_HANG_REQUESTS = frozenset((FaultKind.PAUSE, *LINK_FAULTS))
+_FAULTS_THAT_HANG_REQUESTS = frozenset(kind for kind in ALL_FAULTS if not kind.ends_process)
 
 
 async def preflight(
@@ -104,7 +104,7 @@ def _check_schedule(injector: FaultInjector, schedule: Schedule) -> None:
         except FaultRefusedError as error:
             raise UsageError(f"--faults: '{step}': {error}") from None
     # Later steps may overlap with this one, and so ask for the loss of the quorum.
-    first = next((step for step in schedule if step.kind in REMOVES_NODE), None)
+    first = next((step for step in schedule if step.removes_node), None)
     if first is None or first.target == MAJORITY:
         return
     hits_voter = first.node_number is None or membership.endpoints[first.node_number - 1] in voters

@@ -20,7 +20,7 @@ from confman_tui.session.cluster_access.dataset import ProgressReporter
 from confman_tui.session.events import Phase, VerificationEnded
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
-from confman_tui.settings.fault_kinds import ALL_FAULTS, ISOLATING_FAULTS, REMOVES_NODE
+from confman_tui.settings.fault_kinds import ALL_FAULTS
 
 
 async def verify_run(session: Session, run: ScenarioRun, history: RunHistory) -> Verification:
@@ -122,7 +122,7 @@ class _CatchUpStatus:
         return {node for node in from_leader if node != view.leader} | {
             one.node
             for one in active
-            if one.kind in ISOLATING_FAULTS or (one.kind in REMOVES_NODE and one.node not in view.responding)
+            if one.kind.removes_node and (one.kind.affects_links or one.node not in view.responding)
         }
 
     def unreadable_nodes(self) -> tuple[UnreadNode, ...]:

@@ -8,7 +8,7 @@ from functools import partial
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.injector import FaultPlan
-from confman_tui.settings.fault_kinds import COMMON_FAULTS, ROLLING_RESTART
+from confman_tui.settings.fault_kinds import ROLLING_RESTART
 from confman_tui.tui.base_app import BaseApp
 from confman_tui.tui.keys.availability import applicable_faults, followers
 from confman_tui.tui.node_names import name_of
@@ -57,9 +57,7 @@ class FaultActions(BaseApp):
     def action_drill(self) -> None:
         assert self.state.config is not None
         # the usual faults, and the one given with --fault
-        kinds: list[str] = [
-            kind for kind in self.state.config.faults if kind in COMMON_FAULTS or kind == self.drill_plan[0]
-        ]
+        kinds: list[str] = [kind for kind in self.state.config.faults if kind.is_common or kind == self.drill_plan[0]]
         if FaultKind.STOP in kinds:
             kinds.append(ROLLING_RESTART)
 

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.cluster.states import HEALTHY_STATES, NO_RESPONSE_STATES, STATE_TEXT, NodeState
 from confman_tui.session.events import Phase
-from confman_tui.settings.fault_kinds import ALL_FAULTS, ENDS_PROCESS, LINK_FAULTS
+from confman_tui.settings.fault_kinds import ALL_FAULTS
 from confman_tui.tui.keys.table import ACTIONS, RUN_ACTION_PREFIX, shown_key
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.state.rows import Row
@@ -194,9 +194,9 @@ def applicable_faults(state: UiState, node: str) -> tuple[FaultKind, ...]:
     last = state.last_fault_by_node.get(node)
     if last is not None and last.kind is FaultKind.PAUSE:
         return (FaultKind.RESUME, FaultKind.KILL)
-    if last is not None and last.kind in ENDS_PROCESS:
+    if last is not None and last.kind.ends_process:
         return (FaultKind.RESTART,)
-    if last is not None and last.kind in LINK_FAULTS:
+    if last is not None and last.kind.affects_links:
         return (FaultKind.HEAL, FaultKind.KILL, FaultKind.PAUSE)
     view = state.view.node(node) if state.view else None
     if view is not None and view.state is NodeState.REFUSED:

@@ -6,24 +6,13 @@ from collections.abc import Mapping, Sequence
 from itertools import combinations
 
 from confman_tui.cluster.elections import FaultKind
-from confman_tui.settings.fault_kinds import DEFAULT_DELAY_S, DEFAULT_LOSS_SHARE, ROLLING_RESTART
+from confman_tui.settings.fault_kinds import ROLLING_RESTART
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.screens.choice import ChoiceDialog
 
 FAULT_DESCRIPTIONS: dict[str, str] = {
     ROLLING_RESTART: "each member in turn, the leader last",
-    FaultKind.KILL: "end its process (SIGKILL)",
-    FaultKind.STOP: "shut it down gracefully (SIGTERM)",
-    FaultKind.PAUSE: "freeze its process (SIGSTOP)",
-    FaultKind.RESUME: "resume its process (SIGCONT)",
-    FaultKind.ISOLATE: "cut its Raft links, its HTTP stays up",
-    FaultKind.PARTITION: "cut its Raft link with one follower",
-    FaultKind.HEAL: "restore its Raft links",
-    FaultKind.RESTART: "start it again",
-    FaultKind.MUTE: "its messages to the others are lost; its HTTP stays up",
-    FaultKind.DEAFEN: "the others' messages to it are lost; its HTTP stays up",
-    FaultKind.SLOW: f"its messages to the others are {DEFAULT_DELAY_S * 1000:g} ms late",
-    FaultKind.LOSE: f"{DEFAULT_LOSS_SHARE * 100:g} % of the others' messages to it are lost",
+    **{kind: kind.traits.description for kind in FaultKind},
 }
 
 
