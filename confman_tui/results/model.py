@@ -25,6 +25,16 @@ from confman_tui.settings.scenarios import REQUEST_TIMEOUT_S, ReadRouting, Routi
 
 Measure = str
 """The name of a row of `confman_tui.results.metrics`."""
+DRIFT_FACTOR = 1.5
+"""Between runs that were not interleaved, only a change by more than this factor is not put down to drift."""
+
+
+@dataclass(frozen=True, slots=True)
+class Trend:
+    """The successful requests per second at the start and at the end of a run that was not steady."""
+
+    first_rps: float
+    last_rps: float
 
 
 @dataclass(frozen=True, slots=True)
@@ -90,6 +100,12 @@ class Change:
     @property
     def within_noise(self) -> bool | None:
         return None if self.noise is None else abs(self.change) <= self.noise
+
+    @property
+    def beyond_drift(self) -> bool:
+        """Whether the change exceeds the spread of the repeats, and also what a machine's drift usually causes."""
+        low, high = sorted((self.before, self.after))
+        return self.within_noise is False and high > DRIFT_FACTOR * low
 
 
 @dataclass(frozen=True, slots=True)
@@ -299,6 +315,8 @@ class ScenarioResult:
     routing: Routing = Routing.HEALTHY
     is_trial: bool = False
     """Whether the run is a step of a capacity search, where overload is not a failure."""
+    trend: Trend | None = None
+    """Set if throughput climbed or fell strongly without a fault, in any repeat."""
 
     @property
     def stall(self) -> ClientStall | None:

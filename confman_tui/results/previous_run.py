@@ -7,6 +7,7 @@ from dataclasses import replace
 import msgspec
 
 from confman_tui.results.comparison.comparability import same_settings
+from confman_tui.results.comparison.disturbances import can_be_baseline
 from confman_tui.results.files.output_folder import ResultsError, path_of
 from confman_tui.results.files.summary import read_summary
 from confman_tui.results.model import Comparison, Measure, ScenarioResult
@@ -31,8 +32,8 @@ class PreviousRun:
             return
 
     def _completed_manifest(self, result: ScenarioResult) -> Manifest | None:
-        """Return the run's saved settings with its measured duration; None if it was stopped early or not saved."""
-        if result.outcome.stopped_early or not result.run_id:
+        """Return the run's saved settings with its measured duration; None if it was disturbed or not saved."""
+        if not (result.run_id and can_be_baseline(result)):
             return None
         try:
             return msgspec.structs.replace(
@@ -42,7 +43,7 @@ class PreviousRun:
             return None
 
     def with_comparison(self, result: ScenarioResult) -> ScenarioResult:
-        """Attach the comparison to the result if both runs were completed with the same settings."""
+        """Attach the comparison to the result if both runs were completed undisturbed, with the same settings."""
         saved = self._result
         if saved is None:
             return result

@@ -22,8 +22,8 @@ from confman_tui.core.errors import (
 from confman_tui.results.capacity import Capacity
 from confman_tui.results.findings import LOCUSTFILE_CHECK as LOCUSTFILE
 from confman_tui.results.findings import findings_of
-from confman_tui.results.formatting import one_line
-from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, ThresholdState
+from confman_tui.results.formatting import one_line, rate
+from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, ThresholdState, Trend
 from confman_tui.results.statistics.repeats import repetitions_of
 from confman_tui.results.thresholds.text import threshold_failure_text
 from confman_tui.settings.scenarios import DRILL_NAME
@@ -44,6 +44,7 @@ GENERATOR_BOUND = "generator-bound"
 """The short reason for a run whose bottleneck was the load generator, and not the cluster."""
 THRESHOLD_FAILED = "threshold broken"
 NO_SUCCESS = "no request succeeded"
+NOT_STEADY = "not steady"
 STOPPED_EARLY = "stopped early"
 STOPPED_IN_WARMUP = "stopped in warm-up"
 NO_ROUND_CHECKED = "no round checked"
@@ -150,6 +151,13 @@ def _run_reasons(result: ScenarioResult) -> Iterator[ExitReason]:
     yield from generator_bound_reasons(result)
     if outcome.stopped_early and not result.aborted and not result.troubles and unmeasured < len(runs):
         yield ExitReason(EXIT_OK, f"stopped early, after {result.duration_s:.1f} s", STOPPED_EARLY)
+    if result.trend is not None:
+        yield ExitReason(EXIT_OK, not_steady_text(result.trend), NOT_STEADY)
+
+
+def not_steady_text(trend: Trend) -> str:
+    direction = "climbed" if trend.last_rps > trend.first_rps else "fell"
+    return f"{NOT_STEADY}: throughput {direction} from {rate(trend.first_rps)} to {rate(trend.last_rps)} req/s"
 
 
 def generator_bound_reasons(result: ScenarioResult) -> Iterator[ExitReason]:

@@ -42,6 +42,11 @@ def manifest(id: str, **changes: Any) -> Manifest:
     return Manifest(**{**fields, **changes})
 
 
+def in_turn(seed: int) -> float:
+    """A start time at which the runs with the seeds 0 to 9 alternate with those with the seeds 10 to 19."""
+    return START + seed % 10 * 100 + seed // 10 * 50
+
+
 def keep(output_dir: Path, id: str, figures: ScenarioResult | None = None, **changes: Any) -> StoredRun:
     """Keep a run of a scenario with these figures; ``changes`` are those of its manifest."""
     folder = output_dir / "runs" / id

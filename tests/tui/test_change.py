@@ -22,13 +22,15 @@ def change(share, noise):
     [
         (change(0.04, 0.05), "+4 %", True),
         (change(0.04, None), "+4 %", True),
-        (change(0.04, 0.01), "↑+4 %", False),
-        (change(-0.123, 0.01), "↓-12 %", False),
+        (change(0.04, 0.01), "+4 %", True),
+        (change(0.6, 0.01), "↑+60 %", False),
+        (change(0.6, 0.7), "+60 %", True),
+        (change(-0.4, 0.01), "↓-40 %", False),
         (change(0.001, 0.01), "±0 %", True),
         (change(99.0, 0.01), "↑>+999 %", False),
     ],
 )
-def test_noise_is_grey_and_a_difference_has_an_arrow(made, words, grey):
+def test_noise_and_drift_are_grey_and_a_difference_has_an_arrow(made, words, grey):
     look = ThemeStyles(True)
     assert format_change(made) == words
     assert (change_style(made, look) == look.dim) is grey
@@ -49,12 +51,12 @@ async def test_the_table_or_the_row_in_its_place_shows_it(tmp_path):
     async with open_screen(tmp_path) as board:
         await ended(board, None)
         assert " change" not in board.text()
-        await ended(board, Comparison(screen_story.START, 3, 3, 100, (change(0.04, 0.01),)))
+        await ended(board, Comparison(screen_story.START, 3, 3, 100, (change(0.6, 0.01),)))
         for size in ((60, 20), (80, 24), (120, 40), (200, 50)):
             await board.pilot.resize_terminal(*size)
             await board.pilot.pause()
             text = board.text()
-            assert "↑+4 %" in text
+            assert "↑+60 %" in text
             assert (" change " in text) is (size[0] >= 120)
 
 

@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any
 
 from confman_tui import __version__
-from confman_tui.core.errors import EXIT_REGRESSION, EXIT_USAGE, ExitReason, UsageError, exit_code_of
+from confman_tui.core.errors import EXIT_OK, EXIT_REGRESSION, EXIT_USAGE, ExitReason, UsageError, exit_code_of
 from confman_tui.results.comparison.compare import compare_runs
 from confman_tui.results.comparison.model import (
     ComparisonVerdict,
@@ -19,7 +19,13 @@ from confman_tui.results.comparison.model import (
     RunComparison,
     Side,
 )
-from confman_tui.results.comparison.text import comparison_markdown, comparison_text, summary_line, worse_metrics_text
+from confman_tui.results.comparison.text import (
+    comparison_markdown,
+    comparison_text,
+    overall_verdict,
+    summary_line,
+    worse_metrics_text,
+)
 from confman_tui.results.formatting import iso, one_line, rounded
 from confman_tui.results.store.manifest import Manifest
 from confman_tui.results.store.related_runs import SERIES_KINDS, RelatedRuns
@@ -29,6 +35,10 @@ from confman_tui.settings.setting import COMPARE, PROGRAM
 
 SIDE_SEPARATOR = ".."
 _USAGE = f"{PROGRAM} {COMPARE} takes two runs, or two labels, as A B or A{SIDE_SEPARATOR}B"
+_UNCHECKED_WARNINGS = {
+    ComparisonVerdict.TOO_FEW: "too few runs to check every metric of {}",
+    ComparisonVerdict.NOT_SEPARATED: "the changes in {} are not separated from drift, so only a large one would fail",
+}
 
 _PairKey = tuple[str, str, int | None, int]
 """(kind, scenario, payload bytes, step number in the series). Old and new runs with equal keys are compared."""
@@ -51,14 +61,21 @@ def run_compare(settings: Settings) -> tuple[str, int]:
         text = comparison_text(comparisons, problems)
     reasons = [ExitReason(EXIT_USAGE, problem) for problem in problems]
     if settings.fail_on == "worse":
-        if worse := worse_metrics_text(comparisons):
-            reasons.append(ExitReason(EXIT_REGRESSION, f"worse: {worse}"))
-        unchecked = [one.name for one in comparisons if one.metrics_with_verdict(ComparisonVerdict.TOO_FEW)]
-        if unchecked and not worse:
-            _print_error(f"--fail-on worse: too few runs to check every metric of {', '.join(unchecked)}")
+        reasons += regression_reasons(comparisons)
     for reason in reasons:
-        _print_error(f"{reason.text} (exit code {reason.code})")
+        _print_error(f"{reason.text} (exit code {reason.code})" if reason.code else reason.text)
     return text, exit_code_of(reasons)
+
+
+def regression_reasons(comparisons: Sequence[RunComparison]) -> list[ExitReason]:
+    """Return what ``--fail-on worse`` makes of the comparisons: a failure, or warnings of what it could not check."""
+    if worse := worse_metrics_text(comparisons):
+        return [ExitReason(EXIT_REGRESSION, f"worse: {worse}")]
+    warnings = []
+    for verdict, text in _UNCHECKED_WARNINGS.items():
+        if names := [one.name for one in comparisons if one.metrics_with_verdict(verdict)]:
+            warnings.append(ExitReason(EXIT_OK, f"--fail-on worse: {text.format(', '.join(names))}"))
+    return warnings
 
 
 def _print_error(text: str) -> None:
@@ -172,6 +189,7 @@ def comparisons_document(comparisons: Sequence[RunComparison], problems: Sequenc
     """Return the output of ``--json``: each comparison, and the ``problems`` that explain why runs were left out."""
     document: dict[str, Any] = {
         "version": __version__,
+        "verdict": str(overall_verdict(comparisons)[0]),
         "worse": any(one.is_worse for one in comparisons),
         "comparisons": [comparison_document(one) for one in comparisons],
     }
@@ -200,6 +218,7 @@ def _side_json(side: Side) -> dict[str, Any]:
         "ids": list(side.ids),
         "label": side.label,
         "runs": side.runs,
+        "samples": side.samples,
         "start": iso(side.started, "microseconds"),
         "entries_before": rounded(side.entries_before, 1),
     }

@@ -3,25 +3,27 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from confman_tui.core.errors import UsageError
 from confman_tui.results.comparison.comparability import blocking_differences, cluster_differences, minor_differences
+from confman_tui.results.comparison.disturbances import had_unplanned_incident, interventions
+from confman_tui.results.comparison.drift import compare_samples, independent_samples
 from confman_tui.results.comparison.metrics import (
     ELECTION_METRICS,
-    METRICS,
     OVERALL_LATENCIES,
     READ_LATENCIES,
     WRITE_LATENCIES,
     Sample,
-    compare_metrics,
     latest_run_sample,
+    metrics_to_compare,
     repetition_samples,
     round_sample,
 )
 from confman_tui.results.comparison.model import (
     ComparedMetric,
     ComparisonVerdict,
+    MetricComparison,
     NotComparableError,
     RunComparison,
     Side,
@@ -33,7 +35,8 @@ from confman_tui.results.statistics.joint_test import has_enough_runs
 from confman_tui.results.store.manifest import Manifest
 from confman_tui.results.store.related_runs import SERIES_KINDS
 from confman_tui.results.store.run_store import StoredRun
-from confman_tui.results.verdict import State, label_of
+from confman_tui.results.verdict import State, label_of, not_steady_text
+from confman_tui.settings.setting import PROGRAM
 
 
 @dataclass(slots=True)
@@ -44,27 +47,36 @@ class _PooledSamples:
     samples: list[Sample] = field(default_factory=list)
     faults: set[str] = field(default_factory=set)
     """The fault kinds that caused the elections; an empty string means no injected fault."""
+    interventions: set[str] = field(default_factory=set)
+    """For each run, what the user did by key, such as ``kill``; ``none`` if nothing."""
     latency_histograms: list[str] = field(default_factory=list)
     lost: int = 0
     """The number of acknowledged writes that were lost or diverged."""
     notes: list[str] = field(default_factory=list)
 
+    def add(self, run: StoredRun, samples: Sequence[Sample]) -> None:
+        self.manifests.append(run.manifest)
+        invocation = run.manifest.group or run.id
+        self.samples += [replace(one, started=run.manifest.started, invocation=invocation) for one in samples]
+
 
 def compare_runs(old: Sequence[StoredRun], new: Sequence[StoredRun], *, anyway: bool = False) -> RunComparison:
-    """Compare two non-empty, disjoint sets of runs of one scenario, or of drills, metric by metric. Each run or drill
-    round is one sample. Damaged or stopped runs are left out with a note, if their set has usable runs. Raises
-    UsageError for an unusable set, and NotComparableError if the sets' load differs, unless ``anyway`` is set."""
+    """Compare two non-empty, disjoint sets of runs of one scenario, or of drills, metric by metric. Damaged or
+    stopped runs are left out with a note, if their set has usable runs. Raises UsageError for
+    an unusable set, and NotComparableError if the sets' load differs, unless ``anyway`` is set."""
     _validate_sides(old, new)
     before, after = _pool_runs(old), _pool_runs(new)
-    old_side, new_side = _summarize_side(before), _summarize_side(after)
+    old_samples, new_samples = independent_samples(before.samples, after.samples)
+    old_side, new_side = _summarize_side(before, len(old_samples)), _summarize_side(after, len(new_samples))
     name = _comparison_name(before, after)
     reasons = [
         *blocking_differences(before.manifests, after.manifests, old_side, new_side),
         *_drill_fault_differences(before, after),
+        *_intervention_differences(before, after),
     ]
     if reasons and not anyway:
         raise NotComparableError(name, reasons)
-    metrics = _metrics_to_compare(before, after)
+    metrics = metrics_to_compare([sample.values for sample in (*before.samples, *after.samples)])
     notes = [
         *before.notes,
         *after.notes,
@@ -79,9 +91,8 @@ def compare_runs(old: Sequence[StoredRun], new: Sequence[StoredRun], *, anyway: 
         )
     if not (_is_drill(before) or before.manifests[0].objective):
         notes += _omitted_percentiles_note(metrics)
-    compared = compare_metrics(metrics, *([sample.values for sample in side.samples] for side in (before, after)))
-    if any(one.verdict is ComparisonVerdict.TOO_FEW for one in compared):
-        notes.append(_too_few_runs_note(old_side, new_side))
+    compared = compare_samples(metrics, old_samples, new_samples)
+    notes += _too_few_samples_notes(compared, old_side, new_side)
     changed = tuple(one for one in cluster_differences(before.manifests, after.manifests) if one not in reasons)
     failures = (*_failed_runs_note("old", old), *_failed_runs_note("new", new))
     remarked = tuple(dict.fromkeys(notes))
@@ -143,11 +154,11 @@ def _pool_scenario(pooled: _PooledSamples, run: StoredRun) -> None:
         raise UsageError(f"{run.id} has no results: {why}")
     # if each repeat has its own folder, its metrics are those of that run alone
     samples = (latest_run_sample(result),) if run.manifest.group else repetition_samples(result)
-    pooled.manifests.append(run.manifest)
-    pooled.samples += samples
+    pooled.add(run, samples)
+    pooled.interventions.add(" + ".join(sorted(interventions(result))) or "none")
     pooled.latency_histograms.append(result.outcome.histogram)
     pooled.faults |= {str(one.fault.kind) if one.fault else "" for one in result.elections if not one.stalled}
-    pooled.notes += _saturated_or_invalid_notes(run.id, result)
+    pooled.notes += _unreliable_result_notes(run.id, result)
     if result.verification is not None:
         pooled.lost += result.verification.lost + result.verification.diverged
 
@@ -157,9 +168,8 @@ def _pool_capacity(pooled: _PooledSamples, run: StoredRun) -> None:
     if series is None or (found := series.capacity) is None or not series.points:
         raise UsageError(f"{run.id} has no results: it was aborted")
     results = [point.results[0] for point in series.points]
-    pooled.manifests.append(run.manifest)
     values = {"capacity_rps": found.rps or 0}
-    pooled.samples.append(Sample(values, run.manifest.started, results[0].entries_before, not series.stopped_early))
+    pooled.add(run, [Sample(values, run.manifest.started, results[0].entries_before, not series.stopped_early)])
     pooled.notes += [f"{run.id}: {found.result_text}"] * (found.is_lower_bound or not found.confirmed)
     pooled.lost += sum(one.verification.lost + one.verification.diverged for one in results if one.verification)
 
@@ -169,19 +179,22 @@ def _pool_drill(pooled: _PooledSamples, run: StoredRun) -> None:
     rounds: list[DrillRound] = [] if ended is None else [round_ for round_ in ended.rounds if round_.judged]
     if ended is None or not rounds:
         raise UsageError(f"{run.id} has no round that could be checked")
-    pooled.manifests.append(run.manifest)
-    pooled.samples += [round_sample(one, run.manifest.started, run.manifest.entries_before) for one in rounds]
+    pooled.add(run, [round_sample(one, run.manifest.started, run.manifest.entries_before) for one in rounds])
     pooled.faults |= {str(one.fault.kind) if one.fault else "" for one in rounds}
     if ended.verification is not None:
         pooled.lost += ended.verification.lost + ended.verification.diverged
 
 
-def _saturated_or_invalid_notes(run_id: str, result: ScenarioResult) -> list[str]:
+def _unreliable_result_notes(run_id: str, result: ScenarioResult) -> list[str]:
     notes = []
     if result.generator_bound is not None:
         notes.append(f"{run_id}: the generator, not the cluster, was the limit: {result.generator_bound.reason}")
     if result.outcome.invalid:
         notes.append(f"{run_id}: the results are invalid: {result.outcome.invalid}")
+    if result.trend is not None:
+        notes.append(f"{run_id}: {not_steady_text(result.trend)}")
+    if had_unplanned_incident(result) and not interventions(result):
+        notes.append(f"{run_id}: the cluster had an election, downtime or a change of nodes that nobody planned")
     return notes
 
 
@@ -189,7 +202,7 @@ def _is_drill(pooled: _PooledSamples) -> bool:
     return pooled.manifests[0].kind == "drill"
 
 
-def _summarize_side(pooled: _PooledSamples) -> Side:
+def _summarize_side(pooled: _PooledSamples, sample_count: int) -> Side:
     labels = {run.label for run in pooled.manifests}
     entries = [sample.entries_before for sample in pooled.samples if sample.entries_before is not None]
     return Side(
@@ -201,6 +214,7 @@ def _summarize_side(pooled: _PooledSamples) -> Side:
         sample_kind="round" if _is_drill(pooled) else "run",
         manifests=tuple(pooled.manifests),
         histograms=tuple(pooled.latency_histograms),
+        samples=sample_count,
     )
 
 
@@ -209,19 +223,17 @@ def _comparison_name(before: _PooledSamples, after: _PooledSamples) -> str:
     return " against ".join(dict.fromkeys(one_line(name, 60) for name in names))
 
 
-def _metrics_to_compare(before: _PooledSamples, after: _PooledSamples) -> list[ComparedMetric]:
-    """Return the metrics to compare. If all runs have reads and writes, their latencies are compared separately."""
-    samples = (*before.samples, *after.samples)
-    there = {name for sample in samples for name, value in sample.values.items() if value is not None}
-    apart = all(sample.values.get("reads_p50_us") and sample.values.get("writes_p50_us") for sample in samples)
-    left_out = OVERALL_LATENCIES if apart else (*READ_LATENCIES, *WRITE_LATENCIES)
-    return [metric for metric in METRICS if metric.name in there and metric not in left_out]
-
-
 def _drill_fault_differences(before: _PooledSamples, after: _PooledSamples) -> list[str]:
     if not _is_drill(before) or before.faults == after.faults:
         return []
     return [f"faults: {_fault_kinds_text(before)} against {_fault_kinds_text(after)}"]
+
+
+def _intervention_differences(before: _PooledSamples, after: _PooledSamples) -> list[str]:
+    if len(before.interventions | after.interventions) <= 1:
+        return []
+    old, new = (" and ".join(sorted(side.interventions)) for side in (before, after))
+    return [f"done by key during the runs: {old} against {new}"]
 
 
 def _fault_kinds_text(pooled: _PooledSamples) -> str:
@@ -242,12 +254,15 @@ def _omitted_percentiles_note(metrics: Sequence[ComparedMetric]) -> list[str]:
     return [f"left out: {', '.join(missing)}: with so few requests it equals the maximum"] if missing else []
 
 
-def _too_few_runs_note(old: Side, new: Side) -> str:
-    if has_enough_runs(old.runs, new.runs):
-        return "too few runs have some of the metrics: four per side can show a difference"
-    one, other = (f"{side.runs} {side.sample_kind}{'s' * (side.runs != 1)}" for side in (old, new))
-    repeat = " (--repeat 5)" if old.sample_kind == "run" else ""
-    return (
-        f"{one} against {other}: most changes can't be distinguished from chance; four per side can show them, "
-        f"five{repeat} find 10 %"
-    )
+def _too_few_samples_notes(compared: Sequence[MetricComparison], old: Side, new: Side) -> list[str]:
+    runs = " against ".join(f"{side.runs} {side.sample_kind}{'' if side.runs == 1 else 's'}" for side in (old, new))
+    if has_enough_runs(old.samples, new.samples):
+        lacking = any(one.verdict is ComparisonVerdict.TOO_FEW for one in compared)
+        return ["too few runs have some of the metrics: four per side can show a difference"] if lacking else []
+    if (old.runs, new.runs) == (old.samples, new.samples):
+        return [f"{runs}: most changes can't be distinguished from chance; `{PROGRAM} ab` takes more"]
+    return [
+        f"{runs} count as {old.samples} against {new.samples}: {old.sample_kind}s that follow one another on one side "
+        f"are one sample, because a machine's speed drifts. `{PROGRAM} ab` alternates the sides; by hand, take four "
+        "turns each"
+    ]

@@ -62,6 +62,8 @@ class Sample:
     entries_before: int | None
     """The number of keys in the cluster when the run started; None if unknown."""
     completed: bool = True
+    invocation: str = ""
+    """An ID that the repeats of one ``--repeat``, or the rounds of one drill, share."""
 
 
 def latest_run_sample(result: ScenarioResult) -> Sample:
@@ -117,6 +119,14 @@ def _none_if_negative(key_count: int) -> int | None:
     return key_count if key_count >= 0 else None
 
 
+def metrics_to_compare(samples: Sequence[MetricValues]) -> list[ComparedMetric]:
+    """Return the metrics that any sample has. If all have reads and writes, their latencies are compared separately."""
+    there = {name for values in samples for name, value in values.items() if value is not None}
+    apart = all(values.get("reads_p50_us") and values.get("writes_p50_us") for values in samples)
+    left_out = OVERALL_LATENCIES if apart else (*READ_LATENCIES, *WRITE_LATENCIES)
+    return [metric for metric in METRICS if metric.name in there and metric not in left_out]
+
+
 def compare_metrics(
     metrics: Sequence[ComparedMetric], old: Sequence[MetricValues], new: Sequence[MetricValues]
 ) -> tuple[MetricComparison, ...]:
@@ -124,7 +134,7 @@ def compare_metrics(
     and confidence interval show a change, a joint test of all metrics confirms the change, and the change reaches
     `ComparedMetric.min_change`. The joint test limits the chance of a false difference in any metric to 5 %. With too
     few samples for the joint test, only means are compared, by Welch's test, with the same 5 % limit."""
-    shifts = [_estimate_shift(metric, _known_values(metric, old), _known_values(metric, new)) for metric in metrics]
+    shifts = [_estimate_shift(metric, known_values(metric, old), known_values(metric, new)) for metric in metrics]
     if has_enough_runs(len(old), len(new)):
         measured = [
             MetricSamples(
@@ -139,19 +149,31 @@ def compare_metrics(
     else:
         together = _holm_corrected_p(metrics, shifts)
     return tuple(
-        _compare_metric(metric, _known_values(metric, old), _known_values(metric, new), shift, chance)
+        _compare_metric(metric, known_values(metric, old), known_values(metric, new), shift, chance)
         for metric, shift, chance in zip(metrics, shifts, together, strict=True)
     )
 
 
-def _known_values(metric: ComparedMetric, samples: Sequence[MetricValues]) -> tuple[float, ...]:
+def known_values(metric: ComparedMetric, samples: Sequence[MetricValues]) -> tuple[float, ...]:
     return tuple(value for row in samples if (value := row.get(metric.name)) is not None)
+
+
+def centre_of(metric: ComparedMetric, values: Sequence[float]) -> float | None:
+    """Return the mean or the median, whichever the metric is compared by; None without values."""
+    middle = fmean if metric.method is SignificanceTest.WELCH else median
+    return middle(values) if values else None
 
 
 def _estimate_shift(metric: ComparedMetric, old: Sequence[float], new: Sequence[float]) -> Shift | None:
     if not old or not new:
         return None
-    return welch(old, new) if metric.method is SignificanceTest.WELCH else mann_whitney(old, new)
+    if metric.method is SignificanceTest.WELCH:
+        return welch(old, new)
+    # The Hodges-Lehmann shift can be far from the difference of the medians, which is what a reader sees.
+    ranked, size = mann_whitney(old, new), median(new) - median(old)
+    if ranked.low is None or ranked.high is None:
+        return replace(ranked, size=size)
+    return Shift(size, min(ranked.low, size), max(ranked.high, size), ranked.p)
 
 
 def _holm_corrected_p(metrics: Sequence[ComparedMetric], shifts: Sequence[Shift | None]) -> list[float | None]:
@@ -171,7 +193,6 @@ def _holm_corrected_p(metrics: Sequence[ComparedMetric], shifts: Sequence[Shift 
 def _compare_metric(
     metric: ComparedMetric, old: tuple[float, ...], new: tuple[float, ...], shift: Shift | None, joint_p: float | None
 ) -> MetricComparison:
-    middle = fmean if metric.method is SignificanceTest.WELCH else median
     if metric.method is SignificanceTest.MANN_WHITNEY and not has_enough_runs(len(old), len(new)):
         # there may be few samples in total, or few with this metric
         joint_p = None
@@ -179,8 +200,8 @@ def _compare_metric(
         metric=metric,
         old_values=old,
         new_values=new,
-        old=middle(old) if old else None,
-        new=middle(new) if new else None,
+        old=centre_of(metric, old),
+        new=centre_of(metric, new),
         shift=shift.size if shift else None,
         shift_low=shift.low if shift else None,
         shift_high=shift.high if shift else None,
@@ -208,5 +229,4 @@ def _with_better_or_worse_verdict(compared: MetricComparison, shift: Shift | Non
     matters &= max(compared.old or 0.0, compared.new or 0.0) >= compared.metric.floor
     if not (shift.is_significant and together <= ERROR_RATE and matters):
         return replace(_including_zero(compared), verdict=ComparisonVerdict.NO_DIFFERENCE)
-    better = (shift.size > 0) == compared.metric.more_is_better
-    return replace(compared, verdict=ComparisonVerdict.BETTER if better else ComparisonVerdict.WORSE)
+    return replace(compared, verdict=compared.metric.verdict_on(shift.size))

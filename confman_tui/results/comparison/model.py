@@ -17,6 +17,8 @@ class ComparisonVerdict(StrEnum):
     """The change is within the run-to-run noise, or too small to matter; the runs may still differ."""
     TOO_FEW = "too few runs to say"
     """There are so few runs that no change, however large, could be distinguished from chance."""
+    NOT_SEPARATED = "not separated from drift"
+    """The sides did not take turns often enough, so the change may be the machine's."""
 
 
 class ComparisonUnit(StrEnum):
@@ -55,18 +57,22 @@ class ComparedMetric:
         """Whether changes are expressed as a fraction of the old value, rather than as a difference."""
         return self.unit is not ComparisonUnit.SHARE
 
+    def verdict_on(self, shift: float) -> ComparisonVerdict:
+        """Return whether a change by ``shift``, which is known to be real, is better or worse."""
+        return ComparisonVerdict.BETTER if (shift > 0) == self.more_is_better else ComparisonVerdict.WORSE
+
 
 @dataclass(frozen=True, slots=True)
 class MetricComparison:
     metric: ComparedMetric
     old_values: tuple[float, ...]
     new_values: tuple[float, ...]
-    """One value per run or drill round that has the metric."""
+    """One value per sample that has the metric or, if the samples are too few for a test, per run or drill round."""
     old: float | None
     new: float | None
     """``old`` and ``new`` are each side's mean (for Welch's test) or median; None without values."""
     shift: float | None
-    """The difference of means or the Hodges-Lehmann shift, in the metric's unit; None if a side has no value."""
+    """``new`` minus ``old``; None if a side has no value."""
     shift_low: float | None
     shift_high: float | None
     """The 95 % interval of `shift`; it includes 0 unless the verdict is better or worse. None with too few values."""
@@ -104,7 +110,7 @@ class Side:
     label: str
     """The label that all the runs share; empty if their labels differ or they have none."""
     runs: int
-    """The number of samples: one per repeat or checked drill round, as ``sample_kind`` (``run``, ``round``) says."""
+    """The number of repeats or checked drill rounds, as ``sample_kind`` (``run``, ``round``) says."""
     started: float
     """When the oldest run began, in seconds since the epoch."""
     entries_before: float | None
@@ -114,6 +120,8 @@ class Side:
     """The metadata of each saved run, such as its settings and cluster."""
     histograms: tuple[str, ...] = ()
     """The encoded latency histogram of each scenario run."""
+    samples: int = 0
+    """How many independent samples the runs make."""
 
     @property
     def title(self) -> str:
@@ -143,6 +151,11 @@ class RunComparison:
 
     def metric(self, name: str) -> MetricComparison | None:
         return next((one for one in self.metrics if one.metric.name == name), None)
+
+    @property
+    def is_tested(self) -> bool:
+        """Whether any metric had enough samples for a significance test."""
+        return any(one.adjusted_p is not None for one in self.metrics)
 
     @property
     def is_worse(self) -> bool:

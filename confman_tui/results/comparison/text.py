@@ -5,7 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 from datetime import datetime
+from itertools import compress
 
+from confman_tui.results.comparison.drift import TAIL_DRIFT_FACTOR
 from confman_tui.results.comparison.model import (
     ComparisonUnit,
     ComparisonVerdict,
@@ -14,7 +16,8 @@ from confman_tui.results.comparison.model import (
     Side,
 )
 from confman_tui.results.formatting import milliseconds, one_line, three_digits, wrap_for_terminal
-from confman_tui.results.tables.model import Table, Tone, as_markdown
+from confman_tui.results.model import DRIFT_FACTOR
+from confman_tui.results.tables.model import Table, Tone, as_markdown, escape_markdown
 
 DISPLAY_UNITS = {
     ComparisonUnit.PER_SECOND: "req/s",
@@ -24,12 +27,17 @@ DISPLAY_UNITS = {
 }
 _MAIN_METRICS = ("rps", "p50_us", "p99_us", "without_writes_s", "client_stall_s")
 LEGEND = (
-    "throughput: difference of means, with Welch's interval; other metrics: Hodges-Lehmann shift of medians, with the "
-    "Mann-Whitney interval; each run or drill round is one sample",
+    "throughput: means, with Welch's interval; other metrics: medians, with the Mann-Whitney interval",
     "better, worse: significant at 5 %, corrected for the number of metrics, and a change of at least 5 % (tail "
     "latency, elections), 1 % (throughput, median) or 0.1 % of the requests (failures); otherwise the interval is "
     "extended to 0",
 )
+DRIFT_LEGEND = (
+    "better, worse without an interval: the ranges of the runs don't overlap, and the values differ by a factor of "
+    f"more than {DRIFT_FACTOR:g} ({TAIL_DRIFT_FACTOR:g} for tail latency)"
+)
+MIXED_ANSWER = "partly worse, partly better"
+_UNDECIDED = (ComparisonVerdict.NOT_SEPARATED, ComparisonVerdict.TOO_FEW)
 _HEADING = ("metric", "old", "new", "change", "95 % interval", "verdict")
 _TONES: dict[ComparisonVerdict, Tone] = {ComparisonVerdict.BETTER: "good", ComparisonVerdict.WORSE: "bad"}
 NOT_COMPARABLE_WARNING = "NOT COMPARABLE, compared anyway"
@@ -67,18 +75,59 @@ def _signed_percent(share: float) -> str:
     return text if value else "0.0"
 
 
+def overall_verdict(comparisons: Sequence[RunComparison]) -> tuple[str, Tone]:
+    """Return one verdict over all scenarios and metrics, such as ``worse``, and its colour."""
+    found = {metric.verdict for one in comparisons for metric in one.metrics}
+    if ComparisonVerdict.WORSE in found:
+        return (MIXED_ANSWER if ComparisonVerdict.BETTER in found else ComparisonVerdict.WORSE), "bad"
+    if ComparisonVerdict.BETTER in found:
+        doubtful = any(one.failures or one.not_comparable for one in comparisons)
+        return ComparisonVerdict.BETTER, "warn" if doubtful else "good"
+    if undecided := [verdict for verdict in _UNDECIDED if verdict in found]:
+        return undecided[0], "warn"
+    return (ComparisonVerdict.NO_DIFFERENCE, "plain") if found else ("not compared", "warn")
+
+
+def overall_answer(comparisons: Sequence[RunComparison], problems: Sequence[str] = ()) -> tuple[str, Tone]:
+    """Return the first line of a comparison: the overall verdict, where it comes from and what casts doubt on it."""
+    verdict, tone = overall_verdict(comparisons)
+    changed = [one.name for one in comparisons if any(metric.verdict in _TONES for metric in one.metrics)]
+    doubts = {
+        "some runs failed": any(one.failures for one in comparisons),
+        "the runs are not comparable": any(one.not_comparable for one in comparisons),
+        "some runs were not compared": bool(problems),
+    }
+    parts = [f"{verdict} in {', '.join(changed)}" if changed and len(comparisons) > 1 else verdict]
+    parts += [text for text, applies in doubts.items() if applies]
+    return f"overall: {'; '.join(parts)}", "warn" if len(parts) > 1 and tone != "bad" else tone
+
+
+def legend_lines(comparisons: Sequence[RunComparison]) -> list[str]:
+    """Explain how the verdicts of these comparisons were reached."""
+    lines = list(LEGEND) if any(one.is_tested for one in comparisons) else []
+    drifting = any(not one.is_tested and _common_verdict(one) is not ComparisonVerdict.TOO_FEW for one in comparisons)
+    return [*lines, DRIFT_LEGEND] if drifting else lines
+
+
+def _common_verdict(comparison: RunComparison) -> ComparisonVerdict | None:
+    found = {one.verdict for one in comparison.metrics}
+    return found.pop() if len(found) == 1 else None
+
+
 def summary_line(comparison: RunComparison) -> str:
-    if comparison.metrics and all(one.verdict is ComparisonVerdict.TOO_FEW for one in comparison.metrics):
+    if (common := _common_verdict(comparison)) in _UNDECIDED:
         main = [one for one in comparison.metrics if one.metric.name in _MAIN_METRICS] or comparison.metrics[:3]
         changes = ", ".join(f"{one.metric.label} {change_text(one)}" for one in main)
-        return f"{comparison.name}: {changes}; too few runs to tell"
+        return (
+            f"{comparison.name}: {changes}; {'too few runs to tell' if common is ComparisonVerdict.TOO_FEW else common}"
+        )
     parts = []
     for verdict in (ComparisonVerdict.WORSE, ComparisonVerdict.BETTER):
         if found := sorted(
             comparison.metrics_with_verdict(verdict), key=lambda one: one.metric.name not in _MAIN_METRICS
         ):
             parts.append(f"{verdict}: {', '.join(f'{one.metric.label} {change_text(one)}' for one in found)}")
-    for verdict in (ComparisonVerdict.NO_DIFFERENCE, ComparisonVerdict.TOO_FEW):
+    for verdict in (ComparisonVerdict.NO_DIFFERENCE, *_UNDECIDED):
         if count := len(comparison.metrics_with_verdict(verdict)):
             whole = count == len(comparison.metrics)
             parts.append(f"{verdict}{'' if whole else f' in {count} of {len(comparison.metrics)}'}")
@@ -100,6 +149,8 @@ def side_text(side_name: str, side: Side) -> str:
     """Describe the old or the new runs of a comparison: their title, number, start time and initial key count."""
     when = datetime.fromtimestamp(side.started).strftime("%Y-%m-%d %H:%M")
     runs = f"{side.runs} {side.sample_kind}{'s' if side.runs != 1 else ''}"
+    if 0 < side.samples < side.runs:
+        runs += f" ({side.samples} sample{'' if side.samples == 1 else 's'})"
     entries = "" if side.entries_before is None else f", {side.entries_before:,.0f} keys at start"
     return f"{side_name}: {one_line(side.title, 120)}, {runs} from {when}{entries}"
 
@@ -113,11 +164,10 @@ def worse_metrics_text(comparisons: Sequence[RunComparison]) -> str:
 
 
 def comparison_text(comparisons: Sequence[RunComparison], problems: Sequence[str] = ()) -> str:
-    """Return a table per comparison, at most 100 columns wide, then the problems and a legend."""
-    blocks = [_text_block(one) for one in comparisons]
-    if problems:
-        blocks.append("\n".join(map(wrap_for_terminal, problems)))
-    return "\n\n".join([*blocks, "\n".join(map(wrap_for_terminal, LEGEND))])
+    """Return the overall answer, a table per comparison, the problems and a legend, at most 100 columns wide."""
+    answer = wrap_for_terminal(overall_answer(comparisons, problems)[0])
+    below = ("\n".join(map(wrap_for_terminal, lines)) for lines in (problems, legend_lines(comparisons)) if lines)
+    return "\n\n".join([answer, *map(_text_block, comparisons), *below])
 
 
 def _text_block(comparison: RunComparison) -> str:
@@ -141,8 +191,10 @@ def warning_lines(comparison: RunComparison) -> list[str]:
 
 
 def comparison_table(comparison: RunComparison) -> Table:
-    """Tabulate each metric's change. The interval and verdict columns are omitted if all metrics have too few runs."""
-    columns = 4 if all(one.verdict is ComparisonVerdict.TOO_FEW for one in comparison.metrics) else len(_HEADING)
+    """Tabulate each metric's change, without the columns that would say nothing in any row."""
+    omitted = set() if comparison.is_tested else {"95 % interval"}
+    omitted |= {"verdict"} if _common_verdict(comparison) in _UNDECIDED else set()
+    shown = [title not in omitted for title in _HEADING]
     rows = [
         (
             metric_label_with_unit(one),
@@ -150,13 +202,18 @@ def comparison_table(comparison: RunComparison) -> Table:
             change_text(one),
             interval_text(one),
             str(one.verdict),
-        )[:columns]
+        )
         for one in comparison.metrics
     ]
+    heading, *cells = (tuple(compress(row, shown)) for row in (_HEADING, *rows))
     tones = [_TONES.get(one.verdict, "plain") for one in comparison.metrics]
-    return Table(comparison.name, _HEADING[:columns], rows, comparison.notes, 1, tones, ("95 % interval", "old", "new"))
+    return Table(comparison.name, heading, cells, comparison.notes, 1, tones, ("95 % interval", "old", "new"))
 
 
 def comparison_markdown(comparisons: Sequence[RunComparison], problems: Sequence[str] = ()) -> str:
-    tables = [replace(comparison_table(one), notes=(*intro_lines(one), *one.notes, *LEGEND)) for one in comparisons]
-    return "\n\n".join(as_markdown(table) for table in (*tables, Table("Not compared", (), (), problems)) if table)
+    tables = [
+        replace(comparison_table(one), notes=(*intro_lines(one), *one.notes, *legend_lines([one])))
+        for one in comparisons
+    ]
+    blocks = [as_markdown(table) for table in (*tables, Table("Not compared", (), (), problems)) if table]
+    return "\n\n".join([f"**{escape_markdown(overall_answer(comparisons, problems)[0])}**", *blocks])

@@ -100,6 +100,7 @@ def scenario_document(result: ScenarioResult) -> dict[str, Any]:
         "stopped_early": outcome.stopped_early,
         "invalid": outcome.invalid or None,
         "note": result.note,
+        "trend": to_json(result.trend, 3),
         "opening": _first_seconds_document(result),
         **_repeats_document(result),
         "run_id": result.run_id,

@@ -6,11 +6,12 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
 from confman_tui.results.comparison.comparability import DifferenceKind, differing_properties
-from confman_tui.results.comparison.model import ComparisonVerdict, RunComparison
+from confman_tui.results.comparison.model import RunComparison
 from confman_tui.results.comparison.text import (
-    LEGEND,
     NOT_COMPARABLE_WARNING,
     comparison_table,
+    legend_lines,
+    overall_verdict,
     side_text,
     summary_line,
 )
@@ -55,7 +56,7 @@ def comparison_report(comparisons: Sequence[RunComparison], problems: Sequence[s
         for one in comparisons
         if one.not_comparable
     ]
-    verdict, tone = _overall_verdict_and_tone(comparisons)
+    verdict, tone = overall_verdict(comparisons)
     titles = {f"{one.old.label} → {one.new.label}" if one.old.label and one.new.label else "" for one in comparisons}
     return ComparisonReport(
         title=one_line(titles.pop() if len(titles) == 1 else "", 200) or "Compared",
@@ -66,17 +67,6 @@ def comparison_report(comparisons: Sequence[RunComparison], problems: Sequence[s
         parts=tuple(parts),
         runs=_runs_table(comparisons) if comparisons else NO_TABLE,
     )
-
-
-def _overall_verdict_and_tone(comparisons: Sequence[RunComparison]) -> tuple[str, Tone]:
-    found = {metric.verdict for one in comparisons for metric in one.metrics}
-    if ComparisonVerdict.WORSE in found:
-        return ("partly worse, partly better" if ComparisonVerdict.BETTER in found else ComparisonVerdict.WORSE), "bad"
-    if ComparisonVerdict.BETTER in found:
-        return ComparisonVerdict.BETTER, "good"
-    if ComparisonVerdict.NO_DIFFERENCE in found and ComparisonVerdict.TOO_FEW not in found:
-        return ComparisonVerdict.NO_DIFFERENCE, "plain"
-    return (ComparisonVerdict.TOO_FEW if found else "not compared"), "warn"
 
 
 def _differing_settings_table(comparison: RunComparison) -> Table:
@@ -93,4 +83,4 @@ def _runs_table(comparisons: Sequence[RunComparison]) -> Table:
     rows = [(id, word, label_of(one.state), ", ".join(map(label_of, one.reasons))) for id, (word, one) in runs.items()]
     by_state = {state.value: tone for state, tone in TONE_BY_STATE.items() if tone != "good"}
     tones = [by_state.get(one.state, "plain") for _, one in runs.values()]
-    return Table("Runs", ("run", "side", "verdict", "why"), rows, LEGEND, 4, tones)
+    return Table("Runs", ("run", "side", "verdict", "why"), rows, legend_lines(comparisons), 4, tones)

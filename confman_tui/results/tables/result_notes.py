@@ -149,8 +149,9 @@ def change_text(change: Change) -> str:
     size = f"{abs(change.change) * 100:.1f} % {more if change.change >= 0 else less}"
     if change.noise is None:
         return f"{name} {size}"
-    word = "within" if change.within_noise else "more than"
-    return f"{name} {size}, {word} the noise (± {change.noise * 100:.1f} %)"
+    if change.within_noise:
+        return f"{name} {size}, within the noise (± {change.noise * 100:.1f} %)"
+    return f"{name} {size}, {'more than drift explains' if change.beyond_drift else 'not separated from drift'}"
 
 
 def comparison_line(result: ScenarioResult, *, short: bool = False) -> str:
@@ -166,7 +167,7 @@ def comparison_line(result: ScenarioResult, *, short: bool = False) -> str:
     line = f"{result.name} against the saved run of {when} ({runs}, {comparison.entries_before:,} keys at start): "
     line += "; ".join(change_text(change) for change in comparison.changes)
     if all(change.noise is None for change in comparison.changes):
-        line += "; one run each can't distinguish such a difference from noise: --repeat 5 can"
+        line += "; one run each can't distinguish such a difference from noise: `confman-tui ab` can"
     return line
 
 

@@ -23,12 +23,13 @@ from confman_tui.load.metrics.generator_use import GeneratorUseTotals
 from confman_tui.load.metrics.saturation import GeneratorBoundDetector, GeneratorSample
 from confman_tui.load.run_model import Cause, RunOutcome, RunPlan, SecondSample
 from confman_tui.results.files.timeline_csv import downtime_mark, election_mark
-from confman_tui.results.model import NodeMetrics, RateChange, ScenarioResult
+from confman_tui.results.model import NodeMetrics, RateChange, ScenarioResult, Trend
+from confman_tui.results.statistics.trend import TrendDetector
 from confman_tui.results.store.run_folder import RunFolder
 from confman_tui.results.store.writer import ResultWriter
 from confman_tui.results.thresholds.grammar import Threshold
 from confman_tui.results.timeline.run_timeline import RunTimeline, fault_text, generator_bound_text, rate_change_text
-from confman_tui.results.verdict import STOPPED_EARLY
+from confman_tui.results.verdict import STOPPED_EARLY, not_steady_text
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.events import (
     ElectionMeasured,
@@ -113,6 +114,7 @@ class ScenarioRun:
         self._reported_errors: set[str] = set()
         self._generator_bound_rule = GeneratorBoundDetector(plan, usable_cores())
         self._generator_use = GeneratorUseTotals()
+        self._trend = TrendDetector()
         self._monitoring_overhead: MonitoringLoad | None = None
         self._began = clock()
         self._last_scrape_end_by_node: dict[str, float] = {}
@@ -186,6 +188,7 @@ class ScenarioRun:
         if self._files is not None:
             self._files.write_latencies(sample)
         self._thresholds.check_second(sample, self.timeline.elections, running=self.outcome is None)
+        self._trend.add(sample)
         self._stop_before_quota_is_full(sample)
         self._warn_of_connection_limit(sample)
         self._record_failures(sample)
@@ -310,6 +313,7 @@ class ScenarioRun:
         if planned_stop and not aborted:
             outcome = replace(outcome, stopped_early=False)
         began = outcome.started - self.plan.warmup_s
+        trend = None if self.faults.cycles else self._trend.trend()
         written_bytes = self.plan.payload_bytes if outcome.writes_ok else 0
         result = ScenarioResult(
             name=self.name,
@@ -340,7 +344,7 @@ class ScenarioRun:
             generator=self._generator_use.summary(),
             watch=self._monitoring_overhead,
             generator_bound=self._generator_bound_rule.verdict,
-            note=_early_stop_or_invalid_note(outcome, aborted),
+            note=_note_on(outcome, aborted, trend),
             faults=self.faults.as_results(began),
             fault_schedule=format_schedule(self.faults.schedule),
             node_metrics=self._node_metrics(outcome),
@@ -349,6 +353,7 @@ class ScenarioRun:
             remarks=self._cluster.system.facts.remarks_on(written_bytes, self.plan.access.protocol),
             strict=self.settings.strict,
             is_trial=self._is_trial,
+            trend=trend,
             strict_reads=self.settings.check_reads == "strict",
             troubles=(INTERRUPTED_EXIT_REASON,) if interrupted and outcome.stopped_early else (),
         )
@@ -386,10 +391,12 @@ class ScenarioRun:
         self.writer.save_scenario(self.unmerged_result)
 
 
-def _early_stop_or_invalid_note(outcome: RunOutcome, abort_reason: str) -> str:
+def _note_on(outcome: RunOutcome, abort_reason: str, trend: Trend | None) -> str:
     notes = [STOPPED_EARLY] if outcome.stopped_early else []
     if abort_reason:
         notes.append(abort_reason)
     if outcome.invalid:
         notes.append(f"INVALID: {outcome.invalid}")
+    if trend is not None:
+        notes.append(not_steady_text(trend))
     return "; ".join(notes)

@@ -12,12 +12,17 @@ from textual.containers import Container
 from textual.widgets import Static
 
 from confman_tui.cluster.elections import Election
-from confman_tui.results.comparison.model import ComparisonVerdict
-from confman_tui.results.comparison.text import comparison_table, side_lines, summary_line, warning_lines
+from confman_tui.results.comparison.text import (
+    comparison_table,
+    overall_verdict,
+    side_lines,
+    summary_line,
+    warning_lines,
+)
 from confman_tui.results.graphs.of_comparison import comparison_graphs
 from confman_tui.results.store.loader import OpenedRun
 from confman_tui.results.store.run_store import StoredRun
-from confman_tui.results.tables.model import Table, Tone
+from confman_tui.results.tables.model import Table
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.election_card import bars_on_common_scale, cause_label
 from confman_tui.tui.node_names import address_names
@@ -56,11 +61,8 @@ class ComparisonDialog(ResultDialog):
     def update_content(self) -> None:
         runs, compared = self._runs, self._runs.comparison
         doubts = warning_lines(compared) + [problem for run in (*runs.old, *runs.new) for problem in run.problems]
-        tone: Tone = "bad" if compared.is_worse else "plain"
-        if not compared.is_worse and compared.metrics_with_verdict(ComparisonVerdict.BETTER):
-            tone = "warn" if compared.failures else "good"
         head = text_block(
-            (summary_line(compared), tone),
+            (summary_line(compared), overall_verdict([compared])[1]),
             *((text, "plain") for text in side_lines(compared)),
             *((f"▲ {text}", "warn") for text in doubts),
         )

@@ -96,8 +96,8 @@ def format_change(change: Change) -> str:
 
 
 def beyond_noise(change: Change) -> bool:
-    """Return whether the change is known to exceed the variation between repeated runs."""
-    return change.within_noise is False
+    """Return whether the change is known to exceed the variation between runs, including the machine's drift."""
+    return change.beyond_drift
 
 
 def change_style(change: Change, look: ThemeStyles) -> str:

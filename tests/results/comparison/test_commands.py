@@ -6,7 +6,7 @@ import shutil
 import pytest
 
 from confman_tui.cli import main
-from tests.support.compared_runs import figures_of, keep, keep_drill, rounds_of
+from tests.support.compared_runs import figures_of, in_turn, keep, keep_drill, rounds_of
 from tests.support.result_samples import START
 
 
@@ -16,7 +16,7 @@ def compare(folder, *words):
 
 def kept(folder, name, seeds, label="", **how):
     return [
-        keep(folder, f"2026-11-24T13.30.{seed:02}-{name}", figures_of(seed, **how), label=label, started=START + seed)
+        keep(folder, f"2026-11-24T13.30.{seed:02}-{name}", figures_of(seed, **how), label=label, started=in_turn(seed))
         for seed in seeds
     ]
 
@@ -36,7 +36,7 @@ def test_by_label_as_text(labelled, capsys):
     assert "\nold: before the fix, 5 runs from " in out
     row = next(line for line in out.splitlines() if line.startswith("p99 ms"))
     assert row.endswith("worse")
-    assert out.startswith("write-10u: worse: p99 +")
+    assert out.startswith("overall: worse\n\nwrite-10u: worse: p99 +")
     assert max(map(len, out.splitlines())) <= 100
     assert compare(labelled, "before the fix", "after") == 0
     assert capsys.readouterr().out == out

@@ -16,13 +16,13 @@ from confman_tui.results.comparison.text import comparison_text, summary_line
 from confman_tui.results.statistics.repeats import merge_repeats
 from confman_tui.results.store.manifest import ClusterInfo, MonitoringInfo
 from confman_tui.results.store.run_store import StoredRun
-from tests.support.compared_runs import MACHINE, figures_of, keep, keep_drill, rounds_of
+from tests.support.compared_runs import MACHINE, figures_of, in_turn, keep, keep_drill, rounds_of
 from tests.support.result_samples import NODES, START, election, outcome
 
 
 def runs(folder, name, seeds, manifest=None, **how):
     return [
-        keep(folder, f"{name}-{seed}", figures_of(seed, **how), **{"started": START + seed, **(manifest or {})})
+        keep(folder, f"{name}-{seed}", figures_of(seed, **how), **{"started": in_turn(seed), **(manifest or {})})
         for seed in seeds
     ]
 
@@ -63,10 +63,10 @@ def test_two_runs_say_by_how_much_and_that_they_are_too_few(tmp_path):
     assert set(verdicts(found).values()) == {"too few runs to say"}
     assert "1 run against 1 run: most changes can't be distinguished from chance" in found.notes[0]
     assert summary_line(found).startswith("write-10u: throughput ")
-    assert comparison_text([found]).count("too few runs") == 1
+    assert "verdict" not in comparison_text([found])
 
 
-def test_repeats_of_one_run_are_as_many_values(tmp_path):
+def test_repeats_in_one_file_are_one_sample(tmp_path):
     def repeated(seeds, **how):
         whole = None
         for number, seed in enumerate(seeds):
@@ -80,9 +80,8 @@ def test_repeats_of_one_run_are_as_many_values(tmp_path):
         [keep(tmp_path, "old", repeated(range(5)))], [keep(tmp_path, "new", repeated(range(10, 15), slower=1.3))]
     )
     assert (found.old.runs, found.new.runs) == (5, 5)
-    assert {verdicts(found)[name] for name in ("rps", "p50_us", "p95_us", "p99_us", "max_us")} == {"worse"}
-    # the earlier ones' p90 and p99.9 are not kept there
-    assert {verdicts(found)[name] for name in ("p90_us", "p999_us")} == {"too few runs to say"}
+    assert (found.old.samples, found.new.samples) == (1, 1)
+    assert set(verdicts(found).values()) == {"not separated from drift"}
 
 
 @pytest.mark.parametrize(
@@ -199,8 +198,8 @@ def test_reads_and_writes_apart_where_there_are_both(tmp_path):
         )
         return replace(figures_of(seed), outcome=totals)
 
-    old = [keep(tmp_path, f"old-{seed}", mixed(seed, 1)) for seed in range(4)]
-    new = [keep(tmp_path, f"new-{seed}", mixed(seed, 2)) for seed in range(4)]
+    old = [keep(tmp_path, f"old-{seed}", mixed(seed, 1), started=in_turn(seed)) for seed in range(4)]
+    new = [keep(tmp_path, f"new-{seed}", mixed(seed, 2), started=in_turn(10 + seed)) for seed in range(4)]
     judged = verdicts(compare_runs(old, new))
     assert "p99_us" not in judged
     assert judged["reads_p99_us"] == judged["reads_p999_us"] == "no difference shown"
@@ -223,8 +222,8 @@ def test_elections_of_runs(tmp_path):
         assert one.fault is not None
         return figures_of(seed, elections=(replace(one, fault=replace(one.fault, kind=kind)),))
 
-    old = [keep(tmp_path, f"old-{seed}", with_election(seed, 1.6)) for seed in range(5)]
-    new = [keep(tmp_path, f"new-{seed}", with_election(seed, 2.4)) for seed in range(5)]
+    old = [keep(tmp_path, f"old-{seed}", with_election(seed, 1.6), started=in_turn(seed)) for seed in range(5)]
+    new = [keep(tmp_path, f"new-{seed}", with_election(seed, 2.4), started=in_turn(10 + seed)) for seed in range(5)]
     odd = [keep(tmp_path, f"odd-{seed}", with_election(seed, 2.4, FaultKind.PAUSE)) for seed in range(5)]
     judged = verdicts(compare_runs(old, new))
     assert judged["without_writes_s"] == judged["first_write_s"] == "worse"
@@ -234,16 +233,16 @@ def test_elections_of_runs(tmp_path):
     assert "the elections are of different faults (kill against pause): not compared" in paused.notes
 
 
-def test_drills_round_by_round(tmp_path):
+def test_the_rounds_of_two_drills_show_only_a_large_change(tmp_path):
     old = keep_drill(tmp_path, "old", rounds_of(1))
-    new = keep_drill(tmp_path, "new", rounds_of(2, slower=1.5))
+    new = keep_drill(tmp_path, "new", rounds_of(2, slower=1.8))
     found = compare_runs([old], [new])
     judged = verdicts(found)
     assert (found.name, found.old.runs) == ("drill", 6)
     assert {judged[name] for name in ("elect_s", "agree_s", "first_write_s", "without_writes_s", "return_s")} == {
         "worse"
     }
-    assert judged["detect_s"] == "no difference shown"
+    assert judged["detect_s"] == "not separated from drift"
     paused = keep_drill(tmp_path, "paused", rounds_of(3, kind=FaultKind.PAUSE))
     with pytest.raises(NotComparableError, match="faults: kill against pause"):
         compare_runs([old], [paused])

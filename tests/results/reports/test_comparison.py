@@ -15,7 +15,7 @@ from confman_tui.results.reports.writing import STEP_SUMMARY_VARIABLE
 from confman_tui.results.store.manifest import ClusterInfo, ManifestMetrics, write_manifest
 from confman_tui.settings import resolve
 from confman_tui.settings.command_line import parse
-from tests.support.compared_runs import figures_of, keep, keep_drill, rounds_of
+from tests.support.compared_runs import figures_of, in_turn, keep, keep_drill, rounds_of
 from tests.support.result_samples import NODES
 
 
@@ -31,8 +31,14 @@ def report(folder, *words):
 
 def two_labels(folder, slower=1.3, after="after", ended=None, **changes):
     """Four runs a side; ``changes`` are those of the later manifests."""
-    old = [keep(folder, f"old-{seed}", figures_of(seed), label="before", git_commit="a" * 40) for seed in range(4)]
-    new = [keep(folder, f"new-{seed}", figures_of(seed, slower=slower), label=after, **changes) for seed in range(4, 8)]
+    old = [
+        keep(folder, f"old-{seed}", figures_of(seed), label="before", git_commit="a" * 40, started=in_turn(seed))
+        for seed in range(4)
+    ]
+    new = [
+        keep(folder, f"new-{seed}", figures_of(seed, slower=slower), label=after, started=in_turn(seed + 6), **changes)
+        for seed in range(4, 8)
+    ]
     for run in new if ended else ():
         write_manifest(run.folder, msgspec.structs.replace(run.manifest, figures=ended))
     return [run.id for run in (*old, *new)]

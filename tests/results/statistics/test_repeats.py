@@ -12,7 +12,7 @@ from confman_tui.core.errors import EXIT_NO_SUCCESS, UsageError
 from confman_tui.history.write_verdict import Breach, BrokenKey, UnreadNode, Verification
 from confman_tui.results.files.scenario_json import scenario_document
 from confman_tui.results.files.summary import read_summary, save_result
-from confman_tui.results.model import ThresholdState
+from confman_tui.results.model import Outage, RateChange, RunFault, ThresholdState
 from confman_tui.results.previous_run import PreviousRun
 from confman_tui.results.statistics.repeats import median_of, merge_repeats, spread_by_metric, values_of
 from confman_tui.results.store.manifest import ClusterInfo, write_manifest
@@ -21,6 +21,7 @@ from confman_tui.results.tables.results_table import results_table
 from confman_tui.results.thresholds.evaluation import check_value
 from confman_tui.results.thresholds.grammar import parse
 from confman_tui.results.verdict import verdict_of
+from confman_tui.settings.fault_kinds import FaultKind
 from tests.support import compared_runs, result_samples
 
 
@@ -140,9 +141,10 @@ def test_saved_results_are_read_back(tmp_path):
     ("before", "after", "words"),
     [
         ([100, 104, 96], [103, 101, 105], "req/s 3.0 % more, within the noise (± "),
-        ([100, 101, 99], [120, 121, 119], "req/s 20.0 % more, more than the noise (± "),
+        ([100, 101, 99], [120, 121, 119], "req/s 20.0 % more, not separated from drift"),
+        ([100, 101, 99], [200, 201, 199], "req/s 100.0 % more, more than drift explains"),
         ([100, 104, 96], [97], "req/s 3.0 % less, within the noise (± "),
-        ([100], [103], "one run each can't distinguish such a difference from noise: --repeat 5 can"),
+        ([100], [103], "one run each can't distinguish such a difference from noise: `confman-tui ab` can"),
     ],
 )
 def test_a_difference_smaller_than_the_noise_is_called_noise(tmp_path, before, after, words):
@@ -166,6 +168,30 @@ def test_a_difference_smaller_than_the_noise_is_called_noise(tmp_path, before, a
 def test_runs_under_other_settings_are_not_compared(tmp_path, changes):
     saved(result_samples.run(100), tmp_path)
     assert against_previous(result_samples.run(101), tmp_path, **changes).comparison is None
+
+
+KILL_BY_KEY = RunFault(FaultKind.KILL, result_samples.NODES[0], 3.0, "you")
+
+
+@pytest.mark.parametrize("disturbed_first", [False, True])
+@pytest.mark.parametrize(
+    "changes",
+    [
+        {"faults": (KILL_BY_KEY,)},
+        {"faults": (replace(KILL_BY_KEY, kind=FaultKind.SLOW),)},
+        {"faults": (replace(KILL_BY_KEY, kind=FaultKind.RESTART),)},
+        {"faults": (replace(KILL_BY_KEY, step="kill leader @3s", not_done="there was no leader"),)},
+        {"elections": (result_samples.election(fault=None),)},
+        {"outages": (Outage(result_samples.START, 2.0, 0.05),)},
+        {"rate_changes": (RateChange(2.0, 50.0),)},
+    ],
+    ids=["kill", "slow", "restart", "missed fault", "election", "outage", "rate"],
+)
+def test_a_disturbed_run_and_a_quiet_one_are_not_compared(tmp_path, changes, disturbed_first):
+    runs = [result_samples.run(100), replace(result_samples.run(30), **changes)]
+    first, second = reversed(runs) if disturbed_first else runs
+    saved(first, tmp_path)
+    assert against_previous(second, tmp_path).comparison is None
 
 
 def test_a_much_longer_run_is_not_compared(tmp_path):

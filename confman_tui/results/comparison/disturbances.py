@@ -1,0 +1,30 @@
+"""Names what happened during a run that its settings don't show, and that makes it unlike other runs."""
+
+from __future__ import annotations
+
+from confman_tui.results.model import ScenarioResult
+from confman_tui.settings.fault_kinds import FaultKind
+
+_UNDOING_KINDS = (FaultKind.RESTART, FaultKind.RESUME, FaultKind.HEAL)
+
+
+def interventions(result: ScenarioResult) -> set[str]:
+    """Return what the user did by key during the run: each kind of fault, and changes of the rate."""
+    faults = [fault for fault in result.faults if not fault.step and not fault.not_done]
+    # a node that is only brought back was down when the run began
+    kinds = {fault.kind for fault in faults if fault.kind not in _UNDOING_KINDS} or {fault.kind for fault in faults}
+    return {str(kind) for kind in kinds} | ({"rate change"} if result.rate_changes else set())
+
+
+def had_unplanned_incident(result: ScenarioResult) -> bool:
+    """Return whether a run without a fault schedule had an election or write downtime, or a node joined or returned."""
+    elected = any(not election.stalled for election in result.elections)
+    return not result.fault_schedule and bool(elected or result.outages or result.returns or result.membership_changes)
+
+
+def can_be_baseline(result: ScenarioResult) -> bool:
+    """Return whether the run's settings alone describe it, so that a run with equal settings measures the same."""
+    outcome = result.outcome
+    measured = not (outcome.stopped_early or outcome.invalid) and outcome.requests > outcome.failures
+    missed_fault = any(fault.not_done for fault in result.faults)
+    return measured and not (interventions(result) or had_unplanned_incident(result) or missed_fault)

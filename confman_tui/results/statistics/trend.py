@@ -1,0 +1,49 @@
+"""Detects a run whose throughput climbed or fell so much that its mean describes no part of it."""
+
+from __future__ import annotations
+
+import math
+from array import array
+from statistics import median
+
+from confman_tui.load.run_model import SecondSample
+from confman_tui.results.model import Trend
+
+TREND_FACTOR = 1.5
+"""The median rates of a run's first and last fifth must differ by this factor."""
+_SEPARATION_FACTOR = 1.2
+"""The slow fifth's upper quartile and the fast fifth's lower one must differ by this factor, which scatter doesn't."""
+_MIN_SECONDS = 5
+_MIN_SAMPLE_S = 0.5
+"""A run's last sample may be too short to give a rate."""
+_MIN_DEVIATIONS = 5
+"""The fifths' request counts must differ by this many standard deviations of a Poisson count."""
+
+
+class TrendDetector:
+    """Collects the throughput of a run's measured seconds. If the load varies, the longest-lasting one is checked."""
+
+    def __init__(self) -> None:
+        self._rates_by_users_and_target: dict[tuple[int, float | None], array[float]] = {}
+
+    def add(self, sample: SecondSample) -> None:
+        seconds = sample.end - sample.start
+        if sample.warmup or seconds < _MIN_SAMPLE_S:
+            return
+        self._rates_by_users_and_target.setdefault((sample.users, sample.rate), array("d")).append(sample.ok / seconds)
+
+    def trend(self) -> Trend | None:
+        """Return the first and last rate, each the median of a tenth of the run; None if the run was steady."""
+        rates = max(self._rates_by_users_and_target.values(), key=len, default=array("d"))
+        if len(rates) < _MIN_SECONDS:
+            return None
+        fifth, tenth = max(2, len(rates) // 5), max(1, len(rates) // 10)
+        slow, fast = sorted((sorted(rates[:fifth]), sorted(rates[-fifth:])), key=median)
+        quartile = fifth // 4
+        if (
+            median(fast) < TREND_FACTOR * median(slow)
+            or fast[quartile] < _SEPARATION_FACTOR * slow[-1 - quartile]
+            or sum(fast) - sum(slow) <= _MIN_DEVIATIONS * math.sqrt(sum(fast) + sum(slow))
+        ):
+            return None
+        return Trend(median(rates[:tenth]), median(rates[-tenth:]))

@@ -1,0 +1,71 @@
+"""Which runs are not steady."""
+
+import random
+from dataclasses import replace
+from types import SimpleNamespace
+
+import pytest
+
+from confman_tui.results.files.scenario_json import result_from, scenario_document
+from confman_tui.results.model import Trend
+from confman_tui.results.statistics.repeats import merge_repeats
+from confman_tui.results.statistics.trend import TrendDetector
+from confman_tui.results.verdict import verdict_of
+from tests.support import result_samples
+
+
+def second(ok, length=1.0, **changes):
+    return SimpleNamespace(
+        **{"start": 0.0, "end": length, "ok": ok, "users": 10, "rate": None, "warmup": False} | changes
+    )
+
+
+def trend_of(*seconds):
+    detector = TrendDetector()
+    for one in seconds:
+        detector.add(second(one) if isinstance(one, int) else one)
+    return detector.trend()
+
+
+@pytest.mark.parametrize(
+    ("rates", "ends"),
+    [
+        ([259, 300, 610, 640, 650, 1400, 1500, 1480, 2100, 2250, 2280, 2300], (259, 2300)),
+        ([900] * 30 + [400] * 30, (900, 400)),
+        ([1000, 900, 700, 600, 500], (1000, 500)),
+    ],
+)
+def test_a_strong_trend_gives_the_first_and_last_rate(rates, ends):
+    assert trend_of(*rates, second(9, 0.02)) == Trend(*ends)
+
+
+@pytest.mark.parametrize(
+    "seconds",
+    [
+        [1000] * 6 + [0, 0] + [1000] * 6,
+        [300] + [1000] * 14,
+        [1000] * 14 + [100],
+        [3, 2, 3, 4, 5, 7, 8],
+        [100, 500, 900],
+        [*(second(100, warmup=True) for _ in range(10)), *[1000] * 10],
+        [second(100 * users, users=users) for users in (1, 2, 3, 4, 5, 6, *[10] * 8)],
+        [second(rate, rate=rate) for rate in [100] * 8 + [400] * 8],
+    ],
+    ids=["dip", "slow start", "slow end", "few requests", "short", "warm-up", "ramp of users", "rate changed"],
+)
+def test_what_is_no_trend(seconds):
+    assert trend_of(*seconds) is None
+
+
+def test_scatter_of_15_per_cent_is_hardly_ever_a_trend():
+    chance = random.Random(1)
+    runs = ([round(chance.gauss(1000, 150)) for _ in range(15)] for _ in range(500))
+    assert sum(trend_of(*rates) is not None for rates in runs) <= 5
+
+
+def test_the_verdict_warns_also_after_saving_and_after_a_steady_repeat():
+    climbing = replace(result_samples.run(1394), trend=Trend(259, 2300))
+    for result in (result_from(scenario_document(climbing)), merge_repeats(climbing, result_samples.run(2300))):
+        verdict = verdict_of(result)
+        assert (str(verdict), verdict.exit_code) == ("passed with warnings: not steady", 0)
+        assert verdict.reasons[0].text.startswith("not steady: throughput climbed from 259")
