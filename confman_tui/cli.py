@@ -15,7 +15,7 @@ from confman_tui.core.paths import config_file, ensure_home
 from confman_tui.core.streams import check_terminal_supports_tui, open_missing_streams, try_print, write_result
 from confman_tui.settings import ResolvedSettings, Settings, check_key_bindings, resolve, themes
 from confman_tui.settings.command_line import parse
-from confman_tui.settings.fault_injection import FaultInjectionMethods
+from confman_tui.settings.fault_injection import FaultInjectionMethods, can_relay_etcd
 from confman_tui.settings.options.cluster import AUTO
 from confman_tui.settings.setting import (
     BENCH,
@@ -37,11 +37,11 @@ from confman_tui.settings.setting import (
     WATCH,
     WORKER,
 )
-from confman_tui.systems import ETCD, SYSTEMS
+from confman_tui.systems import SYSTEMS
 from confman_tui.systems.registry import reference
 
 if TYPE_CHECKING:
-    from confman_tui.demo.processes.etcd import EtcdCluster
+    from confman_tui.demo.processes.launched import LaunchedCluster
     from confman_tui.demo.processes.supervisor import DemoCluster
 
 _THREADS_PER_SESSION, _THREADS_PER_CHILD_PROCESS = 16, 3
@@ -91,17 +91,25 @@ def main(argv: Sequence[str] | None = None) -> int:
         return errors.EXIT_CRASH
 
 
-def make_demo(settings: Settings) -> DemoCluster | EtcdCluster:
-    """Create the demo cluster without starting it; raises UsageError. The demo's modules are imported only here."""
+def make_demo(settings: Settings) -> DemoCluster | LaunchedCluster:
+    """Create the demo cluster or the launched one, without starting it; raises UsageError. Their modules are imported
+    only here."""
     ports: Sequence[int] | Literal["auto"] | None = "auto" if settings.demo_ports == () else settings.demo_ports
     common = (settings.demo_nodes, ports, settings.demo_election_timeout_ms, settings.demo_data)
-    heartbeat_ms, rtt_ms = settings.demo_heartbeat_ms, settings.demo_rtt_ms
-    if settings.system == ETCD.facts.name:
+    heartbeat_ms, rtt_ms, spec = settings.demo_heartbeat_ms, settings.demo_rtt_ms, settings.launch_spec
+    if can_relay_etcd(vars(settings)):
         from confman_tui.demo.processes.etcd import EtcdCluster
 
+        relay = settings.demo_relay
         return EtcdCluster(
-            *common, program=settings.etcd, heartbeat_ms=heartbeat_ms, rtt_ms=rtt_ms, relay=settings.demo_relay
+            *common, program=settings.etcd, heartbeat_ms=heartbeat_ms, rtt_ms=rtt_ms, relay=relay, spec=spec
         )
+    if spec is not None:
+        from confman_tui.demo.processes.launched import LaunchedCluster
+        from confman_tui.session.cluster_access.identify import api_key_for
+
+        system = SYSTEMS[reference(spec.system, dict(settings.system_options))]
+        return LaunchedCluster(spec, *common, system=system, api_key=api_key_for(system, settings))
     from confman_tui.demo.processes.supervisor import DemoCluster
 
     return DemoCluster(*common, fsync=settings.demo_fsync, heartbeat_ms=heartbeat_ms, rtt_ms=rtt_ms)

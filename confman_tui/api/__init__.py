@@ -7,7 +7,7 @@ with api.demo() as cluster:
     assert result.passed, result.summary
 """
 
-from confman_tui.api.cluster import Cluster, connect, demo
+from confman_tui.api.cluster import Cluster, connect, demo, launch
 from confman_tui.api.result import CheckResult, LeaderChange, Percentiles, Result, RunMetrics
 from confman_tui.core.errors import ClusterError, ConfmanTuiError, UsageError
 
@@ -23,4 +23,5 @@ __all__ = [
     "UsageError",
     "connect",
     "demo",
+    "launch",
 ]

@@ -40,6 +40,12 @@ def demo(**flags: FlagValue) -> Cluster:
     return Cluster("demo", flags)
 
 
+def launch(spec: str | os.PathLike[str], **flags: FlagValue) -> Cluster:
+    """Start your own build as a local cluster, as ``--launch`` does, and wait until it has a leader. Variables go in
+    ``launch_env={"NAME": "VALUE"}``. Flags and errors are those of `demo`."""
+    return Cluster("demo", {**flags, "launch": spec})
+
+
 def connect(**flags: FlagValue) -> Cluster:
     """Check that your own cluster responds, such as ``connect(nodes=[...], cacert="ca.pem")``. Writes nothing. Each
     flag also applies to all later commands that take it. Raises UsageError or ClusterError."""
@@ -47,7 +53,7 @@ def connect(**flags: FlagValue) -> Cluster:
 
 
 class Cluster:
-    """A cluster from `demo` or `connect`; close it, or use it in a ``with`` statement.
+    """A cluster from `demo`, `launch` or `connect`; close it, or use it in a ``with`` statement.
 
     Any thread may call its methods, which block and run one at a time. They raise UsageError for bad arguments, and
     ClusterError if the cluster could not be used at all. A run that fails is a `Result`.

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import io
+import math
 import os
 from dataclasses import replace
 from typing import Any, cast
@@ -20,6 +21,7 @@ from confman_tui.session.cluster_access.identify import nodes_of
 from confman_tui.session.exit_reasons import ExitReasons
 from confman_tui.settings import Settings, resolve
 from confman_tui.settings.command_line import parse
+from confman_tui.settings.fault_injection import can_relay_etcd
 from confman_tui.settings.options import SETTINGS
 from confman_tui.settings.resolution import Flags
 from confman_tui.settings.setting import BENCH, CAPACITY, DEMO, DRILL, STATUS
@@ -60,7 +62,11 @@ class CommandRunner:
             self._demo.stop()
 
     def _open_cluster(self, request: CommandRequest) -> CommandReply:
-        flags = {**request.flags, "demo": True} if request.command == DEMO else request.flags
+        flags = request.flags
+        if request.command == DEMO and "launch" not in flags:
+            flags = {**flags, "demo": True}
+        if request.command == CONNECT and "launch" in flags:
+            raise errors.UsageError("api.connect() is for a running cluster; api.launch() starts your build")
         if request.command == CONNECT and flags.get("demo"):
             raise errors.UsageError("api.connect() is for your own cluster; api.demo() starts a demo cluster")
         for name, value in flags.items():
@@ -72,7 +78,7 @@ class CommandRunner:
             return structs.replace(self._execute(settings), nodes=list(nodes_of(settings)))
         self._demo = cli.make_demo(settings)
         self._demo.start()
-        if not self._demo.wait_ready(_DEMO_READY_TIMEOUT_S):
+        if not self._demo.wait_ready(math.inf if settings.launch_spec else _DEMO_READY_TIMEOUT_S):
             raise errors.ClusterError(f"the demo cluster has no leader after {_DEMO_READY_TIMEOUT_S:g} s")
         return CommandReply(nodes=list(self._demo.urls))
 
@@ -88,7 +94,9 @@ class CommandRunner:
         resolved = resolve(command, _parse_flags(command, given, variables), variables)
         cli.check_settings(resolved)
         # Any later command may cut a link, so etcd always gets its relay.
-        settings = replace(resolved.settings, demo_relay=resolved.settings.demo and resolved.settings.system == "etcd")
+        settings = replace(
+            resolved.settings, demo_relay=resolved.settings.demo and can_relay_etcd(vars(resolved.settings))
+        )
         # With a data folder, each run removes its keys instead of leaving that to the end of the demo cluster.
         return replace(settings, demo_data=self._demo.data_folder) if self._demo else settings
 
@@ -101,7 +109,7 @@ class CommandRunner:
 def _is_cluster_defining_flag(flag: str) -> bool:
     """Return whether the flag selects the cluster or its system, or configures the demo cluster."""
     name = _SETTING_BY_FLAG[flag].name if flag in _SETTING_BY_FLAG else ""
-    return name in _CLUSTER_SELECTION_FLAGS or name.startswith(("demo-", "system", "etcd"))
+    return name in _CLUSTER_SELECTION_FLAGS or name.startswith(("demo-", "system", "etcd", "launch"))
 
 
 def _parse_flags(command: str, flags: FlagValues, variables: dict[str, str]) -> Flags:

@@ -178,7 +178,8 @@ demo.ending > demo.processes.node_processes: why_ended>exit_reason word_for>shor
   LOG>LOG_FILE
 demo.etcd > demo.processes.etcd: LONGEST_TIMEOUT_MS>MAX_ELECTION_TIMEOUT_MS HEARTBEATS>HEARTBEATS_PER_ELECTION_TIMEOUT
   KEPT_HISTORY>COMPACTION_RETENTION
-demo.etcd_node > demo.processes.etcd_node
+demo.etcd_node > demo.processes.node_program
+demo.processes.etcd_node > demo.processes.node_program
 demo.foreground: READY_S>READY_TIMEOUT_S LOOK_EVERY_S>EXIT_POLL_INTERVAL_S
 demo.format_1 > demo.storage.format_1
 demo.heartbeats > demo.raft.heartbeats: MOST_ROUNDS>MAX_PENDING_ROUNDS ROUND>ROUND_FIELD

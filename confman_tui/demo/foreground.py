@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 import os
+import shlex
 import time
 from collections.abc import Callable
+from urllib.parse import unquote
 
 from confman_tui.core import signals
 from confman_tui.core.errors import EXIT_INTERRUPTED, EXIT_OK, ClusterError
 from confman_tui.demo.processes.node_processes import ProcessCluster
-from confman_tui.systems import CONFMAN
+from confman_tui.systems import SYSTEMS
 
 READY_TIMEOUT_S = 15.0
 """After this long without a leader a message is printed; the cluster keeps trying."""
@@ -49,7 +51,7 @@ def run_foreground(cluster: ProcessCluster, print_line: Callable[[str], None], t
         finally:
             ended = True
             if started:
-                print_line("Stopping the demo cluster.")
+                print_line(f"Stopping the {cluster.title}.")
             cluster.stop()
 
 
@@ -57,16 +59,16 @@ def _wait_and_print_banner(cluster: ProcessCluster, print_line: Callable[[str], 
     if not cluster.wait_ready(READY_TIMEOUT_S):
         missing = [url for url in cluster.urls if not cluster.alive(url)]
         if missing:
-            raise ClusterError(f"The demo cluster failed to start: {', '.join(missing)} has ended.")
+            raise ClusterError(f"The {cluster.title} failed to start: {', '.join(missing)} has ended.")
         print_line(f"No leader yet after {READY_TIMEOUT_S:g} s; the nodes keep trying.")
-    print_line("The demo cluster is running:")
+    print_line(f"The {cluster.title} is running:")
     pids = cluster.pids
     for url in cluster.urls:
         print_line(f"  {url}  (process {pids[url]})" if url in pids else f"  {url}  (has ended)")
     print_line(f"  data and log files: {cluster.data_folder}")
     if timing_text:
         print_line(f"  {timing_text}")
-    if cluster.system is CONFMAN:
+    if cluster.has_demo_exit_codes:
         print_line(
             "  acknowledged writes are "
             + ("fsynced (--demo-fsync)" if cluster.fsync else "not fsynced (no --demo-fsync)")
@@ -74,5 +76,7 @@ def _wait_and_print_banner(cluster: ProcessCluster, print_line: Callable[[str], 
         print_line(
             "API keys, in the header X-Api-Key: confman_dev_abc123 has full access, confman_dev_reader may read."
         )
-    print_line(f"In another terminal: confman-tui --host {cluster.urls[0]} --nodes {','.join(cluster.urls)}")
+    source = unquote(SYSTEMS.reference_to(cluster.system).partition("?")[0])
+    system = "" if source in SYSTEMS else f"--system {shlex.quote(source)} "
+    print_line(f"In another terminal: confman-tui {system}--host {cluster.urls[0]} --nodes {','.join(cluster.urls)}")
     print_line(f"Ctrl-C or kill {os.getpid()} ends it.")

@@ -348,6 +348,8 @@ class ConfigurationChanged:
     heartbeat_ms: int | None = None
     unsupported: tuple[str, ...] = ()
     """The built-in scenarios and presets for which this system's API lacks an operation."""
+    launch: str = ""
+    """The short name of ``--launch``, which also sets ``demo``; empty on any other cluster."""
 
 
 @dataclass(frozen=True, slots=True)

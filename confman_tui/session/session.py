@@ -245,10 +245,7 @@ class Session:
         await self._close_connection()
         settings, processes = self.settings, None
         if demo:
-            count, how = settings.demo_nodes, "with fsync" if settings.demo_fsync else "without fsync"
-            self.report_phase(
-                Phase.STARTING, f"{count} demo node{'s' if count > 1 else ''}, {how}, {settings.demo_timing}"
-            )
+            self.report_phase(Phase.STARTING, settings.local_cluster_text)
             processes = await start_demo(self._make_demo, settings, self.stop_requested)
             try:
                 found = await find_cluster(settings, processes.urls)

@@ -12,10 +12,12 @@ from confman_tui.settings.fault_injection import (
     COMMAND_FLAGS,
     REQUIRED_UNDO,
     FaultInjectionMethods,
+    can_relay_etcd,
     has_peer_placeholder,
 )
 from confman_tui.settings.fault_kinds import ROLLING_RESTART, FaultKind, fault_kind_of_drill
 from confman_tui.settings.fault_schedule import RandomFaults, parse
+from confman_tui.settings.launch_settings import resolve_launch
 from confman_tui.settings.locustfiles import locustfile_scenarios
 from confman_tui.settings.options import BY_NAME, EXPORT_FORMATS, REPORT_FORMATS
 from confman_tui.settings.options.cluster import AUTO
@@ -41,11 +43,11 @@ from confman_tui.systems import CONFMAN, ETCD
 _DEMO_FLAGS = ("etcd", *(name for name in BY_NAME if name.startswith("demo-")))
 _DRILL_FLAGS = ("rounds", "fault", "max-unavailable")
 _FLAGS_THAT_WRITE_DATA = (
-    *("demo", "tier", "fresh", "workload", "locustfile", "payload", "payload-kind"),
+    *("demo", "launch", "tier", "fresh", "workload", "locustfile", "payload", "payload-kind"),
     *("check-reads", "probe", "verify", "late", "entries"),
 )
 _RUN_FLAGS = (
-    *("demo", "scenario", "fresh", "users", "rate", "reads", "duration", "payload", "nodes", "host"),
+    *("demo", "launch", "scenario", "fresh", "users", "rate", "reads", "duration", "payload", "nodes", "host"),
     *("step", "warmup", "repeat", "entries", "threshold", "faults", "seed", "workload", "locustfile"),
 )
 
@@ -58,6 +60,7 @@ def make_consistent(draft: SettingsDraft) -> None:
     _expand_scenario_names(draft)
     _resolve_drill_load(draft)
     _restrict_to_read_only_scenarios(draft)
+    resolve_launch(draft)
     _resolve_cluster(draft)
     _add_url_schemes(draft)
     _check_demo_system_and_set_defaults(draft)
@@ -223,10 +226,15 @@ def _add_url_schemes(draft: SettingsDraft) -> None:
 
 def _check_demo_system_and_set_defaults(draft: SettingsDraft) -> None:
     values = draft.values
+    if values["launch_spec"] is not None:
+        return
+    _refuse_flags(draft, ["launch-env"], "{flag} needs --launch")
     if not (values["demo"] and values["system"] == ETCD.facts.name):
         _refuse_flags(draft, ["etcd"], "{flag} needs --demo and --system etcd")
         if values["demo"] and values["system"] not in (AUTO, CONFMAN.facts.name):
-            _refuse_flags(draft, ["system"], "a demo cluster is confman or etcd; for other systems, name --nodes")
+            _refuse_flags(
+                draft, ["system"], "a demo cluster is confman or etcd; for other systems, use --launch or name --nodes"
+            )
             draft.use_default("system", draft.rank("demo"), "the demo cluster's own")
         return
     values["demo_fsync"] = True
@@ -238,7 +246,7 @@ def _needs_peer_proxy(draft: SettingsDraft) -> bool:
     """Return whether the demo's etcd peers must talk through a TCP proxy. It costs CPU, so it is used only to add
     latency or if network faults may be injected."""
     values = draft.values
-    if values["system"] != ETCD.facts.name or not (values["demo"] or draft.command == BENCH):
+    if not can_relay_etcd(values) or not (values["demo"] or draft.command == BENCH):
         return False
     if values["demo_rtt_ms"] or (draft.command == DRILL and fault_kind_of_drill(values["fault"]).affects_links):
         return True
@@ -368,7 +376,7 @@ def _check_flag_dependencies(draft: SettingsDraft) -> None:
         _refuse_flags(
             draft,
             set(COMMAND_FLAGS) - {"restart-cmd"},
-            "{flag} is for nodes of your own; those of --demo need no command",
+            "{flag} is for nodes of your own; those of --demo and --launch need no command",
         )
     for kind, undoing in REQUIRED_UNDO.items():
         if kind in means.commands and undoing not in means.commands:

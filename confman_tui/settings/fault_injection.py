@@ -17,6 +17,7 @@ from confman_tui.settings.fault_kinds import (
 )
 from confman_tui.settings.values import text
 from confman_tui.systems import ETCD
+from confman_tui.systems.launch import LaunchKind
 
 SIGNALS: Final = {kind: kind.traits.signal for kind in FaultKind if kind.traits.signal}
 """The value of ``{signal}`` for each kind."""
@@ -68,6 +69,12 @@ def has_peer_placeholder(command: str) -> bool:
     return bool(set(_PLACEHOLDER.findall(command)).intersection(_PEER_PLACEHOLDERS))
 
 
+def can_relay_etcd(values: Mapping[str, Any]) -> bool:
+    """Return whether the settings' ``values`` start etcd with this program's own flags, which allow for its relay."""
+    spec = values.get("launch_spec")
+    return values.get("system") == ETCD.facts.name and (spec is None or spec.kind is LaunchKind.ETCD)
+
+
 @dataclass(frozen=True, slots=True)
 class CommandTarget:
     """The node that a fault command is run for, with the values of the placeholders."""
@@ -86,18 +93,21 @@ class CommandTarget:
 @dataclass(frozen=True, slots=True)
 class FaultInjectionMethods:
     demo: bool = False
-    """Whether it is the demo cluster, on which this program injects faults itself."""
+    """Whether it is the demo cluster or a launched one, on which this program injects faults itself."""
     signals: bool = False
     """Whether processes of this machine may be killed and paused."""
     commands: Mapping[FaultKind, str] = field(default_factory=dict)
     relays_messages: bool = True
     """Whether this program carries the demo cluster's Raft messages itself, and so can drop single ones."""
+    has_relay: bool = True
+    """False for launched nodes that connect to each other directly, so that no link fault is possible."""
 
     @classmethod
     def from_settings(cls, values: Mapping[str, Any], *, demo: bool | None = None) -> FaultInjectionMethods:
         """Build from the settings' values by field name. ``demo``, if given, overrides that setting."""
         if values["demo"] if demo is None else demo:
-            return cls(demo=True, relays_messages=values.get("system") != ETCD.facts.name)
+            has_relay = values.get("launch_spec") is None or can_relay_etcd(values)
+            return cls(demo=True, relays_messages=has_relay and not can_relay_etcd(values), has_relay=has_relay)
         commands: dict[FaultKind, str] = {}
         if (common := values["fault_cmd"]) is not None:
             commands = dict.fromkeys(SIGNALS if "signal" in _PLACEHOLDER.findall(common) else FAULT_CMD_KINDS, common)
@@ -120,6 +130,11 @@ class FaultInjectionMethods:
 
     def why_unsupported(self, kind: FaultKind) -> str:
         """Return a clause that says why this fault can't be injected; empty if it can."""
+        if not self.has_relay and (kind.affects_links or kind is FaultKind.HEAL):
+            return (
+                f"{kind} needs a relay between the nodes, which only the demo cluster and a launched etcd program "
+                "have (use kill, stop or pause)"
+            )
         if not self.relays_messages and kind.drops_messages:
             return (
                 f"{kind} drops single Raft messages, which the relay between etcd's members can't do in a byte stream "

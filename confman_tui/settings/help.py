@@ -69,6 +69,7 @@ _COMMON_FLAGS = {
     BENCH: (
         *(
             "demo",
+            "launch",
             "nodes",
             "api-key",
             "tier",

@@ -80,6 +80,8 @@ class Setting:
     """A second flag, as other tools spell it; also accepted as a key of the settings file."""
     many: bool = False
     """Whether the flag is repeatable; the value is then a tuple."""
+    keeps_commas: bool = False
+    """Whether a repeatable flag's value may contain commas."""
     listed: bool = False
     """Whether the value is a comma-separated list, which the settings file may also give as an array."""
     by_scenario: bool = False
@@ -96,7 +98,12 @@ class Setting:
 
     def split_values(self, text: str) -> list[str]:
         """Split a text at the commas between values; in thresholds, not at decimal commas or within braces."""
-        return re.split(r",(?!\s*\d|[^{]*\})", text) if self.by_scenario else text.split(",")
+        return re.split(r",(?!\s*\d|[^{]*\})", text) if self.by_scenario else text.split(self.separator)
+
+    @property
+    def separator(self) -> str:
+        """What joins the values of a repeated flag into one text; no argument can contain a NUL."""
+        return "\0" if self.keeps_commas else ","
 
     @property
     def flag(self) -> str:

@@ -12,6 +12,7 @@ from confman_tui.settings.options import SETTINGS
 _SECRET = "s3cret-of-the-test"
 _DERIVED = {
     "demo_relay",
+    "launch_spec",
     "command",
     "words",
     "keys",
@@ -163,6 +164,7 @@ _TEXTS = {
 """A text for each setting that the environment and the file can hold."""
 
 _AS_THE_DEFAULT = {
+    *("launch", "launch_env", "launch_spec"),
     "watch_s",
     "compare_data",
     "command",

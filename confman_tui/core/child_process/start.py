@@ -116,14 +116,18 @@ def start(
         raise BlockingIOError(error.errno, LocalLimit.THREADS.value) from None
 
 
-def child_environment() -> dict[str, str]:
-    """Return a child's environment variables: this process's, without credentials and `EXCLUDED_ENV_PREFIXES`, and with
-    this package on PYTHONPATH unless it is installed."""
-    variables = {
+def inherited_environment() -> dict[str, str]:
+    """Return this process's environment variables, without credentials and `EXCLUDED_ENV_PREFIXES`."""
+    return {
         name: os.environ[name]
         for name in os.environ.keys() - SECRET_VARIABLES
         if not name.startswith(EXCLUDED_ENV_PREFIXES)
     }
+
+
+def child_environment() -> dict[str, str]:
+    """Return the `inherited_environment`, with this package on PYTHONPATH unless it is installed."""
+    variables = inherited_environment()
     root = Path(confman_tui.__file__).resolve().parent.parent
     # An installed package is found anyway, and its folder must not come before the standard library.
     if root.name not in ("site-packages", "dist-packages"):

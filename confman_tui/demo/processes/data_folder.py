@@ -101,6 +101,12 @@ class DataFolder:
         """Descriptors for the nodes to inherit, so that the folder is not removed while a node runs."""
         return (self._lock,) if self._temporary else ()
 
+    def set_process_groups(self, groups: list[int]) -> None:
+        """Tell the remover which process groups to kill if this program is killed."""
+        if self._remover is not None:
+            with contextlib.suppress(OSError):
+                self._remover.send(groups)
+
     def close(self) -> None:
         if self._lock < 0:
             return

@@ -1,4 +1,4 @@
-"""The demo cluster whose nodes are real etcd."""
+"""The launch of etcd, for the demo cluster and ``--launch``: its flags, and the relay for link faults."""
 
 from __future__ import annotations
 
@@ -7,14 +7,16 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Literal
 
-from confman_tui.core.child_process.start import ChildProcess, start
+from confman_tui.core.child_process.start import ChildProcess
 from confman_tui.core.errors import UsageError
 from confman_tui.core.link_impairment import Impair
 from confman_tui.demo.processes.data_folder import DataFolder
 from confman_tui.demo.processes.etcd_links import EtcdLinks
-from confman_tui.demo.processes.node_processes import NodeProcess, ProcessCluster
+from confman_tui.demo.processes.launched import LaunchedCluster
+from confman_tui.demo.processes.node_processes import NodeProcess
 from confman_tui.faults.control import EndedNode, FaultRefusedError
-from confman_tui.systems import ETCD
+from confman_tui.systems.launch import LaunchSpec, etcd_launch
+from confman_tui.systems.placeholders import Placeholders
 
 MAX_ELECTION_TIMEOUT_MS = 50_000
 """etcd refuses a longer election timeout."""
@@ -24,17 +26,14 @@ COMPACTION_RETENTION = "1m"
 """By default etcd keeps all revisions, which under load would use up its quota within minutes."""
 
 
-class EtcdCluster(ProcessCluster):
+class EtcdCluster(LaunchedCluster):
     """A `DemoControl` for etcd processes. Link faults use the relay, a byte-stream proxy between the members.
 
     The arguments are those of `DemoCluster`, with these differences. Only the min election timeout is used; etcd
     waits up to twice as long. ``program`` defaults to the etcd on the PATH, ``heartbeat_ms`` to a tenth of the election
-    timeout. ``relay`` sends Raft traffic through the relay even without ``rtt_ms``, as link faults require. Raises
-    UsageError for a missing etcd or a wrong argument.
+    timeout. ``relay`` sends Raft traffic through the relay even without ``rtt_ms``, as link faults require.
+    ``spec`` is that of ``--launch``, and replaces ``program``. Raises UsageError for a missing etcd or a bad argument.
     """
-
-    system = ETCD
-    fsync = True
 
     def __init__(
         self,
@@ -47,19 +46,13 @@ class EtcdCluster(ProcessCluster):
         heartbeat_ms: int | None = None,
         rtt_ms: int = 0,
         relay: bool = False,
+        spec: LaunchSpec | None = None,
     ) -> None:
-        super().__init__(nodes, ports, election_timeout_ms, data_dir)
+        super().__init__(spec or etcd_launch(_find_etcd(program)), nodes, ports, election_timeout_ms, data_dir)
+        if spec is None:
+            self.title = "demo cluster"
         if election_timeout_ms[0] > MAX_ELECTION_TIMEOUT_MS:
             raise UsageError(f"--demo-election-timeout: etcd's is {MAX_ELECTION_TIMEOUT_MS} ms at most.")
-        found = shutil.which("etcd" if program is None else program.absolute())
-        if found is None:
-            raise UsageError(
-                f"--etcd {program} is not a program that can be started."
-                if program is not None
-                else "There is no etcd on the PATH: install it (Debian: apt install etcd-server; macOS: brew install "
-                "etcd; conda: conda install -c conda-forge etcd), or name its file with --etcd FILE."
-            )
-        self._program = str(Path(found).absolute())
         self._heartbeat_ms = heartbeat_ms or election_timeout_ms[0] // HEARTBEATS_PER_ELECTION_TIMEOUT
         self._rtt_ms = rtt_ms
         self._uses_relay = nodes > 1 and (relay or rtt_ms > 0)
@@ -76,14 +69,13 @@ class EtcdCluster(ProcessCluster):
         except FaultRefusedError as error:
             raise UsageError(f"{node.name} can't be started: {error}.") from None
         self._links.create_peer_symlinks(node.name)
-        arguments = (f"--{name}={value}" for name, value in self._etcd_flags(node).items())
-        return start(
-            "confman_tui.demo.processes.etcd_node",
-            *(str(node.folder), self._program, *arguments),
-            output=log_fd,
-            own_session=True,
-            inherit=folder.inherited_fds,
-        )
+        return super()._launch(node, folder, log_fd, first=first)
+
+    def _command(self, node: NodeProcess, placeholders: Placeholders) -> list[str]:
+        # etcd refuses to start if a flag and a variable set the same thing.
+        flags = self._etcd_flags(node).items()
+        kept = {name: value for name, value in flags if _variable_of(name) not in placeholders.variables}
+        return [*self.spec.command, *(f"--{name}={value}" for name, value in kept.items())]
 
     def _etcd_flags(self, node: NodeProcess) -> dict[str, object]:
         peers = {each.name: f"unix://{each.name}:0" for each in self._nodes.values()}
@@ -100,17 +92,10 @@ class EtcdCluster(ProcessCluster):
             "auto-compaction-retention": COMPACTION_RETENTION,
         }
 
-    def stop(self, timeout_s: float = 0.0) -> None:
-        """Kill the nodes at once, ignoring ``timeout_s``: in a graceful shutdown the last nodes would wait for their
-        peers. Acknowledged writes are safe."""
-        with self._lock:
-            for node in self._nodes.values():
-                if node.process is not None:
-                    node.process.end(0.0)
-            if self._links is not None:
-                self._links.close()
-                self._links = None
-            super().stop(0.0)
+    def _on_nodes_ended(self) -> None:
+        if self._links is not None:
+            self._links.close()
+            self._links = None
 
     def take_ended(self) -> tuple[EndedNode, ...]:
         """Return the newly exited nodes. The relay's exit is reported for every node, because it cuts all links."""
@@ -119,7 +104,7 @@ class EtcdCluster(ProcessCluster):
             return super().take_ended()
         self._relay_end_reported = True
         status = relay.exit_status_text()
-        why = f"is cut off because the demo cluster's relay has ended ({status}); start the program again"
+        why = f"is cut off because the {self.title}'s relay has ended ({status}); start the program again"
         return tuple(EndedNode(url, "relay ended", f"{url} {why}") for url in self.urls)
 
     # -- faults of Raft links (NodeControl)
@@ -158,3 +143,19 @@ class EtcdCluster(ProcessCluster):
         self._running_process(node)
         assert self._links is not None
         return self._links
+
+
+def _variable_of(flag: str) -> str:
+    return f"ETCD_{flag.upper().replace('-', '_')}"
+
+
+def _find_etcd(program: Path | None) -> Path:
+    found = shutil.which("etcd" if program is None else program.absolute())
+    if found is None:
+        raise UsageError(
+            f"--etcd {program} is not a program that can be started."
+            if program is not None
+            else "There is no etcd on the PATH: install it (Debian: apt install etcd-server; macOS: brew install "
+            "etcd; conda: conda install -c conda-forge etcd), or name its file with --etcd FILE."
+        )
+    return Path(found).absolute()

@@ -1,13 +1,11 @@
-"""Runs a demo cluster's nodes as local processes, injects faults with signals, and explains a node's exit."""
+"""Runs the nodes of a demo or launched cluster as local processes, and injects faults with signals."""
 
 from __future__ import annotations
 
 import atexit
 import contextlib
 import http.client
-import json
 import os
-import re
 import signal
 import subprocess
 import threading
@@ -15,28 +13,36 @@ import time
 from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Literal, Self
+from typing import Literal, NamedTuple, Self
 from urllib.parse import urlsplit
+
+import psutil
 
 from confman_tui.clients.addresses import MAX_NODES
 from confman_tui.cluster.fault_command import FaultCommand
 from confman_tui.core.child_process.start import ChildProcess
 from confman_tui.core.errors import ClusterError, UsageError
-from confman_tui.demo.node_contract import EXIT_DAMAGED, EXIT_DISK, EXIT_PORT_TAKEN
+from confman_tui.demo.node_contract import EXIT_DAMAGED, EXIT_PORT_TAKEN
 from confman_tui.demo.processes import ports as ports_of
 from confman_tui.demo.processes.data_folder import DataFolder
+from confman_tui.demo.processes.node_exit import LOG_FILE, exit_reason, recovery_advice, short_exit_reason
+from confman_tui.demo.processes.process_tree import is_alive
 from confman_tui.demo.storage import disk
 from confman_tui.demo.storage.disk import DamagedError
 from confman_tui.faults.control import EndedNode, FaultRefusedError
 from confman_tui.faults.shutdown import track_shutdown
 from confman_tui.systems import CONFMAN
-from confman_tui.systems.interface import StatusError, System
+from confman_tui.systems.interface import UNKNOWN_CLIENT, StatusError, System
 
-LOG_FILE = "node.log"
-_LOG_LINE_PREFIX = re.compile(r"^[\d-]+ [\d:,.]+ [A-Z]+ (\| )?[\w./]+: ")
-_TRACEBACK_PREFIXES = ("\t", "goroutine ", "go.", "github.com/", "created by ", "panic: ", "main.", "runtime.")
-"""Each non-empty line of the traceback after etcd's last message starts with one of these."""
-_LOG_TAIL_BYTES = 64 * 1024
+_MIN_SECRET_CHARS = 6
+"""A shorter value, such as ``true``, would be hidden in every line."""
+
+
+class NodeReadiness(NamedTuple):
+    ready: bool
+    leads: bool = False
+    problem: str = ""
+    """Why the node is not ready, worded to follow its URL."""
 
 
 @dataclass
@@ -54,6 +60,12 @@ class NodeProcess:
     killed: bool = False
     """Whether this program killed or stopped the process."""
     exit_reported: bool = False
+    log_offset: int = 0
+    """The size of the log when the process was started."""
+    command_line: str = ""
+    """The launched program's command line, without secrets; empty for a demo node of Confman's kind."""
+    group: int | None = None
+    """The process group of a launched program, until all its processes are known to have ended."""
 
     @property
     def exit_code(self) -> int | None:
@@ -66,10 +78,17 @@ class NodeProcess:
 
 
 class ProcessCluster:
-    """The base of both demo clusters: the part of `DemoControl` that starts, stops and signals processes. Subclasses
+    """The base of all local clusters: the part of `DemoControl` that starts, stops and signals processes. Subclasses
     implement `_launch`. All methods are thread-safe. Nodes always end with this process, even after SIGKILL."""
 
     system: System = CONFMAN
+    title = "demo cluster"
+    """What messages call this cluster."""
+    has_demo_exit_codes = True
+    """Whether the nodes are this program's own, with the exit codes of `node_contract`."""
+    marks: tuple[str, ...] = ()
+    secrets: tuple[str, ...] = ()
+    _api_key = ""
     fsync: bool
     """Whether the nodes fsync their data before they acknowledge a write."""
 
@@ -115,6 +134,17 @@ class ProcessCluster:
         with self._lock:
             return self._folder.path if self._folder is not None else None
 
+    @property
+    def node_folders(self) -> dict[str, Path]:
+        with self._lock:
+            return {node.url: node.folder for node in self._nodes.values()}
+
+    def redact(self, text: str) -> str:
+        """Replace the secrets that the nodes were given with ``(hidden)``."""
+        for secret in (*self.secrets, self._api_key):
+            text = text.replace(secret, "(hidden)") if len(secret) >= _MIN_SECRET_CHARS else text
+        return text
+
     def start(self) -> None:
         """Start the nodes without waiting for them. Raises UsageError for a taken port or an unusable data folder."""
         with self._lock:
@@ -145,12 +175,13 @@ class ProcessCluster:
             node.folder.mkdir(mode=0o700, exist_ok=True)
             log = disk.open_regular_file(node.folder / LOG_FILE, os.O_WRONLY | os.O_APPEND | os.O_CREAT)
             try:
+                node.log_offset = os.fstat(log).st_size
                 node.process = self._launch(node, folder, log, first=first)
             finally:
                 os.close(log)
         except (OSError, DamagedError) as error:
             why = error.strerror if isinstance(error, OSError) else error
-            raise UsageError(f"The demo cluster's {node.name} can't be started: {why}.") from None
+            raise UsageError(f"The {self.title}'s {node.name} can't be started: {why}.") from None
         node.paused = node.isolated = node.impaired = node.killed = node.exit_reported = False
 
     def wait_ready(self, deadline_s: float = 6.0) -> bool:
@@ -160,40 +191,50 @@ class ProcessCluster:
         end = time.monotonic() + deadline_s
         while True:
             states = [self._poll_status(url) for url in self._surviving_urls()]
-            if all(ready for ready, _ in states) and any(leads for _, leads in states):
+            if all(state.ready for state in states) and any(state.leads for state in states):
                 return True
             if time.monotonic() >= end:
                 return False
             time.sleep(0.02)
 
-    def _poll_status(self, url: str) -> tuple[bool, bool]:
-        """Return (is ready, is leader) for the node at ``url``."""
-        request = self.system.status_request
+    def _poll_status(self, url: str) -> NodeReadiness:
+        reader, status = self.system.status_reader(), None
         connection = http.client.HTTPConnection(urlsplit(url).netloc, timeout=0.5)
         try:
-            connection.request(request.method, request.path, request.body, dict(request.headers))
-            response = connection.getresponse()
-            status = self.system.status(response.status, response.read())
-            return status.ready, status.leads
-        except (OSError, http.client.HTTPException, StatusError):
-            return False, False
+            while status is None:
+                request = reader.status_request
+                headers = {**self.system.headers(self._api_key), **dict(request.headers)}
+                connection.request(request.method, request.path, request.body, headers)
+                response = connection.getresponse()
+                body = response.read()
+                if self.system.outcome(response.status, body).meaning in UNKNOWN_CLIENT:
+                    return NodeReadiness(True, True)  # only the session can log in, or explain the refusal
+                status = reader.status(response.status, body)
+        except (OSError, http.client.HTTPException):
+            return NodeReadiness(False, problem="does not respond")
+        except StatusError as error:
+            return NodeReadiness(False, problem=str(error))
         finally:
             connection.close()
+        return NodeReadiness(status.ready, status.leads, f"is not ready ({status.detail or 'it knows no leader'})")
 
     def _surviving_urls(self) -> list[str]:
         """Return the URLs of the nodes that have not exited. Raises the same errors as `wait_ready`."""
         with self._lock:
             ended = {node.url: code for node in self._nodes.values() if (code := node.exit_code) is not None}
             for url, code in ended.items():
-                if code == EXIT_PORT_TAKEN:
+                if code == EXIT_PORT_TAKEN and self.has_demo_exit_codes:
                     raise ports_of.port_taken_error(url.rpartition(":")[2], "Address already in use")
             left = [url for url in self.urls if url not in ended]
             for url, code in ended.items():
-                if code != EXIT_DAMAGED or len(left) <= len(self.urls) // 2:
-                    node = self._nodes[url]
-                    how = "did not start: it was" if code < 0 else "ended at once:"
-                    raise ClusterError(f"The demo cluster's node {url} {how} {exit_reason(node.folder, code)}.")
+                if not (code == EXIT_DAMAGED and self.has_demo_exit_codes) or len(left) <= len(self.urls) // 2:
+                    why = self._exit_reason(self._nodes[url], code)
+                    how = "did not start: it was" if why == short_exit_reason(code) else "ended at once:"
+                    raise ClusterError(f"The {self.title}'s node {url} {how} {why}.")
             return left
+
+    def _exit_reason(self, node: NodeProcess, code: int) -> str:
+        return self.redact(exit_reason(node.folder, code, node.log_offset))
 
     @property
     def ended(self) -> tuple[str, ...]:
@@ -206,17 +247,22 @@ class ProcessCluster:
         if not self._lock.acquire(blocking=False):
             return ()
         try:
-            found = []
-            for node in self._nodes.values():
-                code = node.exit_code
-                if code is not None and not (node.killed or node.exit_reported):
-                    node.exit_reported = True
-                    why, way = exit_reason(node.folder, code), recovery_advice(node.folder, code)
-                    sentence = f"{node.url} exited unexpectedly: {why}; {way}"
-                    found.append(EndedNode(node.url, short_exit_reason(code), sentence))
-            return tuple(found)
+            return tuple(self._note_exits())
         finally:
             self._lock.release()
+
+    def _note_exits(self) -> list[EndedNode]:
+        found = []
+        for node in self._nodes.values():
+            code = node.exit_code
+            if code is not None and not (node.killed or node.exit_reported):
+                node.exit_reported = True
+                self._end(node)  # what it started would keep its ports and files
+                way = recovery_advice(node.folder, code if self.has_demo_exit_codes else None)
+                sentence = f"{node.url} exited unexpectedly: {self._exit_reason(node, code)}; {way}"
+                short = short_exit_reason(code) if self.has_demo_exit_codes or code < 0 else "crashed"
+                found.append(EndedNode(node.url, short, sentence))
+        return found
 
     def alive(self, node: str) -> bool:
         """Return whether the node's process exists, even if paused; False for an unknown node."""
@@ -249,32 +295,45 @@ class ProcessCluster:
     def __exit__(self, *_: object) -> None:
         self.stop()
 
+    def _signal(self, node: NodeProcess, number: int) -> list[psutil.Process]:
+        """Signal the node, and return its processes that `NodeProcess.process` does not track."""
+        if node.process is not None:
+            node.process.send_signal(number)
+        return []
+
+    def _end(self, node: NodeProcess) -> None:
+        """Kill the node, and wait until it is gone."""
+        if node.process is not None:
+            node.process.kill()
+            node.process.end(0.0)
+
     # -- faults (NodeControl)
 
     def kill(self, node: str) -> None:
         """Send SIGKILL, and wait until the process is gone."""
         with self._lock:
-            process = self._running_process(node)
+            self._running_process(node)
             self._find_node(node).killed = True
-            process.kill()
-            process.end(0.0)
+            self._end(self._find_node(node))
 
     def terminate(self, node: str) -> FaultCommand:
         """Send SIGTERM without waiting, and return an object that tracks the shutdown."""
         with self._lock:
             process = self._running_process(node)
             self._find_node(node).killed = True
-            process.send_signal(signal.SIGTERM)
-            return track_shutdown(process.pid, lambda: process.poll() is None)
+            others = self._signal(self._find_node(node), signal.SIGTERM)
+            return track_shutdown(process.pid, lambda: process.poll() is None or any(map(is_alive, others)))
 
     def pause(self, node: str) -> None:
         with self._lock:
-            self._running_process(node).send_signal(signal.SIGSTOP)
+            self._running_process(node)
+            self._signal(self._find_node(node), signal.SIGSTOP)
             self._find_node(node).paused = True
 
     def resume(self, node: str) -> None:
         with self._lock:
-            self._running_process(node).send_signal(signal.SIGCONT)
+            self._running_process(node)
+            self._signal(self._find_node(node), signal.SIGCONT)
             self._find_node(node).paused = False
 
     def restart(self, node: str) -> None:
@@ -286,8 +345,7 @@ class ProcessCluster:
                 raise FaultRefusedError(
                     f"{node} is already running (process {found.pid}); only an ended node can be restarted."
                 )
-            if found.process is not None:
-                found.process.end(0.0)
+            self._end(found)
             try:
                 self._spawn(found, folder, first=False)
             except UsageError as error:
@@ -301,7 +359,7 @@ class ProcessCluster:
                 return f"{node} has no running process"
             state = (", paused" if found.paused else "") + (", isolated" if found.isolated else "")
             state += ", with impaired links" if found.impaired else ""
-            return f"pid {found.pid}{state}: {found.process.command_line}"
+            return f"pid {found.pid}{state}: {found.command_line or found.process.command_line}"
 
     def prepare(self, node: str) -> None:
         """Do nothing: no process has to be looked up before a fault, because this cluster started the nodes itself."""
@@ -310,7 +368,7 @@ class ProcessCluster:
         found = self._nodes.get(node.rstrip("/"))
         if found is None:
             known = ", ".join(self._nodes) or "none, it is not started"
-            raise FaultRefusedError(f"{node} is not a node of the demo cluster (its nodes: {known}).")
+            raise FaultRefusedError(f"{node} is not a node of the {self.title} (its nodes: {known}).")
         return found
 
     def _refuse_if_only_node(self, node: str) -> None:
@@ -322,44 +380,3 @@ class ProcessCluster:
         if found.process is None or found.pid is None:
             raise FaultRefusedError(f"{node} has no running process; restart it first.")
         return found.process
-
-
-def exit_reason(folder: Path, code: int) -> str:
-    """Describe a node's exit: the signal that killed it, or its last log line with its exit code."""
-    if code < 0:
-        return f"killed by {signal.Signals(-code).name}"
-    try:
-        with os.fdopen(disk.open_regular_file(folder / LOG_FILE, os.O_RDONLY), "rb") as file:
-            file.seek(max(0, os.fstat(file.fileno()).st_size - _LOG_TAIL_BYTES))
-            lines = file.read().decode(errors="replace").strip().splitlines()
-    except (OSError, DamagedError):
-        lines = []
-    while lines and (not lines[-1] or lines[-1].startswith(_TRACEBACK_PREFIXES)):
-        lines.pop()
-    return f"{_message_of_log_line(lines[-1]) if lines else 'it left no message'} (exit code {code})"
-
-
-def _message_of_log_line(line: str) -> str:
-    with contextlib.suppress(ValueError, KeyError, TypeError):
-        logged = json.loads(line)
-        return ": ".join(str(logged[name]) for name in ("msg", "error") if name in logged)
-    return _LOG_LINE_PREFIX.sub("", line)
-
-
-def short_exit_reason(code: int) -> str:
-    if code < 0:
-        return f"killed by {signal.Signals(-code).name}"
-    return {EXIT_DAMAGED: "data damaged", EXIT_DISK: "disk failed"}.get(code, f"ended, code {code}")
-
-
-def recovery_advice(folder: Path, code: int) -> str:
-    """Tell the user how to bring back the node in ``folder``, which exited with ``code``."""
-    back = "(r in the TUI, or the next start)"
-    if code == EXIT_DAMAGED:
-        return (
-            f"to continue without what it stored, remove the folder {folder} while the other nodes run, and bring the "
-            f"node back {back}: it catches up from them"
-        )
-    if code == EXIT_DISK:
-        return f"check the disk, then bring the node back {back}"
-    return f"bring it back {back}; its log is {folder / LOG_FILE}"

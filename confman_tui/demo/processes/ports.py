@@ -25,10 +25,10 @@ def choose_ports(nodes: int, ports: Sequence[int] | Literal["auto"] | None) -> t
             for port in usual:
                 check_free(port)
         except UsageError:
-            return _free_ports(nodes)
+            return free_ports(nodes)
         return usual
     if ports == "auto":
-        return _free_ports(nodes)
+        return free_ports(nodes)
     given = tuple(int(port) for port in ports)
     if len(given) != nodes:
         raise UsageError(f"--demo-ports names {len(given)} ports for {nodes} nodes; name one for each node, or auto.")
@@ -40,7 +40,7 @@ def choose_ports(nodes: int, ports: Sequence[int] | Literal["auto"] | None) -> t
     return given
 
 
-def _free_ports(count: int) -> tuple[int, ...]:
+def free_ports(count: int, besides: Sequence[int] = ()) -> tuple[int, ...]:
     """Return free ports below the ephemeral range, so that no outgoing connection takes the port of a killed node."""
     low = 32768
     with contextlib.suppress(OSError, ValueError):
@@ -49,11 +49,11 @@ def _free_ports(count: int) -> tuple[int, ...]:
     random.shuffle(candidates)
     found: list[int] = []
     for port in candidates:
-        with contextlib.suppress(UsageError):
-            check_free(port)
-            found.append(port)
         if len(found) == count:
             return tuple(sorted(found))
+        with contextlib.suppress(UsageError):
+            check_free(port)
+            found += [] if port in besides else [port]
     raise UsageError(f"The demo cluster finds no {count} free ports on {HOST}; name them with --demo-ports.")
 
 

@@ -1,10 +1,11 @@
 """A small process that outlives a killed program and removes its demo cluster's temporary folder. Its standard input
 closes when the program ends. It first kills the nodes that still use the folder, because only on Linux do they die with
-the program automatically."""
+the program automatically, and their children never do."""
 
 from __future__ import annotations
 
 import os
+import re
 import signal
 import sys
 import time
@@ -21,23 +22,24 @@ def main() -> None:
     """Wait for the program to end, then remove the folder. Arguments: the program's pid and the folder."""
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP, signal.SIGQUIT, signal.SIGTSTP):
         signal.signal(number, signal.SIG_IGN)
-    while os.read(STDIN, 1):
-        pass
+    groups: list[int] = []
+    with os.fdopen(STDIN, "rb") as messages:
+        for line in messages:  # each is a JSON list of the launched nodes' process groups
+            groups = list(map(int, re.findall(rb"\d+", line)))
+    for group in groups:
+        with suppress(OSError):
+            os.killpg(group, signal.SIGKILL)
     folder = Path(sys.argv[2])
     if not folder.exists():
         return
     # slow to import, and hardly ever needed
-    import psutil
-
     from confman_tui.demo.processes.data_folder import remove_folder_if_unused
+    from confman_tui.demo.processes.process_tree import signal_all
 
     for _ in range(MAX_ATTEMPTS):
-        for process in psutil.process_iter(["cmdline"]):
-            if any(f"={folder}{os.sep}" in word for word in process.info["cmdline"] or ()):
-                with suppress(psutil.Error):
-                    process.kill()
-        with suppress(OSError):  # still in use
-            remove_folder_if_unused(folder)
+        if not signal_all(folder, None, signal.SIGKILL):
+            with suppress(OSError):  # still in use
+                remove_folder_if_unused(folder)
         if not folder.exists():
             return
         time.sleep(RETRY_INTERVAL_S)

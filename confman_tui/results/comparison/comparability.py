@@ -67,7 +67,11 @@ _PROPERTIES: dict[DifferenceKind, dict[str, _PropertyGetter]] = {
     },
     DifferenceKind.CLUSTER: {
         "system": lambda run: run.cluster.system,
-        "cluster": lambda run: "demo" if run.cluster.demo else " ".join(sorted(run.cluster.nodes)) or None,
+        "cluster": lambda run: (
+            ("launched" if run.cluster.launch else "demo")
+            if run.cluster.demo
+            else " ".join(sorted(run.cluster.nodes)) or None
+        ),
         "nodes": lambda run: f"{len(run.cluster.nodes)}" if run.cluster.nodes else None,
         "fsync": lambda run: _on_off_text(run.cluster.fsync),
         "election timeout": lambda run: "{}-{} ms".format(*ms) if (ms := run.cluster.election_timeout_ms) else None,
@@ -76,6 +80,7 @@ _PROPERTIES: dict[DifferenceKind, dict[str, _PropertyGetter]] = {
         "relay": lambda run: _on_off_text(run.cluster.relay) if run.cluster.demo else None,
     },
     DifferenceKind.BUILD: {
+        "launch": lambda run: " ".join((run.cluster.launch, *run.cluster.launch_env)) or None,
         "server version": lambda run: run.cluster.server_version or None,
         "commit": lambda run: run.git_commit[:10] or None,
     },

@@ -53,8 +53,9 @@ def cluster_text(data: RunData) -> str:
     """Name the run's system, its version and its nodes in a few words."""
     nodes = node_urls(data)
     count = f"{len(nodes)} node{'s' * (len(nodes) != 1)}"
-    if section_of(data.environment, "settings").get("demo") is True:
-        return f"{_system_name_and_version(data)} demo cluster" + f" of {count}" * bool(nodes)
+    if (settings := section_of(data.environment, "settings")).get("demo") is True:
+        kind = "launched" if settings.get("launch") else "demo"
+        return f"{_system_name_and_version(data)} {kind} cluster" + (f" of {count}" if nodes else "")
     if not nodes:
         return _system_name_and_version(data)
     more = f" and {len(nodes) - 1} more node{'s' * (len(nodes) != 2)}" if len(nodes) > 1 else ""
@@ -75,6 +76,8 @@ def _settings_table(data: RunData) -> Table:
         "Settings",
         ("system", cluster.get("system")),
         ("nodes", ", ".join(map(node_display_name, node_urls(data)))),
+        ("launched from", settings.get("launch")),
+        ("variables", isinstance(variables := settings.get("launch_env"), list) and " ".join(map(str, variables))),
         ("cluster ID", cluster.get("cluster_id")),
         ("members at the end", _members_text(cluster.get("members"))),
         (
@@ -145,7 +148,8 @@ def caveats_of(data: RunData) -> list[str]:
     result = data.result
     found: list[str] = []
     nodes = node_urls(data)
-    is_demo = section_of(data.environment, "settings").get("demo") is True
+    settings = section_of(data.environment, "settings")
+    is_demo = settings.get("demo") is True and not settings.get("launch")
     if is_demo and data.system == _CONFMAN and (result is None or result.fsync is not None):
         found.append("The demo cluster shows how elections behave, not how fast Confman is.")
     if nodes and not data.monitoring_headline and all(_hostname(node) in _LOOPBACK_HOSTS for node in nodes):

@@ -190,7 +190,7 @@ def _read_run_environment(run: StoredRun) -> dict[str, Any]:
 def _environment_from_manifest(manifest: Manifest) -> dict[str, Any]:
     machine, cluster = manifest.machine, manifest.cluster
     return {
-        "settings": {"demo": cluster.demo, "workers": manifest.workers},
+        "settings": {"demo": cluster.demo, "launch": cluster.launch, "workers": manifest.workers},
         "versions": {**manifest.versions, "python": machine.python},
         "machine": {
             "cpu_model": machine.model,

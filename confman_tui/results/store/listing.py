@@ -124,7 +124,8 @@ def run_details_table(run: StoredRun) -> Table:
     made_on = [f"{machine.cores} cores" if machine.cores else "", machine.model, memory, machine.kernel]
     fsync = {None: "", True: "with fsync", False: "without fsync"}[cluster.fsync]
     what = [
-        "demo cluster" if cluster.demo else cluster.context,
+        f"launched from {cluster.launch}" if cluster.launch else "demo cluster" if cluster.demo else cluster.context,
+        *cluster.launch_env,
         fsync,
         timing_text(cluster.election_timeout_ms, cluster.heartbeat_ms, cluster.rtt_ms),
         f"{cluster.system} {cluster.server_version}".strip(),

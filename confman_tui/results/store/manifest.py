@@ -63,11 +63,17 @@ class ClusterInfo(msgspec.Struct, frozen=True, kw_only=True):
     """The requested read consistency; empty if the servers' own setting applies."""
     context: str = ""
     """The cluster's name in the settings file (``--context``)."""
+    launch: str = ""
+    """The short name of ``--launch``, which also sets ``demo``."""
+    launch_env: tuple[str, ...] = ()
+    """The variables of ``--launch-env`` as ``NAME=VALUE``, with credentials hidden."""
 
     @property
     def name(self) -> str:
-        """The name in run lists: ``demo``, the context, or the first endpoint."""
-        return "demo" if self.demo else self.context or min(self.nodes, default="").partition("://")[2]
+        """The name in run lists: the launch, ``demo``, the context, or the first endpoint."""
+        if self.demo:
+            return self.launch or "demo"
+        return self.context or min(self.nodes, default="").partition("://")[2]
 
 
 class ManifestMetrics(msgspec.Struct, frozen=True, kw_only=True):

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import math
 from collections.abc import Callable
 from dataclasses import replace
 from functools import partial
@@ -81,7 +82,8 @@ async def _start_demo(make_demo: MakeDemo, settings: Settings, stop: asyncio.Eve
     try:
         await asyncio.to_thread(demo.start)
         # Polls begin once its nodes respond, since refused connections during their start are expected.
-        ends = asyncio.get_running_loop().time() + DEMO_READY_TIMEOUT_S
+        # A launch has a time limit of its own, after which `wait_ready` raises.
+        ends = asyncio.get_running_loop().time() + (math.inf if settings.launch_spec else DEMO_READY_TIMEOUT_S)
         while not stop.is_set() and (left := ends - asyncio.get_running_loop().time()) > 0:
             if await asyncio.to_thread(demo.wait_ready, min(left, DEMO_STOP_CHECK_INTERVAL_S)):
                 break
@@ -146,7 +148,7 @@ class ClusterConnection:
             discover=settings.discover,
         )
         self.monitor = Monitor(polling, emit, self.on_view, clock)
-        if demo is not None:
+        if demo is not None and settings.sets_raft_timing:
             longest_s = max(self.monitor.facts.longest_election_timeout_s, settings.demo_election_timeout_ms[1] / 1000)
             self.monitor.facts = replace(self.monitor.facts, longest_election_timeout_s=longest_s)
         if written is not None:
@@ -179,7 +181,8 @@ class ClusterConnection:
     @property
     def fsync(self) -> bool | None:
         """Whether the nodes of the Confman demo cluster fsync their writes; None for any other cluster."""
-        return self._settings.demo_fsync if self.demo is not None and self.system is CONFMAN else None
+        is_demo = self.demo is not None and self._settings.launch_spec is None
+        return self._settings.demo_fsync if is_demo and self.system is CONFMAN else None
 
     @property
     def api_key(self) -> str:
@@ -390,8 +393,9 @@ class ClusterConnection:
             keepalive_s=settings.keepalive_s,
             fsync=ours and settings.demo_fsync,
             rtt_ms=settings.demo_rtt_ms if ours else 0,
-            election_timeout_ms=settings.demo_election_timeout_ms if ours else None,
-            heartbeat_ms=settings.demo_heartbeat_ms if ours else None,
+            election_timeout_ms=settings.demo_election_timeout_ms if ours and settings.sets_raft_timing else None,
+            heartbeat_ms=settings.demo_heartbeat_ms if ours and settings.sets_raft_timing else None,
+            launch=settings.launch_name,
             insecure=self.insecure,
             system=self.found.title,
             unsupported=unsupported_scenarios(self.system),

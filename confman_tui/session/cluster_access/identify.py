@@ -154,7 +154,8 @@ async def find_cluster(settings: Settings, demo: tuple[str, ...] = ()) -> Identi
         alone = "have no consistency option; leave it out"
         raise UsageError(f"--consistency: {facts.title}'s nodes {offered if facts.consistencies else alone}")
     largest = max((settings.payload_bytes, *settings.payload_steps))
-    may_fit = isinstance(system, LimitsValues) or (facts.compresses and (demo or settings.payload_kind == "json"))
+    compressible = (demo and settings.launch_spec is None) or settings.payload_kind == "json"
+    may_fit = isinstance(system, LimitsValues) or (facts.compresses and compressible)
     if largest > facts.largest_value and not may_fit:
         raise UsageError(
             f"--payload: {format_size(largest)} is too large; {facts.title} takes {format_size(facts.largest_value)}"

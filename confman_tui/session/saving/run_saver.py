@@ -243,10 +243,14 @@ def manifest_for(
             context=(settings.context or "") if cluster.demo is None else "",
             demo=cluster.demo is not None,
             fsync=cluster.fsync,
-            heartbeat_ms=settings.demo_heartbeat_ms if cluster.demo is not None else None,
+            heartbeat_ms=settings.demo_heartbeat_ms if cluster.demo and settings.sets_raft_timing else None,
             rtt_ms=settings.demo_rtt_ms if cluster.demo is not None else 0,
             relay=cluster.demo is not None and settings.demo_relay,
-            election_timeout_ms=settings.demo_election_timeout_ms if cluster.demo is not None else None,
+            election_timeout_ms=settings.demo_election_timeout_ms
+            if cluster.demo and settings.sets_raft_timing
+            else None,
+            launch=settings.launch_name,
+            launch_env=settings.redacted_launch_env,
             system=cluster.system.facts.title,
             server_version=cluster.found.version,
             consistency=settings.consistency or next(iter(cluster.system.facts.consistencies), ""),

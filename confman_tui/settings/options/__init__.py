@@ -23,8 +23,11 @@ from confman_tui.settings.options.workers import MAX_WORKERS, WorkerOptions
 from confman_tui.settings.scenarios import Scenario
 from confman_tui.settings.setting import Setting
 from confman_tui.settings.values import KB, VerifyMode
+from confman_tui.systems.launch import is_secret_name
 
 __all__ = ["BY_NAME", "EXPORT_FORMATS", "MAX_WORKERS", "REPORT_FORMATS", "SETTINGS", "Settings"]
+
+_NOT_STORED = ("api_key", "worker_token", "password", "workload_scenario", "locustfile_scenarios", "launch_spec")
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -69,11 +72,18 @@ class Settings(
             text = text.replace(secret, "(hidden)") if secret else text
         return text
 
+    @property
+    def redacted_launch_env(self) -> tuple[str, ...]:
+        """The variables of ``--launch-env`` as ``NAME=VALUE``, without the values that may be credentials."""
+        return tuple(
+            f"{name}={'(hidden)' if is_secret_name(name) else self.redact(value)}" for name, value in self.launch_env
+        )
+
     def to_redacted_dict(self) -> dict[str, Any]:
         """Return the settings as plain JSON values, without secrets."""
         document: dict[str, Any] = {}
         for item in fields(self):
-            if item.name in ("api_key", "worker_token", "password", "workload_scenario", "locustfile_scenarios"):
+            if item.name in _NOT_STORED:
                 continue
             value = getattr(self, item.name)
             if isinstance(value, (Path, VerifyMode)):
@@ -85,6 +95,9 @@ class Settings(
             elif isinstance(value, str):
                 value = self.redact(value)
             document[item.name] = value
+        document["launch_env"] = list(self.redacted_launch_env)
+        if not self.sets_raft_timing:
+            document.update(demo_election_timeout_ms=None, demo_heartbeat_ms=None)
         return document
 
 

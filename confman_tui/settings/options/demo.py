@@ -1,4 +1,4 @@
-"""Settings of the demo cluster."""
+"""Settings of the demo cluster, and of a launched cluster, which is run in the same way."""
 # ruff: noqa: RUF009 (the calls make dataclass fields, not defaults)
 
 from __future__ import annotations
@@ -10,6 +10,7 @@ from pathlib import Path
 
 from confman_tui.settings import values
 from confman_tui.settings.setting import DEMO, POLLING_COMMANDS, setting
+from confman_tui.systems.launch import LaunchSpec
 
 _option = partial(setting, "demo cluster")
 
@@ -31,6 +32,14 @@ def _milliseconds_parser(*, allow_zero: bool) -> Callable[[str], int]:
     return lambda text: round(seconds(text) * 1000)
 
 
+def parse_variable(text: str) -> tuple[str, str]:
+    """Parse ``NAME=VALUE``. The error does not repeat the text, which may be a secret."""
+    name, equals, value = text.partition("=")
+    if not (equals and name.strip()):
+        raise ValueError("must be NAME=VALUE, such as GOGC=200")
+    return name.strip(), value
+
+
 @dataclass(frozen=True, kw_only=True)
 class DemoOptions:
     demo: bool = _option(
@@ -38,7 +47,27 @@ class DemoOptions:
         POLLING_COMMANDS,
         "start a local demo cluster and use it; with --system etcd, three nodes of real etcd",
     )
-    """Whether to start a local demo cluster. The ``demo`` command sets it too."""
+    """Whether to start a local demo cluster. The ``demo`` command and ``--launch`` set it too."""
+    launch: str | None = _option(
+        "--launch SPEC",
+        POLLING_COMMANDS | {DEMO},
+        "start your own build as a local cluster and use it: a folder with Confman.Api.dll, an etcd program, or a "
+        "launch file (.toml)",
+        str,
+        flag_only=True,
+    )
+    launch_env: tuple[tuple[str, str], ...] = _option(
+        "--launch-env NAME=VALUE",
+        POLLING_COMMANDS | {DEMO},
+        "an environment variable for the launched nodes; repeatable",
+        parse_variable,
+        many=True,
+        keeps_commas=True,
+        flag_only=True,
+        repr=False,
+    )
+    launch_spec: LaunchSpec | None = None
+    """What ``launch`` names, with the variables of ``launch_env``."""
     etcd: Path | None = _option(
         "--etcd FILE",
         POLLING_COMMANDS | {DEMO},
@@ -96,5 +125,25 @@ class DemoOptions:
     )
 
     @property
+    def launch_name(self) -> str:
+        """The short name of the launch; empty without one."""
+        return "" if self.launch_spec is None else self.launch_spec.name
+
+    @property
+    def sets_raft_timing(self) -> bool:
+        """Whether the nodes that this program starts use the demo's election timeout and heartbeat."""
+        return self.launch_spec is None or self.launch_spec.takes_demo_timing
+
+    @property
+    def local_cluster_text(self) -> str:
+        """Describes the nodes that this program starts."""
+        nodes = "node" if self.demo_nodes == 1 else "nodes"
+        if self.launch_spec is not None:
+            return ", ".join(filter(None, (f"{self.demo_nodes} {nodes} of {self.launch_name}", self.demo_timing)))
+        return f"{self.demo_nodes} demo {nodes}, {'with' if self.demo_fsync else 'without'} fsync, {self.demo_timing}"
+
+    @property
     def demo_timing(self) -> str:
+        if not self.sets_raft_timing:
+            return timing_text(None, None, self.demo_rtt_ms)
         return timing_text(self.demo_election_timeout_ms, self.demo_heartbeat_ms, self.demo_rtt_ms)

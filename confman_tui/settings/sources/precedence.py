@@ -10,7 +10,7 @@ from pathlib import Path
 from confman_tui.core.errors import UsageError
 from confman_tui.settings import values
 from confman_tui.settings.fault_injection import COMMAND_FLAGS as FAULT_COMMANDS
-from confman_tui.settings.options import SETTINGS
+from confman_tui.settings.options import BY_NAME, SETTINGS
 from confman_tui.settings.sources import client_variables
 from confman_tui.settings.sources.origins import Origin, Rank
 from confman_tui.settings.sources.settings_file import FileSettings
@@ -19,7 +19,7 @@ Flags = Mapping[str, str | bool | Sequence[str]]
 """Values from the command line by setting's name: a text, True for a switch, or a list of texts."""
 _OriginByName = dict[str, Origin]
 
-_ENDPOINT_SETTINGS = ("nodes", "host", "demo")
+_ENDPOINT_SETTINGS = ("nodes", "host", "demo", "launch")
 _CLUSTER_SPECIFIC_SETTINGS = frozenset(
     (
         *_ENDPOINT_SETTINGS,
@@ -32,14 +32,14 @@ _CLUSTER_SPECIFIC_SETTINGS = frozenset(
 
 def origins_of(flags: Flags, environ: Mapping[str, str], file: FileSettings, path: Path | None) -> _OriginByName:
     """Return each given setting's highest-ranking source. Raise UsageError for a bad context or ``--from-env``."""
-    typed = {name: Origin(Rank.FLAG, "flag", _flag_text(value)) for name, value in flags.items()}
+    typed = {name: Origin(Rank.FLAG, "flag", _flag_text(name, value)) for name, value in flags.items()}
     variables = {
         setting.name: Origin(Rank.ENVIRONMENT, setting.env_variable, environ[setting.env_variable])
         for setting in SETTINGS
         if setting.env_variable is not None and environ.get(setting.env_variable)
     }
     in_file = {name: Origin(Rank.FILE, str(path), text) for name, text in file.texts.items()}
-    if len(rivals := [name for name in ("context", "from-env", "demo") if flags.get(name)]) > 1:
+    if len(rivals := [name for name in ("context", "from-env", "demo", "launch") if flags.get(name)]) > 1:
         raise UsageError(f"--{rivals[0]} and --{rivals[1]} each choose a cluster; leave one of the two out")
     # A default context does not apply when a source of higher rank names a cluster.
     if _specifies_cluster(typed):
@@ -59,10 +59,10 @@ def origins_of(flags: Flags, environ: Mapping[str, str], file: FileSettings, pat
     return in_file | context | variables | typed | {"context": replace(name, text=None)}
 
 
-def _flag_text(value: str | bool | Sequence[str]) -> str:
+def _flag_text(name: str, value: str | bool | Sequence[str]) -> str:
     if isinstance(value, bool):
         return str(value).lower()
-    return value if isinstance(value, str) else ",".join(value)
+    return value if isinstance(value, str) else BY_NAME[name].separator.join(value)
 
 
 def _specifies_cluster(origins: _OriginByName) -> bool:

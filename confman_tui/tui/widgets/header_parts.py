@@ -27,7 +27,7 @@ _MAX_ACK_AGE_WITHOUT_LEADER_S = 0.1
 """While no leader is known, writes count as waiting once the last acknowledgement is older than this."""
 
 _PHASE_LABELS = {
-    Phase.STARTING: "starting the demo cluster",
+    Phase.STARTING: "starting the nodes",
     Phase.FINDING: "looking for the cluster",
     Phase.GATHERING: "waiting for workers",
     Phase.OFFLINE: "no cluster",
@@ -301,7 +301,10 @@ def cluster_summary(state: UiState, look: ThemeStyles) -> list[Part]:
         parts.append(Part("insecure: certificates not checked", look.alarm, 4, "insecure"))
     of_ours = "demo cluster, fsync" if config.fsync else "demo cluster"
     of_ours = of_ours if config.demo else numbers.counted(len(config.nodes), "node")
-    parts.append(Part(of_ours, look.dim, 2, "demo", 7) if config.demo else Part(of_ours, look.dim, 7))
+    if config.launch:
+        parts.append(Part(f"launched from {clean(config.launch, 40)}", look.dim, 2, "launched", 7))
+    else:
+        parts.append(Part(of_ours, look.dim, 2, "demo", 7) if config.demo else Part(of_ours, look.dim, 7))
     if config.rtt_ms:
         parts.append(Part(f"RTT {config.rtt_ms} ms", look.warn, 1))
     if timing := timing_text(config.election_timeout_ms, config.heartbeat_ms):

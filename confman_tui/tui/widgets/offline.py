@@ -34,7 +34,7 @@ class OfflinePanel(FrameLines):
         heading = {
             # If there is a leader, something else is wrong, usually a refused API key; the detail says what.
             Phase.OFFLINE: "This cluster can't be used" if leads else "No cluster connected",
-            Phase.STARTING: f"Starting the demo cluster · {waited}",
+            Phase.STARTING: f"Starting the nodes · {waited}",
         }.get(state.phase, f"Looking for the cluster and its leader · {waited}")
         lines = [Content.assemble((fit(heading, width), f"bold {look.alarm if offline else look.accent}"))]
         keys = [

@@ -1,0 +1,74 @@
+"""Recognizes the level, time and message of a line in a server's log, in the formats that Raft servers use."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import re
+from enum import IntEnum
+
+
+class LogLevel(IntEnum):
+    DEBUG = 0
+    INFO = 1
+    WARNING = 2
+    ERROR = 3
+    FATAL = 4
+
+
+_LEVEL_BY_WORD = {
+    **dict.fromkeys(("trace", "trce", "vrb", "debug", "dbg", "dbug"), LogLevel.DEBUG),
+    **dict.fromkeys(("info", "inf", "notice"), LogLevel.INFO),
+    **dict.fromkeys(("warning", "warn", "wrn"), LogLevel.WARNING),
+    **dict.fromkeys(("error", "err", "fail"), LogLevel.ERROR),
+    **dict.fromkeys(("fatal", "ftl", "panic", "critical", "crit"), LogLevel.FATAL),
+}
+_WORDS = "|".join(_LEVEL_BY_WORD)
+_LEVEL = re.compile(
+    rf'(?i:(?:level|severity)"?[:=] ?"?({_WORDS})\b|^(?:==> )?({_WORDS})(?:[: ])|\[({_WORDS})\])|\b({_WORDS.upper()})\b'
+)
+_LEVEL_WITHIN_CHARS = 120
+_TIMED_PREFIX = re.compile(
+    rf"^\s*\[?[\d/-]*[T ]?\d\d:\d\d:\d\d[\d.,]*(?:Z|[+-][\d:]+)?\]? +(?:\[?(?:{_WORDS.upper()})\]? +(?:\| )?)?"
+)
+_LOGGER_NAME = re.compile(r"^[\w./]+: ")
+_EXCEPTION = re.compile(
+    r"(Unhandled exception\. |Exception in thread .*? )?[\w.`+]*(Exception|Error)\b( \(\w+\))?(:|$)"
+)
+_STACK_FRAME = re.compile(
+    r"\s+(at |File \"|--- |\.\.\. \d+ more|\d+: )|\t|goroutine \d|created by |\[signal |Traceback \(|[\w./*()-]+\(.*\)$"
+)
+_CONTROL_CHARACTERS = re.compile(r"\x1b\[[0-?]*[ -/]*[@-~]|[\x00-\x08\x0a-\x1f\x7f-\x9f\u2028\u2029\u202a-\u202e]")
+
+
+def printable(line: str) -> str:
+    """Remove colour codes and other control characters, except tabs."""
+    return _CONTROL_CHARACTERS.sub("", line)
+
+
+def level_of(line: str) -> LogLevel | None:
+    """Return the level that a line states; None if it has none, like the continuation of a message."""
+    if found := _LEVEL.search(line, 0, _LEVEL_WITHIN_CHARS):
+        return _LEVEL_BY_WORD[found[found.lastindex or 0].lower()]
+    return None
+
+
+def is_exception(line: str) -> bool:
+    """Return whether a line begins with the name of an exception of .NET, Java or Python."""
+    return _EXCEPTION.match(line) is not None
+
+
+def is_stack_frame(line: str) -> bool:
+    """Return whether a line belongs to a stack trace of .NET, Go, Java, Python or Rust."""
+    return _STACK_FRAME.match(line) is not None
+
+
+def message_of(line: str) -> str:
+    """Return a line without its time, level and logger; of a JSON line, the message and the error."""
+    if line.startswith("{"):
+        with contextlib.suppress(ValueError, TypeError, RecursionError):
+            logged = json.loads(line)
+            fields = [str(logged[name]) for name in ("msg", "message", "@message", "error") if name in logged]
+            return printable(": ".join(fields)) or line
+    text, timed = _TIMED_PREFIX.subn("", line)
+    return (_LOGGER_NAME.sub("", text) if timed else text).strip()

@@ -1,0 +1,125 @@
+"""Describes how to run a system's nodes as local processes (``--launch``), and has the descriptions of Confman and
+etcd. `placeholders` fills in the templates."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from dataclasses import dataclass, field, replace
+from enum import StrEnum
+from pathlib import Path
+
+CONFMAN_PROGRAM = "Confman.Api.dll"
+DEFAULT_WARMUP_S = 5.0
+DEFAULT_START_TIMEOUT_S = 60.0
+_SECRET_NAME = re.compile(r"(?i)token|secret|passw|credential|key(?![a-z])|auth(?![a-z])")
+_ETCD_TIMING_VARIABLES = frozenset(("ETCD_ELECTION_TIMEOUT", "ETCD_HEARTBEAT_INTERVAL"))
+
+
+class LaunchKind(StrEnum):
+    CONFMAN = "confman"
+    ETCD = "etcd"
+    FILE = "file"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class LaunchSpec:
+    """How to start each node of a local cluster. Commands, ``env`` and ``files`` are templates with placeholders."""
+
+    kind: LaunchKind
+    source: Path
+    """The absolute path of the build's folder, the etcd program or the launch file."""
+    system: str
+    """The system's reference, as `confman_tui.systems.SYSTEMS` takes it."""
+    command: tuple[str, ...]
+    nodes: int | None = None
+    """None leaves the number to ``--demo-nodes``."""
+    ports: tuple[str, ...] = ()
+    """The names of the free ports that each node gets besides ``{port}``."""
+    env: Mapping[str, str] = field(default_factory=dict, repr=False)
+    variables: Mapping[str, str] = field(default_factory=dict, repr=False)
+    """The variables of ``--launch-env``. They are no templates, and replace those of ``env``."""
+    not_inherited: str = "(?!)"
+    """A regular expression for the names of this program's variables that the nodes must not get."""
+    files: Mapping[str, str] = field(default_factory=dict, repr=False)
+    """The content of the files to write before a node's first start, by path within the node's folder."""
+    setup: tuple[str, ...] = ()
+    """The command to run once, when all nodes accept connections; empty for none."""
+    setup_needs_leader: bool = False
+    marks: tuple[str, ...] = ()
+    """Regular expressions for the log lines that are shown on a node's lane."""
+    warmup_s: float = DEFAULT_WARMUP_S
+    """How long ``ab`` puts load on a new cluster before it measures."""
+    start_timeout_s: float = DEFAULT_START_TIMEOUT_S
+
+    @property
+    def name(self) -> str:
+        """A short name for headers and lists."""
+        return self.source.name
+
+    @property
+    def takes_demo_timing(self) -> bool:
+        """Whether the nodes use the election timeout and heartbeat of the ``--demo-…`` settings."""
+        return self.kind is LaunchKind.ETCD and not _ETCD_TIMING_VARIABLES & self.variables.keys()
+
+    @property
+    def secret_values(self) -> tuple[str, ...]:
+        """The values of the variables whose names suggest a credential."""
+        return tuple(value for name, value in {**self.env, **self.variables}.items() if is_secret_name(name))
+
+    def with_variables(self, variables: Mapping[str, str]) -> LaunchSpec:
+        return replace(self, variables={**self.variables, **variables})
+
+
+def is_secret_name(name: str) -> bool:
+    """Return whether an environment variable's name suggests that its value is a credential."""
+    return _SECRET_NAME.search(name) is not None
+
+
+DEFAULT_MARKS: Mapping[str, tuple[str, ...]] = {
+    "confman": (r" (ERR|FTL)\]", r"Creating snapshot", r"Snapshot (created|restored)"),
+    "etcd": (
+        r'"level":"(error|panic|fatal)"',
+        r'"msg":"(saved snapshot|applied snapshot|sent merged snapshot|compacted Raft logs)"',
+        r'"msg":"finished (scheduled compaction|defragmenting directory)"',
+    ),
+}
+"""The marks of a system whose launch names none, by the system's name."""
+
+
+def confman_launch(build: Path) -> LaunchSpec:
+    """Describe the Confman build in the folder ``build``."""
+    return LaunchSpec(
+        kind=LaunchKind.CONFMAN,
+        source=build,
+        system="confman",
+        command=("dotnet", f"{{here}}/{CONFMAN_PROGRAM}", "--urls", "{url}", "--contentRoot", "{here}"),
+        env={
+            "publicEndPoint": "{url}/",
+            "{each:members__{index}}": "{url}/",
+            # Without a token, the nodes get ready but fail every request for a key.
+            "BlobStore__ClusterToken": "{secret}",
+            # .NET would leave keys in ~/.aspnet, and pipes in the temporary folder after a kill.
+            "HOME": "{dir}",
+            "TMPDIR": "{dir}",
+        },
+        # The first selects settings with fixed ports; the others would add members, and .NET ignores their case.
+        not_inherited=r"(?i)ASPNETCORE_ENVIRONMENT|members__\d+|publicEndPoint|BlobStore__ClusterToken",
+        marks=DEFAULT_MARKS["confman"],
+        # .NET compiles for up to 50 s under load, gets eight times faster meanwhile, and has false plateaus.
+        warmup_s=60.0,
+    )
+
+
+def etcd_launch(program: Path) -> LaunchSpec:
+    """Describe the etcd in the file ``program``. `EtcdCluster` adds the flags, which depend on its relay and timing."""
+    return LaunchSpec(
+        kind=LaunchKind.ETCD,
+        source=program,
+        system="etcd",
+        command=(str(program),),
+        # They are meant for another etcd. Without the one exception, etcd refuses to start on some machines.
+        not_inherited=r"ETCD_(?!UNSUPPORTED_ARCH$).*",
+        marks=DEFAULT_MARKS["etcd"],
+        warmup_s=2.0,
+    )
