@@ -193,7 +193,8 @@ def _unreliable_result_notes(run_id: str, result: ScenarioResult) -> list[str]:
         notes.append(f"{run_id}: the results are invalid: {result.outcome.invalid}")
     if result.trend is not None:
         notes.append(f"{run_id}: {not_steady_text(result.trend)}")
-    if had_unplanned_incident(result) and not interventions(result):
+    injected = result.faults or any(one.fault for one in result.elections)
+    if had_unplanned_incident(result) and not injected:
         notes.append(f"{run_id}: the cluster had an election, downtime or a change of nodes that nobody planned")
     return notes
 
