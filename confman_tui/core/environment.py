@@ -1,6 +1,7 @@
 """Cleans the environment of credentials, of variables meant for other programs, and of Windows line endings."""
 
 import os
+from collections.abc import Mapping
 
 SECRET_VARIABLES = (
     *("CONFMAN_BENCH_API_KEY", "CONFMAN_BENCH_PASSWORD", "CONFMAN_BENCH_WORKER_TOKEN", "BENCH_API_KEY"),
@@ -9,6 +10,7 @@ SECRET_VARIABLES = (
 )
 """The variables that hold credentials; no child process gets them. ``ETCDCTL_USER`` and ``CONSUL_HTTP_AUTH`` are
 included because their value may be ``name:password``."""
+_LOGIN_VARIABLES = ("ETCDCTL_USER", "CONSUL_HTTP_AUTH")
 FOREIGN_PREFIXES = (
     *("LOCUST_", "GEVENT_", "PROMETHEUS_MULTIPROC_DIR", "WEB_CONCURRENCY", "SSLKEYLOGFILE"),
     *("TEXTUAL_PRESS", "TEXTUAL_SCREENSHOT", "TEXTUAL_DRIVER", "TEXTUAL_THEME", "TEXTUAL_SHOW_RETURN"),
@@ -19,14 +21,41 @@ SINGLE_LINE_PREFIXES = (
     *("TERM", "NO_COLOR", "ETCDCTL_", "CONSUL_"),
 )
 """Name prefixes of variables whose trailing carriage return, from a file with Windows line endings, is dropped."""
+_MIN_SECRET_LENGTH = 4
+"""Hiding a shorter value would only garble texts."""
+_set_aside: dict[str, str] = {}
+"""The user's variables that are not in ``os.environ``."""
 
 
 def clean_environment() -> None:
     """Remove other programs' variables and strip line endings. Call this before libraries read the environment."""
     for name, value in list(os.environ.items()):
         if name.startswith(FOREIGN_PREFIXES):
-            del os.environ[name]
+            _set_aside[name] = os.environ.pop(name)
         elif name.startswith(SINGLE_LINE_PREFIXES):
             os.environ[name] = value.rstrip("\r\n")
+    stop_exporting_secrets()
+
+
+def stop_exporting_secrets() -> None:
+    """Keep the credentials in ``os.environ``, but not in what a process that is started without ``env`` inherits."""
     for name in SECRET_VARIABLES:
-        os.unsetenv(name)  # they stay in os.environ for the settings, but what a library starts does not inherit them
+        os.unsetenv(name)
+
+
+def user_environment() -> dict[str, str]:
+    """Return all variables that the user has set, for a locustfile, including those that were removed."""
+    return {**os.environ, **_set_aside}
+
+
+def use_user_environment(variables: Mapping[str, str]) -> None:
+    """Tell `user_environment` the variables that this process, as a child, did not inherit."""
+    _set_aside.clear()
+    _set_aside.update(variables)
+
+
+def secret_values(variables: Mapping[str, str]) -> list[str]:
+    """Return the credentials among the variables: of a value ``name:password``, the password."""
+    values = [value for name, value in variables.items() if name in SECRET_VARIABLES and name not in _LOGIN_VARIABLES]
+    values += [variables.get(name, "").partition(":")[2] for name in _LOGIN_VARIABLES]
+    return [value for value in values if len(value) >= _MIN_SECRET_LENGTH]
