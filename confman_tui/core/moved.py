@@ -495,7 +495,7 @@ session.running.canary > session.running.runs: INTERVAL_S>CANARY_INTERVAL_S
 session.running.capacity_search: MOST_TRIALS>MAX_TRIALS MOST_ELECTIONS>MAX_TRIALS_WITH_ELECTION
   QUOTA_SHARE>MAX_FREE_QUOTA_SHARE LEAST_WARMUP_S>MIN_WARMUP_S IN_FLIGHT_S>MIN_SUSTAINABLE_LATENCY_S
   run_capacity>run_capacity_search DRAIN_REQUESTS>DRAIN_CHECK_REQUESTS DRAIN_INTERVAL_S>DRAIN_CHECK_INTERVAL_S
-session.running.changes: put_back>reset_data override>override_run_settings vary>set_series_options
+session.running.changes: put_back>reset_data
 session.running.conclusion: conclude>verify_and_build_result
 session.running.drill: with_load>with_load_verdict ALL_UP_S>NODES_UP_TIMEOUT_S STALL_REPORTED_S>STALL_REPORT_WAIT_S
   LOAD_SETTLES_S>LOAD_STARTUP_S LoadedCluster>SessionDrillHost

@@ -8,6 +8,7 @@ from typing import Protocol
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.faults.injector import FaultPlan
 from confman_tui.session.events import Sink
+from confman_tui.settings.options.run_parameters import NextRuns
 from confman_tui.settings.volume import SeedVolume
 
 
@@ -28,30 +29,14 @@ class SessionCommands(Protocol):
     def choose_tier(self, tier: str) -> None:
         """Remove the data of the current tier (a named data set size) and seed the given tier."""
 
-    def override(
-        self, users: int | None, duration_s: float | None, payload_bytes: int | None = None, rate: float | None = None
-    ) -> None:
-        """Override these settings for the next runs. None restores the scenario's default, except for
-        ``payload_bytes``, which then stays unchanged."""
+    def configure(self, chosen: NextRuns) -> None:
+        """Use the parameters that the dashboard can edit for the next runs; `ConfigurationChanged` confirms them."""
 
     def change_rate(self, factor: float) -> None:
         """Multiply the rate of the running open loop; `RateChanged` reports the new rate."""
 
-    def vary(
-        self,
-        user_steps: tuple[int, ...],
-        payload_steps: tuple[int, ...],
-        warmup_s: float,
-        repeat: int,
-        rate_steps: tuple[int, ...] = (),
-    ) -> None:
-        """Set the user counts, payload sizes and rates of a series (empty: not varied), its warm-up and its repeats."""
-
     def sweep(self, sizes: tuple[int, ...]) -> None:
         """Measure reads and writes at each of these key counts, in ascending order."""
-
-    def set_routing(self, routing: str | None, keepalive_s: float) -> None:
-        """Set how the next runs spread requests over the nodes, and how long a silent node stays in use."""
 
     def find_capacity(
         self, scenario: str, thresholds: Sequence[str], step_s: float, max_rate: float | None = None

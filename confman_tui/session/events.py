@@ -28,7 +28,8 @@ from confman_tui.results.timeline.cluster_events import StreamsSampled as Stream
 from confman_tui.results.timeline.cluster_events import WindowClosed as WindowClosed
 from confman_tui.results.timeline.cluster_events import WritesAcknowledged as WritesAcknowledged
 from confman_tui.settings.fault_kinds import FaultKind
-from confman_tui.settings.scenarios import KEEPALIVE_S, ReadRouting
+from confman_tui.settings.options.run_parameters import NextRuns
+from confman_tui.settings.scenarios import ReadRouting
 from confman_tui.settings.volume import SeedVolume
 
 
@@ -305,42 +306,24 @@ class LeftoversFound:
 
 
 @dataclass(frozen=True, slots=True)
-class ConfigurationChanged:
-    """The cluster was found, or the settings for the next runs changed. Most fields mirror command-line options."""
+class ConfigurationChanged(NextRuns):
+    """The cluster was found, or the settings for the next runs changed."""
 
     tier: str
     """The name of the data set to seed, such as ``small``. It has ``namespaces`` times ``keys_per_namespace`` keys."""
     namespaces: int
     keys_per_namespace: int
-    payload_bytes: int
-    users: int | None
-    """The number of users for the next runs; None: the scenario's default."""
-    duration_s: float | None
     entry: str
     """The ``--host`` endpoint, to which the first Locust user is assigned."""
     nodes: tuple[str, ...]
     demo: bool
     faults: tuple[FaultKind, ...] = ()
     """The faults that can be injected into these nodes."""
-    rate: float | None = None
-    """Requests per second of the next runs; None: closed loop."""
-    user_steps: tuple[int, ...] = ()
-    """The user count of each step of a series; empty: ``users`` applies."""
-    payload_steps: tuple[int, ...] = ()
-    """The payload size in bytes of each step of a series; empty: ``payload_bytes`` applies."""
-    warmup_s: float = 0.0
-    repeat: int = 1
-    reads: ReadRouting = ReadRouting.ALL
     fsync: bool = False
     """Whether the demo cluster's nodes wait for their disks (``--demo-fsync``)."""
     insecure: bool = False
     system: str = ""
     """The system, with its version if the nodes report it: ``etcd 3.5.16``. Empty: unknown."""
-    rate_steps: tuple[int, ...] = ()
-    """The request rate of each step of a series; empty if the rate is not varied."""
-    routing: str | None = None
-    """How requests are distributed among the nodes; None: the scenario's default."""
-    keepalive_s: float = KEEPALIVE_S
     rtt_ms: int = 0
     """The round-trip time added between the demo cluster's nodes (``--demo-rtt``)."""
     election_timeout_ms: tuple[int, int] | None = None

@@ -29,6 +29,7 @@ from confman_tui.session.running.series import run_sweep
 from confman_tui.session.session import STOP_WITHIN_S, Session
 from confman_tui.session.watch.watching import session_for
 from confman_tui.settings import Settings
+from confman_tui.settings.options.run_parameters import NextRuns
 from confman_tui.settings.volume import SeedVolume
 
 CLOSE_WITHIN_S = 4.5
@@ -188,29 +189,8 @@ class SessionThread:
     def _post_beside_current_activity(self, command: Callable[[Session], object]) -> None:
         self._post(ActivityRunner.run_short_command, command)
 
-    def override(
-        self, users: int | None, duration_s: float | None, payload_bytes: int | None = None, rate: float | None = None
-    ) -> None:
-        """Override these settings for the next runs."""
-        self._post_beside_current_activity(
-            lambda session: changes.override_run_settings(session, users, duration_s, payload_bytes, rate)
-        )
-
-    def vary(
-        self,
-        user_steps: tuple[int, ...],
-        payload_steps: tuple[int, ...],
-        warmup_s: float,
-        repeat: int,
-        rate_steps: tuple[int, ...] = (),
-    ) -> None:
-        """Set the steps, warm-up and repeats of the next series of runs."""
-        self._post_beside_current_activity(
-            lambda session: changes.set_series_options(session, user_steps, payload_steps, warmup_s, repeat, rate_steps)
-        )
-
-    def set_routing(self, routing: str | None, keepalive_s: float) -> None:
-        self._post_beside_current_activity(lambda session: changes.set_routing(session, routing, keepalive_s))
+    def configure(self, chosen: NextRuns) -> None:
+        self._post_beside_current_activity(lambda session: changes.configure(session, chosen))
 
     def change_rate(self, factor: float) -> None:
         self._post_beside_current_activity(lambda session: changes.change_rate(session, factor))

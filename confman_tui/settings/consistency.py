@@ -22,6 +22,7 @@ from confman_tui.settings.locustfiles import locustfile_scenarios
 from confman_tui.settings.options import BY_NAME, EXPORT_FORMATS, REPORT_FORMATS
 from confman_tui.settings.options.cluster import AUTO
 from confman_tui.settings.options.load import CAPACITY_SCENARIO, CAPACITY_TRIAL_S
+from confman_tui.settings.options.run_parameters import EDITABLE_PARAMETERS
 from confman_tui.settings.scenarios import ReadRouting, Routing
 from confman_tui.settings.setting import (
     BENCH,
@@ -62,6 +63,7 @@ def make_consistent(draft: SettingsDraft) -> None:
     _restrict_to_read_only_scenarios(draft)
     resolve_launch(draft)
     _resolve_cluster(draft)
+    draft.values["host_given"] = draft.is_given("host")
     _add_url_schemes(draft)
     _check_demo_system_and_set_defaults(draft)
     _match_demo_ports_to_node_count(draft)
@@ -110,7 +112,7 @@ def _resolve_workload(draft: SettingsDraft) -> None:
     if source is None or draft.command not in BY_NAME["workload"].commands:
         return
     custom = load_workload(source)
-    draft.values["workload_scenario"] = custom.without_value_sizes() if draft.rank("payload") else custom
+    draft.values["workload_scenario"] = custom
     if draft.rank("workload") >= draft.rank("scenario"):
         named = draft.values["scenario_names"] if draft.rank("workload") is draft.rank("scenario") else ()
         draft.values["scenario_names"] = (*named, custom.name)
@@ -278,7 +280,10 @@ def _match_demo_ports_to_node_count(draft: SettingsDraft) -> None:
 def _resolve_series(draft: SettingsDraft) -> None:
     """Turn a list of users, rates or payloads into the steps of a series; only one of them may be a list."""
     values = draft.values
-    steps = {"users": "user_steps", "rate": "rate_steps", "payload": "payload_steps"}
+    steps = {
+        one.name: one.editable.steps_field for one in EDITABLE_PARAMETERS if one.editable and one.editable.steps_field
+    }
+    values["payload_given"] = draft.is_given("payload")
     for name, field in steps.items():
         _split_list_into_first_value_and_series_steps(draft, name, field)
     if draft.command == SWEEP:
@@ -328,6 +333,7 @@ def _split_list_into_first_value_and_series_steps(draft: SettingsDraft, setting_
             raise UsageError(f"--{setting_name}: a {draft.command} takes one value; several make a series of runs")
         # A series set in the environment or the file does not apply here.
         given = () if setting.default is None else setting.parse(setting.default)
+        draft.values["payload_given"] &= setting_name != "payload"
     draft.values[setting.field] = given[0] if given else None
     draft.values[steps_field] = given if len(given) > 1 else ()
 

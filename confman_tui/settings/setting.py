@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable
-from dataclasses import dataclass, field
+from dataclasses import MISSING, dataclass, field
 from typing import Any
 
 from confman_tui.settings import values
@@ -58,6 +58,34 @@ ENV_PREFIX = "CONFMAN_BENCH_"
 
 
 @dataclass(frozen=True, slots=True)
+class Saved:
+    """Marks a run's parameter as saved in ``run.json``. Runs that differ in it are compared only with ``--anyway``."""
+
+    label: str = ""
+    """The parameter's name in a list of differences; empty if comparisons have a rule of their own for it."""
+    template: str = "{}"
+    if_unset: str | None = None
+    """The text for a saved value of None; None if that means unknown or not applicable, which matches any value."""
+    is_minor: bool = False
+    """Whether a difference only adds a note to the comparison."""
+
+
+def _typed_text(value: Any) -> str:
+    return f"{value:.10g}" if isinstance(value, float) else str(value)
+
+
+@dataclass(frozen=True, slots=True)
+class Editable:
+    """Gives a run's parameter a field in the dashboard's form, with a placeholder for while the field is empty."""
+
+    hint: str
+    placeholder: str
+    steps_field: str = ""
+    """The field that holds the steps of a series if the user gives several values."""
+    format: Callable[[Any], str] = _typed_text
+
+
+@dataclass(frozen=True, slots=True)
 class Setting:
     """How one field of `Settings` can be set: by flag, environment variable, settings file or default. ``short`` is its
     one-letter flag, and ``commands`` are the commands that accept it."""
@@ -95,6 +123,8 @@ class Setting:
     """Whether only the environment can set this secret: other users can see flags, and a file would keep it on disk."""
     in_file: bool = False
     """Whether the settings file may set it although it is ``env_only``."""
+    saved: Saved | None = None
+    editable: Editable | None = None
 
     def split_values(self, text: str) -> list[str]:
         """Split a text at the commas between values; in thresholds, not at decimal commas or within braces."""
@@ -128,10 +158,12 @@ def setting(
     default: str | None = None,
     *,
     repr: bool = True,
-    **attributes: bool | str,
+    initial: Any = MISSING,
+    **attributes: bool | str | Saved | Editable,
 ) -> Any:
     """Declare a settable field of `Settings`, with the arguments of `Setting`. ``usage`` is the flag with its metavar
-    (``--wait TIME``); a flag alone is a switch, off by default. Pass ``repr=False`` for possible secrets."""
+    (``--wait TIME``); a flag alone is a switch, off by default. Pass ``repr=False`` for possible secrets.
+    ``initial`` is the value of a field that is not resolved from settings, as in an event of an earlier version."""
     flag, _, metavar = usage.partition(" ")
     described: dict[str, Any] = {
         "name": flag.removeprefix("--"),
@@ -143,4 +175,4 @@ def setting(
         "help": help,
         **attributes,
     }
-    return field(metadata=described, repr=repr)
+    return field(default=initial, metadata=described, repr=repr)

@@ -13,6 +13,7 @@ from confman_tui.session.running import changes
 from confman_tui.session.running.series import run_scenarios_in_turn
 from confman_tui.session.session import Session
 from confman_tui.settings import resolve
+from confman_tui.settings.options.run_parameters import NextRuns
 from tests.support.confman_server import Server
 from tests.support.session_events import RecordedEvents
 
@@ -80,7 +81,7 @@ async def test_the_rate_stops_at_its_limits(tmp_path):
             session.stop()
             await series
             # a closed loop has none
-            changes.override_run_settings(session, 1, 1.0, None, None)
+            changes.configure(session, NextRuns(users=1, duration_s=1.0))
             series = asyncio.create_task(run_scenarios_in_turn(session, ["read-1u"]))
             await recorded.until(lambda: len(recorded.of(ScenarioStarted)) == 2)
             changes.change_rate(session, 1.1)

@@ -20,6 +20,8 @@ _DERIVED = {
     "user_steps",
     "payload_steps",
     "rate_steps",
+    "payload_given",
+    "host_given",
     "workload_scenario",
     "locustfile_scenarios",
 }

@@ -77,7 +77,7 @@ class Feed:
         """All events up to this moment that were not given yet."""
         if self._first:
             self._first = False
-            yield events.ConfigurationChanged("small", 5, 20, 1024, None, None, NODES[0], NODES, True)
+            yield events.ConfigurationChanged("small", 5, 20, NODES[0], NODES, True)
             yield events.FactObserved(Fact(FactKind.LEADER_SERVING, self._start, NODES[0], 6))
         while True:
             self._plan()

@@ -8,6 +8,7 @@ from confman_tui.cluster.elections import FaultKind
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.injector import FaultPlan
 from confman_tui.session.events import Event, Level, NoticeGiven, Phase, PhaseChanged, Sink
+from confman_tui.settings.options.run_parameters import NextRuns
 from confman_tui.settings.volume import SeedVolume
 
 
@@ -46,33 +47,14 @@ class FakeSession:
     def choose_tier(self, tier: str) -> None:
         self.calls.append(("choose_tier", tier))
 
-    def override(
-        self,
-        users: int | None,
-        duration_s: float | None,
-        payload_bytes: int | None = None,
-        rate: float | None = None,
-    ) -> None:
-        self.calls.append(("override", users, duration_s, payload_bytes, rate))
+    def configure(self, chosen: NextRuns) -> None:
+        self.calls.append(("configure", NextRuns(**chosen.edited_values())))
 
     def change_rate(self, factor: float) -> None:
         self.calls.append(("change_rate", factor))
 
-    def vary(
-        self,
-        user_steps: tuple[int, ...],
-        payload_steps: tuple[int, ...],
-        warmup_s: float,
-        repeat: int,
-        rate_steps: tuple[int, ...] = (),
-    ) -> None:
-        self.calls.append(("vary", user_steps, payload_steps, warmup_s, repeat, *rate_steps))
-
     def sweep(self, sizes: tuple[int, ...]) -> None:
         self.calls.append(("sweep", sizes))
-
-    def set_routing(self, routing: str | None, keepalive_s: float) -> None:
-        self.calls.append(("set_routing", routing, keepalive_s))
 
     def find_capacity(
         self, scenario: str, thresholds: Sequence[str], step_s: float, max_rate: float | None = None

@@ -50,7 +50,7 @@ def nodes_of(count: int) -> tuple[str, ...]:
 
 def configuration(nodes: tuple[str, ...] = NODES, *, demo: bool = True) -> ConfigurationChanged:
     """The demo cluster, tier small."""
-    return ConfigurationChanged("small", 5, 20, 1024, None, None, nodes[0], nodes, demo, ALL_FAULTS if demo else ())
+    return ConfigurationChanged("small", 5, 20, nodes[0], nodes, demo, ALL_FAULTS if demo else ())
 
 
 def view(

@@ -25,6 +25,7 @@ from confman_tui.session.events import (
     ScenarioStarted,
 )
 from confman_tui.settings.fault_kinds import ALL_FAULTS
+from confman_tui.settings.options.run_parameters import NextRuns
 from confman_tui.settings.scenarios import CATALOGUE, default_scenarios
 from confman_tui.tui.app import ConfmanApp
 from confman_tui.tui.keys.availability import FAULTS_NOT_ALLOWED_TEXT
@@ -144,14 +145,15 @@ async def test_u_sets_users_rate_seconds_and_payload(tmp_path):
         assert "users: 0 is outside 1 to 100000" in board.text()
         board.app.screen.query_one("#users", Input).value = "25"
         await board.press("enter")
-        assert board.asked("override") == [("override", 25, 120.0, 4096, None)]
+        chosen = NextRuns(users=25, duration_s=120.0, payload_bytes=4096, payload_given=True)
+        assert board.asked("configure") == [("configure", chosen)]
         await board.press("u")
         board.app.screen.query_one("#rate", Input).value = "ten"
         await board.press("enter")
         assert "rate: 'ten'" in board.text()
         board.app.screen.query_one("#rate", Input).value = "500/s"
         await board.press("enter")
-        assert board.asked("override")[-1] == ("override", None, None, 1024, 500.0)
+        assert board.asked("configure")[-1] == ("configure", NextRuns(rate=500.0))
 
 
 async def test_k_kills_the_leader_of_the_demo_cluster_at_once(tmp_path):

@@ -16,6 +16,7 @@ from confman_tui.session.events import (
     SeriesStepEnded,
     SweepRefused,
 )
+from confman_tui.settings.options.run_parameters import NextRuns
 from confman_tui.settings.volume import SeedVolume
 from confman_tui.tui.screens.details import DetailsDialog
 from confman_tui.tui.screens.forms import OverridesDialog, SweepDialog
@@ -37,11 +38,10 @@ async def fill_in(board, **texts):
 async def test_u_takes_several_users_or_payloads_warm_up_and_runs(tmp_path):
     async with open_screen(tmp_path) as board:
         await fill_in(board, users="1, 10,50", warmup="1m", repeat="5")
-        assert board.asked("override") == [("override", None, None, 1024, None)]
-        assert board.asked("vary") == [("vary", (1, 10, 50), (), 60.0, 5)]
+        assert board.asked("configure") == [("configure", NextRuns(user_steps=(1, 10, 50), warmup_s=60.0, repeat=5))]
         await fill_in(board, payload="10,1KB,1MB", duration="5")
-        assert board.asked("override")[-1] == ("override", None, 5.0, 10, None)
-        assert board.asked("vary")[-1] == ("vary", (), (10, 1024, 1_048_576), 0.0, 1)
+        sizes = NextRuns(duration_s=5.0, payload_bytes=10, payload_steps=(10, 1024, 1_048_576), payload_given=True)
+        assert board.asked("configure")[-1] == ("configure", sizes)
 
 
 @pytest.mark.heavy
@@ -58,8 +58,7 @@ async def test_wrong_steps_are_reported_and_stay_in_the_field(tmp_path):
             await fill_in(board, **texts)
             assert said in str(board.app.screen.query_one("#wrong", Static).content), texts
             assert isinstance(board.app.screen, OverridesDialog)
-            assert not board.asked("override")
-            assert not board.asked("vary")
+            assert not board.asked("configure")
             await board.press("escape")
             assert board.at_home()
 
@@ -75,7 +74,7 @@ async def test_the_header_and_the_dialog_say_what_the_next_runs_will_be(tmp_path
             "users": "1, 10, 50",
             "rate": "",
             "duration": "",
-            "payload": "1KB",
+            "payload": "",
             "warmup": "5",
             "repeat": "3",
             "routing": "",
@@ -94,16 +93,13 @@ async def test_what_the_flags_took_the_dialog_takes_unchanged(tmp_path):
             {"users": 20_000, "duration_s": 0.5, "payload_bytes": 1_048_577, "rate": 99_999.5, "warmup_s": 2.0},
             {"payload_bytes": 10, "payload_steps": (10, 100, 1536, 1_048_576), "duration_s": 86_399.25},
         ):
-            config = replace(screen_story.configuration(), **changes)  # type: ignore[arg-type]
+            config = replace(screen_story.configuration(), **changes, payload_given=True)
             await board.emit(config)
             await board.press("u", "enter")
             assert board.at_home()
-            wanted = (config.users, config.duration_s, config.payload_bytes, config.rate)
-            assert board.asked("override")[-1] == ("override", *wanted)
-            assert board.asked("vary")[-1] == ("vary", (), config.payload_steps, config.warmup_s, 1)
+            assert board.asked("configure")[-1] == ("configure", NextRuns(**changes, payload_given=True))
         await fill_in(board, payload="")
-        assert board.asked("override")[-1] == ("override", None, 86_399.25, 1024, None)
-        assert board.asked("vary")[-1] == ("vary", (), (), 0.0, 1)
+        assert board.asked("configure")[-1] == ("configure", NextRuns(duration_s=86_399.25))
 
 
 @pytest.mark.heavy

@@ -4,11 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from enum import Enum, auto
+from functools import partial
 
 from confman_tui.results.comparison.model import Side
 from confman_tui.results.formatting import one_line
 from confman_tui.results.monitoring_text import polling_text
 from confman_tui.results.store.manifest import Manifest
+from confman_tui.settings.options.run_parameters import SAVED_PARAMETERS
+from confman_tui.settings.setting import Saved
 
 _KEY_COUNT_TOLERANCE = 0.2
 """The relative difference in key count up to which runs are comparable; more keys make reads slower."""
@@ -43,21 +46,27 @@ def _version_getter(package: str) -> _PropertyGetter:
     return lambda run: run.versions.get(package)
 
 
+def _parameter_text(field: str, saved: Saved, run: Manifest) -> str | None:
+    value = getattr(run, field)
+    return saved.if_unset if value is None else saved.template.format(value)
+
+
+def _parameter_getters(*, minor: bool) -> dict[str, _PropertyGetter]:
+    return {
+        saved.label: partial(_parameter_text, field, saved)
+        for field, saved in SAVED_PARAMETERS.items()
+        if saved.label and saved.is_minor == minor
+    }
+
+
 _PROPERTIES: dict[DifferenceKind, dict[str, _PropertyGetter]] = {
     DifferenceKind.LOAD: {
         "scenario": lambda run: run.of_scenario or run.scenario or None,
         "workload": lambda run: run.workload or "built-in",
         "tier": lambda run: run.tier or None,
-        "users": lambda run: None if run.users is None else f"{run.users:,}",
-        "rate": lambda run: "none" if run.rate is None else f"{run.rate:g} requests/s",
+        **_parameter_getters(minor=False),
         "objective": lambda run: run.objective or "none",
-        "payload": lambda run: None if run.payload_bytes is None else f"{run.payload_bytes:,} bytes",
-        "kind of payload": lambda run: run.payload_kind,
         "--protocol": lambda run: run.protocol,
-        "--reads": lambda run: run.reads,
-        "--writes": lambda run: run.writes,
-        "--routing": lambda run: run.routing,
-        "--keepalive": lambda run: None if run.keepalive_s is None else f"{run.keepalive_s:g} s",
         "--faults": lambda run: run.faults or "none",
         "watch": lambda run: polling_text(one.poll_s, one.alert_s, one.probe_s) if (one := run.watch) else None,
         "--consistency": lambda run: run.cluster.consistency if run.reads else None,
@@ -86,7 +95,7 @@ _PROPERTIES: dict[DifferenceKind, dict[str, _PropertyGetter]] = {
     },
     DifferenceKind.MINOR: {
         "--host": lambda run: None if run.cluster.demo else run.cluster.entry or None,
-        "warm-up": lambda run: f"{run.warmup_s:g} s",
+        **_parameter_getters(minor=True),
         "workers": lambda run: f"{run.workers}",
         "--request-timeout": lambda run: None if run.request_timeout_s is None else f"{run.request_timeout_s:g} s",
         "--poll-timeout": lambda run: None if run.poll_timeout_s is None else f"{run.poll_timeout_s:g} s",

@@ -42,7 +42,6 @@ from confman_tui.session.monitors.read_check import ReadCheck, request_rates_for
 from confman_tui.settings import Settings
 from confman_tui.settings.fault_injection import FaultInjectionMethods
 from confman_tui.settings.fault_kinds import ALL_FAULTS, FaultKind
-from confman_tui.settings.scenarios import ReadRouting
 from confman_tui.settings.setting import MONITORING_COMMANDS
 from confman_tui.systems import CONFMAN, SYSTEMS
 from confman_tui.systems.interface import System
@@ -372,25 +371,14 @@ class ClusterConnection:
         """Build the event that tells the TUI or headless output about this cluster and the next runs' settings."""
         tier, ours = self.dataset.tier, self.demo is not None
         return ConfigurationChanged(
+            **settings.next_runs(),
             tier=tier.name,
             namespaces=tier.namespaces,
             keys_per_namespace=tier.keys_per_namespace,
-            payload_bytes=settings.payload_bytes,
-            users=settings.users,
-            duration_s=settings.duration_s,
-            rate=settings.rate,
             entry=self.first_endpoint,
             nodes=self.nodes,
             demo=ours,
             faults=self._possible_faults(),
-            user_steps=settings.user_steps,
-            rate_steps=settings.rate_steps,
-            payload_steps=settings.payload_steps,
-            warmup_s=settings.warmup_s,
-            repeat=settings.repeat,
-            reads=ReadRouting(settings.reads),
-            routing=settings.routing,
-            keepalive_s=settings.keepalive_s,
             fsync=ours and settings.demo_fsync,
             rtt_ms=settings.demo_rtt_ms if ours else 0,
             election_timeout_ms=settings.demo_election_timeout_ms if ours and settings.sets_raft_timing else None,

@@ -55,7 +55,8 @@ class IdentifiedCluster:
 
 def nodes_of(settings: Settings) -> tuple[str, ...]:
     """Return the nodes of ``--nodes`` or ``--host``, or the system's defaults. Raises UsageError if malformed."""
-    host, given = settings.host, settings.host != BY_NAME["host"].default
+    host, is_default = settings.host, settings.host == BY_NAME["host"].default
+    given = settings.host_given or not is_default
     facts = None if settings.system == AUTO else configured_system(settings.system, settings).facts
     if settings.nodes is not None:
         nodes = parse_nodes(settings.nodes)
@@ -66,7 +67,7 @@ def nodes_of(settings: Settings) -> tuple[str, ...]:
     else:
         raise UsageError(f"{facts.title} has no default ports: name the nodes with --nodes URL,URL,URL")
     host = parse_node(host)
-    if given and host not in nodes:
+    if not is_default and host not in nodes:
         raise UsageError(
             f"--host {host} is not among --nodes {','.join(nodes)}: name it there too, or leave --host out"
         )

@@ -3,54 +3,21 @@
 from __future__ import annotations
 
 from dataclasses import replace
-from typing import Any
 
 from confman_tui.session.events import Level, Phase
 from confman_tui.session.session import Session
+from confman_tui.settings.options.run_parameters import NextRuns
 from confman_tui.settings.scenarios import ReadRouting, Routing
 
 
-def override_run_settings(
-    session: Session, users: int | None, duration_s: float | None, payload_bytes: int | None, rate: float | None = None
-) -> None:
-    """Override settings for the next runs. None means the scenario's default for ``users`` and ``duration_s``, no
-    change for ``payload_bytes``, and no rate override for ``rate``."""
-    payload = payload_bytes if payload_bytes is not None else session.settings.payload_bytes
-    _change_settings(session, users=users, duration_s=duration_s, payload_bytes=payload, rate=rate)
-
-
-def set_series_options(
-    session: Session,
-    user_steps: tuple[int, ...],
-    payload_steps: tuple[int, ...],
-    warmup_s: float,
-    repeat: int,
-    rate_steps: tuple[int, ...] = (),
-) -> None:
-    settings = session.settings
-    _change_settings(
-        session,
-        users=None if user_steps else settings.users,
-        user_steps=user_steps,
-        rate_steps=rate_steps,
-        payload_bytes=payload_steps[0] if payload_steps else settings.payload_bytes,
-        payload_steps=payload_steps,
-        warmup_s=warmup_s,
-        repeat=repeat,
-    )
-
-
-def set_routing(session: Session, routing: str | None, keepalive_s: float) -> None:
-    """Set how the next runs spread requests over the nodes, and how long a silent node stays in use. If ``--reads`` or
-    ``--writes`` selects nodes, any routing other than ``healthy`` gets a warning and changes nothing."""
+def configure(session: Session, chosen: NextRuns) -> None:
+    """Use the parameters that the dashboard can edit for the next runs. If ``--reads`` or ``--writes`` selects nodes,
+    any routing other than ``healthy`` gets a warning and is not applied."""
+    changes = chosen.edited_values()
     directed = {session.settings.reads, session.settings.writes} - {ReadRouting.ALL, None}
-    if directed and routing not in (None, Routing.HEALTHY):
-        session.notice(f"routing {routing} uses all nodes: start without --reads and --writes", Level.WARNING)
-    else:
-        _change_settings(session, routing=routing, keepalive_s=keepalive_s)
-
-
-def _change_settings(session: Session, **changes: Any) -> None:
+    if directed and chosen.routing not in (None, Routing.HEALTHY):
+        session.notice(f"routing {chosen.routing} uses all nodes: start without --reads and --writes", Level.WARNING)
+        del changes["routing"], changes["keepalive_s"]
     session.settings = replace(session.settings, **changes)
     if session.connection is not None:
         session.connection.dataset.settings = session.settings

@@ -15,6 +15,7 @@ from confman_tui.core.clock import Clock
 from confman_tui.core.errors import EXIT_SAVE_FAILED
 from confman_tui.core.event_loop import threadsafe
 from confman_tui.load.run_model import RunPlan
+from confman_tui.results.files.formats import to_json
 from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.model import DrillEnded, RunSeries, SeriesKind
 from confman_tui.results.store.manifest import (
@@ -35,6 +36,7 @@ from confman_tui.session.events import Event, Level, Phase, PhaseChanged, Scenar
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.settings import Settings
 from confman_tui.settings.fault_schedule import format_schedule
+from confman_tui.settings.options.run_parameters import SAVED_PARAMETERS
 from confman_tui.settings.scenarios import DRILL_NAME, Routing, Target, name_with_users
 from confman_tui.settings.setting import WATCH
 
@@ -264,20 +266,16 @@ def manifest_for(
 
 
 def manifest_fields_of_plan(plan: RunPlan, keys_before_run: int) -> dict[str, Any]:
-    return {
+    """Return a run's saved parameters, with None for those that have no effect on this run, and its other fields."""
+    return {name: to_json(getattr(plan, name)) for name in SAVED_PARAMETERS} | {
         "of_scenario": plan.scenario,
         "workload": plan.workload.description,
         "protocol": plan.access.protocol,
-        "users": plan.users,
-        "rate": plan.rate,
-        "duration_s": plan.duration_s,
         "payload_bytes": plan.value_bytes or None,
         "payload_kind": str(plan.payload_kind) if plan.write_share > 0 else None,
         "reads": str(plan.reads) if plan.target is Target.ANY else None,
         "writes": str(plan.writes_to) if plan.write_share > 0 else None,
-        "routing": str(plan.routing),
         "keepalive_s": None if plan.routing is Routing.HEALTHY else plan.keepalive_s,
-        "warmup_s": plan.warmup_s,
         "workers": plan.workers,
         "entries_before": keys_before_run,
         "request_timeout_s": plan.request_timeout_s,

@@ -15,25 +15,37 @@ from confman_tui.settings.options.data import DataOptions
 from confman_tui.settings.options.demo import DemoOptions
 from confman_tui.settings.options.faults import FaultOptions
 from confman_tui.settings.options.general import GeneralOptions
-from confman_tui.settings.options.load import RunOptions
+from confman_tui.settings.options.load import RunOptions, SeriesOptions
 from confman_tui.settings.options.monitoring import WatchOptions
 from confman_tui.settings.options.results import EXPORT_FORMATS, REPORT_FORMATS, ResultOptions
+from confman_tui.settings.options.run_parameters import NextRuns
 from confman_tui.settings.options.tui import TuiOptions
 from confman_tui.settings.options.workers import MAX_WORKERS, WorkerOptions
 from confman_tui.settings.scenarios import Scenario
 from confman_tui.settings.setting import Setting
-from confman_tui.settings.values import KB, VerifyMode
+from confman_tui.settings.values import VerifyMode
 from confman_tui.systems.launch import is_secret_name
 
 __all__ = ["BY_NAME", "EXPORT_FORMATS", "MAX_WORKERS", "REPORT_FORMATS", "SETTINGS", "Settings"]
 
-_NOT_STORED = ("api_key", "worker_token", "password", "workload_scenario", "locustfile_scenarios", "launch_spec")
+_NOT_STORED = (
+    "api_key",
+    "worker_token",
+    "password",
+    "workload_scenario",
+    "locustfile_scenarios",
+    "payload_given",
+    "host_given",
+    "launch_spec",
+)
 
 
 @dataclass(frozen=True, kw_only=True)
 class Settings(
     ClusterOptions,
     RunOptions,
+    NextRuns,
+    SeriesOptions,
     DataOptions,
     CheckOptions,
     WorkerOptions,
@@ -50,6 +62,8 @@ class Settings(
     """``bench`` (no subcommand), or one of `confman_tui.settings.setting.SUBCOMMANDS`."""
     words: tuple[str, ...] = ()
     """The command's positional arguments."""
+    host_given: bool = False
+    """Whether the user named ``--host``, even if with its default value."""
 
     @property
     def custom_scenarios(self) -> tuple[Scenario, ...]:
@@ -57,9 +71,9 @@ class Settings(
         return tuple(filter(None, (self.workload_scenario, *self.locustfile_scenarios)))
 
     def scenario(self, name: str) -> Scenario:
-        """Look up a custom or built-in scenario, or raise KeyError. A non-default ``--payload`` sets its value size."""
+        """Look up a custom or built-in scenario, or raise KeyError. A given ``--payload`` sets its value size."""
         found = next((one for one in self.custom_scenarios if one.name == name), None) or scenarios.by_name(name)
-        return found.without_value_sizes() if self.payload_steps or self.payload_bytes != KB else found
+        return found.without_value_sizes() if self.payload_given else found
 
     @property
     def drill_scenario(self) -> Scenario:
@@ -101,8 +115,10 @@ class Settings(
         return document
 
 
-SETTINGS: tuple[Setting, ...] = tuple(
+_DECLARED = [
     Setting(item.name, **item.metadata) for topic in Settings.__bases__ for item in fields(topic) if item.metadata
-)
+]
+_GROUPS = [setting.group for setting in _DECLARED]
+SETTINGS: tuple[Setting, ...] = tuple(sorted(_DECLARED, key=lambda setting: _GROUPS.index(setting.group)))
 """All settings, in the order of ``--help``."""
 BY_NAME: dict[str, Setting] = {setting.name: setting for setting in SETTINGS}

@@ -6,7 +6,6 @@ from dataclasses import dataclass
 from functools import partial
 
 from confman_tui.settings import values
-from confman_tui.settings.payload_kinds import PayloadKind
 from confman_tui.settings.setting import BENCH_ONLY, BENCH_OR_SWEEP, CAPACITY, CLEAN, LOAD_COMMANDS, setting
 from confman_tui.settings.tiers import TIERS
 
@@ -31,25 +30,6 @@ class DataOptions:
         listed=True,
     )
     """The key count at each step of a sweep: ascending, at least one."""
-    payload_bytes: int = _option(
-        "--payload SIZE[,SIZE…]",
-        LOAD_COMMANDS,
-        "size of a written value, 1 byte to 50 MB (1KB is 1,024 bytes); a list runs a series",
-        values.ascending_list_parser(values.parse_payload_size, "10,1KB,100KB,1MB"),
-        "1KB",
-        listed=True,
-    )
-    """The size of a written value in bytes. If several sizes are run in turn, this is the first."""
-    payload_steps: tuple[int, ...]
-    """Bytes of a value at each step of a series, ascending, at least two; empty: no such series."""
-    payload_kind: str = _option(
-        "--payload-kind KIND",
-        LOAD_COMMANDS,
-        "content of written values: random (base64 of random bytes), json (like configuration; compresses 3 to 5 "
-        "times) or same (one value for all writes)",
-        values.choice(tuple(PayloadKind)),
-        PayloadKind.RANDOM.value,
-    )
     fresh: bool = _option("--fresh", BENCH_ONLY, "reset the data to the seeded state before each scenario")
     """Whether to reset the data to the seeded state before each scenario."""
     no_cleanup: bool = _option("--no-cleanup", LOAD_COMMANDS, "keep the benchmark's data in the cluster")

@@ -44,6 +44,10 @@ class SettingsDraft:
     def rank(self, name: str) -> Rank:
         return self.origins[name].rank
 
+    def is_given(self, name: str) -> bool:
+        """Return whether the user set the value in any source, even if to its default."""
+        return self.rank(name) is not Rank.DEFAULT and self.origins[name].text is not None
+
     def given_as_flag(self, name: str) -> bool:
         return self.rank(name) is Rank.FLAG
 

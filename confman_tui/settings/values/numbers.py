@@ -120,6 +120,14 @@ def format_size(size: float) -> str:
     return f"{size:g} B"
 
 
+def format_exact_size(size: int) -> str:
+    """Format bytes without rounding, as a flag takes them: ``1536B``, ``4KB``."""
+    for unit, factor in (("MB", MB), ("KB", KB)):
+        if size % factor == 0:
+            return f"{size // factor}{unit}"
+    return f"{size}B"
+
+
 def split_list(text: str, parse: Callable[[str], object], example: str) -> tuple[str, ...]:
     """Split a list at commas or semicolons. Raise ValueError if ``parse`` also accepts the text as one number."""
     typed = normalise_input(text)

@@ -37,11 +37,7 @@ class DialogActions(BaseApp):
 
         def on_chosen(chosen: Settings | None) -> None:
             if chosen is not None:
-                self.session.override(chosen.users, chosen.duration_s, chosen.payload_bytes, chosen.rate)
-                self.session.vary(
-                    chosen.user_steps, chosen.payload_steps, chosen.warmup_s, chosen.repeat, chosen.rate_steps
-                )
-                self.session.set_routing(chosen.routing, chosen.keepalive_s)
+                self.session.configure(chosen)
 
         self.push_screen(OverridesDialog(self.state.config), on_chosen)
 

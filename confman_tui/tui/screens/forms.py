@@ -16,6 +16,7 @@ from confman_tui.results.thresholds.objective import DEFAULT_LATENCY_THRESHOLD, 
 from confman_tui.session.events import ConfigurationChanged
 from confman_tui.settings import Settings, from_fields
 from confman_tui.settings.fault_kinds import ROLLING_RESTART
+from confman_tui.settings.options.run_parameters import EDITABLE_PARAMETERS
 from confman_tui.settings.scenarios import Scenario
 from confman_tui.tui.keys.table import describe_mix
 from confman_tui.tui.screens.dialog import Box, Dialog, Result
@@ -134,17 +135,6 @@ class SweepDialog(FormDialog[tuple[int, ...]]):
         return from_fields({"entries": self.query_one("#entries", Input).value}).entries
 
 
-def _number_text(value: float | None) -> str:
-    return "" if value is None else f"{value:.10g}"
-
-
-def _exact_bytes_text(size: int) -> str:
-    for unit, factor in (("MB", 1024 * 1024), ("KB", 1024)):
-        if size % factor == 0:
-            return f"{size // factor}{unit}"
-    return f"{size}B"
-
-
 class OverridesDialog(FormDialog[Settings]):
     """The form for the next runs' settings. Each field accepts what its flag accepts; empty means the default."""
 
@@ -155,21 +145,13 @@ class OverridesDialog(FormDialog[Settings]):
         self._current_config = config
 
     def compose(self) -> ComposeResult:
-        config = self._current_config
-        users = ", ".join(map(str, config.user_steps)) or _number_text(config.users)
-        rate = ", ".join(map(str, config.rate_steps)) or _number_text(config.rate)
-        payload = ", ".join(map(_exact_bytes_text, config.payload_steps)) or _exact_bytes_text(config.payload_bytes)
         with Box("settings of the next runs", "tab · enter · esc"):
-            yield from self.compose_field("users", users, "1, 10, 50: a series", "per scenario")
-            yield from self.compose_field("rate", rate, "req/s; 100, 200: a series", "closed loop")
-            yield from self.compose_field(
-                "duration", _number_text(config.duration_s), "such as 30 or 2m", "per scenario"
-            )
-            yield from self.compose_field("payload", payload, "10, 1KB, 1MB: a series", "1KB")
-            yield from self.compose_field("warmup", _number_text(config.warmup_s), "seconds, not measured", "0")
-            yield from self.compose_field("repeat", str(config.repeat), "runs of each scenario", "1")
-            yield from self.compose_field("routing", config.routing or "", "round-robin, pinned", "healthy")
-            yield from self.compose_field("keepalive", _number_text(config.keepalive_s), "round-robin timeout, s", "40")
+            for parameter in EDITABLE_PARAMETERS:
+                assert parameter.editable is not None
+                text = self._current_config.form_text(parameter)
+                yield from self.compose_field(
+                    parameter.name, text, parameter.editable.hint, parameter.editable.placeholder
+                )
             yield from self.compose_buttons()
 
     def read_form(self) -> Settings:

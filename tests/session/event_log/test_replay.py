@@ -13,6 +13,7 @@ from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.session.commands import SessionCommands
 from confman_tui.session.event_log.replay import REFUSAL_TEXT, SPEEDS, RecordedEvents, ReplayClock, ReplaySession
 from confman_tui.session.events import Event, Level, NoticeGiven
+from confman_tui.settings.options.run_parameters import NextRuns
 from confman_tui.settings.volume import SeedVolume
 from tests.support.event_files import record
 from tests.support.screen_story import START, election_run
@@ -115,11 +116,9 @@ _ARGUMENTS: dict[str, tuple[Any, ...]] = {
     "confirm_seeding": (SeedVolume(1, 1),),
     "run_scenarios": (["write-10u"],),
     "choose_tier": ("large",),
-    "override": (1, 2.0),
+    "configure": (NextRuns(),),
     "change_rate": (1.1,),
-    "set_routing": ("pinned", 1.0),
     "find_capacity": ("write-10u", (), 1.0),
-    "vary": ((), (), 0.0, 1),
     "sweep": ((100,),),
     "cause_fault": (FaultKind.KILL, "http://127.0.0.1:6100"),
     "drill": (FaultKind.KILL, 3),

@@ -21,6 +21,7 @@ from confman_tui.session.running import changes
 from confman_tui.session.running.series import run_scenarios_in_turn, run_sweep
 from confman_tui.session.saving.run_saver import manifest_fields_of_plan
 from confman_tui.session.session import Session
+from confman_tui.settings.options.run_parameters import NextRuns
 from tests.support.kept_files import contents
 from tests.support.keys import ADMIN
 from tests.support.load_runs import plan
@@ -134,7 +135,7 @@ async def test_series_sweeps_and_their_steps_are_saved(tmp_path):
     async with opened(tmp_path, ("users", "1,2"), ("step", "300ms"), ("warmup", "0")) as (session, _):
         await run_scenarios_in_turn(session, ["write-1u"])
         (series,) = session.series
-        changes.override_run_settings(session, None, 0.3, None)
+        changes.configure(session, NextRuns(duration_s=0.3))
         session.settings = replace(session.settings, entries=(110,))
         await run_sweep(session)
     store = store_in(tmp_path)

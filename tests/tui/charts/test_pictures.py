@@ -201,7 +201,7 @@ def test_lanes_show_the_story_of_an_election_without_colour():
 
 def test_write_downtime_is_labelled_with_its_length():
     history = History()
-    history.apply(events.ConfigurationChanged("small", 5, 20, 1024, None, None, NODES[0], NODES, True))
+    history.apply(events.ConfigurationChanged("small", 5, 20, NODES[0], NODES, True))
     for slot in range(200):
         history.apply(events.WritesAcknowledged(((T0 + slot * 0.05, 5),), T0 + slot * 0.05 + 0.1))
     history.apply(events.WindowClosed(WriteWindow(T0 + 10, T0 + 16.24, 0.05)))
@@ -218,7 +218,7 @@ def test_write_downtime_is_labelled_with_its_length():
 
 def test_not_probed_is_neither_success_nor_outage():
     history = History()
-    history.apply(events.ConfigurationChanged("small", 5, 20, 1024, None, None, NODES[0], NODES, True))
+    history.apply(events.ConfigurationChanged("small", 5, 20, NODES[0], NODES, True))
     for second in range(10):
         history.apply(events.WritesAcknowledged(((T0 + second, 1),), T0 + second + 0.1))
     lane = lane_texts(history, TimeAxis(T0, T0 + 30, T0 + 30), width=127)[3][7:]
@@ -269,7 +269,7 @@ def test_every_state_has_its_own_glyph_in_cards():
 @pytest.mark.parametrize("width", [40, 57, 70, 111])
 def test_an_outage_is_as_wide_wherever_it_lies_and_hides_no_write_that_was_served(width):
     history = History()
-    history.apply(events.ConfigurationChanged("small", 5, 20, 1024, None, None, NODES[0], NODES, True))
+    history.apply(events.ConfigurationChanged("small", 5, 20, NODES[0], NODES, True))
     for second in range(60):
         sample = replace(SAMPLE, start=T0 + second, end=T0 + second + 1, failed={}, writes_ok=100)
         history.apply(events.SampleRecorded("write-10u", sample, NODES[0], 6))

@@ -1,0 +1,188 @@
+"""The parameters of a run, each declared once. Its flag, its field in the dashboard's form, its value in the run's plan
+and in ``run.json``, and its effect on comparisons all follow from that declaration."""
+# ruff: noqa: RUF009 (the calls make dataclass fields, not defaults)
+
+from __future__ import annotations
+
+from dataclasses import dataclass, fields
+from functools import partial
+from typing import Any
+
+from confman_tui.settings import values
+from confman_tui.settings.payload_kinds import PayloadKind
+from confman_tui.settings.scenarios import KEEPALIVE_S, ReadRouting, Routing
+from confman_tui.settings.setting import (
+    BENCH_OR_DRILL,
+    BENCH_OR_SWEEP,
+    CAPACITY,
+    LOAD_COMMANDS,
+    Editable,
+    Saved,
+    Setting,
+    setting,
+)
+
+parse_run_length = values.seconds(0.0, 86_400.0, "more than 0 and at most 24 h")
+_option, _data_option = partial(setting, "runs"), partial(setting, "data")
+
+
+@dataclass(frozen=True, kw_only=True)
+class RunParameters:
+    """What the user can choose for one run. In a run's plan, the scenario's defaults are filled in."""
+
+    users: int | None = _option(
+        "--users N[,N…]",
+        BENCH_OR_DRILL | {CAPACITY},
+        f"concurrent users, 1 to {values.MAX_USERS} (default: the scenario's; with --rate, enough for 2 s of "
+        "requests or for a longer --request-timeout, up to 256); a list such as 1,10,50 runs a series",
+        values.ascending_list_parser(values.integer_parser(1, values.MAX_USERS), "1,10,50,100"),
+        listed=True,
+        initial=None,
+        saved=Saved("users", "{:,}"),
+        editable=Editable("1, 10, 50: a series", "per scenario", "user_steps"),
+    )
+    """The number of concurrent users; None if the scenario's default or ``user_steps`` applies."""
+    rate: float | None = _option(
+        "--rate N[,N…]",
+        BENCH_OR_DRILL | {CAPACITY},
+        f"total requests per second, {values.MIN_RATE:g} to {values.MAX_RATE:g}, as an open loop; "
+        "latency counts from each request's scheduled time (default: closed loop)"
+        "; a list such as 100,200,400 runs a series",
+        values.parse_rates,
+        listed=True,
+        initial=None,
+        saved=Saved("rate", "{:g} requests/s", if_unset="none"),
+        editable=Editable("req/s; 100, 200: a series", "closed loop", "rate_steps"),
+    )
+    duration_s: float | None = _option(
+        "--duration TIME",
+        BENCH_OR_SWEEP,
+        "length of a run, such as 30s, 2m or 1h (default: the scenario's; 5s in a sweep)",
+        parse_run_length,
+        initial=None,
+        saved=Saved(),
+        editable=Editable("such as 30 or 2m", "per scenario"),
+    )
+    """The length of a run in seconds; None: the scenario's duration or, in a series of runs, ``step_s``."""
+    payload_bytes: int = _data_option(
+        "--payload SIZE[,SIZE…]",
+        LOAD_COMMANDS,
+        "size of a written value, 1 byte to 50 MB (1KB is 1,024 bytes); a list runs a series",
+        values.ascending_list_parser(values.parse_payload_size, "10,1KB,100KB,1MB"),
+        "1KB",
+        listed=True,
+        initial=values.KB,
+        saved=Saved("payload", "{:,} bytes"),
+        editable=Editable("10, 1KB, 1MB: a series", "1KB", "payload_steps", values.format_exact_size),
+    )
+    """The size of a written value in bytes. If several sizes are run in turn, this is the first."""
+    payload_kind: PayloadKind = _data_option(
+        "--payload-kind KIND",
+        LOAD_COMMANDS,
+        "content of written values: random (base64 of random bytes), json (like configuration; compresses 3 to 5 "
+        "times) or same (one value for all writes)",
+        values.choice(tuple(PayloadKind)),
+        PayloadKind.RANDOM.value,
+        initial=PayloadKind.RANDOM,
+        saved=Saved("kind of payload"),
+    )
+    warmup_s: float = _option(
+        "--warmup TIME",
+        BENCH_OR_SWEEP | {CAPACITY},
+        "warm-up before each run, excluded from its results",
+        values.whole_seconds(3600.0, "0 to 1 h"),
+        "0s",
+        initial=0.0,
+        saved=Saved("warm-up", "{:g} s", is_minor=True),
+        editable=Editable("seconds, not measured", "0"),
+    )
+    reads: ReadRouting = _option(
+        "--reads WHERE",
+        BENCH_OR_SWEEP | {CAPACITY},
+        "nodes that receive reads and the writes of mixed runs: all, entry (the --host endpoint), leader, or "
+        "followers, with writes to the leader",
+        values.choice(tuple(ReadRouting)),
+        "all",
+        initial=ReadRouting.ALL,
+        saved=Saved("--reads"),
+    )
+    writes: ReadRouting | None = _option(
+        "--writes WHERE",
+        LOAD_COMMANDS,
+        "nodes that receive writes, with the values of --reads (default: the leader on Confman, all elsewhere; in "
+        "mixed runs as --reads)",
+        values.choice(tuple(ReadRouting)),
+        initial=None,
+        saved=Saved("--writes"),
+    )
+    """Which nodes receive writes; None: the default for the system and the scenario."""
+    routing: str | None = _option(
+        "--routing MODE",
+        LOAD_COMMANDS,
+        "how users choose a node: healthy (the default) avoids nodes that fail health checks; round-robin and pinned "
+        "ignore the checks, as real clients do",
+        values.choice(tuple(Routing)),
+        initial=None,
+        saved=Saved("--routing"),
+        editable=Editable("round-robin, pinned", "healthy"),
+    )
+    """How users choose a node; None: as the workload specifies, or else only healthy nodes."""
+    keepalive_s: float = _option(
+        "--keepalive TIME",
+        LOAD_COMMANDS,
+        "with --routing round-robin or pinned: how long a silent node stays in use",
+        values.seconds(0.1, 3600.0, "100 ms to 1 h"),
+        f"{KEEPALIVE_S:g}s",
+        initial=KEEPALIVE_S,
+        saved=Saved("--keepalive", "{:g} s"),
+        editable=Editable("round-robin timeout, s", f"{KEEPALIVE_S:g}"),
+    )
+    """With round-robin or pinned routing: how long users keep using a node that does not respond."""
+
+    def run_parameters(self) -> dict[str, Any]:
+        """Return the values of this class's fields by name, without those of a subclass."""
+        return {item.name: getattr(self, item.name) for item in fields(RunParameters)}
+
+
+@dataclass(frozen=True, kw_only=True)
+class NextRuns(RunParameters):
+    """The parameters of the next runs, with their repeats and the steps of a series."""
+
+    repeat: int = _option(
+        "--repeat N",
+        BENCH_OR_SWEEP | {CAPACITY},
+        "runs per scenario or step, 1 to 100; reports median, spread and confidence interval",
+        values.integer_parser(1, 100),
+        "1",
+        initial=1,
+        editable=Editable("runs of each scenario", "1"),
+    )
+    user_steps: tuple[int, ...] = ()
+    rate_steps: tuple[int, ...] = ()
+    payload_steps: tuple[int, ...] = ()
+    """Users, requests per second or bytes at each step of a series, ascending, at least two; empty: no such series."""
+    payload_given: bool = False
+    """Whether the user chose the payload, which then replaces a workload's own value sizes."""
+
+    def next_runs(self) -> dict[str, Any]:
+        """Return the values of this class's fields by name, without those of a subclass."""
+        return {item.name: getattr(self, item.name) for item in fields(NextRuns)}
+
+    def form_text(self, parameter: Setting) -> str:
+        """Return an editable parameter as the user would type it; empty if it is not set."""
+        assert parameter.editable is not None
+        steps = getattr(self, parameter.editable.steps_field) if parameter.editable.steps_field else ()
+        value = getattr(self, parameter.field) if self.payload_given or parameter.name != "payload" else None
+        return ", ".join(parameter.editable.format(one) for one in steps or [value] if one is not None)
+
+    def edited_values(self) -> dict[str, Any]:
+        """Return the values that the dashboard's form sets, by field name."""
+        steps = (one.editable.steps_field for one in EDITABLE_PARAMETERS if one.editable)
+        names = (*(one.field for one in EDITABLE_PARAMETERS), *filter(None, steps), "payload_given")
+        return {name: getattr(self, name) for name in names}
+
+
+_PARAMETERS = tuple(Setting(item.name, **item.metadata) for item in fields(NextRuns) if item.metadata)
+SAVED_PARAMETERS = {one.field: one.saved for one in _PARAMETERS if one.saved is not None}
+"""How each saved parameter is compared, by the name of its field, which `Manifest` must have too."""
+EDITABLE_PARAMETERS = tuple(one for one in _PARAMETERS if one.editable is not None)

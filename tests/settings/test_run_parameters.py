@@ -1,0 +1,45 @@
+"""A run's parameter is declared once; saving, comparing and the dashboard's form follow from that."""
+
+import msgspec
+import pytest
+
+from confman_tui.results.comparison.comparability import differing_properties
+from confman_tui.results.store.manifest import Manifest
+from confman_tui.session.cluster_access.identify import nodes_of
+from confman_tui.settings import from_fields, resolve
+from confman_tui.settings.options.run_parameters import EDITABLE_PARAMETERS, SAVED_PARAMETERS, NextRuns
+
+
+def test_a_run_without_settings_has_the_flags_defaults():
+    assert resolve("bench", {}, {}).settings.next_runs() == NextRuns().next_runs()
+
+
+@pytest.mark.parametrize("field", [field for field, saved in SAVED_PARAMETERS.items() if saved.label])
+def test_runs_that_differ_in_a_saved_parameter_are_told_apart(field):
+    run = Manifest(id="a", kind="scenario", started=0.0)
+    old, new = (msgspec.structs.replace(run, **{field: value}) for value in (1, 2))
+    assert [name for _, name, *_ in differing_properties([old], [new])] == [SAVED_PARAMETERS[field].label]
+
+
+@pytest.mark.parametrize(
+    ("flags", "environment", "sizes"),
+    [({}, {}, {1000}), ({"payload": "1KB"}, {}, {1024}), ({}, {"CONFMAN_BENCH_PAYLOAD": "1024"}, {1024})],
+)
+def test_a_given_payload_replaces_the_sizes_of_a_preset_even_if_it_is_the_default(flags, environment, sizes):
+    settings = resolve("bench", flags, environment).settings
+    assert set(settings.scenario("ycsb-a").workload.size_weights(settings.payload_bytes)) == sizes
+
+
+@pytest.mark.parametrize("flags", [{}, {"payload": "1KB", "users": "1,10"}, {"rate": "12.5", "routing": "pinned"}])
+def test_submitting_the_form_unchanged_changes_nothing(flags):
+    settings = resolve("bench", flags, {}).settings
+    typed = from_fields({one.name: settings.form_text(one) for one in EDITABLE_PARAMETERS})
+    assert typed.edited_values() == settings.edited_values()
+
+
+def test_a_given_host_is_used_on_any_system_even_if_it_is_the_default():
+    def first_node(**flags):
+        return nodes_of(resolve("status", {"system": "etcd", **flags}, {}).settings)[0]
+
+    assert first_node() == "http://127.0.0.1:2379"
+    assert first_node(host="http://127.0.0.1:6100") == "http://127.0.0.1:6100"
