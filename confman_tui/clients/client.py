@@ -13,10 +13,12 @@ import httpx
 
 from confman_tui.clients import bounds
 from confman_tui.clients.errors import (
+    DeniedError,
     KeyReadOnlyError,
     NoLeaderError,
     OversizedError,
     RejectedError,
+    ThrottledError,
     UnknownSystemError,
     UnreachableError,
     WriteAttempt,
@@ -27,6 +29,7 @@ from confman_tui.clients.metrics.exposition import ExpositionError, gauge
 from confman_tui.clients.node_names import short_names
 from confman_tui.clients.poll_kind import PollKind
 from confman_tui.clients.responses import NodeResponse, error_of, unknown_system_error
+from confman_tui.clients.throttle import WhenThrottled
 from confman_tui.core.errors import ClusterError
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.plugin import Response, Steps
@@ -44,6 +47,7 @@ from confman_tui.systems.interface import (
     Listing,
     Meaning,
     Namespace,
+    Refusal,
     Request,
     Status,
     StatusError,
@@ -51,6 +55,7 @@ from confman_tui.systems.interface import (
 )
 from confman_tui.systems.members import MAX_MEMBERS, ListsMembers, MemberList
 from confman_tui.systems.plugin_system import PluginSystem, failure_text, member_list, request_of
+from confman_tui.systems.refusals import StatusRefusedError, read_status
 from confman_tui.systems.signs import signs_of
 from confman_tui.systems.vitals import Vitals
 
@@ -87,6 +92,7 @@ class ClusterClient:
         tls: ssl.SSLContext | None = None,
         light: bool = False,
         access: Access = CONFMANS_ACCESS,
+        when_throttled: WhenThrottled = WhenThrottled.WAIT,
     ) -> None:
         """Create a client. ``api_key``, which may be a token, never appears in an error or a repr. Large responses get
         more than ``timeout_s`` (`bounds.transfer_time_s`). ``concurrency`` limits the requests in flight to all nodes
@@ -105,6 +111,7 @@ class ClusterClient:
             concurrency=concurrency,
             tls=tls,
             light=light,
+            when_throttled=when_throttled,
         )
         self.renew_headers = self._sender.renew_headers
         self._short_names = short_names(nodes)
@@ -265,14 +272,17 @@ class ClusterClient:
 
     async def status(self, node: str) -> Status:
         """Request a node's status. Raise UnknownSystemError for another kind of server, and RejectedError if the node
-        requires a login or reports impossible values."""
+        requires a login or reports impossible values. Any other refusal, as of a proxy, raises RefusalError."""
         try:
             reader = self.system.status_reader() if self.system.facts.is_plugin else self.system
             while True:
                 response = await self._sender.send(node, reader.status_request, bounds.MAX_HEALTH_BYTES)
-                if (status := reader.status(response.status, response.body)) is not None:
+                if (status := read_status(self.system, reader, response.status, response.body)) is not None:
                     return status
         except StatusError as error:
+            if isinstance(error, StatusRefusedError) and error.foreign:
+                refused = ThrottledError if error.refusal is Refusal.THROTTLED else DeniedError
+                raise refused(f"{self._short_name(node)} {error}") from None
             if error.foreign and response.status in PROXY_ERROR_STATUSES:
                 raise UnreachableError(f"{self._short_name(node)} {error}", PollKind.RESET) from None
             raise (UnknownSystemError if error.foreign else RejectedError)(str(error)) from None
@@ -336,7 +346,8 @@ class ClusterClient:
         request, is_done = self._prepare_put(namespace, key, value)
         try:
             async with asyncio.timeout(timeout_s):
-                response = await self._sender.send(node, request, bounds.value_response_limit(len(request.body or b"")))
+                limit = bounds.value_response_limit(len(request.body or b""))
+                response = await self._sender.send(node, request, limit, once=True)
         except (httpx.HTTPError, TimeoutError) as error:
             kind, detail = classify(error)
             return WriteAttempt(_OUTCOME_WITHOUT_RESPONSE.get(kind, WriteOutcome.UNKNOWN), detail, node, None)
@@ -348,7 +359,8 @@ class ClusterClient:
             return WriteAttempt(outcome, detail, response.node, response.status, response.redirected)
         outcome = WriteOutcome.REFUSED if response.outcome.not_done else WriteOutcome.UNKNOWN
         detail = f"{response.status} {response.outcome.text}".strip()
-        return WriteAttempt(outcome, detail, response.node, response.status, response.redirected)
+        outcome = outcome if response.sent else WriteOutcome.NOT_SENT
+        return WriteAttempt(outcome, detail, response.node, response.status, response.redirected, response.refusal)
 
     # Sending requests
 

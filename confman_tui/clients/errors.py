@@ -8,13 +8,26 @@ from typing import Final
 from confman_tui.clients.poll_kind import PollKind
 from confman_tui.core.errors import ClusterError
 from confman_tui.history.write_outcome import WriteOutcome
+from confman_tui.systems.interface import Refusal
 
 
-class KeyRefusedError(ClusterError):
+class RefusalError(ClusterError):
+    """The request was throttled or denied, which says nothing about the cluster or its data."""
+
+
+class ThrottledError(RefusalError):
+    """The node limits this client's requests. The client has already waited, as far as it may."""
+
+
+class DeniedError(RefusalError):
+    """The node, or a proxy in front of it, does not accept the credentials for this request."""
+
+
+class KeyRefusedError(DeniedError):
     """The API key, the user or the token is missing or wrong."""
 
 
-class KeyReadOnlyError(ClusterError):
+class KeyReadOnlyError(DeniedError):
     """The API key or the user lacks the permission."""
 
 
@@ -71,3 +84,4 @@ class WriteAttempt:
     node: str
     status: int | None
     redirected: bool = False
+    refusal: Refusal | None = None

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import asyncio
 import ssl
+from collections import defaultdict
 from collections.abc import AsyncGenerator, Mapping, Sequence
 from contextlib import aclosing, asynccontextmanager, nullcontext
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Final, cast
 
 import httpx
@@ -18,9 +19,12 @@ from confman_tui.clients.light_transport import MAX_BODY_BYTES, LightTransport
 from confman_tui.clients.policy import Credentials, Login, LoginRefusal, NextAction, RequestPolicy
 from confman_tui.clients.redirects import NO_ALIASES, target_of
 from confman_tui.clients.responses import NodeResponse, redirected_again_error, redirected_away_error
+from confman_tui.clients.throttle import Throttle, WhenThrottled, retry_after_s
 from confman_tui.clients.tls import plain_context
+from confman_tui.core.clock import now
 from confman_tui.settings.values import format_size
-from confman_tui.systems.interface import GRPC, Access, Meaning, Outcome, Request
+from confman_tui.systems.interface import GRPC, Access, Meaning, Outcome, Refusal, Request
+from confman_tui.systems.refusals import outcome_of
 
 BLOCK_BYTES: Final = 16 * bounds.KB
 """The body of a stream is passed on in blocks of at least this size, even if a node sends single bytes."""
@@ -68,6 +72,7 @@ class RequestSender:
         concurrency: int,
         tls: ssl.SSLContext | None,
         light: bool,
+        when_throttled: WhenThrottled = WhenThrottled.WAIT,
     ) -> None:
         tls = tls if tls is not None else plain_context()
         self.nodes = tuple(nodes)
@@ -75,6 +80,10 @@ class RequestSender:
         """Maps other names of the nodes to the configured ones (`confman_tui.clients.node_names`)."""
         self.credentials = Credentials(access, api_key)
         self._tls = tls
+        self._when_throttled = when_throttled
+        self._throttles = defaultdict[str, Throttle](Throttle)
+        self._throttled_responses: dict[str, NodeResponse] = {}
+        self._waiting_lines = defaultdict[str, asyncio.Lock](asyncio.Lock)
         self._login_lock = asyncio.Lock()
         self._timeout_s = timeout_s
         self._connect_s = connect_s
@@ -95,17 +104,54 @@ class RequestSender:
         await self._http.aclose()
         await self._light_transport.aclose()
 
-    async def send(self, node: str, request: Request, limit: int, *, bulk: bool = False) -> NodeResponse:
+    async def send(
+        self, node: str, request: Request, limit: int, *, bulk: bool = False, once: bool = False
+    ) -> NodeResponse:
         """Send a request and read the whole response, of at most ``limit`` bytes. A ``bulk`` request is exempt from the
         concurrency limit, so the caller must apply its own. If its ``limit`` is small, it also bypasses httpx's
-        connection pool, which takes more CPU time per request than a node does."""
+        connection pool, which takes more CPU time per request than a node does. With ``once``, throttling never
+        makes the request wait or repeat."""
+        waits = self._when_throttled is WhenThrottled.WAIT and not once
+        while True:
+            if waits:
+                await self._wait_for_turn(node)
+            elif not self._throttles[node].take_turn(now()):
+                return replace(self._throttled_responses[node], sent=False)
+            sent_at = now()
+            opened, response = await self._exchange(node, request, limit, bulk=bulk)
+            if not (self._record_response(node, sent_at, opened, response) and waits):
+                return response
+
+    async def _wait_for_turn(self, node: str) -> None:
+        throttle = self._throttles[node]
+        async with self._waiting_lines[node]:
+            while not throttle.take_turn(now()):  # noqa: ASYNC110 (the time moves on with each throttled response)
+                await asyncio.sleep(throttle.next_at - now())
+
+    def _record_response(self, node: str, sent_at: float, opened: OpenResponse, response: NodeResponse | None) -> bool:
+        """Adjust the pace of requests to ``node``; return whether this request was throttled and is worth repeating."""
+        throttle = self._throttles[node]
+        if (
+            response is None
+            or response.refusal is not Refusal.THROTTLED
+            or self._when_throttled is WhenThrottled.KEEP_PACE
+        ):
+            throttle.record_served()
+            return False
+        self._throttled_responses[node] = response
+        throttle.record_throttled(sent_at, now(), retry_after_s(opened.response.headers.get("retry-after", "")))
+        return not throttle.is_hopeless(sent_at)
+
+    async def _exchange(
+        self, node: str, request: Request, limit: int, *, bulk: bool
+    ) -> tuple[OpenResponse, NodeResponse]:
         sent = len(request.body or b"")
         turn = nullcontext() if bulk else self._concurrency_limit
         async with turn, asyncio.timeout(self._connect_s + self._timeout_s + bounds.transfer_time_s(sent + limit)):
             opened = await self._open(
                 node, request, limit, self._light_transport if bulk and limit <= MAX_BODY_BYTES else None
             )
-            return await self._read_response(opened, limit)
+            return opened, await self._read_response(opened, limit)
 
     @asynccontextmanager
     async def stream(
@@ -114,13 +160,22 @@ class RequestSender:
         """Open a response and an iterator over its body's blocks, counting as one concurrent request. If the status is
         not 200, read the body with `read_error_response` instead."""
         async with self._concurrency_limit:
-            async with asyncio.timeout(self._connect_s + self._timeout_s):
-                opened = await self._open(node, request, bounds.MAX_ERROR_BYTES)
+            opened = await self._open_in_turn(node, request)
             try:
                 async with aclosing(self._read_body_blocks(opened, limit)) as blocks:
                     yield opened, blocks
             finally:
                 await opened.response.aclose()
+
+    async def _open_in_turn(self, node: str, request: Request) -> OpenResponse:
+        while True:
+            await self._wait_for_turn(node)
+            sent_at = now()
+            async with asyncio.timeout(self._connect_s + self._timeout_s):
+                opened = await self._open(node, request, bounds.MAX_ERROR_BYTES)
+            failed = None if opened.body is None else await self.read_error_response(opened)
+            if not self._record_response(node, sent_at, opened, failed):
+                return opened
 
     @asynccontextmanager
     async def stream_lines(
@@ -143,7 +198,7 @@ class RequestSender:
         status, body = opened.response.status_code, opened.body
         if body is None:
             body = await self._read_body(opened, limit)
-        outcome = opened.outcome or self.credentials.system.outcome(status, body)
+        outcome = opened.outcome or outcome_of(self.credentials.system, status, body)
         return NodeResponse(opened.node, status, body, opened.redirected, outcome)
 
     async def _open(

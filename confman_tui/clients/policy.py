@@ -6,7 +6,7 @@ A request is sent again only after a response which proves that it was not appli
 - once after its token was missing or had expired, with a new one.
 
 It is never sent again after a timeout or a broken connection. That is left to callers whose requests are idempotent
-(`confman_tui.clients.leader_requests`).
+(`confman_tui.clients.leader_requests`), as is repeating a throttled request (`confman_tui.clients.throttle`).
 """
 
 from __future__ import annotations
@@ -21,13 +21,14 @@ from confman_tui.clients.redirects import FOLLOWED_STATUSES, UNSAFE_STATUSES
 from confman_tui.core.clock import now
 from confman_tui.systems import SYSTEMS
 from confman_tui.systems.interface import Access, Meaning, Outcome, Request
+from confman_tui.systems.refusals import outcome_of
 
 LOGIN_INTERVAL_S: Final = 0.25
 """Minimum time between two logins of one client. On etcd each is a password hash and a Raft write."""
 FIRST_BACKOFF_S: Final = 1.0
 MAX_BACKOFF_S: Final = 60.0
 """After a failed login, the pause before the next doubles up to this limit."""
-_TRANSIENT: Final = (Meaning.NO_LEADER, Meaning.NOT_REPLICATED, Meaning.BUSY)
+_TRANSIENT: Final = (Meaning.NO_LEADER, Meaning.NOT_REPLICATED, Meaning.BUSY, Meaning.THROTTLED)
 
 
 class NextAction(Enum):
@@ -96,7 +97,7 @@ class Credentials:
     def finish_login(self, status: int, body: bytes) -> LoginRefusal | None:
         """Store the token from a login's response and return None; if the login failed, return the refusal."""
         assert self.account is not None
-        if (outcome := self.system.outcome(status, body)).meaning is not Meaning.DONE:
+        if (outcome := outcome_of(self.system, status, body)).meaning is not Meaning.DONE:
             return self.back_off(status, body, outcome)
         try:
             self.account = replace(self.account, token=self.system.token(body))

@@ -13,17 +13,19 @@ from confman_tui.clients.errors import (
     RedirectedAgainError,
     RedirectedAwayError,
     RejectedError,
+    ThrottledError,
     UnknownSystemError,
 )
 from confman_tui.clients.http_failures import PROXY_ERROR_STATUSES, printable_line
 from confman_tui.clients.redirects import FOLLOWED_STATUSES, format_location
 from confman_tui.core.errors import ClusterError
-from confman_tui.systems.interface import Meaning, Outcome, System
+from confman_tui.systems.interface import Meaning, Outcome, Refusal, System
 
 _ERRORS: dict[Meaning, tuple[type[ClusterError], str]] = {
     Meaning.NO_LEADER: (NoLeaderError, "no leader is known"),
     Meaning.NOT_REPLICATED: (NotReplicatedError, "the write could not be replicated, its outcome is unknown"),
     Meaning.BUSY: (NoLeaderError, ""),
+    Meaning.THROTTLED: (ThrottledError, ""),
     Meaning.FULL: (FullError, ""),
     Meaning.LOGIN: (KeyRefusedError, ""),
     Meaning.FORBIDDEN: (KeyReadOnlyError, ""),
@@ -40,18 +42,26 @@ class NodeResponse:
     redirected: bool
     """Whether a redirect was followed to get this response."""
     outcome: Outcome
+    sent: bool = True
+    """False if the request was held back because the node throttles: this repeats its latest response."""
+
+    @property
+    def refusal(self) -> Refusal | None:
+        return self.outcome.refusal
 
 
 def error_of(response: NodeResponse, node_name: str, system: System) -> ClusterError:
     meaning, _, text = response.outcome
-    if meaning not in _ERRORS and (response.status >= 500 or response.status == 429):
+    if meaning not in _ERRORS and response.status >= 500:
         text = text or printable_line(response.body[:1024].decode("utf-8", "replace")) or "no reason given"
-        transient = response.status in (429, *PROXY_ERROR_STATUSES)
+        transient = response.status in PROXY_ERROR_STATUSES
         return (NotReplicatedError if transient else RejectedError)(f"{response.status} from {node_name}: {text}")
     if meaning not in _ERRORS:
         return unknown_system_error(response, system)
     kind, message = _ERRORS[meaning]
-    if meaning in (Meaning.BUSY, Meaning.REJECTED):
+    if meaning is Meaning.THROTTLED:
+        message = f"throttled ({text})" if text else "throttled"
+    elif meaning in (Meaning.BUSY, Meaning.REJECTED):
         message = text or message
     elif text and system.facts.is_plugin:
         message = text

@@ -65,7 +65,7 @@ class Operation(Struct, frozen=True, array_like=True, gc=False):
     revision: Annotated[int, Meta(ge=-(1 << 63), le=(1 << 63) - 1)] = 0
     """A second number that depends on the kind: a revision, the value that a CAS expects, a TTL."""
     rejected: bool = False
-    """Whether the cluster rejected the request as invalid, which says nothing about availability. Not logged."""
+    """Whether the request was invalid, throttled or denied, which says nothing about availability. Not logged."""
 
     @property
     def ok(self) -> bool:

@@ -21,6 +21,7 @@ from confman_tui.load.transport.http_client import RawResponse
 from confman_tui.load.transport.locust_response import LocustResponse
 from confman_tui.load.transport.node_socket import ClientOptions
 from confman_tui.systems.interface import GRPC, Meaning, Request
+from confman_tui.systems.refusals import outcome_of
 
 
 class Redirect(NamedTuple):
@@ -110,7 +111,7 @@ class UserRequestSender:
                 case NextAction.REDIRECTED_AWAY:
                     return failures.failure_from_redirect(status, location)
                 case NextAction.FINISH:
-                    outcome = credentials.system.outcome(status, body)
+                    outcome = outcome_of(credentials.system, status, body)
                     if outcome.meaning is Meaning.DONE and not self._200_is_success:
                         return (
                             None if (self._check_body or prepared.is_in)(body) else RequestFailure(Cause.WRONG_ANSWER)

@@ -46,6 +46,12 @@ class Cause(StrEnum):
     ERROR_STATUS = "error_status"
     """A response with an unexpected status, such as 500; the text names the status and the node."""
     OTHER = "other"
+    THROTTLED = "throttled"
+    """A rate limit refused the request."""
+    DENIED = "denied"
+    """The credentials were not accepted, or lack the permission."""
+    PLUGIN_ERROR = "plugin_error"
+    """The system's plug-in raised an exception."""
 
 
 CAUSE_TEXT: dict[Cause, str] = {
@@ -62,9 +68,15 @@ CAUSE_TEXT: dict[Cause, str] = {
     Cause.THIS_MACHINE: "this machine",
     Cause.ERROR_STATUS: "error status",
     Cause.OTHER: "other",
+    Cause.THROTTLED: "throttled",
+    Cause.DENIED: "denied",
+    Cause.PLUGIN_ERROR: "plug-in error",
 }
 LOCAL_CAUSES = frozenset((Cause.OUT_OF_FILES, Cause.THIS_MACHINE))
 """Failures that say nothing of the cluster: the request never left this machine."""
+REFUSAL_CAUSES = frozenset((Cause.THROTTLED, Cause.DENIED))
+NOT_THE_CLUSTERS_CAUSES = REFUSAL_CAUSES | {Cause.PLUGIN_ERROR}
+"""Failures that are about this client or its plug-in. They are never downtime, and have findings of their own."""
 LOCUST_ROWS = {kind: (kind.upper(), f"/config/[key] {kind.upper()}") for kind in OperationKind}
 """Type and name of each operation in Locust's events and statistics, the same on every system."""
 

@@ -5,7 +5,8 @@ namespace and key), BENCH_NAMESPACES (a JSON list, or separated by commas) and B
 
 After a failed request a user backs off for 100 to 250 ms, like a real client, instead of spinning on refused
 connections. The back-off ends as soon as the health polls route the user to another node. While no leader is known,
-writers keep trying the last leader, so that an outage shows as failed requests and not as silence.
+writers keep trying the last leader, so that an outage shows as failed requests and not as silence. A throttled user
+keeps its pace.
 
 Each request, even a redirected one, is one Locust event, whose exception is a `RequestFailure`. In Locust's statistics
 a read is a GET and a write a PUT, whatever the system calls them.
@@ -35,7 +36,7 @@ from confman_tui.load.locust_support import locust_hacks
 from confman_tui.load.operations.mix import weighted_mix
 from confman_tui.load.operations.reads_and_writes import Mutation
 from confman_tui.load.request_sender import Redirect, UserRequestSender, ping
-from confman_tui.load.run_model import CAUSE_TEXT, LOCUST_ROWS, Cause
+from confman_tui.load.run_model import CAUSE_TEXT, LOCUST_ROWS, NOT_THE_CLUSTERS_CAUSES, Cause
 from confman_tui.load.schedule import Schedule
 from confman_tui.load.targets import Route
 from confman_tui.load.transport.failures import RequestFailure, failure_from_error
@@ -56,7 +57,7 @@ _OUTAGE_CAUSES = frozenset(
     (Cause.REFUSED, Cause.RESET, Cause.TIMEOUT, Cause.NO_LEADER, Cause.NOT_REPLICATED, Cause.REDIRECTED_AGAIN)
 )
 """Failures that suggest an outage, as opposed to a wrong API key, an unknown path or a hostile node."""
-_CAUSES_WITH_SERVER_TEXT = frozenset((Cause.OTHER, Cause.ERROR_STATUS, Cause.REDIRECTED_AWAY))
+_CAUSES_WITH_SERVER_TEXT = frozenset((Cause.OTHER, Cause.ERROR_STATUS, Cause.REDIRECTED_AWAY, *NOT_THE_CLUSTERS_CAUSES))
 """Failure causes whose error message quotes the server, and so may be different each time."""
 
 
@@ -187,7 +188,8 @@ class ConfmanUser(FastHttpUser):
         if shared.schedule is not None:
             shared.stalls.mark_idle(self.number, partial(self._would_route_to, route))
             return
-        self._back_off(route, self.node)
+        if failure.cause is not Cause.THROTTLED:
+            self._back_off(route, self.node)
         self._back_off_s = now() - failed_at
         shared.stalls.begin_think_time(self.number, now())
 
@@ -206,7 +208,10 @@ class ConfmanUser(FastHttpUser):
         if failure is None:
             shared.stalls.on_success(self.number, ended, self.node)
         else:
-            shared.stalls.on_failure(self.number)
+            if failure.cause in NOT_THE_CLUSTERS_CAUSES:
+                shared.stalls.on_refusal(self.number, ended, failure.cause)
+            else:
+                shared.stalls.on_failure(self.number)
             if failure.cause in _CAUSES_WITH_SERVER_TEXT and not shared.admit_error_text(failure.text):
                 failure.text = f"{CAUSE_TEXT[failure.cause]}: further texts"
             if failure.cause in _OUTAGE_CAUSES:

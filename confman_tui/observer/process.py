@@ -18,6 +18,7 @@ from functools import partial
 
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.exchange import transport_for
+from confman_tui.clients.throttle import WhenThrottled
 from confman_tui.clients.tls import context_for
 from confman_tui.cluster.polling import Poller
 from confman_tui.cluster.polling_mode import PollingMode
@@ -88,6 +89,7 @@ class ObserverService:
             timeout_s=2 * timeout_s,
             tls=tls,
             light=True,
+            when_throttled=WhenThrottled.SKIP,
             access=options.access,
         )
         self._poller = Poller(

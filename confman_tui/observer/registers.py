@@ -6,6 +6,7 @@ import ssl
 from collections.abc import Callable, Mapping, Sequence
 
 from confman_tui.clients.client import ClusterClient
+from confman_tui.clients.throttle import WhenThrottled
 from confman_tui.core.clock import Clock
 from confman_tui.history.operation import Operation
 from confman_tui.history.register import RegisterPace
@@ -82,6 +83,7 @@ class RegisterWorkloads:
             timeout_s=REQUEST_TIMEOUT_S,
             tls=self._tls,
             light=True,
+            when_throttled=WhenThrottled.SKIP,
             access=options.access,
         )
         client.set_aliases(self._node_aliases)

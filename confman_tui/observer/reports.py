@@ -60,7 +60,7 @@ class ProbeWriteReporter:
         self._clock = clock
         self._on_trouble = on_trouble
         self._last_start = 0.0
-        self._acked_start = 0.0
+        self._acked_start = self._refused_start = 0.0
         self._last_succeeded = False
         self._recent_latencies_s: deque[float] = deque(maxlen=LATENCY_SAMPLE_COUNT)
         self._stall_timers: dict[float, asyncio.TimerHandle] = {}
@@ -81,8 +81,9 @@ class ProbeWriteReporter:
         return max(self._last_start, self._load_write_times.last_started_at if load_succeeds else 0.0) or None
 
     def last_acknowledged_start(self) -> float:
-        """Return the start of the latest acknowledged write of the probe or the load, or 0."""
-        return max(self._acked_start, self._load_write_times.acknowledged_start)
+        """Return the start of the latest acknowledged write of the probe or the load, or 0. A throttled or denied
+        probe write counts too, so that fast polling does not wait for a write that is not allowed."""
+        return max(self._acked_start, self._refused_start, self._load_write_times.acknowledged_start)
 
     def started(self, at: float) -> None:
         self._last_start = at
@@ -99,6 +100,8 @@ class ProbeWriteReporter:
         if succeeded:
             self._acked_start = max(self._acked_start, write.start)
             self._recent_latencies_s.append(write.end - write.start)
+        elif write.rejected:
+            self._refused_start = max(self._refused_start, write.start)
         elif write.outcome is not WriteOutcome.NOT_SENT:
             self._on_trouble("a probe write failed")
         # an outcome like the last one is no news and can wait

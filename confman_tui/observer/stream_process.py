@@ -11,6 +11,7 @@ from functools import partial
 from confman_tui.checks.leases import LeaseAudit, LeaseLoss
 from confman_tui.checks.watches import WatchTimes
 from confman_tui.clients.client import ClusterClient
+from confman_tui.clients.throttle import WhenThrottled
 from confman_tui.clients.tls import context_for
 from confman_tui.core import event_loop
 from confman_tui.core.child_process.inside import STDIN, end_with_program, reserve_stdout_for_messages
@@ -35,7 +36,13 @@ class _StreamRunner:
         self._clock: Clock = lambda: options.clock_offset + time.monotonic()
         tls = context_for(options.members, options.tls)
         client = partial(
-            ClusterClient, options.api_key, nodes=options.members, tls=tls, light=True, access=options.access
+            ClusterClient,
+            options.api_key,
+            nodes=options.members,
+            tls=tls,
+            light=True,
+            access=options.access,
+            when_throttled=WhenThrottled.KEEP_PACE,
         )
         self._request_sender = StreamCaller(
             client(concurrency=MAX_REQUESTS_IN_FLIGHT + WRITERS + 1), options.members, self._record, self._clock

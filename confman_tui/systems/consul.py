@@ -62,7 +62,7 @@ _OUTCOME_BY_STATUS: Final = {
     400: Outcome(Meaning.REJECTED, True),
     405: Outcome(Meaning.REJECTED, True),
     413: Outcome(Meaning.REJECTED, True),
-    429: Outcome(Meaning.BUSY, True),
+    429: Outcome(Meaning.THROTTLED, True),
 }
 _ERROR_MEANINGS: Final = (
     ("ACL not found", Meaning.LOGIN, True),
@@ -71,7 +71,7 @@ _ERROR_MEANINGS: Final = (
     ("node is not the leader", Meaning.NO_LEADER, True),
     # the node can't reach the leader that it names
     ("rpc error getting client", Meaning.NO_LEADER, True),
-    ("rate limit exceeded", Meaning.BUSY, True),
+    ("rate limit exceeded", Meaning.THROTTLED, True),
     # Transient. A server may have forwarded the write once before, so its outcome is not certain.
     ("Raft leader not found in server lookup mapping", Meaning.NO_LEADER, False),
     ("leadership transfer in progress", Meaning.NO_LEADER, False),

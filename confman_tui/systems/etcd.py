@@ -75,7 +75,7 @@ _ERROR_MEANINGS: Final = (
     ("context deadline exceeded", Meaning.NO_LEADER, False),
     ("not supported for learner", Meaning.BUSY, True),
     ("request timed out", Meaning.NOT_REPLICATED, False),
-    ("too many requests", Meaning.BUSY, True),
+    ("too many requests", Meaning.THROTTLED, True),
     # a node that finds its space used up while it applies a write has applied it
     ("database space exceeded", Meaning.FULL, False),
     ("invalid auth token", Meaning.LOGIN, True),

@@ -39,7 +39,9 @@ class Meaning(StrEnum):
     NOT_REPLICATED = "not_replicated"
     """The cluster did not confirm the write in time."""
     BUSY = "busy"
-    """The node is overloaded: retry later."""
+    """The node can't serve this request now: retry later."""
+    THROTTLED = "throttled"
+    """A limit on this client's requests or connections was reached."""
     FULL = "full"
     """The cluster's storage quota is used up."""
     LOGIN = "login"
@@ -49,6 +51,15 @@ class Meaning(StrEnum):
     """The server refused the request for another reason, for example as invalid or too large."""
     FOREIGN = "foreign"
     """The response does not come from this system."""
+    PLUGIN_ERROR = "plugin_error"
+    """The plug-in raised an exception instead of classifying the response."""
+
+
+class Refusal(StrEnum):
+    """A response that is about this client. It is never downtime, a lost leader, or proof that a key is absent."""
+
+    THROTTLED = "throttled"
+    DENIED = "denied"
 
 
 UNKNOWN_CLIENT = (Meaning.LOGIN, Meaning.FORBIDDEN)
@@ -61,6 +72,12 @@ class Outcome(NamedTuple):
     """True if a write was certainly not applied and never will be. Otherwise a failed write is indeterminate."""
     text: str = ""
     """The server's reason: a short line of printable ASCII, or empty."""
+
+    @property
+    def refusal(self) -> Refusal | None:
+        if self.meaning is Meaning.THROTTLED:
+            return Refusal.THROTTLED
+        return Refusal.DENIED if self.meaning in UNKNOWN_CLIENT else None
 
 
 class Request(NamedTuple):

@@ -24,6 +24,7 @@ from confman_tui.systems.interface import (
     Meaning,
     Metrics,
     Outcome,
+    Refusal,
     Request,
     Series,
     Status,
@@ -32,6 +33,7 @@ from confman_tui.systems.interface import (
     line,
 )
 from confman_tui.systems.members import MAX_MEMBERS, Member, MemberList
+from confman_tui.systems.refusals import StatusRefusedError, status_refused
 from confman_tui.systems.signs import Sign, Signs
 from confman_tui.systems.vitals import Vitals, unsigned
 
@@ -41,7 +43,7 @@ _OUTCOMES: Final = {
     public.Outcome.CONFLICT: Outcome(Meaning.CONFLICT, True),
     public.Outcome.UNAUTHORIZED: Outcome(Meaning.LOGIN, True),
     public.Outcome.FORBIDDEN: Outcome(Meaning.FORBIDDEN, True),
-    public.Outcome.BUSY: Outcome(Meaning.BUSY, True),
+    public.Outcome.BUSY: Outcome(Meaning.THROTTLED, True),
     public.Outcome.REJECTED: Outcome(Meaning.REJECTED, True),
     public.Outcome.UNAVAILABLE: Outcome(Meaning.NOT_REPLICATED, False),
 }
@@ -245,6 +247,7 @@ class _StatusReader:
 
     def _begin_new_poll(self) -> None:
         self._status_generator, self._requests_sent = self._system.plugin.status(), 0
+        self._throttled: StatusError | None = None
         self._set_next_request(next(self._status_generator))
 
     def _set_next_request(self, request: public.Request) -> None:
@@ -257,7 +260,23 @@ class _StatusReader:
         outcome, response = self._system.outcome(code, body), public.Response(code, body)
         if outcome.meaning in UNKNOWN_CLIENT:
             self._begin_new_poll()
-            raise StatusError(f"refuses to tell its status: {self._system.facts.explain(outcome)}", foreign=False)
+            raise StatusRefusedError(
+                f"refuses to tell its status: {self._system.facts.explain(outcome)}", Refusal.DENIED
+            )
+        if outcome.meaning is Meaning.THROTTLED:
+            self._throttled = status_refused(Refusal.THROTTLED, code, body)
+        # Some stores tell a node's role by a 429. It is a refusal unless the plug-in finds a leader all the same.
+        throttled = self._throttled
+        try:
+            status = self._continue_poll(response, outcome)
+        except StatusError as error:
+            raise throttled or error from None
+        if throttled and status is not None and not status.ready:
+            raise throttled
+        return status
+
+    def _continue_poll(self, response: public.Response, outcome: Outcome) -> Status | None:
+        code, body = response.status, response.body
         if self._may_cache_response and outcome.meaning is Meaning.DONE:
             self._cache[self.status_request[1:3]] = response
         try:

@@ -175,15 +175,15 @@ class WriteProbe:
         recording = self.recording
         key = f"{key_prefix(self._run_id)}{(1 + number) % (1 << 24):06x}" if recording else idle_key(self._run_id)
         value = f"probe {self._run_id} {number}"
-        outcome = WriteOutcome.UNKNOWN
+        outcome, refused = WriteOutcome.UNKNOWN, False
         try:
             attempt = await self._client.attempt_put(node, PROBE_NAMESPACE, key, value, self._timeout_s)
-            node, outcome = attempt.node, attempt.outcome
+            node, outcome, refused = attempt.node, attempt.outcome, attempt.refusal is not None
         finally:
             # Even if it is cancelled at the end of the program it is recorded, because it may have happened.
             kind, digest = Kind.PUT if recording else Kind.PROBE, value_digest(value)
             self._operation_sink.ended(
-                Operation(kind, PROBE_NAMESPACE, key, digest, started, self._clock(), node, outcome)
+                Operation(kind, PROBE_NAMESPACE, key, digest, started, self._clock(), node, outcome, rejected=refused)
             )
 
     def _on_task_done(self, task: asyncio.Task[None]) -> None:

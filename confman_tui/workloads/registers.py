@@ -9,7 +9,7 @@ from collections.abc import Callable, Sequence
 from itertools import cycle
 
 from confman_tui.clients.client import ClusterClient
-from confman_tui.clients.errors import UnreachableError
+from confman_tui.clients.errors import RefusalError, UnreachableError
 from confman_tui.cluster.states import PollKind
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import ClusterError
@@ -137,8 +137,10 @@ class RegisterWorkload:
             async with asyncio.timeout(REQUEST_TIMEOUT_S):
                 entry = await self._client.get_entry(node, REGISTER_NAMESPACE, key, MAX_VALUE_BYTES)
         except (TimeoutError, ClusterError) as error:
-            if isinstance(error, UnreachableError) and error.kind is PollKind.NOT_SENT:
-                return  # a problem of this machine says nothing about the node
+            if isinstance(error, RefusalError) or (
+                isinstance(error, UnreachableError) and error.kind is PollKind.NOT_SENT
+            ):
+                return  # a refusal, or a problem of this machine, says nothing about the node
             outcome = WriteOutcome.REFUSED
         else:
             if entry is not None:

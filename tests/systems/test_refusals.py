@@ -17,8 +17,6 @@ CONSUL = SYSTEMS["consul"]
         (CONSUL, 500, b"leadership transfer in progress", False),
         (CONSUL, 500, b"Not ready to serve consistent reads", False),
         (CONSUL, 500, b"timed out enqueuing operation", False),
-        (CONSUL, 429, b"rate limit exceeded", True),
-        (CONSUL, 503, b"rpc error making call: rate limit exceeded", True),
         (ETCD, 504, b'{"code":4,"message":"context deadline exceeded"}', False),
     ],
 )

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from itertools import product
 
 from confman_tui.clients.client import ClusterClient
-from confman_tui.clients.errors import UnknownSystemError, UnreachableError
+from confman_tui.clients.errors import RefusalError, UnknownSystemError, UnreachableError
 from confman_tui.core.errors import ClusterError
 from confman_tui.systems import SYSTEMS
 from confman_tui.systems.interface import Access, System
@@ -80,7 +80,7 @@ async def _probe_version(client: ClusterClient, node: str) -> tuple[str, str | N
         return node, (await client.status(node)).version, ""
     except UnreachableError:
         return node, None, ""
-    except UnknownSystemError as error:
+    except (UnknownSystemError, RefusalError) as error:
         return node, None, str(error)
     except ClusterError:
         return node, "", ""  # it wants a user first, or has impossible values

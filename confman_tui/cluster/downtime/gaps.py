@@ -101,7 +101,7 @@ class WriteStream:
         self._report_start(at)
 
     def withdraw_start(self, started_at: float) -> None:
-        """Retract the start of a write that never left this machine, from any thread."""
+        """Retract the start of a write that was not sent, or was invalid, throttled or denied, from any thread."""
         self._withdrawn.append(started_at)
 
     def acknowledged(self, at: float, started: float, intended: float | None = None, node: str = "") -> None:
@@ -129,6 +129,7 @@ class WriteStream:
         if self._withdrawn:
             never = {self._withdrawn.popleft() for _ in range(len(self._withdrawn))}
             self._pending_starts = [start for start in self._pending_starts if start not in never]
+            self._forget_processed_starts(never)
         self._pending_acks.sort()
         self._pending_starts.sort()
         self.evidence.process_reports()
@@ -140,6 +141,21 @@ class WriteStream:
             open_window=self._window_in_progress(now),
             closed=tuple(gap.to_write_window() for gap in closed),
         )
+
+    def _forget_processed_starts(self, withdrawn: set[float]) -> None:
+        """Undo the starts of writes that were withdrawn late, so that the current gap does not begin with them."""
+        recent, first = self._recent_starts, self._first_attempt_in_gap
+        if first is None or withdrawn.isdisjoint(recent):
+            return
+        if first not in recent:  # the gap has more attempts than are remembered
+            return
+        attempts = [recent.pop() for _ in range(len(recent) - recent.index(first))]
+        self._gap_start, self._first_attempt_in_gap, self._starts_in_gap = self.last_processed_ack, None, 0
+        if self._first_attempt_since_ack == first:
+            self._first_attempt_since_ack = None
+        for start in reversed(attempts):
+            if start not in withdrawn:
+                self._on_start(start)
 
     @property
     def windows(self) -> tuple[WriteWindow, ...]:

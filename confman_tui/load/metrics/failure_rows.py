@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 
-from confman_tui.load.run_model import CAUSE_TEXT, Cause
+from confman_tui.load.run_model import CAUSE_TEXT, NOT_THE_CLUSTERS_CAUSES, Cause
 
 _MAX_ROWS_PER_CAUSE = 5
 _STATUS_TEXT_PATTERN = re.compile(r"\d{3} from ")
@@ -15,7 +15,7 @@ def failure_rows(failed: Mapping[Cause, int], texts: Mapping[str, int]) -> list[
     """Return (label, count) rows, given the failure counts by cause (``failed``) and by error text (``texts``)."""
     rows = []
     for cause, count in sorted(failed.items(), key=lambda item: list(Cause).index(item[0])):
-        if cause in (Cause.ERROR_STATUS, Cause.THIS_MACHINE, Cause.OTHER):
+        if cause in (Cause.ERROR_STATUS, Cause.THIS_MACHINE, Cause.OTHER, *NOT_THE_CLUSTERS_CAUSES):
             own = sorted(
                 (item for item in texts.items() if _text_matches_cause(cause, item[0])), key=lambda item: -item[1]
             )

@@ -9,7 +9,7 @@ from typing import Any, Protocol
 from confman_tui.core.clock import Clock, now
 from confman_tui.load.metrics.second_counts import MAX_SLICES, OperationCounts, SecondCounts, SliceCounts, add_counts
 from confman_tui.load.metrics.stalls import StallMeter
-from confman_tui.load.run_model import LOCAL_CAUSES, LOCUST_ROWS, SLICES_PER_S, Cause
+from confman_tui.load.run_model import LOCAL_CAUSES, LOCUST_ROWS, NOT_THE_CLUSTERS_CAUSES, SLICES_PER_S, Cause
 from confman_tui.load.schedule import Schedule
 from confman_tui.load.transport.failures import RequestFailure
 from confman_tui.settings.workload import READ_KINDS
@@ -105,7 +105,7 @@ class Recorder:
         add_counts(part.failed, {failure.cause: 1})
         if kind in READ_KINDS:
             # a request that never left this machine says nothing about an election
-            self._reads_failed += failure.cause not in LOCAL_CAUSES
+            self._reads_failed += failure.cause not in LOCAL_CAUSES | NOT_THE_CLUSTERS_CAUSES
         add_counts(second.failures, {(kind, failure.cause, failure.text): 1})
         if failure.local_limit is not None:
             add_counts(second.unsent, {failure.local_limit: 1})

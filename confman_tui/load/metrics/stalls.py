@@ -7,6 +7,8 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import NamedTuple
 
+from confman_tui.load.run_model import Cause
+
 STALL_THRESHOLD_S = 1.0
 """A user counts as stalled after a failed request, or after waiting this long."""
 _IDLE_SCAN_EVERY_S = 0.02
@@ -54,14 +56,22 @@ class StallMeter:
     def on_failure(self, user: int) -> None:
         self._failing.add(user)
 
+    def on_refusal(self, user: int, at: float, cause: Cause) -> None:
+        """End the wait of a user whose request was refused, which is no stall. An earlier stall goes on while the
+        user is throttled, because the cluster may still be failing."""
+        if cause is not Cause.THROTTLED or user not in self._failing:
+            self.end_wait(user, at)
+
     def begin_think_time(self, user: int, at: float) -> None:
         """Stop counting the user's wait during its think time, which in a closed loop follows the back-off."""
-        self._wait_before_think_s[user] = at - self._waiting_since[user]
+        if user in self._failing:
+            self._wait_before_think_s[user] = at - self._waiting_since[user]
 
     def mark_idle(self, user: int, would_use: Callable[[str], bool]) -> None:
         """Note that an open-loop user has failed and may not send again for a long time. Its wait ends when a retry
         would have succeeded, that is, when any user succeeds on a node for which ``would_use`` returns True."""
-        self._would_use_by_idle_user[user] = would_use
+        if user in self._failing:
+            self._would_use_by_idle_user[user] = would_use
 
     def end_wait(self, user: int, at: float) -> None:
         since = self._waiting_since.pop(user, None)

@@ -15,13 +15,19 @@ from confman_tui.clients.grpc.errors import GrpcError, MalformedError, NotProces
 from confman_tui.clients.redirects import format_location
 from confman_tui.core.local_limits import LocalLimit, local_limit_of
 from confman_tui.history.write_outcome import WriteOutcome
-from confman_tui.load.run_model import CAUSE_TEXT, LOCAL_CAUSES, Cause
+from confman_tui.load.run_model import CAUSE_TEXT, LOCAL_CAUSES, NOT_THE_CLUSTERS_CAUSES, Cause
 from confman_tui.load.transport.http_client import ResponseTooLarge
 from confman_tui.systems.interface import Meaning, Outcome
 
 _RESET_ERRNOS = (errno.ECONNRESET, errno.EPIPE, errno.ECONNABORTED, errno.ENOTCONN, errno.ESHUTDOWN)
 _CAUSE_BY_MEANING = {Meaning.NO_LEADER: Cause.NO_LEADER, Meaning.NOT_REPLICATED: Cause.NOT_REPLICATED}
-_CAUSES_WITH_DETAIL = (Cause.OTHER, Cause.ERROR_STATUS, Cause.THIS_MACHINE, *_CAUSE_BY_MEANING.values())
+_CAUSES_WITH_DETAIL = (
+    Cause.OTHER,
+    Cause.ERROR_STATUS,
+    Cause.THIS_MACHINE,
+    *NOT_THE_CLUSTERS_CAUSES,
+    *_CAUSE_BY_MEANING.values(),
+)
 """Causes for which each distinct error text gets its own row."""
 
 
@@ -39,8 +45,8 @@ class RequestFailure(Exception):
             self.text = detail
         self.did_not_happen = did_not_happen
         """True when the request was certainly not carried out."""
-        self.rejected = rejected
-        """True when the server rejected the request as invalid, for example as too large."""
+        self.rejected = rejected or cause in NOT_THE_CLUSTERS_CAUSES
+        """True when the failure says nothing about availability: the request was invalid or throttled, say."""
         self.local_limit: LocalLimit | None = None
         """The resource that this machine ran out of, such as ports; None unless the cause is in `LOCAL_CAUSES`."""
 
@@ -71,6 +77,8 @@ def failure_from_response(status: int, outcome: Outcome, node: str, *, grpc: boo
             failure.text = f"503 {failure.text}"  # as files have always had it
         return failure
     detail = f"{status} from {node}: {text}" if text else f"{status} from {node}"
+    if outcome.refusal is not None:
+        return RequestFailure(Cause(outcome.refusal), detail, did_not_happen=not_done)
     return RequestFailure(
         Cause.ERROR_STATUS, detail, did_not_happen=not_done, rejected=not_done and meaning is Meaning.REJECTED
     )

@@ -10,7 +10,7 @@ from dataclasses import replace
 from math import ceil, inf, sqrt
 from statistics import median
 
-from confman_tui.clients.errors import RETRYABLE
+from confman_tui.clients.errors import RETRYABLE, ThrottledError
 from confman_tui.clients.leader_requests import StoppedError, unless_stopped
 from confman_tui.core.errors import EXIT_DATA_LOSS, EXIT_WORKER_FAILED, ConfmanTuiError
 from confman_tui.results.capacity import Capacity, TrialOutcome
@@ -226,7 +226,7 @@ class _CapacitySearch:
                 if self._scenario.write_share > 0
                 else cluster.client.get_entry(view.ready[turn % len(view.ready)], *key)
             )
-            with contextlib.suppress(*RETRYABLE, StoppedError):
+            with contextlib.suppress(*RETRYABLE, ThrottledError, StoppedError):
                 await unless_stopped(request, session.stop_requested)
                 latencies[-1] = session.clock() - began
         return latencies

@@ -61,6 +61,9 @@ CAUSE_GLYPHS: dict[Cause, str] = {
     Cause.THIS_MACHINE: "⌂",
     Cause.ERROR_STATUS: "§",
     Cause.OTHER: "?",
+    Cause.THROTTLED: "≤",
+    Cause.DENIED: "=",
+    Cause.PLUGIN_ERROR: "&",
 }
 
 CAUSE_ROLES: dict[Cause, str] = {
