@@ -87,7 +87,7 @@ def test_a_refused_key_is_a_write_that_did_not_happen(engine, server, key):
     engine.set_targets(server.url, (server.url,))
     book = Book()
     outcome = run(engine, replace(plan(users=1), api_key=key), observer=book)
-    assert outcome.error_texts == {f"401 from :{server.url.rpartition(':')[2]}": outcome.requests}
+    assert outcome.error_texts == {f"denied: 401 from :{server.url.rpartition(':')[2]}": outcome.requests}
     assert book.outcomes() == {REFUSED}
 
 

@@ -43,7 +43,7 @@ _KEYS = {
         "strict_reads remarks troubles outages findings routing membership_changes stalled_users client_stall_s"
     ),
     "failures_by_cause": "refused reset timeout no_leader not_replicated redirected_again redirected_away wrong_answer "
-    "too_large out_of_files this_machine error_status other",
+    "too_large out_of_files this_machine error_status other throttled denied plugin_error",
     "elections": (
         "origin fault fault_node fault_by old_leader new_leader term_before term_after rounds lost_s term_s "
         "claim_s serving_s agree_s first_write_s without_writes_s uncertainty_s write_uncertainty_s "
