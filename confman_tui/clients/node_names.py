@@ -55,6 +55,10 @@ class NodeNames:
         """Whether a node calls itself by the configured address of another node."""
         return not self._nodes.isdisjoint(self.aliases)
 
+    def is_guessed(self, node: str) -> bool:
+        """Return whether some name is taken to mean this node only because of its port."""
+        return any(self.aliases.get(name) == node for name in self._guessed_aliases)
+
     def learn(self, name: str, node: str, *, confirmed: bool = False) -> None:
         """Record that ``node`` calls itself ``name``. Ignores another node's address unless ``confirmed``."""
         if name == node:

@@ -93,8 +93,9 @@ class LeaderTracker:
 
     # Taking a poll
 
-    def in_order(self, poll: Poll) -> bool:
-        """Return whether the poll was sent after the last accepted poll of its node."""
+    def admit_in_order(self, poll: Poll) -> bool:
+        """Admit a poll that was sent after its node's last one; count any other as dropped, and return False. Several
+        drops in a row mean that the clock has jumped back: the poll is then admitted, and stored times are reset."""
         node = self.nodes[poll.node]
         if node.poll is None or poll.sent > node.poll.sent:
             node.last_dropped_poll, node.consecutive_drops = None, 0
@@ -128,7 +129,7 @@ class LeaderTracker:
         return 0 <= poll.sent - node.premature_since < _TERM_LAG_S
 
     def record_poll(self, poll: Poll) -> bool:
-        """Record a poll that is `in_order`; return whether it shows that the cluster was restored or recreated."""
+        """Record an admitted poll; return whether it shows that the cluster was restored or recreated."""
         node = self.nodes[poll.node]
         node.poll = poll
         node.failing_since = None if node.responding else node.failing_since or poll.answered
@@ -153,7 +154,8 @@ class LeaderTracker:
         node.known_term = max(node.known_term, node.term)
         self.term = node.term if self.term is None else max(self.term, node.term)
         terms = sorted(one.known_term for one in self._voters)
-        reached = terms[-self._quorum] if len(terms) >= self._quorum else 0
+        needed = self._quorum + self.membership.unidentified_non_voters
+        reached = terms[-needed] if len(terms) >= needed else 0
         proven = max(
             reached, node.term if node.claims_leadership or (node.ready and node.named_leader is not None) else -1
         )

@@ -48,8 +48,13 @@ def limitations(membership: Membership, *, discover: bool = False) -> Iterator[s
     """Yield a sentence for each thing that can't be observed or used with the configured endpoints, such as a member
     without an endpoint. ``discover`` is whether ``--discover`` is already set, which changes the advice."""
     if membership.unreadable:
-        yield f"the membership can't be read, so the given endpoints count as the cluster ({membership.unreadable})"
-    if unlisted := membership.unlisted:
+        yield f"the membership can't be read, so the quorum is unknown and no fault is safe ({membership.unreadable})"
+    if membership.counted and membership.unlisted:
+        yield (
+            f"no endpoint for {len(membership.unlisted)} of {len(membership.members)} members, so their state and data "
+            "are not checked; add them to --nodes"
+        )
+    elif unlisted := membership.unlisted:
         remedy = "no usable URL is advertised: add them to --nodes" if discover else "use --discover or --nodes"
         yield (
             f"no endpoint for {len(unlisted)} of {len(membership.members)} members "

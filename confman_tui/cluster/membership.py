@@ -9,12 +9,16 @@ from confman_tui.clients.addresses import normalise
 from confman_tui.clients.node_names import full_name
 from confman_tui.core.quorum import quorum_of
 from confman_tui.systems.members import Member as Member
-from confman_tui.systems.members import MemberList
+from confman_tui.systems.members import MemberCount, MemberList
 
 
 @dataclass(frozen=True, slots=True)
 class Membership:
-    """The cluster's members at one moment. Some members may have no endpoint, and some endpoints may not be members."""
+    """The cluster's members at one moment. Some members may have no endpoint, and some endpoints may not be members.
+
+    How much is known depends on the member list. With IDs, it is `reported`. Without IDs, it is only `counted`, and any
+    endpoint may be one of the `unidentified_non_voters`. If it is `unreadable`, nothing limits the number of voters.
+    Only on a system without a member list are the endpoints taken to be the voters."""
 
     endpoints: tuple[str, ...]
     """The only base URLs that may get requests: the given ones in their order, then the discovered ones."""
@@ -23,7 +27,7 @@ class Membership:
     cluster_id: str = ""
     """etcd's cluster ID in hexadecimal; empty on other systems."""
     reported: bool = False
-    """Whether the cluster reported the members. Otherwise each endpoint is assumed to be a voter."""
+    """Whether the cluster reported who its members are. Otherwise `members` has each endpoint as a possible voter."""
     unreadable: str = ""
     """Why the member list could not be read, on a system that has one."""
     removed: tuple[str, ...] = ()
@@ -34,6 +38,8 @@ class Membership:
     """Endpoints that are not known to belong to this cluster."""
     balancers: tuple[str, ...] = ()
     """Endpoints at which different members responded at the start: load balancers, gateways and proxies."""
+    counted: MemberCount | None = None
+    """The size of the cluster, if its member list has no IDs."""
 
     @classmethod
     def assumed(cls, endpoints: Sequence[str], unreadable: str = "") -> Membership:
@@ -47,6 +53,8 @@ class Membership:
         """Return the membership according to a node's member list. Endpoints are matched by the ID that they last
         reported (``raft_ids``), or else by advertised URL. ``foreign`` endpoints belong to another cluster.
         ``rejoin``: whether removed members rejoin automatically on restart."""
+        if node_list.count is not None:
+            return self._with_count(node_list.count)
         unlisted = {member.raft_id: replace(member, endpoint=None) for member in node_list.members}
         matched = {url: unlisted.pop(raft_ids[url]) for url in self.endpoints if raft_ids.get(url) in unlisted}
         for url in self.endpoints:
@@ -71,6 +79,18 @@ class Membership:
             balancers=self.balancers,
         )
 
+    def _with_count(self, count: MemberCount) -> Membership:
+        """Return the membership with each endpoint as a possible voter, and a placeholder for each further member."""
+        listed = Membership.assumed([url for url in self.endpoints if url not in self.proxies]).members
+        names = (f"member-{number + 1}" for number in range(len(listed), count.members))
+        members = (*listed, *(Member(name, name, name) for name in names))
+        return Membership(self.endpoints, members, proxies=self.proxies, balancers=self.balancers, counted=count)
+
+    @property
+    def is_assumed(self) -> bool:
+        """Whether the system has no member list, so that the endpoints are taken to be the voters."""
+        return not (self.reported or self.counted or self.unreadable)
+
     @property
     def identity(self) -> tuple[str, ...]:
         """The IDs that tell this cluster from other clusters; empty if the members are only assumed."""
@@ -78,11 +98,21 @@ class Membership:
 
     @property
     def voters(self) -> tuple[Member, ...]:
+        """The members that may vote: all of them do, except for as many as `unidentified_non_voters`."""
         return tuple(member for member in self.members if member.voter)
 
     @property
+    def voter_count(self) -> int:
+        return self.counted.voters if self.counted else len(self.voters)
+
+    @property
+    def unidentified_non_voters(self) -> int:
+        """How many of `voters` have no vote, without the member list saying which."""
+        return len(self.voters) - self.voter_count
+
+    @property
     def quorum(self) -> int:
-        return quorum_of(len(self.voters))
+        return quorum_of(self.voter_count)
 
     @property
     def unlisted(self) -> tuple[Member, ...]:
@@ -105,11 +135,24 @@ class Membership:
         """Return the member with this `Member.label` (its endpoint, if it has one), or None."""
         return next((member for member in self.members if member.label == label), None)
 
+    def is_member(self, name: str) -> bool:
+        """Return whether a leader without an endpoint, known by its label or Raft ID, can be one of the members."""
+        if not self.reported:
+            return bool(self.unlisted or self.unreadable)
+        return any(name in (member.raft_id, replace(member, endpoint=None).label) for member in self.members)
+
+    def may_vote(self, endpoint: str) -> bool:
+        """Return False only if the endpoint is known to have no vote. An unmatched one may be any unlisted member."""
+        if (member := self.member(endpoint)) is not None:
+            return member.voter
+        return endpoint not in (*self.proxies, *self.removed) and any(member.voter for member in self.unlisted)
+
     def votes(self, endpoints: Iterable[str]) -> int:
-        """Count the voters among these endpoints or `Member.label` values."""
+        """Count the `voters` among these endpoints or `Member.label` values."""
         labels = set(endpoints)
         return sum(member.label in labels for member in self.voters)
 
     def spare_votes(self, up: Iterable[str]) -> int:
-        """Return how many more voters may fail if only the endpoints ``up`` work; negative without a quorum."""
-        return self.votes(up) - self.quorum
+        """Return how many more voters may fail, at worst, if only the endpoints ``up`` work; negative if those may be
+        no quorum."""
+        return max(0, self.votes(up) - self.unidentified_non_voters) - self.quorum

@@ -225,6 +225,13 @@ class ClusterView:
         return only if "://" in only else None  # one that is named by its ID becomes `leader`
 
     @property
+    def unidentified_leader(self) -> str | None:
+        """The leader that the nodes name, if it matches no endpoint and no unlisted member. Either the members or their
+        names are not what they seem, so no node is known to be a follower."""
+        named = self.leader if self.leader_has_no_endpoint else self.unconfigured_leader
+        return None if named is None or self.membership.is_member(named) else named
+
+    @property
     def why_no_leader(self) -> str:
         return (
             "no node leads"

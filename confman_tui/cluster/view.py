@@ -76,7 +76,7 @@ class ViewMachine:
         known = self._record
         since = known.leader_since if known.leader is not None else None
         views = tuple(node.view for node in known.nodes.values())
-        membership = known.membership if known.membership.reported or known.membership.unreadable else None
+        membership = None if known.membership.is_assumed else known.membership
         return ClusterView(at, views, known.leader, known.term if self._has_terms else None, since, membership)
 
     def apply(self, poll: Poll) -> tuple[Fact, ...]:
@@ -84,7 +84,7 @@ class ViewMachine:
         of order, or reports the next leader with the old term, as etcd does for a moment."""
         known = self._record
         self.changed = False
-        if poll.node not in known.nodes or not known.in_order(poll) or known.is_premature(poll):
+        if poll.node not in known.nodes or not known.admit_in_order(poll) or known.is_premature(poll):
             return ()
         self._facts = []
         node = known.nodes[poll.node]

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from itertools import combinations
 
 from confman_tui.clients.node_names import short_names
@@ -14,6 +14,7 @@ from confman_tui.cluster.states import NO_RESPONSE_STATES
 from confman_tui.core.quorum import quorum_of
 from confman_tui.faults.fault_log import FaultLog
 from confman_tui.settings.fault_kinds import PAST_TENSE, FaultKind
+from confman_tui.systems.interface import line
 
 
 def unavailable_endpoints(log: FaultLog) -> dict[str, str]:
@@ -37,7 +38,9 @@ def unavailable_endpoints(log: FaultLog) -> dict[str, str]:
 
 def why_never_safe(membership: Membership, activity_name: str) -> str:
     """Return why even a healthy cluster can't tolerate one fault, or empty. ``activity_name``: e.g. ``a drill``."""
-    voters, learners = len(membership.voters), len(membership.members) - len(membership.voters)
+    if membership.unreadable:
+        return f"{activity_name} needs a known quorum, but {_unreadable_text(membership)}"
+    voters, learners = membership.voter_count, len(membership.members) - membership.voter_count
     if voters - 1 < membership.quorum:
         besides = f" and {learners} without a vote" * bool(learners)
         return (
@@ -45,49 +48,66 @@ def why_never_safe(membership: Membership, activity_name: str) -> str:
             "a fault would remove the quorum"
         )
     if membership.spare_votes(membership.endpoints) < 1:
-        return (
-            f"only {membership.votes(membership.endpoints)} of {voters} voters are in --nodes, too few to be sure that "
-            "a fault leaves a quorum: list more, or use --discover"
-        )
+        listed = max(0, membership.votes(membership.endpoints) - membership.unidentified_non_voters)
+        are = "are certain to be" if membership.unidentified_non_voters else "are"
+        remedy = "list more" if membership.counted else "list more, or use --discover"
+        few = f"only {listed} of {voters} voters {are} in --nodes"
+        return f"{few}, too few to be sure that a fault leaves a quorum: {remedy}"
     return ""
+
+
+def _unreadable_text(membership: Membership) -> str:
+    return f"the member list can't be read ({membership.unreadable})"
 
 
 def quorum_risk(log: FaultLog, kind: FaultKind, node: str) -> str:
     """Return why this fault may leave no quorum, as part of a sentence; empty if the fault is safe."""
     already_away = any(cycle.fault.kind.removes_node for cycle in log.awaiting_undo(node))
     membership = log.view.membership
-    if not (kind.removes_node or kind.takes_amount) or already_away or not membership.votes([node]):
+    if not (kind.removes_node or kind.takes_amount) or already_away or not membership.may_vote(node):
         return ""
+    if membership.unreadable:
+        return f"the quorum is unknown, since {_unreadable_text(membership)}"
+    if leader := log.view.unidentified_leader:
+        return f"the leader ({line(leader, 200)}) matches no endpoint, so the voters are unknown"
     # Worse links may take a voter out. Where none can ever be spared, it is enough that all of them work.
-    stays = kind.takes_amount and len(membership.voters) == membership.quorum
+    stays = kind.takes_amount and membership.voter_count == membership.quorum
     return quorum_risk_without(log.health.assess(log.view), "" if stays else node, unavailable_endpoints(log))
 
 
 def quorum_risk_without(health: ClusterHealth, endpoint: str, missing: Mapping[str, str]) -> str:
-    """Return why losing ``endpoint`` may leave no working quorum; empty if it is safe. With an empty ``endpoint``,
-    check the cluster as it is. ``missing`` maps each unavailable endpoint to its state."""
+    """Return why losing ``endpoint`` may leave no working quorum; empty if it is safe, whoever the voters may be.
+    With an empty ``endpoint``, check the cluster as it is. ``missing`` maps each unavailable endpoint to its state."""
     if health.contradictions:
         return health.contradictions[0].text
     others = [member for member in health.members if member.endpoint != endpoint]
-    names = short_names(member.endpoint for member in health.members if member.endpoint)
     states = {member.name: _why_unreliable(member, missing) for member in others}
     left = [member for member in others if not states[member.name]]
     lost = {member.name for member in health.members} - {member.name for member in left}
-    if failure_tolerance(health.members, lost) >= 0:
+    if failure_tolerance(health.members, lost, non_voters=health.unidentified_non_voters) >= 0:
         return ""
+    names = short_names(member.endpoint for member in health.members if member.endpoint)
     labels = {member.name: names.get(member.endpoint or "", member.name) for member in others}
-    causes = [f"{labels[name]} is {state}" for name, state in states.items() if state]
-    for one, other in combinations(left, 2):
+    causes = [*(f"{labels[name]} is {state}" for name, state in states.items() if state), *_link_problems(left, labels)]
+    text = _too_few_voters_text(health, left)
+    return f"{text} ({'; '.join(causes)})" if causes else text
+
+
+def _link_problems(members: Sequence[MemberHealth], labels: Mapping[str, str]) -> Iterator[str]:
+    for one, other in combinations(members, 2):
         link = f"the link between {labels[one.name]} and {labels[other.name]}"
         if other.name in one.evidence.cut_from or one.name in other.evidence.cut_from:
-            causes.append(f"{link} is down")
+            yield f"{link} is down"
         elif other.name in one.evidence.unconfirmed_links or one.name in other.evidence.unconfirmed_links:
-            causes.append(f"{link} is not observed to work")
-    voters = sum(member.voter for member in health.members)
-    text = f"only {len(left)} of {voters} voters would be left, and a quorum needs {quorum_of(voters)}"
-    if len(left) >= quorum_of(voters):
-        text = f"no {quorum_of(voters)} of the {len(left)} voters that would be left reach each other"
-    return f"{text} ({'; '.join(causes)})" if causes else text
+            yield f"{link} is not observed to work"
+
+
+def _too_few_voters_text(health: ClusterHealth, left: Sequence[MemberHealth]) -> str:
+    voters, quorum, certain = health.voter_count, quorum_of(health.voter_count), health.certain_voters(left)
+    if certain >= quorum:
+        return f"no {quorum} of the {certain} voters that would be left reach each other"
+    would_be = "would certainly be" if health.unidentified_non_voters else "would be"
+    return f"only {certain} of {voters} voters {would_be} left, and a quorum needs {quorum}"
 
 
 def _why_unreliable(member: MemberHealth, unavailable_states: Mapping[str, str]) -> str:

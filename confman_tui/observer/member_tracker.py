@@ -10,6 +10,7 @@ from math import inf
 from typing import Final
 
 from confman_tui.clients.client import ClusterClient
+from confman_tui.clients.errors import RETRYABLE
 from confman_tui.clients.node_names import full_name
 from confman_tui.cluster.discovery import TIMEOUT_S, discoverable
 from confman_tui.cluster.membership import Membership
@@ -25,7 +26,7 @@ MIN_READ_INTERVAL_S = 1.0
 MIN_POLLS_PER_READ = 4
 """The member list is read at most once in this many polls of a node."""
 UNREADABLE_LIST_RETRY_S = 30.0
-"""The retry interval while the member list has never been readable. Long, because servers may log each denial."""
+"""The retry interval while the member list has only ever been denied. Long, because servers may log each denial."""
 
 LEADER_REPORT_MAX_AGE_S = 1.5
 """How long a member's report of who leads stays valid while the load balancer sends the polls to other members."""
@@ -101,28 +102,38 @@ class MemberTracker:
     def read_if_due(self, poll: Poll, view: ClusterView, poll_s: float) -> bool:
         """Start reading the member list from the polled node if a read is due, and return whether it started. Only the
         endpoint that takes writes is used; without one, any node is used if the list was never read."""
-        if self._system is None or view.at < self._next_read_at or self._read_task is not None or poll.own_name is None:
+        if self._system is None or view.at < self._next_read_at or self._read_task is not None:
+            return False
+        if poll.own_name is None and not poll.ready:
             return False
         # A node without a leader may have an outdated list, which is only better than none.
-        if poll.node != view.write_endpoint and (view.write_endpoint or self._membership.reported):
+        if poll.node != view.write_endpoint and (view.write_endpoint or self._has_list):
             return False
         self._next_read_at = view.at + max(MIN_READ_INTERVAL_S, MIN_POLLS_PER_READ * poll_s) - poll_s / 2
         self._read_task = asyncio.create_task(self._read_member_list(poll.node), name="member list")
         return True
+
+    @property
+    def _has_list(self) -> bool:
+        return self._membership.reported or self._membership.counted is not None
 
     async def stop(self) -> None:
         await cancel_and_wait([self._read_task])
 
     async def _read_member_list(self, node: str) -> None:
         at, before = self._clock(), self._membership
+        listed, denied = None, False
         try:
-            listed = await _members_or_none(self._client, node)
+            async with asyncio.timeout(TIMEOUT_S):
+                listed = await self._client.members(node)
+        except (ClusterError, TimeoutError) as error:
+            denied = not isinstance(error, (*RETRYABLE, TimeoutError))
         finally:
             self._read_task = None
         uncertainty_s = at - self._read_at
         if listed is not None:
             self._membership, self._read_at = self._updated_membership(listed), at
-        elif not before.reported:
+        elif denied and not self._has_list:
             self._next_read_at = at + UNREADABLE_LIST_RETRY_S
         self._report(MembersRead(self._membership if self._membership != before else None, at, uncertainty_s))
 

@@ -40,11 +40,21 @@ class Member:
 
 
 @dataclass(frozen=True, slots=True)
+class MemberCount:
+    """All that a member list without IDs tells: how many members there are, and how many of them vote."""
+
+    members: int
+    voters: int
+
+
+@dataclass(frozen=True, slots=True)
 class MemberList:
     """The cluster's members according to one node, and the cluster's ID (empty if the system has none)."""
 
     members: tuple[Member, ...]
     cluster_id: str = ""
+    count: MemberCount | None = None
+    """Set instead of ``members`` if the list has no IDs."""
 
     @property
     def identity(self) -> tuple[str, ...]:

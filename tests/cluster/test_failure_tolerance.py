@@ -23,7 +23,7 @@ def clusters(draw):
     return votes, signs, {pair: draw(SIGN) for pair in combinations(range(count), 2)}
 
 
-def health_of(votes, signs, links):
+def health_of(votes, signs, links, unlisted=0, counted_voters=None):
     def peers(place, state):
         # Only one end reports a link: that must be enough.
         return tuple(f"n{high}" for (low, high), found in links.items() if low == place and found is state)
@@ -44,7 +44,8 @@ def health_of(votes, signs, links):
         )
         for place in range(len(votes))
     ]
-    return assess(0.0, members, has_leader=True)
+    members += [MemberHealth(f"unlisted{place}", None, Role.UNKNOWN, True) for place in range(unlisted)]
+    return assess(0.0, members, has_leader=True, counted_voters=counted_voters)
 
 
 def survives(votes, signs, links, failed, good=(True,)):
@@ -78,6 +79,28 @@ def test_tolerance_and_guard_agree_with_brute_force(cluster):
     for place in range(len(votes)):
         assert (quorum_risk_without(health, URLS[place], {}) == "") == survives(*cluster, {place})
     assert (health.state == "healthy") == all(False not in one for one in (*signs, links.values()))
+
+
+@pytest.mark.heavy
+@settings(max_examples=300)
+@given(clusters(), st.integers(0, 2), st.data())
+def test_a_list_without_ids_gives_the_worst_case_of_every_membership_that_it_allows(cluster, unlisted, data):
+    _, signs, links = cluster
+    listed, size = len(signs), len(signs) + unlisted
+    voters = data.draw(st.integers(1, size))
+    health = health_of([True] * listed, signs, links, unlisted, voters)
+    all_signs = [*signs, *[(None,)] * unlisted]
+    all_links = dict.fromkeys(combinations(range(size), 2)) | links
+    # The leader, at place 0, votes; any others may.
+    memberships = [
+        [place in (0, *others) for place in range(size)] for others in combinations(range(1, size), voters - 1)
+    ]
+    assert health.tolerates == min(tolerance(votes, all_signs, all_links, (True,)) for votes in memberships)
+    best = max(tolerance(votes, all_signs, all_links, (True, None)) for votes in memberships)
+    assert health.tolerates_at_most == (0 if health.state == "unavailable" else best)
+    for place in range(listed):
+        always_safe = all(survives(votes, all_signs, all_links, {place}) for votes in memberships)
+        assert (quorum_risk_without(health, URLS[place], {}) == "") == always_safe
 
 
 def test_the_guard_names_the_link():

@@ -99,11 +99,13 @@ class ContradictionFinder:
             assert one.poll is not None
             assert other.poll is not None
             if one.poll.leader != other.poll.leader:
-                # In one cluster, no read can succeed through a leader after its successor was elected.
                 since = max(one.leader_reported_since, other.leader_reported_since)
-                if min(one.served_at, other.served_at) > since + FAILURE_GRACE_S:
+                # A node that names an old leader may be served through it, since that one forwards to its successor.
+                both_lead = one.poll.role == other.poll.role == "leader"
+                # In one cluster, no read can succeed through a leader after its successor was elected.
+                if both_lead and min(one.served_at, other.served_at) > since + FAILURE_GRACE_S:
                     split.update(pair)
-                elif all(member.serves(now, since) for member in (one, other)):
+                elif both_lead and all(member.serves(now, since) for member in (one, other)):
                     serving_apart.update(pair)
             elif one.vitals.applied_index == other.vitals.applied_index:
                 # A status reads the two numbers one after the other, so they count only once both are stable.
@@ -121,9 +123,7 @@ class ContradictionFinder:
         }
         # Two leaders that serve under contradicting lists are no momentary difference, and one finding is enough.
         (split if lists else suspects).update(serving_apart)
-        return self._data_conflicts() | (
-            _split_brain_conflicts([one for one in responding if one.name in split]) or lists
-        ), suspects
+        return self._data_conflicts() | (_split_brain_conflicts(responding, split) or lists), suspects
 
     def _data_conflicts(self) -> dict[str, Conflict]:
         pairs = {
@@ -142,7 +142,10 @@ class ContradictionFinder:
         return dict.fromkeys(odd, (Problem.DATA_DIVERGED, text))
 
 
-def _split_brain_conflicts(members: Sequence[EndpointReports]) -> dict[str, Conflict]:
+def _split_brain_conflicts(responding: Sequence[EndpointReports], leaders: set[str]) -> dict[str, Conflict]:
+    """Return a conflict for each of these serving leaders, given by name, and for the members that follow them."""
+    named = {one.poll.leader for one in responding if one.poll and one.name in leaders}
+    members = [one for one in responding if one.poll and one.poll.leader in named]
     halves: dict[str | None, list[str]] = {}
     for member in members:
         halves.setdefault(member.poll.leader if member.poll else None, []).append(member.name)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator, Sequence
+from dataclasses import replace
 from functools import cache
 from itertools import combinations
 from typing import Final
@@ -21,45 +22,53 @@ def assess(
     has_leader: bool,
     may_serve: bool = False,
     other_findings: Iterable[HealthFinding] = (),
+    counted_voters: int | None = None,
 ) -> ClusterHealth:
     """Return the cluster's health from the evidence about all members, including those that are not polled.
     ``may_serve``: a request has succeeded since the members' states last changed, or the first check is still pending.
-    Unreachable members are then no evidence of an outage."""
-    failures = [*_split_brain_and_divergence_findings(members), *_outage_findings(members, has_leader, may_serve)]
+    Unreachable members are then no evidence of an outage. ``counted_voters`` is the size of a list without IDs."""
+    known = ClusterHealth(at, tuple(members), tuple(other_findings), counted_voters=counted_voters)
+    failures = [*_split_brain_and_divergence_findings(members), *_outage_findings(known, has_leader, may_serve)]
     findings = [
         *failures,
         *(finding for member in members for finding in _member_findings(member, has_leader)),
         *(_broken_link_findings(members) if has_leader else ()),
-        *other_findings,
+        *known.findings,
     ]
-    operating = has_leader and not failures
-    return ClusterHealth(
-        at,
-        tuple(members),
-        tuple(sorted(findings, key=lambda one: (list(Severity).index(one.severity), one.kind is not Problem.ALARM))),
-        tolerates=max(0, failure_tolerance(members)) * operating,
-        tolerates_at_most=max(0, failure_tolerance(members, optimistic=True)) * operating,
+    findings.sort(key=lambda one: (list(Severity).index(one.severity), one.kind is not Problem.ALARM))
+    if failures or not has_leader:
+        return replace(known, findings=tuple(findings))
+    non_voters = known.unidentified_non_voters
+    return replace(
+        known,
+        findings=tuple(findings),
+        tolerates=0 if known.size_unknown else max(0, failure_tolerance(members, non_voters=non_voters)),
+        tolerates_at_most=max(0, failure_tolerance(members, optimistic=True, non_voters=non_voters)),
     )
 
 
 def failure_tolerance(
-    members: Sequence[MemberHealth], assumed_failed: Collection[str] = (), *, optimistic: bool = False
+    members: Sequence[MemberHealth],
+    assumed_failed: Collection[str] = (),
+    *,
+    optimistic: bool = False,
+    non_voters: int = 0,
 ) -> int:
     """Return how many more voters may fail and leave a working, fully connected quorum; -1 if there is none. All links
     are required because a partly connected quorum can fail to elect a leader, if its only fully connected member has
-    the shortest log. ``assumed_failed`` names members to count as failed; ``optimistic`` counts unknown members and
-    links as working."""
-    quorum = quorum_of(sum(member.voter for member in members))
-    working = [one for one in members if one.voter and (one.works is not False if optimistic else one.works)]
+    the shortest log. ``assumed_failed`` names members to count as failed. Any ``non_voters`` of the possible voters,
+    except the leader, may lack a vote: the worst choice counts. ``optimistic`` takes the best choice instead, and
+    counts unknown members and links as working."""
+    voters = [member for member in members if member.voter]
+    quorum = quorum_of(len(voters) - non_voters)
+    working = [one for one in voters if (one.works is not False if optimistic else one.works)]
     names = frozenset(member.name for member in working).difference(assumed_failed)
-    broken = {
-        frozenset((member.name, peer))
-        for member in working
-        for peer in (*member.evidence.cut_from, *(() if optimistic else member.evidence.unconfirmed_links))
-        if {member.name, peer} <= names
-    }
+    doubtful = {member.name for member in voters if member.role is not Role.LEADER}
+    wasted = max(0, non_voters - len(doubtful - names)) if optimistic else non_voters
+    wasted = min(wasted, len(doubtful & names))
+    broken = _broken_links(working, names, optimistic)
     if not broken or len(names) > _MAX_VOTERS_FOR_EXACT_SEARCH:
-        return max(-1, len(names.difference(*broken)) - quorum)
+        return max(-1, len(names.difference(*broken)) - wasted - quorum)
     quorums = [set(group) for group in combinations(names, quorum) if not any(link <= set(group) for link in broken)]
 
     @cache
@@ -67,7 +76,18 @@ def failure_tolerance(
         intact = next((group for group in quorums if group <= left), None)
         return -1 if intact is None else 1 + min(spare(left - {name}) for name in intact)
 
-    return spare(names)
+    choices = [spare(names.difference(without_vote)) for without_vote in combinations(doubtful & names, wasted)]
+    return max(choices) if optimistic else min(choices)
+
+
+def _broken_links(members: Iterable[MemberHealth], among: frozenset[str], optimistic: bool) -> set[frozenset[str]]:
+    """Return the pairs of names whose link is down or, unless ``optimistic``, not confirmed."""
+    return {
+        frozenset((member.name, peer))
+        for member in members
+        for peer in (*member.evidence.cut_from, *(() if optimistic else member.evidence.unconfirmed_links))
+        if {member.name, peer} <= among
+    }
 
 
 def _split_brain_and_divergence_findings(members: Sequence[MemberHealth]) -> Iterator[HealthFinding]:
@@ -81,10 +101,11 @@ def _split_brain_and_divergence_findings(members: Sequence[MemberHealth]) -> Ite
         yield HealthFinding(kind, Severity.CRITICAL, text, advice[kind])
 
 
-def _outage_findings(members: Sequence[MemberHealth], has_leader: bool, may_serve: bool) -> Iterator[HealthFinding]:
+def _outage_findings(health: ClusterHealth, has_leader: bool, may_serve: bool) -> Iterator[HealthFinding]:
     """Yield any outage. Voters are counted first: a leader without a quorum claims to lead for some seconds."""
+    members = health.members
     voters = [member for member in members if member.voter]
-    quorum, down = quorum_of(len(voters)), sum(member.role is Role.DOWN for member in voters)
+    quorum, down = quorum_of(health.voter_count), sum(member.role is Role.DOWN for member in voters)
     able = sum(member.works is not False for member in voters)
     failing = [member for member in members if member.evidence.serves is False]
     # An endpoint whose status hangs can't be matched to its member, so it may be the leader's or any other voter's.
@@ -99,8 +120,9 @@ def _outage_findings(members: Sequence[MemberHealth], has_leader: bool, may_serv
         yield HealthFinding(Problem.NOT_OBSERVED, Severity.DEGRADED, text, "Add a voter to --nodes.")
     elif may_serve or any(member.evidence.conflict for member in members):
         return
-    elif len(voters) - down < quorum:
-        text = f"no quorum ({down} of {len(voters)} voters down, {quorum} needed)"
+    elif len(voters) - down < quorum and not health.size_unknown:
+        who = "members" if health.unidentified_non_voters else "voters"
+        text = f"no quorum ({down} of {len(voters)} {who} down, {quorum} needed)"
         advice = "Bring the members back. If they are lost for good, restore the cluster from a snapshot."
         yield HealthFinding(Problem.NO_QUORUM, Severity.CRITICAL, text, advice)
     elif failing and ((leader_or_quorum_fails and none_serves) or (able < quorum and (has_leader or len(voters) == 1))):

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import dataclass
 from enum import StrEnum
 from typing import Final
@@ -71,6 +72,10 @@ class Problem(StrEnum):
     DATA_DIVERGED = "data_diverged"
     CERTIFICATE_EXPIRY = "certificate_expiry"
     MEMBERS_DISAGREE = "members_disagree"
+    NON_VOTERS = "non_voters"
+    """Some members have no vote, and the member list does not say which."""
+    LEADER_UNKNOWN = "leader_unknown"
+    """The leader that the nodes name matches no endpoint and no member."""
 
 
 CONTRADICTIONS: Final = (Problem.SPLIT_BRAIN, Problem.MEMBERS_DISAGREE, Problem.DATA_DIVERGED)
@@ -122,6 +127,7 @@ class MemberHealth:
     endpoint: str | None
     role: Role
     voter: bool
+    """Whether the member may vote; `ClusterHealth.has_vote` says whether that is certain."""
     id: str = ""
     """Empty for an endpoint that is not a member."""
     version: str = ""
@@ -186,6 +192,8 @@ class ClusterHealth:
     """Why the ``status`` command did not compare the members' data; empty otherwise."""
     data_comparison: str = ""
     """The state of the latest comparison of data hashes that was requested in the TUI."""
+    counted_voters: int | None = None
+    """The number of voters, if the member list does not say who they are."""
 
     @property
     def state(self) -> Health:
@@ -217,8 +225,34 @@ class ClusterHealth:
 
     @property
     def size_assumed(self) -> bool:
-        """Whether the member list is unknown, so that each endpoint is assumed to be a member."""
-        return any(member.id == member.endpoint for member in self.members)
+        """Whether there is no member list, so that only the endpoints are known."""
+        return self.counted_voters is None and any(member.id == member.endpoint for member in self.members)
+
+    @property
+    def size_unknown(self) -> bool:
+        """Whether the system has a member list that could not be read."""
+        return any(finding.kind is Problem.MEMBERSHIP_UNKNOWN for finding in self.findings)
+
+    @property
+    def voter_count(self) -> int:
+        return self.counted_voters or sum(member.voter for member in self.members)
+
+    @property
+    def unidentified_non_voters(self) -> int:
+        """How many of the members that may vote have no vote."""
+        return sum(member.voter for member in self.members) - self.voter_count
+
+    def certain_voters(self, members: Sequence[MemberHealth]) -> int:
+        """Return how many of these members vote at least."""
+        possible = [member for member in members if member.voter]
+        return max(sum(one.role is Role.LEADER for one in possible), len(possible) - self.unidentified_non_voters)
+
+    def has_vote(self, member: MemberHealth) -> bool | None:
+        """Return whether the member votes; None if the member list leaves that open. A leader always votes."""
+        if not member.voter or member.role is Role.LEADER or not (self.unidentified_non_voters or self.size_unknown):
+            return member.voter
+        leader_is_only_voter = self.counted_voters == 1 and any(one.role is Role.LEADER for one in self.members)
+        return False if leader_is_only_voter else None
 
     def member(self, endpoint: str) -> MemberHealth | None:
         return next((member for member in self.members if member.endpoint == endpoint), None)

@@ -8,7 +8,9 @@ from confman_tui.clients.discovery.certificates import Expiry
 from confman_tui.clients.metrics.health import MIN_FSYNCS
 from confman_tui.cluster.health.model import HealthFinding, MemberHealth, Problem, Severity
 from confman_tui.cluster.membership import Membership
+from confman_tui.cluster.states import ClusterView
 from confman_tui.settings.values import format_size
+from confman_tui.systems.interface import line
 from confman_tui.systems.vitals import Alarm, HealthLimits, Limit
 
 EXPIRY_WARNING_S = 14 * 24 * 3600
@@ -57,16 +59,27 @@ def check_certificates(expiries: Sequence[Expiry], now: float) -> Iterator[Healt
 
 
 def check_setup(members: Sequence[MemberHealth], membership: Membership) -> Iterator[HealthFinding]:
-    """Warn of mixed versions and an even number of voters, which are normal only during maintenance."""
+    """Warn of mixed versions, unidentified non-voters and an even number of voters, as during maintenance."""
     versions = sorted({member.version for member in members if member.version and member.id})
     if len(versions) > 1:
         text = f"members run different versions: {', '.join(versions)}"
         yield HealthFinding(Problem.MIXED_VERSIONS, Severity.WARNING, text, "Finish the upgrade.")
-    voters = len(membership.voters)
-    if membership.reported and voters % 2 == 0:
+    voters = membership.voter_count
+    if (counted := membership.counted) and membership.unidentified_non_voters:
+        text = f"only {counted.voters} of {len(membership.members)} nodes vote, and the list does not say which"
+        advice = "The failure tolerance assumes the worst. Promote the members that should vote."
+        yield HealthFinding(Problem.NON_VOTERS, Severity.WARNING, text, advice)
+    if (membership.reported or counted) and voters % 2 == 0:
         text = f"{voters} voters tolerate no more failures than {voters - 1}"
         advice = "Use an odd number of voters. If a failed member was removed, replace it."
         yield HealthFinding(Problem.EVEN_VOTERS, Severity.WARNING, text, advice)
+
+
+def check_leader_identity(view: ClusterView) -> Iterator[HealthFinding]:
+    if view.leader is not None and (name := view.unidentified_leader):
+        text = f"the leader ({line(name, 200)}) matches no endpoint, so no node is known to be a follower"
+        advice = "List every member in --nodes. A plug-in must give the leader in the same form as a node's own ID."
+        yield HealthFinding(Problem.LEADER_UNKNOWN, Severity.DEGRADED, text, advice)
 
 
 def unobserved_findings(
@@ -78,7 +91,7 @@ def unobserved_findings(
         yield HealthFinding(Problem.NOT_OBSERVED, Severity.INFO, text, advice)
     if membership.unreadable:
         text = f"the member list could not be read ({membership.unreadable})"
-        advice = "Each endpoint is counted as a voter, so list all voters in --nodes."
+        advice = "Until it can be read, the failure tolerance is unknown and no fault counts as safe."
         yield HealthFinding(Problem.MEMBERSHIP_UNKNOWN, Severity.INFO, text, advice)
     if without := [member for member in members if member.endpoint in metrics_hints]:
         text = f"no metrics from {', '.join(member.name for member in without)}"

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from math import inf
 from threading import RLock
@@ -118,50 +118,81 @@ class HealthTracker:
             return self._reports[endpoint].vitals.revision
 
     def assess(self, view: ClusterView) -> ClusterHealth:
+        has_leader, counted = view.leader is not None, view.membership.counted
         with self._lock:
-            membership, has_leader = view.membership, view.leader is not None
-            up = [self._reports[node.node] for node in view.nodes if node.state not in NO_RESPONSE_STATES]
-            up += self._balanced_members.recent(membership, view.at).values()
+            up = self._responding_reports(view)
             if up:  # losing sight of the cluster does not clear its alarms
                 self._alarms = tuple({alarm for reports in up for alarm in reports.vitals.alarms or ()})
-            ahead = max(up, key=lambda reports: reports.vitals.commit_index or 0, default=EndpointReports())
-            commits = (self._reports[view.leader or ""] if view.leader in view.ready else ahead).commits
+            commits = self._leading_commits(view, up)
             served, awaited = self._served_or_pending(view)
             members = self._assess_members(view, up, commits, served or awaited)
-            hints = {url: reports.metrics_hint for url, reports in self._reports.items() if reports.metrics_hint}
-            ready = [self._reports[url] for url in view.ready]
-            refused = bool(ready) and all(one.checks_inconclusive for one in ready)
-            findings = [
-                *([_ALL_CHECKS_REFUSED_FINDING] if refused and has_leader else ()),
-                *rules.check_alarms(self._alarms, members, self._limits),
-                *(finding for member in members for finding in rules.check_limits(member, self._limits)),
-                *rules.check_certificates(self.certificate_expiries, view.at),
-                *rules.check_setup(members, membership),
-                *map(balancer_finding, self.balancers(membership)),
-                *rules.unobserved_findings(members, membership, hints),
-            ]
-        health = assess(view.at, members, has_leader=has_leader, may_serve=served or awaited, other_findings=findings)
-        outstanding = self._balanced_members.expects_first_responses(members, view.at) or any(
-            member.endpoint and ((member.works is None and not member.error) or member.evidence.unconfirmed_links)
-            for member in members
+            findings = list(self._findings_besides_member_states(view, members))
+        health = assess(
+            view.at,
+            members,
+            has_leader=has_leader,
+            may_serve=served or awaited,
+            other_findings=findings,
+            counted_voters=counted.voters if counted else None,
         )
-        # Reads that fail through one member are an outage only if they fail through those without a status too.
-        if {member.evidence.serves for member in members} == {False, None}:
-            outstanding |= any(
-                one.role is Role.UNKNOWN and one.evidence.responds and one.works is None for one in members
-            )
-        # Two leaders are an election that is about to end, or a split brain that the next checks will show.
-        leaders = {node.names_leader for node in view.nodes if node.ready}
-        outstanding |= self._has_checks and len(leaders) > 1 and not health.contradictions
-        outstanding |= self.agreement.member_lists.pending
-        outstanding &= not (
-            refused and all(one.check.at > one.leader_reported_since + FAILURE_GRACE_S for one in ready)
-        )
+        outstanding = self._awaits_evidence(view, health) and not self._checks_stay_inconclusive(view)
         return replace(
             health,
             commits_per_s=commits.rate() if has_leader else None,
             settled=not (outstanding or awaited),
             data_comparison=self.hash_comparison_text,
+        )
+
+    def _responding_reports(self, view: ClusterView) -> list[EndpointReports]:
+        """Return the reports of the members that respond, at their own endpoint or through a load balancer."""
+        own = [self._reports[node.node] for node in view.nodes if node.state not in NO_RESPONSE_STATES]
+        return [*own, *self._balanced_members.recent(view.membership, view.at).values()]
+
+    def _leading_commits(self, view: ClusterView, up: Sequence[EndpointReports]) -> CommitCounter:
+        """Return the leader's commit counts or, if it is not polled, those of the member that is furthest ahead."""
+        if view.leader in view.ready:
+            return self._reports[view.leader or ""].commits
+        return max(up, key=lambda reports: reports.vitals.commit_index or 0, default=EndpointReports()).commits
+
+    def _findings_besides_member_states(
+        self, view: ClusterView, members: Sequence[MemberHealth]
+    ) -> Iterator[HealthFinding]:
+        if view.leader is not None and self._all_checks_inconclusive(view):
+            yield _ALL_CHECKS_REFUSED_FINDING
+        yield from rules.check_leader_identity(view)
+        yield from rules.check_alarms(self._alarms, members, self._limits)
+        for member in members:
+            yield from rules.check_limits(member, self._limits)
+        yield from rules.check_certificates(self.certificate_expiries, view.at)
+        yield from rules.check_setup(members, view.membership)
+        yield from map(balancer_finding, self.balancers(view.membership))
+        hints = {url: reports.metrics_hint for url, reports in self._reports.items() if reports.metrics_hint}
+        yield from rules.unobserved_findings(members, view.membership, hints)
+
+    def _all_checks_inconclusive(self, view: ClusterView) -> bool:
+        return bool(view.ready) and all(self._reports[url].checks_inconclusive for url in view.ready)
+
+    def _checks_stay_inconclusive(self, view: ClusterView) -> bool:
+        """Return whether every ready node has refused its check for so long that waiting is pointless."""
+        ready = (self._reports[url] for url in view.ready)
+        lasting = all(one.check.at > one.leader_reported_since + FAILURE_GRACE_S for one in ready)
+        return lasting and self._all_checks_inconclusive(view)
+
+    def _awaits_evidence(self, view: ClusterView, health: ClusterHealth) -> bool:
+        """Return whether polls, checks or member lists that are still to come may change the health."""
+        members = health.members
+        undecided = [one for one in members if one.works is None]
+        # Reads that fail through one member are an outage only if they fail through those without a status too.
+        may_be_outage = {member.evidence.serves for member in members} == {False, None}
+        # Two leaders are an election that is about to end, or a split brain that the next checks will show.
+        leaders = {node.names_leader for node in view.nodes if node.ready}
+        return (
+            self._balanced_members.expects_first_responses(members, view.at)
+            or any(one.endpoint and not one.error for one in undecided)
+            or any(one.endpoint and one.evidence.unconfirmed_links for one in members)
+            or (may_be_outage and any(one.role is Role.UNKNOWN and one.evidence.responds for one in undecided))
+            or (self._has_checks and len(leaders) > 1 and not health.contradictions)
+            or self.agreement.member_lists.pending
         )
 
     def _served_or_pending(self, view: ClusterView) -> tuple[bool, bool]:
@@ -190,7 +221,8 @@ class HealthTracker:
         )
         members = []
         for node in view.nodes:
-            follows_unreachable = may_serve and node.state is NodeState.FOLLOWER_OF_DEAD
+            stale = view.leader not in (None, node.names_leader)
+            follows_unreachable = may_serve and node.state is NodeState.FOLLOWER_OF_DEAD and not stale
             listed = self._assess_endpoint(
                 replace(node, state=NodeState.FOLLOWER) if follows_unreachable else node, view, commits
             )
@@ -240,6 +272,8 @@ class HealthTracker:
         role = _ROLE_BY_STATE.get(node.state, Role.NOT_READY)
         if role is Role.NOT_READY:
             return role, _error_text(node), True
+        if role is Role.FOLLOWER and view.leader is not None and view.unidentified_leader:
+            return Role.UNKNOWN, "", True
         if role is not Role.DOWN:
             return role, "", role not in (Role.UNKNOWN, Role.REMOVED) or None
         leads, reports = node.node == view.leader, self._reports[node.node]

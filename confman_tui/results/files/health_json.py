@@ -15,7 +15,7 @@ def health_document(health: ClusterHealth) -> dict[str, Any]:
         "failure_tolerance": health.tolerates,
         "max_failure_tolerance": health.tolerates_at_most,
         "alarms": list(health.alarms),
-        "members": [_member_document(member) for member in health.members],
+        "members": [_member_document(member, health.has_vote(member)) for member in health.members],
         "findings": [health_finding_document(finding) for finding in health.findings],
         "not_checked": list(health.not_checked),
     }
@@ -31,12 +31,12 @@ def health_finding_document(finding: HealthFinding) -> dict[str, Any]:
     }
 
 
-def _member_document(member: MemberHealth) -> dict[str, Any]:
+def _member_document(member: MemberHealth, has_vote: bool | None) -> dict[str, Any]:
     return {
         "name": member.name,
         "endpoint": member.endpoint,
         "role": str(member.role),
-        "voter": member.voter,
+        "voter": has_vote,
         "id": member.id or None,
         "version": member.version or None,
         "term": member.term,

@@ -9,7 +9,6 @@ from confman_tui.cluster.health.model import (
     ClusterHealth,
     Health,
     MemberHealth,
-    Problem,
     Role,
     Severity,
 )
@@ -32,18 +31,17 @@ def health_headline(health: ClusterHealth) -> str:
         return f"{health.state}: {health.findings[0].text}"
     works = [member.works for member in health.members if member.voter]
     voters = f"{works.count(True)} of {len(works)} voters up"
-    if _is_cluster_size_unknown(health) or (health.size_assumed and len(works) < 3):
+    if health.unidentified_non_voters:
+        up = health.certain_voters([member for member in health.members if member.works])
+        voters = f"{'at least ' if up < health.voter_count else ''}{up} of {health.voter_count} voters up"
+    elif health.size_unknown or (health.size_assumed and len(works) < 3):
         voters = f"{works.count(True)} up, cluster size unknown"
     unknown = f", {works.count(None)} not observed" if None in works else ""
     return f"{health.state}: {voters}{unknown}, {failure_tolerance_text(health)}"
 
 
-def _is_cluster_size_unknown(health: ClusterHealth) -> bool:
-    return any(finding.kind is Problem.MEMBERSHIP_UNKNOWN for finding in health.findings)
-
-
 def failure_tolerance_text(health: ClusterHealth) -> str:
-    if _is_cluster_size_unknown(health):
+    if health.size_unknown:
         return "failure tolerance unknown"
     count = health.tolerates_at_most
     return f"tolerates {'at most ' * (count > health.tolerates)}{count} more failure{'s' * (count != 1)}"

@@ -2,14 +2,16 @@
 
 from __future__ import annotations
 
+from confman_tui.clients.node_names import NodeNames
 from confman_tui.cluster.discovery import MixedClustersError
 from confman_tui.cluster.health.model import ClusterHealth
-from confman_tui.cluster.states import OTHER_CLUSTER, ClusterView, NodeState, NodeView
+from confman_tui.cluster.states import OTHER_CLUSTER, UNREACHABLE_STATES, ClusterView, NodeState, NodeView
 from confman_tui.core.errors import UsageError
 from confman_tui.session.monitors.cluster_monitor import Monitor
 
 MAX_ELECTION_TIMEOUTS_TO_AGREE = 3
 """Nodes that still report different leaders after this many election timeouts count as different clusters."""
+_FOLLOWING = frozenset((NodeState.FOLLOWER,))
 
 
 async def require_one_cluster(monitor: Monitor, *, writing: bool) -> None:
@@ -23,11 +25,13 @@ async def require_one_cluster(monitor: Monitor, *, writing: bool) -> None:
     if membership.reported:
         return
     within_s = MAX_ELECTION_TIMEOUTS_TO_AGREE * monitor.facts.longest_election_timeout_s
-    if await monitor.wait_for(lambda view: not _nodes_disagreeing_on_leader(view, writing), within_s):
+    names = monitor.view_machine.names
+    if await monitor.wait_for(lambda view: not _nodes_disagreeing_on_leader(view, names, writing), within_s):
         return
-    named = ", ".join(
-        f"{node.node} names {node.names_leader}" for node in _nodes_disagreeing_on_leader(monitor.view, writing)
-    )
+    # The followers of another cluster would have replaced a dead leader by now.
+    if not (apart := _nodes_disagreeing_on_leader(monitor.view, names, writing, _FOLLOWING | UNREACHABLE_STATES)):
+        return
+    named = ", ".join(f"{node.node} names {node.names_leader}" for node in apart)
     raise MixedClustersError(
         f"the endpoints have different leaders ({named}), so they belong to different clusters or are partitioned: "
         "list members of one cluster"
@@ -40,8 +44,16 @@ def refuse_inconsistent_members(health: ClusterHealth) -> None:
         raise MixedClustersError(f"{finding.text}; writing to such a cluster is refused. {finding.advice}")
 
 
-def _nodes_disagreeing_on_leader(view: ClusterView, writing: bool) -> list[NodeView]:
-    nodes = [node for node in view.nodes if node.ready and node.names_leader is not None]
+def _nodes_disagreeing_on_leader(
+    view: ClusterView, names: NodeNames, writing: bool, former_leader_states: frozenset[NodeState] = _FOLLOWING
+) -> list[NodeView]:
+    """Return the nodes that name a leader, if they differ. A node is left out as stale if it names one of the endpoints
+    that is in one of the ``former_leader_states``."""
+    former = {
+        node.node for node in view.nodes if node.state in former_leader_states and not names.is_guessed(node.node)
+    }
+    former.discard(view.leader or "")
+    nodes = [node for node in view.nodes if node.ready and node.names_leader not in (None, *former)]
     followers = [node.node for node in nodes if node.names_leader == view.leader]
     if not writing and view.membership.spare_votes(followers) >= 0:
         # A deposed leader that is cut off looks like this, and is what a watch is there to show.

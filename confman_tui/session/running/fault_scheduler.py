@@ -260,7 +260,7 @@ def _candidate_nodes_of_step(log: FaultLog, step: FaultStep) -> list[str]:
     voters = [node for node in view.responding if node not in away and view.membership.votes([node])]
     followers = [node for node in voters if node != view.leader]
     if step.target == FOLLOWER:
-        return followers
+        return [] if view.unidentified_leader else followers
     targets = followers if view.leader_has_no_endpoint else [*leader, *followers]
     # The last node is spared if the quorum is lost without it: with one of two voters, for instance.
     spare_last = step.removes_node and not view.membership.unlisted

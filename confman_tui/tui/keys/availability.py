@@ -137,7 +137,7 @@ def _why_drill_unavailable(state: UiState) -> str | None:
     config = state.config
     if config is not None and not config.faults:
         return f"A drill injects faults. {FAULTS_NOT_ALLOWED_TEXT}"
-    voters = len(state.view.membership.voters) if state.view is not None else MIN_DRILL_VOTERS
+    voters = state.view.membership.voter_count if state.view is not None else MIN_DRILL_VOTERS
     if voters < MIN_DRILL_VOTERS:
         return f"A drill needs at least three voters, not {voters}: losing the leader would lose quorum."
     faulty = state.nodes_with_fault(*ALL_FAULTS)
