@@ -68,6 +68,11 @@ def error_of(response: NodeResponse, node_name: str, system: System) -> ClusterE
     return kind(f"{response.status} from {node_name}: {system.facts.explain(response.outcome) or message}")
 
 
+def advice_on_empty_500(response: NodeResponse, system: System) -> str:
+    """Return the system's advice if the response is a 500 without a body; otherwise an empty string."""
+    return system.facts.advice_on_empty_500 if response.status == 500 and not response.body else ""
+
+
 def unknown_system_error(response: NodeResponse, system: System) -> UnknownSystemError:
     """Return the error for a response that does not look as if it came from ``system``."""
     text = printable_line(response.body[:1024].decode("utf-8", "replace"))

@@ -26,6 +26,14 @@ class MemberCheck:
     """None: the response shows neither success nor failure."""
     member_id: str = ""
     """Through a load balancer: the member that served the read, if the response says."""
+    answers: bool | None = None
+    """On a system without linearizable reads, in place of ``serves``: whether the node answered an ordinary read."""
+    lacks_credentials: bool = False
+    """Whether the read was denied because we have no credentials for it."""
+    error: str = ""
+    """How the read failed, such as ``500``."""
+    advice: str = ""
+    """The system's advice for that failure, if it has any."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -1,24 +1,27 @@
-"""Checks that each member serves a linearizable read, and whether it still responds when its status poll times out."""
+"""Checks that each member serves a read, a linearizable one where the system has them, and whether it still responds
+when its status poll times out."""
 
 from __future__ import annotations
 
 import asyncio
 from collections import defaultdict
 from collections.abc import Callable
-from contextlib import suppress
 from dataclasses import dataclass, replace
 from math import inf
-from typing import Final
+from typing import Final, NamedTuple
 
 import httpx
 
 from confman_tui.clients.client import ClusterClient
+from confman_tui.clients.errors import UnreachableError
 from confman_tui.clients.light_transport import LightTransport
+from confman_tui.clients.responses import advice_on_empty_500
 from confman_tui.cluster.polling_mode import POLL_TIMEOUT_S
 from confman_tui.cluster.states import ClusterView, MemberCheck, Poll, PollKind
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import ClusterError
 from confman_tui.core.event_loop import cancel_and_wait
+from confman_tui.systems.interface import UNKNOWN_CLIENT
 from confman_tui.systems.members import NamesResponder
 from confman_tui.systems.signs import Sign, Signs
 
@@ -27,10 +30,21 @@ TROUBLE_INTERVAL_S: Final = 1.0
 """The time between checks while nodes are polled faster, after a failed check, or while the leader is unreachable."""
 AFTER_CHANGE_INTERVAL_S: Final = 0.1
 """The minimum time between checks after the leader or a node's state has changed."""
+WITHOUT_CREDENTIALS_INTERVAL_S: Final = 20.0
+"""The time between checks that are denied, each of which a node may log."""
 TIMEOUT_S: Final = 2.0
 _FIRST_CHECKS_PER_MEMBER: Final = 4
 """At first, a load balancer is checked after every poll, until it has had this many checks per cluster member."""
 _NO_CHECK: Final = MemberCheck()
+
+
+class _CheckResult(NamedTuple):
+    passed: bool | None
+    """None if the response shows neither success nor failure, or this process was paused meanwhile."""
+    body: bytes = b""
+    error: str = ""
+    advice: str = ""
+    denied: bool = False
 
 
 @dataclass(slots=True)
@@ -47,7 +61,7 @@ class _EndpointChecks:
 
 
 class MemberChecker:
-    """Checks members with a linearizable read when due, and attaches each result to the node's following polls."""
+    """Checks members with a read when due, and attaches each result to the node's following polls."""
 
     def __init__(
         self,
@@ -56,10 +70,14 @@ class MemberChecker:
         clock: Clock,
         poll_timeout_s: float,
         client: ClusterClient | None = None,
+        *,
+        has_credentials: bool = True,
     ) -> None:
         """Each check of a load balancer uses a ``new_transport``, so that it may be routed to another member."""
         self._new_transport = new_transport
         self._client = client
+        self._needs_quorum = health_checks.serves.needs_quorum
+        self._has_credentials = has_credentials
         self._health_check_requests = health_checks
         self._transport = new_transport()
         self._clock = clock
@@ -78,9 +96,11 @@ class MemberChecker:
     def start_if_due(self, poll: Poll, view: ClusterView, *, fast: bool) -> None:
         """Start a check of the polled node if due, unless the node has reported that it can't serve."""
         checks, silent = self._checks[poll.node], poll.kind is PollKind.TIMEOUT
-        if checks.task is not None or not (silent or (poll.ready and not poll.learner)):
+        if checks.task is not None or not ((silent and self._needs_quorum) or (poll.ready and not poll.learner)):
             return
-        failing = checks.latest.serves is False
+        if checks.latest.lacks_credentials and view.at - checks.started_at < WITHOUT_CREDENTIALS_INTERVAL_S:
+            return
+        failing = False in (checks.latest.serves, checks.latest.answers)
         every_s = TROUBLE_INTERVAL_S if fast or failing or view.leader_is_unreachable else HEALTHY_INTERVAL_S
         is_balancer = poll.response is not None
         if is_balancer:
@@ -107,14 +127,24 @@ class MemberChecker:
         serve_check = asyncio.create_task(self._send_check(node, check, transport))
         try:
             if not poll_timed_out or (
-                health.responds and (await self._send_check(node, health.responds, transport))[0]
+                health.responds and (await self._send_check(node, health.responds, transport)).passed
             ):
                 checks.latest = replace(checks.latest, responded_at=checks.started_at)
-            serves, body = await serve_check
+            result = await serve_check
+            serves, body = result.passed, result.body
             responded_at = checks.started_at if serves else checks.latest.responded_at
             system = self._client.system if self._client is not None and is_balancer else None
             member_id = system.responder(body) if isinstance(system, NamesResponder) else ""
-            checks.latest = MemberCheck(checks.started_at, responded_at, serves, member_id)
+            checks.latest = MemberCheck(
+                checks.started_at,
+                responded_at,
+                serves if self._needs_quorum else None,
+                member_id,
+                answers=None if self._needs_quorum else serves,
+                lacks_credentials=result.denied and not self._has_credentials,
+                error=result.error if serves is False else "",
+                advice=result.advice,
+            )
             checks.ended_at = self._clock()
         finally:
             serve_check.cancel()
@@ -122,22 +152,40 @@ class MemberChecker:
             if transport is not self._transport:
                 await transport.aclose()
 
-    async def _send_check(self, node: str, check: Sign, transport: LightTransport) -> tuple[bool | None, bytes]:
-        """Return (passed, response body); passed is None after a broken connection or a pause of this process."""
-        check_request, began = check.request, self._clock()
+    async def _send_check(self, node: str, check: Sign, transport: LightTransport) -> _CheckResult:
+        began = self._clock()
         self._checks[node].requests += 1
-        request = httpx.Request(
-            check_request.method, node + check_request.path, content=check_request.body, headers=check_request.headers
-        )
-        with suppress(httpx.HTTPError, ClusterError):
-            try:
-                async with asyncio.timeout(self._timeout_s):
-                    if check.as_client and self._client is not None:
-                        client_response = await self._client.invoke(node, check_request)
-                        return check.holds(client_response.status, client_response.body), client_response.body
-                    response = await transport.handle_async_request(request)
-                    body = await response.aread()
-                    return check.holds(response.status_code, body), body
-            except TimeoutError:
-                return False if self._clock() - began < self._timeout_s + POLL_TIMEOUT_S else None, b""
-        return None, b""
+        try:
+            async with asyncio.timeout(self._timeout_s):
+                if check.as_client and self._client is not None:
+                    return await _send_as_client(self._client, node, check)
+                return await _send_without_credentials(transport, node, check)
+        except TimeoutError:
+            was_paused = self._clock() - began >= self._timeout_s + POLL_TIMEOUT_S
+            return _CheckResult(None if was_paused else False, error=f"no response in {self._timeout_s:g} s")
+        except UnreachableError as error:
+            # A node that is going down breaks connections too, but then its next poll fails.
+            broken = error.kind is PollKind.RESET and not check.needs_quorum
+            return _CheckResult(False if broken else None, error="the connection breaks")
+        except (httpx.HTTPError, ClusterError):
+            return _CheckResult(None)
+
+
+async def _send_as_client(client: ClusterClient, node: str, check: Sign) -> _CheckResult:
+    response = await client.invoke(node, check.request)
+    return _CheckResult(
+        check.holds(response.status, response.body),
+        response.body,
+        f"{response.status} {response.outcome.text}".strip(),
+        advice_on_empty_500(response, client.system),
+        denied=response.outcome.meaning in UNKNOWN_CLIENT,
+    )
+
+
+async def _send_without_credentials(transport: LightTransport, node: str, check: Sign) -> _CheckResult:
+    method, path, content, headers = check.request
+    response = await transport.handle_async_request(
+        httpx.Request(method, node + path, content=content, headers=headers)
+    )
+    body = await response.aread()
+    return _CheckResult(check.holds(response.status_code, body), body)

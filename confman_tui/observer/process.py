@@ -56,7 +56,7 @@ from confman_tui.observer.registers import RegisterWorkloads
 from confman_tui.observer.reports import QUIET_REPORT_WITHIN_S, REPORT_WITHIN_S, Outbox, ProbeWriteReporter
 from confman_tui.observer.scraper import Scraper
 from confman_tui.systems import SYSTEMS
-from confman_tui.systems.signs import signs_of
+from confman_tui.systems.signs import Signs, local_read_sign, signs_of
 from confman_tui.workloads.probe import HANGING_WRITE_GAP_S, WriteProbe
 
 EXIT_CRASHED = 1
@@ -124,9 +124,16 @@ class ObserverService:
             self._view_machine.membership, self._client, self._on_members_read, self._clock, discover=options.discover
         )
         self._voter_lists = VoterListReader(self._client)
-        signs, new_transport = signs_of(system), partial(transport_for, options.access.protocol, tls)
-        self._checker = (
-            MemberChecker(signs, new_transport, self._clock, self._pace.poll_timeout_s, self._client) if signs else None
+        signs = signs_of(system)
+        self._compares_member_lists = signs is not None
+        self._checker = MemberChecker(
+            signs or Signs(local_read_sign(system)),
+            partial(transport_for, options.access.protocol, tls),
+            self._clock,
+            self._pace.poll_timeout_s,
+            self._client,
+            # Confman always gets a key, but by default only a guess: the development key.
+            has_credentials=signs is not None and bool(options.api_key or options.access.account),
         )
         others = self._view_machine.names.aliases
         self._client.set_aliases(others)
@@ -186,8 +193,7 @@ class ObserverService:
         await self._members.stop()
         await self._poller.stop()
         await self._voter_lists.stop()
-        if self._checker is not None:
-            await self._checker.stop()
+        await self._checker.stop()
         if self._scraper is not None:
             await self._scraper.stop()
         await self._registers.stop()
@@ -265,8 +271,9 @@ class ObserverService:
             self._outbox.put(NodePolled(poll))
             return
         poll = self._members.filter_poll(self._balancers.filter_poll(poll, self._view_machine.membership))
-        if self._checker is not None:
-            poll = self._voter_lists.attach(self._checker.attach(poll), self._view_machine.membership)
+        poll = self._checker.attach(poll)
+        if self._compares_member_lists:
+            poll = self._voter_lists.attach(poll, self._view_machine.membership)
         facts = self._view_machine.apply(poll)
         now = self._clock()
         view = self._view_machine.view(now)
@@ -281,8 +288,7 @@ class ObserverService:
             if fact.kind is FactKind.LEADER_SERVING and view.write_endpoint is not None:
                 self._probe.write_now(view.write_endpoint)
         self._read_member_list_if_due(poll, view)
-        if self._checker is not None:
-            self._checker.start_if_due(poll, view, fast=self._polling_mode.fast)
+        self._checker.start_if_due(poll, view, fast=self._polling_mode.fast)
         if self._scraper is not None and poll.kind is PollKind.ANSWER:
             self._scraper.on_poll(poll.node, self._poller.poll_s, self._polling_mode.fast)
         self._outbox.put(NodePolled(poll), at_once=bool(facts) or self._view_machine.changed)

@@ -81,6 +81,8 @@ class Confman:
             Meaning.LOGIN: "the API key was refused; --api-key or CONFMAN_BENCH_API_KEY",
             Meaning.FORBIDDEN: "this key may read but not write",
         },
+        advice_on_empty_500="if all requests for keys fail so, the likely cause is that the nodes lack the setting "
+        "BlobStore:ClusterToken, which must be one secret on all of them",
     )
     status_request = Request("GET", "/health/ready")
     metrics = Metrics(

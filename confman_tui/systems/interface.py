@@ -273,6 +273,8 @@ class Facts:
     """Whether a leader can hand over to a follower, on request or when it shuts down."""
     lists_keys: bool = True
     """Whether the system can list the keys of a namespace."""
+    advice_on_empty_500: str = field(default="", kw_only=True)
+    """The likely cause of a 500 without a body, worded to follow a semicolon."""
     is_plugin: bool = False
     """Whether the system is a `confman_tui.plugin.Plugin`, which must classify every response, even a 200."""
 

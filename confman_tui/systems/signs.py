@@ -3,11 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from contextlib import suppress
 from dataclasses import dataclass
 from typing import NamedTuple, Protocol, runtime_checkable
 
-from confman_tui.systems.interface import Request
+from confman_tui.systems.interface import UNKNOWN_CLIENT, Meaning, Request, System
 from confman_tui.systems.members import MemberList
+
+_UNUSED_KEY = "bench-health-check", "key-none"
+"""In a namespace of its own, because on Confman a read costs more the more keys its namespace has."""
 
 
 class Sign(NamedTuple):
@@ -18,6 +22,8 @@ class Sign(NamedTuple):
     """Takes the HTTP status and body, and returns whether the check passed; None if unclear. Never raises."""
     as_client: bool = False
     """Whether the request is sent with credentials and follows a redirect, like a client's."""
+    needs_quorum: bool = True
+    """False if a node can pass on its own, so that passing shows nothing about the rest of the cluster."""
 
 
 class DataHash(NamedTuple):
@@ -51,3 +57,18 @@ class OffersSigns(Protocol):
 
 def signs_of(system: object) -> Signs | None:
     return system.signs if isinstance(system, OffersSigns) else None
+
+
+def local_read_sign(system: System) -> Sign:
+    """Return the `Signs.serves` check for a system without linearizable reads: a read of a key that doesn't exist."""
+    read = system.read(*_UNUSED_KEY)
+
+    def is_answered(code: int, body: bytes) -> bool | None:
+        meaning = system.outcome(code, body).meaning
+        if meaning is Meaning.DONE:
+            with suppress(ValueError):
+                read.value(body)
+                return True
+        return None if meaning in UNKNOWN_CLIENT or code == 429 else meaning is Meaning.MISSING
+
+    return Sign(read.request, is_answered, as_client=True, needs_quorum=False)

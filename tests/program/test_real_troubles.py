@@ -48,3 +48,29 @@ def test_a_key_that_a_plugins_store_cannot_return_fails_the_run(tmp_path):
     assert done.returncode == 5, done.stderr
     assert "1 acknowledged write unreadable" in done.stdout
     assert "checksum mismatch" in " ".join(done.stdout.split())
+
+
+def test_a_cluster_that_serves_nothing_is_not_healthy_and_the_token_is_named(tmp_path):
+    trio = TroubledConfman()
+    trio.without_token = {0, 1, 2}
+    with LyingCluster(trio.rule, trio) as cluster:
+        status = run(["status", "--nodes", cluster.nodes], tmp_path)
+        assert {method for method, _ in trio.requests} == {"GET"}
+        bench = run([*WRITE, "--nodes", cluster.nodes], tmp_path)
+    assert (status.returncode, bench.returncode) == (14, 3)
+    assert status.stdout.startswith("unavailable: reads fail on")
+    assert "BlobStore:ClusterToken" in status.stdout
+    assert "BlobStore:ClusterToken" in bench.stderr
+
+
+@pytest.mark.parametrize(
+    ("stuck", "token", "headline"),
+    [({2}, "t0ken", "degraded: 2 of 3"), (set(), "", "healthy (serving not checked): 3 of 3")],
+)
+@pytest.mark.parametrize("reads_need_leader", [True, False])
+def test_each_node_of_a_plugin_must_answer_a_read_if_we_may_read(tmp_path, reads_need_leader, stuck, token, headline):
+    with odd_store() as store:
+        store.stuck, store.token = stuck, "t0ken"
+        flags = plugin_flags(tmp_path, f"{MINIMAL}    reads_need_leader = {reads_need_leader}\n", store.urls)
+        done = run(["status", *flags], tmp_path, **({"CONFMAN_BENCH_API_KEY": token} if token else {}))
+    assert done.stdout.startswith(headline), done.stderr

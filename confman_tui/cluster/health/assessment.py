@@ -126,13 +126,25 @@ def _outage_findings(health: ClusterHealth, has_leader: bool, may_serve: bool) -
         advice = "Bring the members back. If they are lost for good, restore the cluster from a snapshot."
         yield HealthFinding(Problem.NO_QUORUM, Severity.CRITICAL, text, advice)
     elif failing and ((leader_or_quorum_fails and none_serves) or (able < quorum and (has_leader or len(voters) == 1))):
-        text = f"linearizable reads fail on {', '.join(member.name for member in failing)}"
-        advice = "Check the disks, the leader's first: a leader whose disk hangs may keep sending heartbeats."
-        yield HealthFinding(Problem.NOT_SERVING, Severity.CRITICAL, text, advice)
+        yield _not_serving_finding(failing)
     elif not has_leader or able < quorum:
         text = "no majority follows the leader" if has_leader else "no leader"
         advice = "If no election succeeds within seconds, check that a majority runs and can reach each other."
         yield HealthFinding(Problem.NO_LEADER, Severity.CRITICAL, text, advice)
+
+
+def _not_serving_finding(failing: Sequence[MemberHealth]) -> HealthFinding:
+    text = f"reads fail on {', '.join(member.name for member in failing)}"
+    advice = "Check the disks, the leader's first: a leader whose disk hangs may keep sending heartbeats."
+    return HealthFinding(Problem.NOT_SERVING, Severity.CRITICAL, *_with_read_error(failing[0].evidence, text, advice))
+
+
+def _with_read_error(evidence: MemberEvidence, text: str, advice: str) -> tuple[str, str]:
+    """Return a finding's (text, advice) with what is known of the member's failed reads."""
+    if evidence.serves is not False or not evidence.read_error:
+        return text, advice
+    specific = evidence.read_advice
+    return f"{text} ({evidence.read_error})", f"{specific[0].upper()}{specific[1:]}." if specific else advice
 
 
 def _member_findings(member: MemberHealth, has_leader: bool) -> Iterator[HealthFinding]:
@@ -145,7 +157,8 @@ def _member_findings(member: MemberHealth, has_leader: bool) -> Iterator[HealthF
         return
     elif False in (evidence.serves, evidence.progresses):
         advice = "Check its disk, its connection to the leader, and whether it is being defragmented."
-        yield HealthFinding(Problem.MEMBER_STALLED, Severity.DEGRADED, f"{name} is {member.problem_text}", advice, name)
+        text, advice = _with_read_error(evidence, f"{name} is {member.problem_text}", advice)
+        yield HealthFinding(Problem.MEMBER_STALLED, Severity.DEGRADED, text, advice, name)
     elif member.error:
         text = f"{name} is not ready ({member.error})"
         advice = "Wait if it has just started. Otherwise check its load, and its connection to the other members."

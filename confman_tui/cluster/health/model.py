@@ -102,7 +102,7 @@ class MemberEvidence:
 
     responds: bool | None = None
     serves: bool | None = None
-    """Whether a linearizable request through the member succeeded."""
+    """Whether a request through the member succeeded: a linearizable one, if the system has them."""
     progresses: bool | None = None
     """Whether its applied index follows the leader's commit index."""
     connected: bool | None = None
@@ -117,6 +117,12 @@ class MemberEvidence:
     """The kind and description of the member's disagreement with other members, such as a split brain."""
     unobservable: tuple[str, ...] = HEALTH_SIGNALS
     """The `HEALTH_SIGNALS` that can't be observed on this member, whose health then follows from its role."""
+    lacks_credentials: bool = False
+    """Whether ``serves`` is unobservable because we may not read."""
+    read_error: str = ""
+    """How the latest read through the member failed, if known."""
+    read_advice: str = ""
+    """The system's advice for that failure."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -222,6 +228,11 @@ class ClusterHealth:
         ]
         size = "cluster size" * self.size_assumed
         return (*signs, *filter(None, (size, self.data_not_compared)))
+
+    @property
+    def serving_not_checked(self) -> bool:
+        """Whether a voter counts as up although no read could be tried on it, for lack of credentials."""
+        return any(one.voter and one.works and one.evidence.lacks_credentials for one in self.members)
 
     @property
     def size_assumed(self) -> bool:

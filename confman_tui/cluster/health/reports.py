@@ -57,6 +57,27 @@ class CommitCounter:
 
 
 @dataclass(slots=True)
+class LocalReads:
+    """Whether a node answers ordinary reads, on a system where that shows nothing about the quorum."""
+
+    answered_at: float = -inf
+    failed_at: tuple[float, ...] = ()
+    """When the last two reads were sent that failed since."""
+
+    def add(self, check: MemberCheck) -> None:
+        if check.answers:
+            self.answered_at, self.failed_at = check.at, ()
+        elif check.answers is False and check.at not in self.failed_at:
+            self.failed_at = (*self.failed_at[-1:], check.at)
+
+    def serves(self, now: float, leader_since: float) -> bool | None:
+        """Return False if two reads in a row failed under this leader, and None if none was answered recently."""
+        if sum(at > leader_since for at in self.failed_at) > 1:
+            return False
+        return self.answered_at > now - STALE_S or None
+
+
+@dataclass(slots=True)
 class EndpointReports:
     """One endpoint's latest poll, linearizable read (``check``), status data (``vitals``) and metrics, with the times
     of their changes. ``metrics_hint`` tells the user how to enable metrics that the node refused."""
@@ -72,6 +93,7 @@ class EndpointReports:
     """When the latest successful linearizable request (health check or load request) was sent to the endpoint."""
     failed_checks: tuple[float, ...] = ()
     """When the last two failed checks were sent."""
+    local_reads: LocalReads = field(default_factory=LocalReads)
     vitals: Vitals = field(default_factory=Vitals)
     vitals_at: float = -inf
     applied_unchanged_since: float = inf
@@ -106,11 +128,12 @@ class EndpointReports:
                 self.served_at, self.failed_checks = -inf, ()
             elif check.serves is False and check.at > self.check.at:
                 self.failed_checks = (*self.failed_checks[-1:], check.at)
+            self.local_reads.add(check)
             self.check = check
         if poll.kind is not PollKind.ANSWER:
             self.poll_failed_at = poll.answered
             if poll.kind is not PollKind.TIMEOUT:
-                self.served_at, self.failed_checks = -inf, ()
+                self.served_at, self.failed_checks, self.local_reads = -inf, (), LocalReads()
         listed = poll.listed or ListedVoters()
         if listed.raft_ids != self.listed_voters.raft_ids:
             self.voters_commit_index = None
@@ -138,7 +161,19 @@ class EndpointReports:
     @property
     def checks_inconclusive(self) -> bool:
         """Whether the node was checked, but no linearizable request has clearly succeeded or failed."""
-        return self.check.at > 0 and self.check.serves is None and self.served_at == -inf and not self.failed_checks
+        unclear = self.check.at > 0 and self.check.serves is None and not self.check.lacks_credentials
+        return unclear and self.served_at == -inf and not self.failed_checks
+
+    def can_check_reads(self, linearizable: bool) -> bool:
+        """Return whether reads are sent to the node, and we have credentials for them as far as known."""
+        is_checked = linearizable or (self.poll is not None and self.poll.check is not None)
+        return is_checked and not self.check.lacks_credentials
+
+    def serves_clients(self, now: float, leader_since: float, linearizable: bool) -> bool | None:
+        """Return `serves` or, on a system without ``linearizable`` reads, whether the node answers ordinary ones."""
+        if not linearizable and (answers := self.local_reads.serves(now, leader_since)) is not None:
+            return answers
+        return self.serves(now, leader_since)
 
     def has_applied(self, index: int | None) -> bool:
         return index is not None and (self.vitals.applied_index or 0) >= index

@@ -89,6 +89,10 @@ def unobserved_findings(
     if unlisted := ", ".join(member.name for member in members if not (member.endpoint or member.evidence.responds)):
         text, advice = f"not observed: {unlisted}", "Add them to --nodes, or use --discover."
         yield HealthFinding(Problem.NOT_OBSERVED, Severity.INFO, text, advice)
+    if any(member.evidence.lacks_credentials for member in members):
+        text = "serving was not checked: the nodes deny the read"
+        advice = "Give credentials that may read, for example in CONFMAN_BENCH_API_KEY."
+        yield HealthFinding(Problem.NOT_OBSERVED, Severity.INFO, text, advice, "serves")
     if membership.unreadable:
         text = f"the member list could not be read ({membership.unreadable})"
         advice = "Until it can be read, the failure tolerance is unknown and no fault counts as safe."

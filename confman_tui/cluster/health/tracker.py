@@ -61,7 +61,8 @@ class HealthTracker:
     """Stores the evidence about the members and assesses their health. Thread-safe; only `assess` is costly."""
 
     def __init__(self, limits: HealthLimits, *, checks: bool = False, links: bool = False) -> None:
-        """``checks``: whether polls carry a `MemberCheck`. ``links``: whether scrapes list the connected peers."""
+        """``checks``: whether the `MemberCheck` of polls is a linearizable read. ``links``: whether scrapes list the
+        connected peers."""
         self.cut_links: Callable[[], Iterable[tuple[str, str]]] = tuple
         """A callback that lists the endpoint pairs partitioned by an injected fault; overrides the members' reports."""
         self.agreement = ContradictionFinder()
@@ -77,14 +78,15 @@ class HealthTracker:
         self._lock = RLock()
 
     def record_poll(self, poll: Poll) -> bool:
-        """Record a poll; return whether the node's alarms or the result of its linearizable read changed."""
+        """Record a poll; return whether the node's alarms or the result of its latest read changed."""
         with self._lock:
             reports = self._reports[poll.node]
-            alarms, served = set(reports.vitals.alarms or ()), reports.check.serves
+            alarms, before = set(reports.vitals.alarms or ()), reports.check
             reports.record_poll(poll)
             if poll.response is not None:
                 self._balanced_members.add_response(poll.response, poll.check)
-            return alarms != set(reports.vitals.alarms or ()) or served != reports.check.serves
+            read_changed = (before.serves, before.answers) != (reports.check.serves, reports.check.answers)
+            return read_changed or alarms != set(reports.vitals.alarms or ())
 
     def record_scrape(self, scrape: NodeScrape) -> None:
         with self._lock:
@@ -241,12 +243,18 @@ class HealthTracker:
         voter, member_id = (member.voter, member.id) if member is not None else (False, "")
         vitals, applied = reports.vitals, reports.vitals.applied_index
         has_status = node.state not in NO_RESPONSE_STATES
-        offered = {"serves": self._has_checks and role is not Role.LEARNER, "progresses": applied is not None}
+        offered = {
+            "serves": reports.can_check_reads(self._has_checks) and role is not Role.LEARNER,
+            "progresses": applied is not None,
+        }
         evidence = MemberEvidence(
             responds,
-            reports.serves(view.at, view.leader_since or -inf) if responds else None,
+            reports.serves_clients(view.at, view.leader_since or -inf, self._has_checks) if responds else None,
             reports.progresses(commits) if has_status else None,
             unobservable=tuple(sign for sign, is_offered in offered.items() if not is_offered),
+            lacks_credentials=reports.check.lacks_credentials,
+            read_error=reports.check.error,
+            read_advice=reports.check.advice,
         )
         known = MemberHealth(reports.name, node.node, role, voter, member_id, error=error, evidence=evidence)
         if not has_status:

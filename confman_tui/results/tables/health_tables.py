@@ -37,7 +37,13 @@ def health_headline(health: ClusterHealth) -> str:
     elif health.size_unknown or (health.size_assumed and len(works) < 3):
         voters = f"{works.count(True)} up, cluster size unknown"
     unknown = f", {works.count(None)} not observed" if None in works else ""
-    return f"{health.state}: {voters}{unknown}, {failure_tolerance_text(health)}"
+    return f"{health_word(health)}: {voters}{unknown}, {failure_tolerance_text(health)}"
+
+
+def health_word(health: ClusterHealth) -> str:
+    """Return the cluster's state, with a caveat if nodes count as up without having answered a read."""
+    unchecked = health.serving_not_checked and health.state is not Health.UNAVAILABLE
+    return f"{health.state} (serving not checked)" if unchecked else str(health.state)
 
 
 def failure_tolerance_text(health: ClusterHealth) -> str:

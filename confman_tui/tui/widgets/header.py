@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from textual.content import Content
 
 from confman_tui.cluster.health.model import ClusterHealth, Health, Problem
-from confman_tui.results.tables.health_tables import HEALTH_TONES, failure_tolerance_text
+from confman_tui.results.tables.health_tables import HEALTH_TONES, failure_tolerance_text, health_word
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.keys.table import shown_key
 from confman_tui.tui.numbers import counted
@@ -51,7 +51,7 @@ def _health_parts(health: ClusterHealth | None, look: ThemeStyles) -> list[Part]
     if health is None:
         return []
     glyph = {Health.HEALTHY: "●", Health.DEGRADED: "▲", Health.UNAVAILABLE: "✕"}[health.state]
-    word, style = f"{glyph} {health.state}", look.tone(HEALTH_TONES[health.state])
+    word, style = f"{glyph} {health_word(health)}", look.tone(HEALTH_TONES[health.state])
     if health.state is Health.UNAVAILABLE:
         return [Part(word, style)]
     return [Part(f"{word}, {failure_tolerance_text(health)}", style, 0, word, 6)]
