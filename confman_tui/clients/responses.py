@@ -52,6 +52,8 @@ class NodeResponse:
 
 def error_of(response: NodeResponse, node_name: str, system: System) -> ClusterError:
     meaning, _, text = response.outcome
+    if advice := advice_on_empty_500(response, system):
+        return RejectedError(f"500 from {node_name}, without a reason; {advice}")
     if meaning not in _ERRORS and response.status >= 500:
         text = text or printable_line(response.body[:1024].decode("utf-8", "replace")) or "no reason given"
         transient = response.status in PROXY_ERROR_STATUSES

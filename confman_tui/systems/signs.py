@@ -7,8 +7,9 @@ from contextlib import suppress
 from dataclasses import dataclass
 from typing import NamedTuple, Protocol, runtime_checkable
 
-from confman_tui.systems.interface import UNKNOWN_CLIENT, Meaning, Request, System
+from confman_tui.systems.interface import Meaning, Request, System
 from confman_tui.systems.members import MemberList
+from confman_tui.systems.refusals import outcome_of
 
 _UNUSED_KEY = "bench-health-check", "key-none"
 """In a namespace of its own, because on Confman a read costs more the more keys its namespace has."""
@@ -64,11 +65,11 @@ def local_read_sign(system: System) -> Sign:
     read = system.read(*_UNUSED_KEY)
 
     def is_answered(code: int, body: bytes) -> bool | None:
-        meaning = system.outcome(code, body).meaning
-        if meaning is Meaning.DONE:
+        outcome = outcome_of(system, code, body)
+        if outcome.meaning is Meaning.DONE:
             with suppress(ValueError):
                 read.value(body)
                 return True
-        return None if meaning in UNKNOWN_CLIENT or code == 429 else meaning is Meaning.MISSING
+        return None if outcome.refusal else outcome.meaning is Meaning.MISSING
 
     return Sign(read.request, is_answered, as_client=True, needs_quorum=False)

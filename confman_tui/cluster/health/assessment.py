@@ -8,7 +8,15 @@ from functools import cache
 from itertools import combinations
 from typing import Final
 
-from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, MemberHealth, Problem, Role, Severity
+from confman_tui.cluster.health.model import (
+    ClusterHealth,
+    HealthFinding,
+    MemberEvidence,
+    MemberHealth,
+    Problem,
+    Role,
+    Severity,
+)
 from confman_tui.core.quorum import quorum_of
 
 _MAX_VOTERS_FOR_EXACT_SEARCH: Final = 9

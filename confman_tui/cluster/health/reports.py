@@ -160,9 +160,9 @@ class EndpointReports:
 
     @property
     def checks_inconclusive(self) -> bool:
-        """Whether the node was checked, but no linearizable request has clearly succeeded or failed."""
+        """Whether the node was checked, but no request has clearly succeeded or failed."""
         unclear = self.check.at > 0 and self.check.serves is None and not self.check.lacks_credentials
-        return unclear and self.served_at == -inf and not self.failed_checks
+        return unclear and self.local_reads == LocalReads() and self.served_at == -inf and not self.failed_checks
 
     def can_check_reads(self, linearizable: bool) -> bool:
         """Return whether reads are sent to the node, and we have credentials for them as far as known."""
