@@ -20,6 +20,8 @@ MAX_UNPACKED_BYTES = 1 << 31
 MAX_LINE_BYTES = 1 << 23
 MAX_EVENT_TIME = 4_102_444_800.0
 """Events from 2100 or later are skipped: arithmetic with such times would fail."""
+DROPPED_EVENTS_LINE = "EventsDropped"
+"""The name of a line whose fields are only the number of events that the writer has had to drop so far."""
 _GZIP_MAGIC = b"\x1f\x8b\x08"
 _CHUNK_BYTES = 1 << 16
 
@@ -81,6 +83,10 @@ def _decode_path_field(kind: type, value: Any) -> Any:
     raise TypeError(f"no {kind.__name__} is made of a {type(value).__name__}")
 
 
+def dropped_events_text(count: int) -> str:
+    return f"{'an event' if count == 1 else f'{count:,} events'} could not be saved, so a replay is incomplete"
+
+
 class EventLines:
     """Iterates over (epoch seconds, event) of an event log. Damaged lines or compressed blocks, and lines of an unknown
     event class, are skipped and counted in `damaged` and `unknown`."""
@@ -91,6 +97,8 @@ class EventLines:
         self.codec = codec
         self.damaged = 0
         self.unknown = 0
+        self.dropped = 0
+        """The number of events that were never written; known only after reading."""
         self.over_read_limit = False
         """Whether reading stopped at `MAX_UNPACKED_BYTES`."""
         self.truncated = False
@@ -132,6 +140,8 @@ class EventLines:
         if self.unknown:
             what = "an event" if self.unknown == 1 else f"{self.unknown} events"
             parts.append(f"{what} of a kind that this version does not know")
+        if self.dropped:
+            parts.append(dropped_events_text(self.dropped))
         if self.truncated:
             parts.append("it is truncated, so later events are missing")
         if self.over_read_limit:
@@ -156,7 +166,10 @@ class EventLines:
                 continue
             try:
                 at, name, fields = self.codec.split(text)
-            except EventLineError as error:
+                if name == DROPPED_EVENTS_LINE:
+                    self.dropped = msgspec.json.decode(fields, type=int)
+                    continue
+            except (EventLineError, msgspec.MsgspecError) as error:
                 self.count_error(error)
                 continue
             if not (math.isfinite(at) and 0.0 <= at < MAX_EVENT_TIME):
@@ -165,7 +178,7 @@ class EventLines:
             latest = max(latest, at)
             yield RawEventLine(latest, name, fields)
 
-    def count_error(self, error: ValueError) -> None:
+    def count_error(self, error: Exception) -> None:
         if isinstance(error, UnknownEventError):
             self.unknown += 1
         else:

@@ -15,7 +15,7 @@ from typing import BinaryIO
 import msgspec
 
 from confman_tui import __version__
-from confman_tui.results.files.event_lines import FORMAT_VERSION, GZIP_WBITS, EventLogHeader
+from confman_tui.results.files.event_lines import DROPPED_EVENTS_LINE, FORMAT_VERSION, GZIP_WBITS, EventLogHeader
 from confman_tui.results.files.output_folder import ResultsError, os_error_text
 from confman_tui.session.event_log.event_codec import EventCodec
 from confman_tui.session.events import Event
@@ -23,7 +23,7 @@ from confman_tui.session.events import Event
 FLUSH_INTERVAL_S = 1.0
 FLUSHES_PER_GZIP_MEMBER = 60
 MAX_QUEUED_EVENTS = 200_000
-"""Queue limit for a slow disk; further events are dropped and counted."""
+"""Queue limit for a slow disk; further events are dropped, and the file says how many."""
 _COMPRESSION_LEVEL = 3
 """Takes half the time of zlib's default level, and makes the file a tenth larger."""
 _MAX_BATCH_EVENTS = 1_000
@@ -41,6 +41,7 @@ class EventsWriter:
         """The error that ended writing; empty if there was none."""
         self.dropped_events = 0
         """The number of events dropped because the disk was too slow or they could not be encoded."""
+        self._dropped_events_in_file = 0
         self._on_error = on_error
         self._codec = EventCodec()
         self._queued_events: deque[tuple[float, Event]] = deque()
@@ -113,6 +114,9 @@ class EventsWriter:
                 self.dropped_events += 1
                 continue
             yield b"\n"
+        if (dropped := self.dropped_events) > self._dropped_events_in_file:
+            self._dropped_events_in_file = dropped
+            yield msgspec.json.encode((0.0, DROPPED_EVENTS_LINE, dropped)) + b"\n"
 
     def _report_write_error(self, error: OSError) -> None:
         if self.error:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
 
+from confman_tui.results.files.event_lines import dropped_events_text
 from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.store.run_folder import EVENT_LOG_NAME as EVENT_LOG_NAME
 from confman_tui.results.store.run_folder import RunFolder
@@ -111,7 +112,11 @@ class Recording:
     def is_past_scheduled_end(self, at: float) -> bool:
         return self._record_until is not None and at >= self._record_until
 
-    def close(self) -> None:
+    def close(self) -> str:
+        """Close the file. Return a warning if events were dropped without a reported write error, or else ""."""
         events, self._writer = self._writer, None
-        if events is not None:
-            events.close()
+        if events is None:
+            return ""
+        events.close()
+        lost = 0 if events.error else events.dropped_events
+        return f"{self.folder.id}: {dropped_events_text(lost)}" if lost else ""

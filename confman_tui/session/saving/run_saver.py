@@ -12,7 +12,7 @@ import msgspec
 
 from confman_tui.cluster.watch_summary import WatchSummary
 from confman_tui.core.clock import Clock
-from confman_tui.core.errors import EXIT_SAVE_FAILED
+from confman_tui.core.errors import EXIT_OK, EXIT_SAVE_FAILED
 from confman_tui.core.event_loop import threadsafe
 from confman_tui.load.run_model import RunPlan
 from confman_tui.results.files.formats import to_json
@@ -118,7 +118,8 @@ class RunSaver:
             self._close_recording(recording)
 
     def _close_recording(self, recording: Recording) -> None:
-        recording.close()
+        if warning := recording.close():
+            self._session.notice(warning, Level.WARNING, exit_code=EXIT_OK)
         if not recording.folder.manifest.complete and recording.folder.manifest.ended is None:
             self._update_manifest(recording.folder, ended=self._session.clock())
 

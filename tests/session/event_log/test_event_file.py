@@ -12,10 +12,14 @@ import pytest
 
 from confman_tui.results.files import event_lines
 from confman_tui.results.files.output_folder import ResultsError
+from confman_tui.results.store.manifest import Manifest
+from confman_tui.results.store.run_folder import RunFolder
 from confman_tui.session.event_log import event_file
 from confman_tui.session.event_log.event_codec import EventCodec
 from confman_tui.session.event_log.event_file import EventsWriter
 from confman_tui.session.event_log.event_reader import EventsReader
+from confman_tui.session.event_log.recording import EVENT_LOG_NAME, Recording
+from confman_tui.session.event_log.replay import RecordedEvents
 from confman_tui.session.events import Level, NoticeGiven
 from tests.support.screen_story import START, election_run
 from tests.support.waiting import wait_for
@@ -217,3 +221,19 @@ def test_a_full_disk_is_reported_once_and_the_run_goes_on(tmp_path):
 def test_a_file_that_can_not_be_created_is_reported(tmp_path):
     with pytest.raises(ResultsError, match="can't be written: no such file"):
         EventsWriter(tmp_path / "no folder" / "events.ndjson.gz")
+
+
+@pytest.mark.parametrize(
+    ("limit", "warning"), [(10, ""), (2, "3 events could not be saved, so a replay is incomplete")]
+)
+def test_dropped_events_are_reported_by_the_run_and_by_its_replay(tmp_path, monkeypatch, limit, warning):
+    monkeypatch.setattr(event_file, "MAX_QUEUED_EVENTS", limit)
+    monkeypatch.setattr(event_file, "FLUSH_INTERVAL_S", 60.0)
+    folder = RunFolder(tmp_path, Manifest(id="run", kind="scenario", started=0.0))
+    recording = Recording(folder, 0.0, (), pytest.fail)
+    for number in range(5):
+        recording.write(*notice(number))
+    assert recording.close().partition(": ")[2] == warning
+    replay = RecordedEvents(folder.path / EVENT_LOG_NAME)
+    assert len(replay) == min(limit, 5)
+    assert replay.skipped_events_text.partition(": ")[2] == warning
