@@ -34,11 +34,13 @@ from confman_tui.session.saving.run_saver import RunSaver
 from confman_tui.session.shutdown_deadline import ShutdownDeadline
 from confman_tui.session.workers import WORKER_REPORT_WAIT_S, WorkerWaiter, worker_plan
 from confman_tui.settings import Settings, volume
+from confman_tui.settings.scenarios import DRILL_NAME
 from confman_tui.settings.setting import MONITORING_COMMANDS
 from confman_tui.settings.volume import SeedVolume, UnconfirmedVolumeError
 from confman_tui.settings.workload import Workload
 from confman_tui.systems import CONFMAN, CONFMANS_ACCESS
 from confman_tui.systems.signs import signs_of
+from confman_tui.workloads.compatibility import check_workload
 
 STOP_WITHIN_S = 3.5
 """How long to wait for requests in flight when a run is stopped: slightly longer than their timeouts."""
@@ -188,6 +190,7 @@ class Session:
             self._stopped_before_open()
             return
         self.announce_configuration()
+        self._refuse_unsupported_workloads()
         if self._stopped_before_open():
             return
         try:
@@ -216,6 +219,17 @@ class Session:
             self.notice("nothing is written to this cluster until you start a scenario")
         self.is_open = True
         self.report_idle()
+
+    def _refuse_unsupported_workloads(self) -> None:
+        """Raise UsageError, before anything is seeded, if the system can't run a scenario that the command names."""
+        settings = self.settings
+        for name in () if self.interactive else planned_scenarios(settings):
+            scenario = settings.drill_scenario if name == DRILL_NAME else settings.scenario(name)
+            for size in settings.payload_steps or (settings.payload_bytes,):
+                check_workload(scenario.name, scenario.workload, self.cluster.system, size, settings.payload_kind)
+
+    def require_writable(self) -> None:
+        """Raise UsageError if this session may not write to the cluster or inject faults; only a watch may not."""
 
     async def _begin_writing(self) -> bool:
         """Reserve the tier (data set size) and start the write probe, if not yet done. Return False if stopped."""

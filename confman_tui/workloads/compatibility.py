@@ -17,6 +17,7 @@ from confman_tui.systems import supports
 from confman_tui.systems.cas import LimitsValues
 from confman_tui.systems.interface import System
 from confman_tui.systems.streams import STREAMS
+from confman_tui.systems.streams.interface import Streams
 
 
 def check_workload(
@@ -29,8 +30,19 @@ def check_workload(
             raise UsageError(
                 f"{name} needs {kind}, but {system.facts.title}'s API has no such operation; it has {offered}"
             )
+    if workload.watchers or workload.leases:
+        streams_for(name, workload, system)
     if problem := _why_values_unsupported(workload, system, payload_bytes, payload_kind):
         raise UsageError(f"{name}: {problem}")
+
+
+def streams_for(name: str, workload: Workload, system: System) -> Streams:
+    """Return the system's API for the workload's watchers and leases, or raise UsageError if it has none."""
+    if system.facts.name not in STREAMS:
+        counts = {"watchers": workload.watchers, "leases": workload.leases}
+        lacking, title = " and ".join(word for word, count in counts.items() if count), system.facts.title
+        raise UsageError(f"{name} needs {lacking}, and {title}'s API has no such operation; it runs on etcd and Consul")
+    return STREAMS[system.facts.name]
 
 
 def unsupported_scenarios(system: System) -> tuple[str, ...]:

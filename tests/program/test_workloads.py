@@ -40,6 +40,16 @@ def test_cas_on_confman_is_refused_before_any_write(tmp_path):
     assert "mix needs cas, but Confman's API has no such operation" in done.stderr
 
 
+@pytest.mark.parametrize(
+    "command", [["--headless", "--scenario", "read-1u,cas-10u"], ["drill", "--scenario", "watch-10u"]]
+)
+def test_a_scenario_that_the_demo_cluster_lacks_is_refused_before_seeding(command, tmp_path):
+    done = run([*command, "--demo", "--demo-ports", "auto", "--demo-election-timeout", "300-600"], tmp_path)
+    assert done.returncode == 2
+    assert "Confman's API has no such operation" in done.stderr
+    assert "seeding" not in done.stderr
+
+
 def test_a_key_that_keeps_an_earlier_overwrite_is_lost(tmp_path):
     values = []
 

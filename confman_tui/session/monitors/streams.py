@@ -25,6 +25,7 @@ from confman_tui.session.monitors.cluster_monitor import Monitor
 from confman_tui.settings.scenarios import WATCHER_OR_LEASE_PER_USER
 from confman_tui.systems import SYSTEMS
 from confman_tui.systems.streams import STREAMS
+from confman_tui.workloads.compatibility import streams_for
 from confman_tui.workloads.streams.lease_registry import revoke_registered
 from confman_tui.workloads.streams.leases import MAX_RENEWALS_PER_S, MIN_RENEWALS_PER_TTL
 
@@ -42,10 +43,8 @@ def planned_watchers_and_leases(plan: RunPlan) -> tuple[int, int, int]:
         return 0, 0, 0
     if name in WATCHER_OR_LEASE_PER_USER and plan.rate is None:
         watchers, leases = watchers and plan.users, leases and plan.users
-    system, title = STREAMS.get(plan.access.system), SYSTEMS[plan.access.system].facts.title
-    if system is None:
-        lacking = " and ".join(word for word, count in (("watchers", watchers), ("leases", leases)) if count)
-        raise UsageError(f"{name} needs {lacking}, and {title}'s API has no such operation; it runs on etcd and Consul")
+    store = SYSTEMS[plan.access.system]
+    system, title = streams_for(name, workload, store), store.facts.title
     if watchers > system.max_watchers:
         raise UsageError(f"{name} has {watchers:,} watchers; at most {system.max_watchers:,} are allowed on {title}")
     ttl_s, (low, high) = workload.lease_ttl_s or system.ttl_s, system.ttl_range_s

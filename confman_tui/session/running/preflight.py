@@ -40,8 +40,8 @@ async def preflight(
     schedules: list[Schedule] = []
     for plan in plans:
         reject_unsupported_locustfile_options(plan if fault is None else replace(plan, scenario=DRILL_NAME), settings)
-        beside = stream_connections(*planned_watchers_and_leases(plan)[:2])
         check_workload(plan.scenario, plan.workload, cluster.system, plan.payload_bytes, plan.payload_kind)
+        beside = stream_connections(*planned_watchers_and_leases(plan)[:2])
         # remote workers raise their own limit
         if settings.workers or not settings.expect_workers:
             raise_open_file_limit(plan.users, len(cluster.monitor.nodes), settings.workers + settings.expect_workers)
