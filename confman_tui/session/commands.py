@@ -11,6 +11,8 @@ from confman_tui.session.events import Sink
 from confman_tui.settings.options.run_parameters import NextRuns
 from confman_tui.settings.volume import SeedVolume
 
+READ_ONLY_TEXT = "`confman-tui watch` is read-only: start without `watch` to run load or inject faults."
+
 
 class SessionCommands(Protocol):
     """Thread-safe commands to the session. All but the previews and `join` return at once; effects are reported as

@@ -36,9 +36,11 @@ CLOSE_WITHIN_S = 4.5
 """Time limit of the cleanup after the user quits the TUI. Keys left on the cluster are reported at the next start."""
 
 _Arguments = TypeVarTuple("_Arguments")
-_FIND_CLUSTER_ACTIVITY = Activity("finding the cluster", lambda session: session.open(), prepares_data=True)
+_FIND_CLUSTER_ACTIVITY = Activity(
+    "finding the cluster", lambda session: session.open(), prepares_data=True, allowed_in_watch=True
+)
 _START_DEMO_ACTIVITY = Activity(
-    "starting the demo cluster", lambda session: session.open(demo=True), prepares_data=True
+    "starting the demo cluster", lambda session: session.open(demo=True), prepares_data=True, allowed_in_watch=True
 )
 
 
@@ -170,7 +172,9 @@ class SessionThread:
 
     def compare_data(self) -> None:
         """Compare hashes of the members' data."""
-        comparison = Activity("comparing the data", lambda session: compare_and_publish_result(session.cluster))
+        comparison = Activity(
+            "comparing the data", lambda session: compare_and_publish_result(session.cluster), allowed_in_watch=True
+        )
         self._post(ActivityRunner.begin, comparison)
 
     def retry(self) -> None:

@@ -14,6 +14,7 @@ from confman_tui.core.errors import EXIT_INCONCLUSIVE
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.load.locust_support.locust_setup import prepare_locust
 from confman_tui.results.results_only import results_only
+from confman_tui.session.commands import READ_ONLY_TEXT
 from confman_tui.session.events import (
     ConfirmationNeeded,
     DeferredRunDropped,
@@ -341,3 +342,28 @@ def test_a_run_waits_for_fast_polling_to_end(home, server, monkeypatch):
         assert any(isinstance(event, NoticeGiven) and "starts in a few seconds" in event.text for event in before)
     finally:
         ended(session)
+
+
+def test_a_watch_refuses_every_command_that_would_change_the_cluster(home):
+    writes = []
+    with LyingCluster(lambda *write: writes.append(write)) as cluster:
+        settings = resolve("watch", {"nodes": cluster.nodes, "output-dir": str(home / "results")}, {}).settings
+        session, events = SessionThread(settings, make_demo), queue.SimpleQueue()
+        session.start(events.put)
+        try:
+            until(events, phase(Phase.IDLE))
+            for command, *arguments in (
+                (session.run_scenarios, ["write-1u"]),
+                (session.drill, "kill", 1),
+                (session.sweep, (10,)),
+                (session.find_capacity, "write-10u", (), 1.0),
+                (session.choose_tier, "large"),
+                (session.reset_data,),
+                (session.remove_leftovers,),
+                (session.cause_fault, FaultKind.KILL, cluster.nodes.split(",")[0]),
+            ):
+                command(*arguments)
+                until(events, lambda event: isinstance(event, NoticeGiven) and event.text == READ_ONLY_TEXT)
+        finally:
+            ended(session)
+    assert writes == []

@@ -11,7 +11,7 @@ from typing import Any
 from confman_tui.clients.leader_requests import StoppedError
 from confman_tui.cluster.elections import BY_USER, FaultKind
 from confman_tui.core.clock import now
-from confman_tui.core.errors import EXIT_USAGE, ClusterError, ConfmanTuiError
+from confman_tui.core.errors import EXIT_USAGE, ClusterError, ConfmanTuiError, UsageError
 from confman_tui.core.local_limits import exit_reason_of
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.session.events import (
@@ -37,6 +37,7 @@ class Activity:
     name: str
     coroutine_function: Callable[[Session], Coroutine[Any, Any, object]]
     prepares_data: bool = False
+    allowed_in_watch: bool = False
 
 
 def _scenarios_activity(names: tuple[str, ...]) -> Activity:
@@ -63,7 +64,18 @@ class ActivityRunner:
     def busy(self) -> bool:
         return self._task is not None and not self._task.done()
 
+    def _may_change_cluster(self) -> bool:
+        """Return whether the session may write or inject faults; if not, tell the user why."""
+        try:
+            self._session.require_writable()
+        except UsageError as error:
+            self._emit_notice(str(error), Level.WARNING)
+            return False
+        return True
+
     def begin(self, activity: Activity) -> None:
+        if not (activity.allowed_in_watch or self._may_change_cluster()):
+            return
         if self.busy:
             self._emit_notice(f"{self._latest_activity.name} is still in progress: stop it first", Level.WARNING)
             return
@@ -73,6 +85,8 @@ class ActivityRunner:
 
     def run_or_queue_scenarios(self, names: tuple[str, ...]) -> None:
         """Run the named scenarios in turn, or queue them (without duplicates) while an activity is in progress."""
+        if not self._may_change_cluster():
+            return
         if not self.busy:
             self.begin(_scenarios_activity(names))
             return
@@ -151,6 +165,7 @@ class ActivityRunner:
 
     async def _cause_fault(self, kind: FaultKind, node: str, keep_quorum: bool, peer: str) -> None:
         try:
+            self._session.require_writable()
             tracker = self._session.cluster.incidents.fault_tracker
             await tracker.prepare(kind, node, [node], by=BY_USER)
             tracker.inject(kind, node, BY_USER, keep_quorum=keep_quorum, peer=peer)

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from confman_tui.cluster.health.model import CONTRADICTIONS, Problem, Severity
 from confman_tui.cluster.metrics.endpoint import MetricsEndpoint
 from confman_tui.cluster.watch_summary import WatchSummary
-from confman_tui.core.errors import EXIT_NO_CLUSTER, EXIT_OK, EXIT_THRESHOLD, EXIT_UNHEALTHY, ExitReason
+from confman_tui.core.errors import EXIT_NO_CLUSTER, EXIT_OK, EXIT_THRESHOLD, EXIT_UNHEALTHY, ExitReason, UsageError
 from confman_tui.results.files.output_folder import check_writable
 from confman_tui.results.model import ThresholdState
 from confman_tui.results.monitoring_text import monitoring_headline_text
@@ -18,6 +18,7 @@ from confman_tui.results.thresholds.text import threshold_failure_text
 from confman_tui.results.verdict import THRESHOLD_FAILED, Verdict, verdict_from_reasons
 from confman_tui.session.cluster_access.connect_errors import ignored_variables_hint
 from confman_tui.session.cluster_access.connection import MakeDemo
+from confman_tui.session.commands import READ_ONLY_TEXT
 from confman_tui.session.events import ClusterChanged, ElectionMeasured, Event, FactObserved, HealthChanged, Sink
 from confman_tui.session.session import CLEANUP_TIMEOUT_S, Session
 from confman_tui.session.watch.unlisted_members import UnlistedMembers
@@ -73,6 +74,9 @@ class WatchSession(Session):
         self._unlisted_task = asyncio.create_task(self._unlisted_members.check_forever(cluster))
         self.is_open = True
         self.report_idle()
+
+    def require_writable(self) -> None:
+        raise UsageError(READ_ONLY_TEXT)
 
     def _start_engine(self) -> None:
         """Do nothing: read-only monitoring generates no load."""

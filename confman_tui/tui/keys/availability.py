@@ -6,6 +6,7 @@ from dataclasses import dataclass
 
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.cluster.states import HEALTHY_STATES, NO_RESPONSE_STATES, STATE_TEXT, NodeState
+from confman_tui.session.commands import READ_ONLY_TEXT
 from confman_tui.session.events import Phase
 from confman_tui.settings.fault_kinds import ALL_FAULTS
 from confman_tui.tui.keys.table import ACTIONS, RUN_ACTION_PREFIX, shown_key
@@ -23,7 +24,7 @@ FAULTS_NOT_ALLOWED_TEXT = (
 )
 
 
-LOAD_AND_FAULT_ACTIONS = frozenset(action.id for action in ACTIONS if action.section in ("Load", "Elections"))
+LOAD_AND_FAULT_ACTIONS = frozenset(action.id for action in ACTIONS if action.changes_cluster)
 
 
 @dataclass(frozen=True, slots=True)
@@ -50,7 +51,7 @@ def why_unavailable(action: str, context: KeyContext) -> str | None:
     if context.quitting:
         return None if action == "quit" else f"Quitting; {shown_key('quit', state.keymap)} quits at once."
     if state.watch_summary is not None and action in LOAD_AND_FAULT_ACTIONS:
-        return "`confman-tui watch` is read-only: start without `watch` to run load or inject faults."
+        return READ_ONLY_TEXT
     load_actions = ("suite", "workload", "capacity", "drill", "sweep", "overrides", "tier", "leftovers", "put_back")
     if action.startswith(RUN_ACTION_PREFIX) or action in load_actions:
         return _why_load_action_unavailable(action, state)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, replace
-from functools import cached_property
+from functools import cached_property, partial
 
 from confman_tui.settings.scenarios import CATALOGUE, WORKLOAD_HOTKEY, Scenario
 from confman_tui.settings.workload import OperationKind
@@ -26,11 +26,16 @@ class Action:
     """A narrow key bar drops the action with the highest rank first; rank 99 is never shown there."""
     textual_action: str = ""
     """Textual's action string, with its argument if any, where it differs from the id."""
+    changes_cluster: bool = False
+    """Whether the action writes, injects faults or sets up load, so that a watch does not offer it."""
 
     @property
     def command(self) -> str:
         """The action string from which Textual finds the app's ``action_…`` method."""
         return self.textual_action or self.id
+
+
+_changing = partial(Action, changes_cluster=True)
 
 
 def describe_load(scenario: Scenario) -> str:
@@ -56,37 +61,39 @@ def describe_mix(scenario: Scenario) -> str:
 def _scenario_action(scenario: Scenario) -> Action:
     about = f"Run {scenario.name}: {describe_load(scenario)}"
     label = f"run {scenario.name}"
-    return Action(
+    return _changing(
         f"{RUN_ACTION_PREFIX}{scenario.name}", scenario.key, label, about, "Load", 1, f"run({scenario.name!r})"
     )
 
 
 ACTIONS: tuple[Action, ...] = (
     *(_scenario_action(scenario) for scenario in CATALOGUE),
-    Action(
+    _changing(
         "workload", WORKLOAD_HOTKEY, "workload", "Run the --workload file or, without one, choose a preset", "Load", 13
     ),
-    Action("suite", "a", "all", "Run the default scenarios in turn", "Load", 2),
+    _changing("suite", "a", "all", "Run the default scenarios in turn", "Load", 2),
     Action("stop", "s", "stop", "Stop the run, waiting for requests in flight", "Load", 0),
-    Action("rate_down", "less_than_sign", "rate", "Lower the rate of the running open loop by 10 %", "Load", 2),
-    Action("rate_up", "greater_than_sign", "rate", "Raise the rate of the running open loop by 10 %", "Load", 2),
-    Action("tier", "y", "tier", "Choose the tier: how many namespaces and keys are seeded", "Load", 12),
-    Action("overrides", "u", "settings", "Set users, rate, duration, payload, repeats and routing", "Load", 11),
-    Action("capacity", "z", "capacity", "Find the highest rate that meets a latency threshold", "Load", 7),
-    Action("sweep", "n", "key-count sweep", "Measure reads and writes at increasing key counts", "Load", 16),
-    Action("put_back", "b", "reset data", "Remove what runs have written: only the seeded keys stay", "Load", 17),
+    _changing("rate_down", "less_than_sign", "rate", "Lower the rate of the running open loop by 10 %", "Load", 2),
+    _changing("rate_up", "greater_than_sign", "rate", "Raise the rate of the running open loop by 10 %", "Load", 2),
+    _changing("tier", "y", "tier", "Choose the tier: how many namespaces and keys are seeded", "Load", 12),
+    _changing("overrides", "u", "settings", "Set users, rate, duration, payload, repeats and routing", "Load", 11),
+    _changing("capacity", "z", "capacity", "Find the highest rate that meets a latency threshold", "Load", 7),
+    _changing("sweep", "n", "key-count sweep", "Measure reads and writes at increasing key counts", "Load", 16),
+    _changing("put_back", "b", "reset data", "Remove what runs have written: only the seeded keys stay", "Load", 17),
     Action("series", "g", "series graph", "Graphs and table of the last series, sweep or capacity search", "Load", 10),
-    Action("leftovers", "x", "remove leftovers", "Remove the data of an earlier run that did not clean up", "Load", 3),
-    Action(
+    _changing(
+        "leftovers", "x", "remove leftovers", "Remove the data of an earlier run that did not clean up", "Load", 3
+    ),
+    _changing(
         "drill", "e", "election drill", "Measure failover or a rolling restart under load, in rounds", "Elections", 5
     ),
     Action("rounds", "v", "drill results", "Rounds, small graphs and verdict of the drill", "Elections", 10),
-    Action("kill", "k", "kill leader", "Kill the leader's process (SIGKILL)", "Elections", 4),
-    Action("pause", "p", "pause leader", "Pause the leader's process (SIGSTOP); again: resume it", "Elections", 6),
-    Action("isolate", "i", "isolate leader", "Cut the leader's Raft links, its HTTP stays up", "Elections", 9),
-    Action("partition", "P", "partition", "Cut the Raft link between two nodes", "Elections", 15),
-    Action("fault", "f", "fault", "Inject a fault on a follower", "Elections", 8),
-    Action("revive", "r", "revive", "Undo our faults: restart, resume or reconnect every node", "Elections", 1),
+    _changing("kill", "k", "kill leader", "Kill the leader's process (SIGKILL)", "Elections", 4),
+    _changing("pause", "p", "pause leader", "Pause the leader's process (SIGSTOP); again: resume it", "Elections", 6),
+    _changing("isolate", "i", "isolate leader", "Cut the leader's Raft links, its HTTP stays up", "Elections", 9),
+    _changing("partition", "P", "partition", "Cut the Raft link between two nodes", "Elections", 15),
+    _changing("fault", "f", "fault", "Inject a fault on a follower", "Elections", 8),
+    _changing("revive", "r", "revive", "Undo our faults: restart, resume or reconnect every node", "Elections", 1),
     Action("members", "m", "members", "Members, their health, and what to do about each finding", "Cluster", 6),
     Action("retry", "r", "try again", "Look for the cluster again", "Cluster", 0),
     Action("demo", "d", "start the demo cluster", "Start a cluster on this machine and use it", "Cluster", 0),
