@@ -106,6 +106,7 @@ class Outcome(Enum):
 
 _DEFAULT_OUTCOMES = {
     408: Outcome.UNAVAILABLE,
+    499: Outcome.UNAVAILABLE,  # the request was cancelled while it ran
     401: Outcome.UNAUTHORIZED,
     403: Outcome.FORBIDDEN,
     404: Outcome.MISSING,

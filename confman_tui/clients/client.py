@@ -14,6 +14,7 @@ import httpx
 from confman_tui.clients import bounds
 from confman_tui.clients.errors import (
     DeniedError,
+    GenericRejectionError,
     KeyReadOnlyError,
     NoLeaderError,
     OversizedError,
@@ -27,10 +28,12 @@ from confman_tui.clients.exchange import OpenResponse, RequestSender
 from confman_tui.clients.http_failures import PROXY_ERROR_STATUSES, classify, printable_line
 from confman_tui.clients.metrics.exposition import ExpositionError, gauge
 from confman_tui.clients.node_names import short_names
+from confman_tui.clients.policy import RequestPolicy
 from confman_tui.clients.poll_kind import PollKind
 from confman_tui.clients.responses import NodeResponse, error_of, unknown_system_error
 from confman_tui.clients.throttle import WhenThrottled
 from confman_tui.core.errors import ClusterError
+from confman_tui.core.local_limits import LocalLimit, local_limit_of
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.plugin import Response, Steps
 from confman_tui.settings.tiers import SHARED_NAMESPACES, TIERS, namespaces_of, owner_namespace, workload_namespaces
@@ -285,7 +288,8 @@ class ClusterClient:
                 raise refused(f"{self._short_name(node)} {error}") from None
             if error.foreign and response.status in PROXY_ERROR_STATUSES:
                 raise UnreachableError(f"{self._short_name(node)} {error}", PollKind.RESET) from None
-            raise (UnknownSystemError if error.foreign else RejectedError)(str(error)) from None
+            rejected = GenericRejectionError if error.generic else RejectedError
+            raise (UnknownSystemError if error.foreign else rejected)(str(error)) from None
         except (httpx.HTTPError, TimeoutError) as error:
             kind, detail = classify(error)
             if kind is PollKind.NOT_CONFMAN:
@@ -297,9 +301,7 @@ class ClusterClient:
         if not isinstance(self.system, ListsMembers):
             return None
         if isinstance(system := self.system, PluginSystem):
-            return await self.run_plugin_method(
-                node, system.plugin.members, lambda found: member_list(found, len(self.nodes))
-            )
+            return await self.run_plugin_method(node, system.plugin.members, member_list)
         in_status = signs.members_in_status if (signs := signs_of(self.system)) else None
         parse_list: Callable[[bytes], MemberList]
         request, parse_list = self.system.members_request, self.system.members
@@ -343,14 +345,23 @@ class ClusterClient:
         self, node: str, namespace: str, key: str, value: str, timeout_s: float = 2.0
     ) -> WriteAttempt:
         """Write once and return the outcome instead of raising. ``timeout_s`` includes any redirect."""
-        request, is_done = self._prepare_put(namespace, key, value)
+        policy = self._sender.new_policy(node)
+        last = await self._attempt_put(policy, *self._prepare_put(namespace, key, value), timeout_s)
+        return replace(last, outcome=policy.outcome_of_all_attempts(last.outcome))
+
+    async def _attempt_put(
+        self, policy: RequestPolicy, request: Request, is_done: Callable[[bytes], bool], timeout_s: float
+    ) -> WriteAttempt:
+        node = policy.node
         try:
             async with asyncio.timeout(timeout_s):
                 limit = bounds.value_response_limit(len(request.body or b""))
-                response = await self._sender.send(node, request, limit, once=True)
+                response = await self._sender.send(node, request, limit, once=policy)
         except (httpx.HTTPError, TimeoutError) as error:
             kind, detail = classify(error)
-            return WriteAttempt(_OUTCOME_WITHOUT_RESPONSE.get(kind, WriteOutcome.UNKNOWN), detail, node, None)
+            # memory can also run out while the response is read
+            certain = None if local_limit_of(error) is LocalLimit.MEMORY else _OUTCOME_WITHOUT_RESPONSE.get(kind)
+            return WriteAttempt(WriteOutcome.UNKNOWN if certain is None else certain, detail, node, None)
         except Exception as error:
             return WriteAttempt(WriteOutcome.UNKNOWN, printable_line(str(error)) or type(error).__name__, node, None)
         if response.outcome.meaning is Meaning.DONE:

@@ -40,7 +40,7 @@ class NotReplicatedError(ClusterError):
 
 
 class RedirectedAgainError(NoLeaderError):
-    """A request was redirected twice, or by a node to itself (elected, but not serving yet). Nothing was applied."""
+    """A request was redirected twice, or by a node to itself (elected, but not serving yet)."""
 
 
 class RedirectedAwayError(ClusterError):
@@ -65,6 +65,10 @@ class OversizedError(UnknownSystemError):
 
 class RejectedError(ClusterError):
     """The system rejected the request itself, or failed on it."""
+
+
+class GenericRejectionError(RejectedError):
+    """A status request was rejected in a way that any server could, which does not show what system it is."""
 
 
 class FullError(ClusterError):

@@ -105,22 +105,28 @@ class RequestSender:
         await self._light_transport.aclose()
 
     async def send(
-        self, node: str, request: Request, limit: int, *, bulk: bool = False, once: bool = False
+        self, node: str, request: Request, limit: int, *, bulk: bool = False, once: RequestPolicy | None = None
     ) -> NodeResponse:
         """Send a request and read the whole response, of at most ``limit`` bytes. A ``bulk`` request is exempt from the
         concurrency limit, so the caller must apply its own. If its ``limit`` is small, it also bypasses httpx's
-        connection pool, which takes more CPU time per request than a node does. With ``once``, throttling never
-        makes the request wait or repeat."""
-        waits = self._when_throttled is WhenThrottled.WAIT and not once
+        connection pool, which takes more CPU time per request than a node does. With ``once``, a `new_policy` that then
+        describes the attempts, throttling never makes the request wait or repeat."""
+        waits = self._when_throttled is WhenThrottled.WAIT and once is None
         while True:
             if waits:
                 await self._wait_for_turn(node)
             elif not self._throttles[node].take_turn(now()):
                 return replace(self._throttled_responses[node], sent=False)
             sent_at = now()
-            opened, response = await self._exchange(node, request, limit, bulk=bulk)
+            opened, response = await self._exchange(once or self.new_policy(node), request, limit, bulk=bulk)
             if not (self._record_response(node, sent_at, opened, response) and waits):
                 return response
+
+    def new_policy(self, node: str) -> RequestPolicy:
+        """Return the redirect and login state for one request to ``node``."""
+        return RequestPolicy(
+            node, self.credentials, lambda location, at: target_of(location, at, self.nodes, self.aliases)
+        )
 
     async def _wait_for_turn(self, node: str) -> None:
         throttle = self._throttles[node]
@@ -143,13 +149,13 @@ class RequestSender:
         return not throttle.is_hopeless(sent_at)
 
     async def _exchange(
-        self, node: str, request: Request, limit: int, *, bulk: bool
+        self, call: RequestPolicy, request: Request, limit: int, *, bulk: bool
     ) -> tuple[OpenResponse, NodeResponse]:
         sent = len(request.body or b"")
         turn = nullcontext() if bulk else self._concurrency_limit
         async with turn, asyncio.timeout(self._connect_s + self._timeout_s + bounds.transfer_time_s(sent + limit)):
             opened = await self._open(
-                node, request, limit, self._light_transport if bulk and limit <= MAX_BODY_BYTES else None
+                call, request, limit, self._light_transport if bulk and limit <= MAX_BODY_BYTES else None
             )
             return opened, await self._read_response(opened, limit)
 
@@ -172,7 +178,7 @@ class RequestSender:
             await self._wait_for_turn(node)
             sent_at = now()
             async with asyncio.timeout(self._connect_s + self._timeout_s):
-                opened = await self._open(node, request, bounds.MAX_ERROR_BYTES)
+                opened = await self._open(self.new_policy(node), request, bounds.MAX_ERROR_BYTES)
             failed = None if opened.body is None else await self.read_error_response(opened)
             if not self._record_response(node, sent_at, opened, failed):
                 return opened
@@ -187,7 +193,7 @@ class RequestSender:
         transport = transport_for(GRPC, tls) if self._grpc else httpx.AsyncHTTPTransport(verify=tls, trust_env=False)
         async with transport:
             async with asyncio.timeout(self._connect_s + self._timeout_s):
-                opened = await self._open(node, request, bounds.MAX_ERROR_BYTES, transport)
+                opened = await self._open(self.new_policy(node), request, bounds.MAX_ERROR_BYTES, transport)
             async with aclosing(opened.response), aclosing(_read_lines(opened, limit)) as lines:
                 yield opened, lines
 
@@ -202,12 +208,9 @@ class RequestSender:
         return NodeResponse(opened.node, status, body, opened.redirected, outcome)
 
     async def _open(
-        self, node: str, request: Request, limit: int, transport: httpx.AsyncBaseTransport | None = None
+        self, call: RequestPolicy, request: Request, limit: int, transport: httpx.AsyncBaseTransport | None = None
     ) -> OpenResponse:
         """Send a request, and resend it after a redirect or a login. ``limit``: max bytes of a non-200 body."""
-        call = RequestPolicy(
-            node, self.credentials, lambda location, at: target_of(location, at, self.nodes, self.aliases)
-        )
         while True:
             node, sent = call.node, self.credentials.headers
             response = await self._send(node, request, sent, transport)

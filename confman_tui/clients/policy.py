@@ -1,8 +1,9 @@
 """When a request is sent again: the rules for redirects and logins, for every client and protocol. No I/O.
 
-A request is sent again only after a response which proves that it was not applied:
+A request is sent again only:
 
-- once after a 307 or 308, to the configured node that it names (`confman_tui.clients.redirects`);
+- once after a 307 or 308, to the configured node that it names (`confman_tui.clients.redirects`). On most systems, the
+  first attempt may still have been applied (`RequestPolicy.outcome_of_all_attempts`);
 - once after its token was missing or had expired, with a new one.
 
 It is never sent again after a timeout or a broken connection. That is left to callers whose requests are idempotent
@@ -19,6 +20,7 @@ from typing import Final, NamedTuple
 
 from confman_tui.clients.redirects import FOLLOWED_STATUSES, UNSAFE_STATUSES
 from confman_tui.core.clock import now
+from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.systems import SYSTEMS
 from confman_tui.systems.interface import Access, Meaning, Outcome, Request
 from confman_tui.systems.refusals import outcome_of
@@ -134,6 +136,11 @@ class RequestPolicy:
         self._credentials = credentials
         self._target_of = target_of
         self._logged_in = False
+
+    def outcome_of_all_attempts(self, last: WriteOutcome) -> WriteOutcome:
+        """Return a write's outcome, given its last attempt's: it had no effect only if no attempt can have had one."""
+        proven = not self.redirected or self._credentials.system.facts.redirect_proves_no_effect
+        return last if proven or last is WriteOutcome.ACKNOWLEDGED else WriteOutcome.UNKNOWN
 
     def next_action(self, sent_headers: Mapping[str, str], status: int, location: str, body: bytes) -> NextAction:
         # Some stores name their leader with a 301 or 302. The request is repeated there unchanged.

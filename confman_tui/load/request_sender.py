@@ -10,8 +10,10 @@ from typing import NamedTuple
 import gevent
 
 from confman_tui.clients.policy import Login, LoginRefusal, NextAction, RequestPolicy
+from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load.context import RunContext
 from confman_tui.load.operations.mix import PreparedRequest
+from confman_tui.load.operations.reads_and_writes import Mutation
 from confman_tui.load.routing import NO_RESPONSE_CAUSES
 from confman_tui.load.run_model import Cause
 from confman_tui.load.transport import failures
@@ -56,6 +58,7 @@ class UserRequestSender:
         self._client = client or context.make_client(options)
         self.close = self._client.close
         self._raw_response: RawResponse | None = None
+        self._policy: RequestPolicy | None = None
         self.node = ""
         self.redirect: Redirect | None = None
         self.redirect_us: int | None = None
@@ -65,6 +68,7 @@ class UserRequestSender:
     def send(self, node: str, prepared: PreparedRequest, limit_s: float = inf) -> RequestFailure | None:
         """Send a request, and return its failure or None. ``limit_s`` replaces the usual timeout if it is shorter."""
         self.node, self.prepared, self.redirect, self.redirect_us = node, prepared, None, None
+        self._policy = None
         try:
             failure = self._send_following_redirects_and_login(
                 prepared, limit_s if limit_s < self._timeout_s else self._timeout_s
@@ -75,6 +79,8 @@ class UserRequestSender:
             response = self._raw_response
             self.body_bytes = 0 if response is None else len(response.content)
             self.response = LocustResponse(self.node, prepared.request, self._credentials.headers, response)
+        if self._policy is not None:
+            _keep_only_proven_outcome(self._policy, prepared, failure)
         self.response.error = failure
         if node in self._context.board.current.balancers:
             self.response.member = self._context.responder_name(b"" if response is None else response.content)
@@ -83,7 +89,6 @@ class UserRequestSender:
     def _send_following_redirects_and_login(self, prepared: PreparedRequest, timeout_s: float) -> RequestFailure | None:
         context, credentials, begun = self._context, self._credentials, perf_counter()
         deadline = begun + timeout_s
-        policy = None
         while True:
             sent_headers, self._raw_response = credentials.headers, None
             response = self._raw_response = self._client.send_request(
@@ -94,7 +99,7 @@ class UserRequestSender:
                 return RequestFailure(Cause.WRONG_ANSWER, "compressed, which was not asked for")
             if status == 200 and self._200_is_success:
                 return None if (self._check_body or prepared.is_in)(body) else RequestFailure(Cause.WRONG_ANSWER)
-            policy = policy or RequestPolicy(self.node, credentials, context.redirect_target)
+            policy = self._policy = self._policy or RequestPolicy(self.node, credentials, context.redirect_target)
             location = response.header(b"location")
             match policy.next_action(sent_headers, status, location, body):
                 case NextAction.FOLLOW:
@@ -132,6 +137,15 @@ class UserRequestSender:
                 self.node, login.request, self._credentials.anonymous_headers, deadline
             )
             return self._credentials.finish_login(response.status_code, response.content)
+
+
+def _keep_only_proven_outcome(policy: RequestPolicy, prepared: PreparedRequest, failure: RequestFailure | None) -> None:
+    """Make a write indeterminate if its last attempt had no effect, but an earlier one may have had."""
+    if failure is not None:
+        failure.did_not_happen = policy.outcome_of_all_attempts(failure.write_outcome) is not WriteOutcome.UNKNOWN
+    elif isinstance(prepared, Mutation):
+        # a conflict, or a key that is already missing, may be the work of the first attempt
+        prepared.outcome = policy.outcome_of_all_attempts(prepared.outcome)
 
 
 class _PingRequest(NamedTuple):

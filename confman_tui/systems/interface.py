@@ -156,6 +156,9 @@ class Status:
 class StatusError(ValueError):
     """A response is not a valid status. The message is worded to follow the node's name."""
 
+    generic = False
+    """Whether any server might have responded so, as with a bare 403 or 500: it doesn't identify the system."""
+
     def __init__(self, text: str, *, foreign: bool) -> None:
         super().__init__(text)
         self.foreign = foreign
@@ -277,6 +280,12 @@ class Facts:
     """The likely cause of a 500 without a body, worded to follow a semicolon."""
     is_plugin: bool = False
     """Whether the system is a `confman_tui.plugin.Plugin`, which must classify every response, even a 200."""
+
+    @property
+    def redirect_proves_no_effect(self) -> bool:
+        """Whether a node that redirects a write has certainly not passed it on. One that forwards requests, as Vault's
+        standbys and any plug-in's nodes may, can redirect after a failed attempt that the leader has committed."""
+        return not (self.any_node_writes or self.is_plugin)
 
 
 class Series(NamedTuple):

@@ -32,7 +32,7 @@ from confman_tui.systems.interface import (
     described,
     line,
 )
-from confman_tui.systems.members import MAX_MEMBERS, Member, MemberList
+from confman_tui.systems.members import MAX_MEMBERS, Member, MemberCount, MemberList
 from confman_tui.systems.refusals import StatusRefusedError, status_refused
 from confman_tui.systems.signs import Sign, Signs
 from confman_tui.systems.vitals import Vitals, unsigned
@@ -260,9 +260,8 @@ class _StatusReader:
         outcome, response = self._system.outcome(code, body), public.Response(code, body)
         if outcome.meaning in UNKNOWN_CLIENT:
             self._begin_new_poll()
-            raise StatusRefusedError(
-                f"refuses to tell its status: {self._system.facts.explain(outcome)}", Refusal.DENIED
-            )
+            text = f"refuses to tell its status: {self._system.facts.explain(outcome)}"
+            raise _generic(StatusRefusedError(text, Refusal.DENIED))
         if outcome.meaning is Meaning.THROTTLED:
             self._throttled = status_refused(Refusal.THROTTLED, code, body)
         # Some stores tell a node's role by a 429. It is a refusal unless the plug-in finds a leader all the same.
@@ -292,21 +291,22 @@ class _StatusReader:
             if isinstance(error, public.PluginError):
                 raise StatusError(f"is not usable: {failure_text(error)}", foreign=False) from None
             text = described(code, body) + f": {failure_text(error)}" * (code < 300)
-            raise StatusError(text, foreign=code != 500) from None
+            raise _generic(StatusError(text, foreign=code != 500)) from None
         return None
 
 
-def member_list(found: Sequence[public.Member], endpoints: int) -> MemberList | None:
-    """Convert a plug-in's members. Members without IDs give None if all are voters and there are ``endpoints`` (the
-    number of configured nodes) of them. Raise ClusterError for other lists without IDs, and implausible lists."""
-    if not 0 < (voters := sum(one.voter for one in found)) <= len(found) <= MAX_MEMBERS:
+def _generic(error: StatusError) -> StatusError:
+    """Mark an error that follows from the HTTP status alone."""
+    error.generic = True
+    return error
+
+
+def member_list(found: Sequence[public.Member]) -> MemberList:
+    """Convert a plug-in's members, or count them if any has no ID. Raise ClusterError for an implausible list."""
+    if not 0 < (voters := sum(bool(one.voter) for one in found)) <= len(found) <= MAX_MEMBERS:
         raise ClusterError(f"the cluster lists no voter, or more than {MAX_MEMBERS} members")
-    if any(one.id is None for one in found):
-        if not voters == len(found) == endpoints:
-            raise ClusterError(
-                f"the cluster has {len(found)} members, {voters} of them voters, and --nodes has {endpoints}"
-            )
-        return None
+    if any(_printable_id(one.id) is None for one in found):
+        return MemberList((), count=MemberCount(len(found), voters))
     named = [(_printable_id(one.id) or "", one) for one in found]
     return MemberList(
         tuple(

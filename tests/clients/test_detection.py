@@ -14,6 +14,7 @@ from tests.support.odd_servers import answering, free_port, http
 ETCD = SYSTEMS["etcd"]
 TLS: ssl.SSLContext = plain_context()
 STATUS = {"header": {"member_id": "7", "raft_term": "3"}, "version": "3.5.16", "leader": "7", "raftTerm": "3"}
+REDIRECT = b"HTTP/1.1 307 Moved\r\nLocation: http://127.0.0.1:1/\r\nContent-Length: 0\r\n\r\n"
 
 
 def etcd(request):
@@ -51,3 +52,20 @@ async def test_an_unknown_server_is_reported_with_requests_and_responses():
         f"{node.url} is neither Confman nor etcd: GET /health/ready answers 404 with '<html>nginx</html>'; "
         "POST /v3/maintenance/status answers 404 with '<html>nginx</html>'"
     )
+
+
+async def test_a_vault_standby_that_redirects_other_systems_requests_is_vault():
+    def standby(request):
+        if request.startswith(b"GET /v1/sys/"):
+            return http(200, '{"ha_enabled":true,"is_self":false,"version":"2.0.1"}')
+        return REDIRECT if request.startswith(b"GET /v1/") else http(404, '{"errors":[]}')
+
+    async with answering(standby) as node:
+        assert (await find_system((node.url,), TLS)).system is SYSTEMS["vault"]
+
+
+@pytest.mark.parametrize("response", [REDIRECT, http(403, "Forbidden"), http(500, "oops")], ids=["307", "403", "500"])
+async def test_a_response_that_any_server_could_give_identifies_none(response):
+    async with answering(response) as node:
+        with pytest.raises(ClusterError, match="is neither Confman"):
+            await find_system((node.url,), TLS)

@@ -107,11 +107,11 @@ def test_vault_refuses_a_mount_that_is_no_path(mount):
         SYSTEMS[reference("vault", {"mount": mount})]
 
 
-def test_members_without_ids_must_be_the_endpoints():
-    assert member_list([Member()] * 3, 3) is None
-    for members in ([Member()] * 5, [Member(), Member(), Member(voter=False)]):
-        with pytest.raises(ClusterError, match="--nodes has 3"):
-            member_list(members, 3)
+def test_members_without_ids_are_counted():
+    listed = member_list([Member(id="a"), Member(), Member(voter=False)])
+    assert (listed.members, listed.count.members, listed.count.voters) == ((), 3, 2)
+    with pytest.raises(ClusterError, match="no voter"):
+        member_list([Member(voter=False)])
 
 
 def test_metrics_in_seconds_become_milliseconds(tmp_path):

@@ -10,7 +10,13 @@ from dataclasses import dataclass
 from itertools import product
 
 from confman_tui.clients.client import ClusterClient
-from confman_tui.clients.errors import RefusalError, UnknownSystemError, UnreachableError
+from confman_tui.clients.errors import (
+    GenericRejectionError,
+    RefusalError,
+    RejectedError,
+    UnknownSystemError,
+    UnreachableError,
+)
 from confman_tui.core.errors import ClusterError
 from confman_tui.systems import SYSTEMS
 from confman_tui.systems.interface import Access, System
@@ -37,7 +43,7 @@ async def find_system(
         async with ClusterClient(
             "", nodes=nodes, tls=tls, timeout_s=PROBE_TIMEOUT_S, light=True, access=access
         ) as client:
-            probes = [asyncio.create_task(_probe_version(client, node)) for node in nodes]
+            probes = [asyncio.create_task(_probe_version(client, node, named=len(systems) == 1)) for node in nodes]
             try:
                 for probe in asyncio.as_completed(probes):
                     node, version, why = await probe
@@ -74,13 +80,15 @@ async def _detect_without_status(
     return None
 
 
-async def _probe_version(client: ClusterClient, node: str) -> tuple[str, str | None, str]:
-    """Return (node, version or None if unrecognised, error text if another kind of server responded)."""
+async def _probe_version(client: ClusterClient, node: str, *, named: bool) -> tuple[str, str | None, str]:
+    """Return (node, version or None if unrecognised, error text if the response was not the system's). Only a response
+    in the system's own format is a match. If the user has ``named`` the system, any that it may give will do."""
     try:
         return node, (await client.status(node)).version, ""
     except UnreachableError:
         return node, None, ""
-    except (UnknownSystemError, RefusalError) as error:
-        return node, None, str(error)
-    except ClusterError:
-        return node, "", ""  # it wants a user first, or has impossible values
+    except ClusterError as error:
+        # it wants a user first, or has impossible values
+        own_words = isinstance(error, RejectedError) and not isinstance(error, GenericRejectionError)
+        may_be_it = named and not isinstance(error, UnknownSystemError | RefusalError)
+        return (node, "", "") if own_words or may_be_it else (node, None, str(error))

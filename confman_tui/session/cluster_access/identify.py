@@ -134,19 +134,42 @@ async def find_cluster(settings: Settings, demo: tuple[str, ...] = ()) -> Identi
     """Identify the nodes of the settings, or the ``demo`` nodes (Confman by default). Raises UsageError for an invalid
     node or setting or for mixed clusters, and ClusterError if the system is unknown."""
     nodes = demo or nodes_of(settings)
+    if not demo:
+        await _require_resolvable(nodes, settings)
+    known = configured_system(settings.system, settings) if settings.system != AUTO else CONFMAN if demo else None
+    tls = context_for(nodes, TlsOptions.of(settings))
+    found, served = await _detect_system(settings, nodes, tls, known, demo=bool(demo))
+    system = found.system if found is not None else known or (ETCD if settings.protocol == GRPC else CONFMAN)
+    system = configured_system(SYSTEMS.reference_to(system), settings)
+    _reject_unsupported_settings(settings, system, demo=bool(demo))
+    account = Account.of(settings.user, settings.password)
+    cluster = IdentifiedCluster(
+        nodes,
+        Access(
+            SYSTEMS.reference_to(system), account, settings.consistency or "", _pick_protocol(settings, system, served)
+        ),
+        found.version if found is not None else "",
+        assumed=found is None and known in (None, ETCD) and not demo,
+        offers_grpc=system is ETCD and settings.protocol != HTTP and GRPC not in served.unsupported,
+    )
+    listed = await _with_members(cluster, settings)
+    return await _with_common_protocol(cluster, listed, served, settings) if system is ETCD else listed
+
+
+async def _require_resolvable(nodes: tuple[str, ...], settings: Settings) -> None:
+    """Raise UsageError if a host name does not resolve; for commands that only monitor, if none does."""
     unresolved = []
-    for node in () if demo else nodes:
+    for node in nodes:
         try:
             await event_loop.in_daemon_thread(partial(check_resolves, node))
         except UsageError as error:
             unresolved.append(error)
             if settings.command not in MONITORING_COMMANDS or len(unresolved) == len(nodes):
                 raise unresolved[0] from None
-    known = configured_system(settings.system, settings) if settings.system != AUTO else CONFMAN if demo else None
-    tls = context_for(nodes, TlsOptions.of(settings))
-    found, served = await _detect_system(settings, nodes, tls, known, demo=bool(demo))
-    system = found.system if found is not None else known or (ETCD if settings.protocol == GRPC else CONFMAN)
-    system = configured_system(SYSTEMS.reference_to(system), settings)
+
+
+def _reject_unsupported_settings(settings: Settings, system: System, *, demo: bool) -> None:
+    """Raise UsageError for a user, a read consistency or a payload size that the system does not take."""
     facts = system.facts
     if settings.user and facts.takes_key:
         raise UsageError(f"--user is for systems with users; these nodes are {facts.title}, which takes an API key")
@@ -161,21 +184,16 @@ async def find_cluster(settings: Settings, demo: tuple[str, ...] = ()) -> Identi
         raise UsageError(
             f"--payload: {format_size(largest)} is too large; {facts.title} takes {format_size(facts.largest_value)}"
         )
-    account = Account.of(settings.user, settings.password)
-    cluster = IdentifiedCluster(
-        nodes,
-        Access(
-            SYSTEMS.reference_to(system), account, settings.consistency or "", _pick_protocol(settings, system, served)
-        ),
-        found.version if found is not None else "",
-        assumed=found is None and known in (None, ETCD) and not demo,
-        offers_grpc=system is ETCD and settings.protocol != HTTP and GRPC not in served.unsupported,
-    )
-    listed = await _with_members(cluster, settings)
-    discovered = tuple(node for node in listed.nodes if node not in nodes)
-    if system is not ETCD or not discovered:
+
+
+async def _with_common_protocol(
+    given: IdentifiedCluster, listed: IdentifiedCluster, served: EtcdProtocolSupport, settings: Settings
+) -> IdentifiedCluster:
+    """Return the ``listed`` etcd cluster with a protocol that its discovered endpoints serve too. With
+    ``--listen-client-http-urls``, the advertised ports serve only one protocol, and the ``given`` ones maybe the other.
+    """
+    if not (discovered := tuple(node for node in listed.nodes if node not in given.nodes)):
         return listed
-    # With --listen-client-http-urls, the advertised ports serve only one protocol, and the given ones maybe the other.
     lacking = (await etcd_protocols(discovered, make_context(TlsOptions.of(settings)))).unsupported
     protocol = listed.access.protocol
     if protocol not in lacking:
@@ -183,6 +201,6 @@ async def find_cluster(settings: Settings, demo: tuple[str, ...] = ()) -> Identi
     if settings.protocol == protocol:
         raise ClusterError(f"--discover: {lacking[protocol]} does not serve {protocol}: leave --protocol out")
     other = HTTP if protocol == GRPC else GRPC
-    nodes = discovered if other in served.unsupported else nodes
-    access = replace(cluster.access, protocol=other)
-    return await _with_members(replace(cluster, nodes=nodes, access=access, offers_grpc=other == GRPC), settings)
+    nodes = discovered if other in served.unsupported else given.nodes
+    access = replace(given.access, protocol=other)
+    return await _with_members(replace(given, nodes=nodes, access=access, offers_grpc=other == GRPC), settings)
