@@ -4,19 +4,23 @@ on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: "17 3 * * 1"
+  workflow_dispatch:
 
 permissions:
   contents: read
 
 concurrency:
-  group: ${{ github.workflow }}-${{ github.ref }}
+  group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: true
 
 jobs:
   linux:
+    # Every week, and when started by hand, the slow tests run instead.
     name: Linux
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: ${{ (github.event_name == 'push' || github.event_name == 'pull_request') && 60 || 180 }}
     steps:
       - uses: actions/checkout@v4
       # .ci/run takes the last as python3, and the newest for a second round.
@@ -27,11 +31,16 @@ jobs:
             3.11
           cache: pip
           cache-dependency-path: pyproject.toml
-      - run: sudo apt-get update -q && sudo apt-get install -q -y etcd-server nftables
-      - run: .ci/run
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      # As root, which installs packages and makes network namespaces.
+      - run: sudo env "PATH=$PATH" CI=true .ci/run $TESTS
+        env:
+          TESTS: ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && 'slow' || '' }}
 
   macos:
-    # What needs no process of another program: it imports, starts, computes and draws.
+    # What needs no other program: it imports, computes, draws, and makes one run on the demo cluster.
     name: Python ${{ matrix.python }} on macOS
     runs-on: macos-latest
     timeout-minutes: 20
@@ -46,6 +55,7 @@ jobs:
           python-version: ${{ matrix.python }}
           cache: pip
           cache-dependency-path: pyproject.toml
-      - run: python -m pip install -q -e '.[dev]'
+      - run: python -m pip install -q '.[dev]'
       - run: confman-tui --version && confman-tui --help
+      - run: confman-tui --demo --headless --scenario write-1u --duration 2 --output-dir "$RUNNER_TEMP/results"
       - run: python -m pytest -q tests/test_imports.py tests/test_headless.py tests/settings tests/results tests/cluster/test_view.py tests/cluster/test_view_any.py tests/cluster/test_view_recorded.py tests/cluster/test_election_meter.py tests/cluster/downtime/test_gaps.py tests/session/running/test_drill_rounds.py tests/tui/test_text.py tests/tui/charts/test_pictures.py

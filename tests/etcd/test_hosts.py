@@ -11,6 +11,7 @@ from tests.support import program
 from tests.support.disturbed import drill_was_disturbed, undisturbed
 from tests.support.fault_runs import PAGE, use_recipe
 from tests.support.hosts import CUT, OWN, URLS, Hosts, are_possible
+from tests.support.needed_programs import missing
 from tests.support.waiting import DEADLINE_S, wait_for
 
 pytestmark = pytest.mark.etcd
@@ -23,7 +24,7 @@ RARE = [
 @pytest.fixture
 def hosts(tmp_path, monkeypatch):
     if not are_possible():
-        pytest.skip("needs root, iproute2 and nftables")
+        missing("needs root, iproute2 and nftables")
     made = Hosts(tmp_path / f"hosts-{uuid.uuid4().hex[:6]}")
     monkeypatch.setattr(program, "PROGRAM", ["ip", "netns", "exec", made.name(OWN), *program.PROGRAM])
     try:

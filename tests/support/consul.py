@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import shutil
 import signal
 import subprocess
 import tempfile
@@ -13,8 +12,8 @@ from pathlib import Path
 from typing import Any
 
 import httpx
-import pytest
 
+from tests.support.needed_programs import need
 from tests.support.server_ports import server_port
 from tests.support.waiting import DEADLINE_S, wait_for
 
@@ -152,8 +151,7 @@ def consul_cluster(
     servers: int = 3, *, clients: int = 0, config: dict[str, Any] | None = None, token: str | None = None
 ) -> Iterator[ConsulCluster]:
     """A cluster with a leader. ``config`` is added to every agent's; ``token`` is for a config that enables ACLs."""
-    if shutil.which("consul") is None:
-        pytest.skip("no consul on the PATH")
+    need("consul")
     headers = {"X-Consul-Token": token} if token else {}
     with (
         tempfile.TemporaryDirectory(prefix="consul-") as folder,

@@ -1,14 +1,13 @@
 """Real etcd clusters on free loopback ports whose membership a test can change."""
 
-import shutil
 import subprocess
 import tempfile
 from contextlib import contextmanager
 from pathlib import Path
 
 import httpx
-import pytest
 
+from tests.support.needed_programs import need
 from tests.support.server_ports import server_port
 from tests.support.waiting import wait_for
 
@@ -113,8 +112,7 @@ class EtcdMembers:
 @contextmanager
 def etcd_members(count=3, own_addresses=False):
     """A cluster with a leader. ``own_addresses``: member N serves clients on 127.0.0.N."""
-    if shutil.which("etcd") is None:
-        pytest.skip("no etcd on the PATH")
+    need("etcd")
     with tempfile.TemporaryDirectory(prefix="etcd-") as folder, httpx.Client(timeout=10, trust_env=False) as http:
         cluster = EtcdMembers(Path(folder), http, count)
         for number, member in enumerate(cluster.members if own_addresses else (), 1):

@@ -1,20 +1,17 @@
 """Delays a server's system calls with strace."""
 
-import shutil
 import subprocess
 from contextlib import contextmanager
 from pathlib import Path
 
-import pytest
-
+from tests.support.needed_programs import missing, need
 from tests.support.waiting import wait_for
 
 
 @contextmanager
 def hanging(process, calls="fsync,fdatasync", file=None):
     """Within the context, none of these calls of the process returns; with a file, only those on that file."""
-    if shutil.which("strace") is None:
-        pytest.skip("no strace on the PATH")
+    need("strace")
     flags = ["-f", "-qq", "-o", "/dev/null", "-e", f"trace={calls}", "-e", f"inject={calls}:delay_enter=200s"]
     flags += ["-P", str(file)] if file else []
     tracer = subprocess.Popen(["strace", *flags, "-p", str(process.pid)], stderr=subprocess.DEVNULL)
@@ -26,7 +23,7 @@ def hanging(process, calls="fsync,fdatasync", file=None):
     try:
         wait_for(lambda: tracer.poll() is not None or attached(), "strace attaches")
         if tracer.poll() is not None:
-            pytest.skip("strace may not attach")
+            missing("strace may not attach")
         yield
     finally:
         tracer.kill()

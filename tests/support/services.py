@@ -10,8 +10,8 @@ from contextlib import contextmanager
 from pathlib import Path
 
 import psutil
-import pytest
 
+from tests.support.needed_programs import missing
 from tests.support.server_ports import server_port
 from tests.support.waiting import wait_for
 
@@ -50,7 +50,7 @@ def sshd(folder, service):
     Yields a PATH whose ``ssh`` is the real one, configured for this server only."""
     server, client = shutil.which("sshd", path=f"{os.environ['PATH']}:/usr/sbin"), shutil.which("ssh")
     if server is None or client is None:
-        pytest.skip("needs OpenSSH's server and client")
+        missing("needs OpenSSH's server and client")
     folder.mkdir()
     for key in ("host", "user"):
         subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", folder / key], check=True)
@@ -65,7 +65,7 @@ def sshd(folder, service):
     if os.getuid() == 0 and not Path("/run/sshd").is_dir():
         # As root it needs this empty directory, which is made in a mount namespace to leave the machine as it is.
         if subprocess.call(["unshare", "-m", "true"]):
-            pytest.skip("sshd needs /run/sshd")
+            missing("sshd needs /run/sshd")
         command = [
             "unshare",
             "-m",

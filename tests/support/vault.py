@@ -11,8 +11,8 @@ from contextlib import contextmanager, suppress
 from pathlib import Path
 
 import httpx
-import pytest
 
+from tests.support.needed_programs import need
 from tests.support.server_ports import server_port
 from tests.support.waiting import wait_for
 
@@ -124,8 +124,7 @@ class VaultCluster:
 @contextmanager
 def vault_cluster() -> Iterator[VaultCluster]:
     """An unsealed cluster with `MOUNTS`, each of which holds the secret ``mine``."""
-    if shutil.which("vault") is None:
-        pytest.skip("no vault on the PATH")
+    need("vault")
     # On a busy disk a write takes half a second, which is too coarse for a drill to measure downtime.
     memory = "/dev/shm" if Path("/dev/shm").is_dir() and shutil.disk_usage("/dev/shm").free > 2**30 else None
     with (

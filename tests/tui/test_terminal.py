@@ -1,13 +1,13 @@
 """The terminal around the screen: variables that mislead, and where copied text goes."""
 
 import os
-import shutil
 import subprocess
 
 import pytest
 
 from confman_tui.tui.terminal import capabilities
 from tests.support import screen_story
+from tests.support.needed_programs import need
 from tests.support.screen import open_screen
 
 
@@ -28,8 +28,9 @@ def test_variables_of_another_terminal_are_dropped(given, kept):
 
 
 @pytest.mark.heavy
-@pytest.mark.skipif(shutil.which("tmux") is None, reason="needs tmux")
 async def test_in_tmux_its_buffer_gets_what_is_copied(tmp_path, monkeypatch):
+    need("tmux")
+
     def tmux(*command):
         all_words = ["tmux", "-f", os.devnull, "-S", str(tmp_path / "socket"), *command]
         return subprocess.run(all_words, capture_output=True, text=True, check=True).stdout

@@ -13,14 +13,18 @@ from confman_tui.results.reports.drawing import draw_lanes
 from confman_tui.results.reports.writing import write_report
 from confman_tui.results.store.run_store import RunStore
 from tests.support.chromium import chromium, program
+from tests.support.needed_programs import missing
 from tests.support.report_runs import keep
 
-pytestmark = [
-    pytest.mark.chromium,
-    pytest.mark.skipif(program() is None, reason="no Chromium on the PATH"),
-]
+pytestmark = pytest.mark.chromium
 PICTURES = os.environ.get("REPORT_PICTURES", "")
 """A folder in which the pictures are left to be looked at."""
+
+
+@pytest.fixture(scope="module", autouse=True)
+def _browser_is_installed():
+    if program() is None:
+        missing("no Chromium on the PATH")
 
 
 @pytest.fixture(scope="module")
