@@ -4,9 +4,11 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Callable
+from dataclasses import replace
 from threading import RLock
 
 from confman_tui.checks.stalled_writes import STALL_THRESHOLD_S, SlowWrite
+from confman_tui.cluster.downtime.causes import DowntimeExplainer
 from confman_tui.cluster.downtime.gaps import WriteActivity, WriteStream
 from confman_tui.core.shared_times import SharedWriteTimes
 from confman_tui.history.log import OperationLog
@@ -28,6 +30,7 @@ class HistoryRecorder:
     ) -> None:
         """``times`` is shared with the write probe's process, which reads when writes last started and succeeded."""
         self.stream = WriteStream(times.set_started if times is not None else None)
+        self.downtime_explainer = DowntimeExplainer()
         self.trouble = on_trouble
         """Call this with a reason when a request failed or is late; the load does so at most some 20 times a second."""
         self.slow_writes: deque[SlowWrite] = deque(maxlen=_MAX_SLOW_WRITES)
@@ -63,7 +66,9 @@ class HistoryRecorder:
     def drain(self, now: float) -> WriteActivity:
         """Process the queued operations, and return the write activity since the last call."""
         self.settle(wait=True)
-        return self.stream.drain(now)
+        drained, explain = self.stream.drain(now), self.downtime_explainer.explain
+        closed = tuple(explain(window, now) for window in drained.closed)
+        return replace(drained, closed=closed, open_window=drained.open_window and explain(drained.open_window, now))
 
     def settle(self, *, wait: bool = False) -> None:
         """Move the queued operations to the log; without ``wait``, do nothing if another thread holds the lock. The
@@ -89,5 +94,6 @@ class HistoryRecorder:
                 self.stream.withdraw_start(one.start)
             elif one.outcome not in _SERVED:
                 self.stream.evidence.record_failed_write(one.start, one.node)
+                self.downtime_explainer.record_failed_write(one)
         slow = [one for one in writes if one.end - one.start > STALL_THRESHOLD_S and one.namespace != PROBE_NAMESPACE]
         self.slow_writes.extend([(one.start, one.end, one.node) for one in slow])

@@ -36,6 +36,42 @@ class Fault:
         return (self.node, self.peer) if self.peer else (self.node,)
 
 
+class DowntimeKind(StrEnum):
+    NO_LEADER = "no_leader"
+    REFUSED = "refused"
+    """There was a leader, and writes were answered with errors."""
+    SLOW = "slow"
+    """There was a leader, and writes were acknowledged late or timed out. They may have been applied all the same."""
+
+
+_TIMEOUT_FACTOR_TO_TRY = 5
+
+
+@dataclass(frozen=True, slots=True)
+class DowntimeReason:
+    """Why no write was acknowledged during a downtime."""
+
+    kind: DowntimeKind
+    after_election: bool = False
+    """Whether there was no leader at first, so that ``kind`` describes only the rest of the downtime."""
+    timeout_s: float | None = None
+    """The request timeout, if writes were slower than that."""
+    continues: bool = False
+    """Whether only a few slow acknowledgements separate this downtime from the one before: both are one event."""
+
+    @property
+    def text(self) -> str:
+        if self.kind is DowntimeKind.NO_LEADER:
+            return "no leader"
+        slow = f"slower than the timeout of {self.timeout_s:g} s" if self.timeout_s else "slow"
+        what = f"writes were {slow if self.kind is DowntimeKind.SLOW else 'refused'}"
+        return f"no leader at first, then {what}" if self.after_election else what
+
+    @property
+    def advice(self) -> str:
+        return f"try --request-timeout {_TIMEOUT_FACTOR_TO_TRY * self.timeout_s:g}s" if self.timeout_s else ""
+
+
 @dataclass(frozen=True, slots=True)
 class WriteWindow:
     """A period in which no write was acknowledged."""
@@ -56,6 +92,8 @@ class WriteWindow:
     """Whether ``start`` is the last poll that showed a working leader, because no write was attempted earlier."""
     stood_still_s: float = 0.0
     """A lower bound on how long this program itself was suspended or starved of CPU in this period."""
+    reason: DowntimeReason | None = None
+    """None if it is not known."""
 
     @property
     def seconds(self) -> float | None:

@@ -12,7 +12,7 @@ from dataclasses import dataclass, replace
 from enum import Enum, auto
 
 from confman_tui.cluster.caught_up import why_behind
-from confman_tui.cluster.elections import Fault
+from confman_tui.cluster.elections import DowntimeReason, Fault
 from confman_tui.cluster.states import NO_RESPONSE_STATES, ClusterView, NodeState
 from confman_tui.settings.fault_kinds import FaultKind
 
@@ -61,6 +61,8 @@ class FaultCycle:
     was_voter: bool = True
     may_lose_quorum: bool = False
     """Whether the user explicitly allowed this fault to remove the quorum."""
+    downtime_reason: DowntimeReason | None = None
+    """Why no write was acknowledged during ``leaderless_s``; None if it is not known."""
     leaderless_s: float | None = None
     """How long the cluster had been without a working leader when the fault was cut short for that reason."""
     finished_at: float | None = None

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from math import inf
 
-from confman_tui.cluster.elections import Election
+from confman_tui.cluster.elections import DowntimeKind, Election
 from confman_tui.core.errors import EXIT_UNAVAILABLE
 from confman_tui.faults.lifecycle import FaultCycle
 from confman_tui.history.finding import Finding, FindingStatus
@@ -15,6 +15,12 @@ FAULTS_CHECK_NAME = "faults"
 NOT_RECOVERED_LABEL = "node did not come back"
 NOT_INJECTED_LABEL = "fault not injected"
 NO_LEADER_LABEL = "no leader after the fault"
+_CUT_SHORT_LABELS = {
+    DowntimeKind.NO_LEADER: NO_LEADER_LABEL,
+    DowntimeKind.REFUSED: "writes refused after the fault",
+    DowntimeKind.SLOW: "writes too slow after the fault",
+    None: "no writes after the fault",
+}
 RecoveryAdvice = Callable[[FaultCycle], str]
 """A function that returns advice on how to bring back a fault's node."""
 
@@ -38,7 +44,9 @@ def faults_finding(
     left = {cycle.node: cycle for cycle in cycles if cycle.open and not cycle.effect_pending}.values()
     # Failures come first: they are usually why later faults were skipped.
     problems = [
-        (FindingStatus.FAILED, NO_LEADER_LABEL, leaderless_text(one)) for one in cycles if one.leaderless_s is not None
+        (FindingStatus.FAILED, _cut_short_label(one), leaderless_text(one))
+        for one in cycles
+        if one.leaderless_s is not None
     ]
     problems += [
         (FindingStatus.FAILED, NOT_RECOVERED_LABEL, left_down_text(one, advice_for))
@@ -87,9 +95,18 @@ def failed_to_recover(cycle: FaultCycle) -> bool:
 
 
 def leaderless_text(cycle: FaultCycle) -> str:
-    """Describe a fault that was cut short because the cluster had no working leader."""
-    outage = f"the cluster had no working leader for {cycle.leaderless_s:.0f} s"
-    return f"{outage} while {cycle.node} was {PAST_TENSE[cycle.fault.kind]}, so the fault was cut short"
+    """Describe a fault that was cut short because the cluster had no leader, or acknowledged no write."""
+    reason = cycle.downtime_reason
+    during = f"for {cycle.leaderless_s:.0f} s while {cycle.node} was {PAST_TENSE[cycle.fault.kind]}"
+    if reason is not None and reason.kind is DowntimeKind.NO_LEADER:
+        return f"the cluster had no working leader {during}, so the fault was cut short"
+    text = f"no write was acknowledged {during}, so the fault was cut short"
+    return text if reason is None else f"{text}: {'; '.join(filter(None, (reason.text, reason.advice)))}"
+
+
+def _cut_short_label(cycle: FaultCycle) -> str:
+    kind = cycle.downtime_reason.kind if cycle.downtime_reason is not None else None
+    return _CUT_SHORT_LABELS[kind]
 
 
 def no_recovery_text(cycle: FaultCycle) -> str:

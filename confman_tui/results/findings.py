@@ -50,7 +50,8 @@ def _derive_findings(runs: Sequence[ScenarioResult | DrillEnded]) -> Iterator[Fi
         yield reads_finding(reads, strict=any(map(_fails_on_read_violations, runs)))
     scenarios = [run for run in runs if isinstance(run, ScenarioResult)]
     if any(run.outages or (run.watch and _has_recorded_writes(run)) for run in scenarios):
-        yield downtime_finding([outage.seconds for run in scenarios for outage in run.outages])
+        outages = [outage for run in scenarios for outage in run.outages]
+        yield downtime_finding([one.seconds for one in outages], [one.reason for one in outages], verification)
     for drill in (run for run in runs if isinstance(run, DrillEnded)):
         # with --max-unavailable, the drill has a finding of its own
         if (gaps := downtimes(drill.rounds)) and all(one.check != DOWNTIME for one in drill.findings):

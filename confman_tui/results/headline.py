@@ -10,13 +10,13 @@ from confman_tui.checks.counters import CHECK as COUNTERS
 from confman_tui.checks.downtime import CHECK as DOWNTIME
 from confman_tui.checks.durability.finding import CHECK as DURABILITY
 from confman_tui.checks.reads.finding import CHECK as READS
-from confman_tui.cluster.elections import Election, ElectionCause
+from confman_tui.cluster.elections import DowntimeKind, Election, ElectionCause
 from confman_tui.core.errors import EXIT_OK, ExitReason
 from confman_tui.history.write_verdict import Verification
 from confman_tui.results.findings import AnyResult, findings_of, first_non_linearizable_reads
 from confman_tui.results.formatting import milliseconds, rate, seconds
 from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
-from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
+from confman_tui.results.model import DrillEnded, Outage, RunSeries, ScenarioResult, downtime_events
 from confman_tui.results.statistics.drill_rounds import drill_headline_metrics
 from confman_tui.results.statistics.repeats import median_of, merge_verifications, repetitions_of
 from confman_tui.results.tables.model import Tone
@@ -140,10 +140,17 @@ def _election_and_downtime_metrics(result: ScenarioResult) -> Iterator[HeadlineM
         causes = ", ".join(f"{count} " * (len(counts) > 1) + cause for cause, count in counts.items())
         elections = f"{len(real)} election{'s' * (len(real) != 1)}"
         yield HeadlineMetric.with_detail(HeadlineTopic.ELECTIONS, elections, f" ({causes})")
-    gaps = [one.seconds for one in result.outages]
-    if gaps:
-        among = f" (longest of {len(gaps)})" * (len(gaps) > 1)
-        yield HeadlineMetric.with_detail(HeadlineTopic.DOWNTIME, f"{seconds(max(gaps))} write downtime", among)
+    if result.outages:
+        yield _longest_downtime_metric(result.outages)
+
+
+def _longest_downtime_metric(outages: Sequence[Outage]) -> HeadlineMetric:
+    longest, events = max(outages, key=lambda one: one.seconds), len(downtime_events(outages))
+    details = [f"longest of {events}"] if events > 1 else []
+    if longest.reason is not None and longest.reason.kind is not DowntimeKind.NO_LEADER:
+        details.append(longest.reason.text)
+    detail = f" ({'; '.join(details)})" if details else ""
+    return HeadlineMetric.with_detail(HeadlineTopic.DOWNTIME, f"{seconds(longest.seconds)} write downtime", detail)
 
 
 def _election_cause_text(election: Election) -> str:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from dataclasses import dataclass
 from enum import StrEnum
 
@@ -9,7 +10,7 @@ from confman_tui.checks.client_stall import ClientStall, worst_stall
 from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.checks.reads.availability import NodeAvailability
 from confman_tui.clients.metrics.activity import NodeActivity
-from confman_tui.cluster.elections import Election, Fault, FaultKind
+from confman_tui.cluster.elections import DowntimeReason, Election, Fault, FaultKind
 from confman_tui.cluster.polling_mode import MonitoringLoad
 from confman_tui.cluster.states import Fact
 from confman_tui.core.errors import ExitReason, exit_code_of
@@ -219,10 +220,23 @@ class Outage:
     """A description of the cause if it was not the injected ``fault``."""
     lasting: bool = False
     """Whether the outage was still in progress when the run ended."""
+    reason: DowntimeReason | None = None
+    """None if it is not known."""
 
     @property
     def end(self) -> float:
         return self.start + self.seconds
+
+
+def downtime_events(outages: Iterable[Outage]) -> list[list[Outage]]:
+    """Group outages into events: a run of slow acknowledgements is one event, with an outage between each two."""
+    events: list[list[Outage]] = []
+    for outage in outages:
+        if events and outage.reason is not None and outage.reason.continues:
+            events[-1].append(outage)
+        else:
+            events.append([outage])
+    return events
 
 
 @dataclass(frozen=True, slots=True)

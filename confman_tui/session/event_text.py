@@ -9,7 +9,7 @@ from enum import StrEnum
 from confman_tui.checks.client_stall import worst_stall
 from confman_tui.checks.durability.finding import durability_finding
 from confman_tui.checks.reads.finding import format_stale_read, reads_finding
-from confman_tui.cluster.elections import Election, ElectionCause
+from confman_tui.cluster.elections import Election, ElectionCause, WriteWindow
 from confman_tui.cluster.health.model import HealthFinding, Problem, Role, Severity
 from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.faults.node_recovery import NodeRecovery
@@ -100,9 +100,7 @@ def log_line_of(
         case FaultCaused(fault):
             return EventLine(fault.at, "⚑", fault_text(fault, node_name), Topic.FAULTS, Level.WARNING)
         case WindowClosed(window) if window.end is not None:
-            text = f"writes resumed after {formatting.short_seconds(window.seconds or 0.0)} of downtime"
-            text += f" ({window.intended:,} scheduled meanwhile)" if window.intended else ""
-            return EventLine(window.end, "↻", text, Topic.CLUSTER, Level.WARNING)
+            return _downtime_line(window, window.end)
         case ElectionMeasured(election, stall_ended=True):
             level = Level.WARNING if election.stalled_users else Level.INFO
             return EventLine(now, "…", str(worst_stall([election])), Topic.CLUSTER, level)
@@ -202,6 +200,17 @@ def deferred_run_text(event: RunDeferred | DeferredRunDropped) -> str:
         return f"{what} will not start: {event.why}"
     when = f"after {event.after}" if event.after else "after seeding"
     return f"{what} {'starts' if one else 'start'} {when}"
+
+
+def _downtime_line(window: WriteWindow, end: float) -> EventLine | None:
+    """Describe a downtime that has ended; None if it only continues a run of slow acknowledgements."""
+    reason = window.reason
+    if reason is not None and reason.continues:
+        return None
+    text = f"writes resumed after {formatting.short_seconds(window.seconds or 0.0)} of downtime"
+    text += f" ({window.intended:,} scheduled meanwhile)" if window.intended else ""
+    text += f": {'; '.join(filter(None, (reason.text, reason.advice)))}" if reason is not None else ""
+    return EventLine(end, "↻", text, Topic.CLUSTER, Level.WARNING)
 
 
 def sweep_refusal_text(event: SweepRefused) -> str:

@@ -1,12 +1,13 @@
 """The whole program against the troubles that a real Confman has, on a stand-in for it and on a plug-in's store."""
 
 import json
+import time
 
 import pytest
 
 from tests.support.lying_servers import LyingCluster, WritesOfTheRun
 from tests.support.plugins import MINIMAL, odd_store, plugin_flags
-from tests.support.program import run
+from tests.support.program import HEADLESS_DEMO, run
 from tests.support.troubled_confman import BLOB_MISSING, TroubledConfman
 
 pytestmark = pytest.mark.heavy
@@ -74,3 +75,43 @@ def test_each_node_of_a_plugin_must_answer_a_read_if_we_may_read(tmp_path, reads
         flags = plugin_flags(tmp_path, f"{MINIMAL}    reads_need_leader = {reads_need_leader}\n", store.urls)
         done = run(["status", *flags], tmp_path, **({"CONFMAN_BENCH_API_KEY": token} if token else {}))
     assert done.stdout.startswith(headline), done.stderr
+
+
+def slow_writes_of(done):
+    (row,) = json.loads(done.stdout)["scenarios"]
+    (finding,) = [one for one in row["findings"] if one["check"] == "write downtime"]
+    assert max(row["outages"], key=lambda one: one["seconds"])["reason"]["kind"] == "slow", row["outages"]
+    return finding["summary"]
+
+
+SLOW = ["--headless", "--json", "--scenario", "write-1u", "--duration", "4s", "--request-timeout", "0.5s"]
+SLOW += ["--probe", "0", "--poll-timeout", "5s"]
+
+
+def test_writes_that_are_applied_but_acknowledged_late_are_called_slow(tmp_path):
+    writes = WritesOfTheRun()
+
+    def delay_some(trio, number, namespace, key, value):
+        trio.acknowledge_after_s = 1.0 if writes.takes(namespace, key) and 4 <= writes.count < 7 else 0.0
+
+    summary = slow_writes_of(run_on(TroubledConfman(delay_some), SLOW, tmp_path))
+    assert "slower than the timeout of 0.5 s" in summary
+    assert "indeterminate writes were applied; try --request-timeout 2.5s" in summary
+
+
+def test_slow_writes_on_a_plugins_store_are_called_slow(tmp_path):
+    with odd_store() as store:
+        store.on_load_write = lambda key: (time.sleep(1.0 if key[-7:] in ("0000003", "0000004") else 0), "store")[1]
+        done = run([*SLOW, *plugin_flags(tmp_path, MINIMAL, store.urls)], tmp_path)
+    assert "slower than the timeout of 0.5 s" in slow_writes_of(done)
+
+
+def test_an_ordinary_election_raises_none_of_these_alarms(tmp_path):
+    faults = ["--faults", "1s kill leader; 3s restart", "--duration", "5s"]
+    done = run([*HEADLESS_DEMO, "--json", "--scenario", "write-10u", *faults], tmp_path)
+    (row,) = json.loads(done.stdout)["scenarios"]
+    assert (done.returncode, row["verification"]["read_errors"]) == (0, 0), done.stderr
+    assert "not serving" not in done.stderr
+    assert "reads fail" not in done.stderr
+    assert {one["reason"]["kind"] for one in row["outages"] if one["fault"] and one["reason"]} <= {"no_leader"}
+    assert "--request-timeout" not in done.stdout + done.stderr

@@ -70,7 +70,7 @@ def rounds_table(rounds: Sequence[DrillRound], name_of: NodeNamer = node_display
     notes = [*(note for one in rounds for note in _round_notes(one, name_of)), *table.notes]
     if errors := [round_metrics(one)["uncertainty_s"] or 0.0 for one in rounds if one.judged]:
         precision = f"± {max(errors):.2f} s; " * any(downtimes(rounds)) + f"gaps under {MIN_WINDOW_S:g} s count as 0"
-        notes.append(f"downtime: seconds in which the cluster accepted no write ({precision})")
+        notes.append(f"downtime: seconds in which no write was acknowledged ({precision})")
     if any(one.client_stall_s is not None for one in rounds):
         notes.append("stall: longest time in seconds that one user went without a successful request")
     tones: list[Tone] = ["bad" if one.no_return else "plain" if one.judged else "warn" for one in rounds]

@@ -17,7 +17,7 @@ from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.stream_records import StreamSample, append_bounded
 from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.results.formatting import node_display_name, one_line
-from confman_tui.results.model import Outage, ScenarioResult
+from confman_tui.results.model import Outage, ScenarioResult, downtime_events
 from confman_tui.results.timeline.cluster_events import (
     ClusterChanged,
     ElectionMeasured,
@@ -159,7 +159,7 @@ class RunTimeline:
             fault = near[-1] if near else None
             if window.stood_still_s > (end - start) / 2:
                 cause = "not caused by the cluster: this program was stalled"
-        return Outage(start, end - start, window.uncertainty_s, fault, cause, lasting=window.end is None)
+        return Outage(start, end - start, window.uncertainty_s, fault, cause, window.end is None, window.reason)
 
     def interruptions(self, start: float, end: float, now: float) -> list[tuple[float, float, float]]:
         """Return (start, end, seconds) of each leaderless period or write downtime that overlaps the interval, merging
@@ -272,8 +272,8 @@ def cluster_incidents(
                 IncidentKind.OTHER,
                 stalled_writes_text(election, name_of),
             )
-    for outage in outages:
-        yield Incident(outage.start, IncidentKind.OUTAGE, outage_text(outage, name_of))
+    for event in downtime_events(outages):
+        yield Incident(event[0].start, IncidentKind.OUTAGE, _downtime_event_text(event, name_of))
     for back in recoveries:
         yield Incident(back.at + (back.total_s or 0.0), IncidentKind.RECOVERY, recovery_text(back, name_of))
 
@@ -322,7 +322,16 @@ def stalled_writes_text(election: Election, name_of: NodeNamer = node_display_na
 def outage_text(outage: Outage, name_of: NodeNamer = node_display_name) -> str:
     text = f"write downtime {outage.seconds:.2f} ± {outage.uncertainty_s:.2f} s"
     text += ", until the end of the run" if outage.lasting else ""
-    return "; ".join(filter(None, (text, outage_cause(outage, name_of))))
+    reason = outage.reason.text if outage.reason is not None else ""
+    return "; ".join(filter(None, (text, reason, outage_cause(outage, name_of))))
+
+
+def _downtime_event_text(event: Sequence[Outage], name_of: NodeNamer) -> str:
+    longest = max(event, key=lambda one: one.seconds)
+    if len(event) == 1:
+        return outage_text(longest, name_of)
+    text = f"slow writes for {event[-1].end - event[0].start:.1f} s, with {len(event)} gaps; the longest: "
+    return text + outage_text(replace(longest, fault=event[0].fault, cause=event[0].cause), name_of)
 
 
 def outage_cause(outage: Outage, name_of: NodeNamer = node_display_name) -> str:

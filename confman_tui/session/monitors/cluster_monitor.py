@@ -104,6 +104,7 @@ class Monitor:
         """The state machine that derives the view of the cluster from the polls."""
         write_times = SharedWriteTimes()
         self.recorder = HistoryRecorder(write_times, threadsafe(self._poll_faster))
+        self.recorder.downtime_explainer.probe_timeout_s = options.probe_timeout_s
         self.polling_intervals = options.pace
         self.metrics = MetricsHistory()
         links = options.metrics and bool(system.metrics.health.peers)
@@ -303,6 +304,8 @@ class Monitor:
         view = self.view
         # The engine's targets come first: writers must move before the change is shown.
         self._on_view(view)
+        silent = [poll.node] if poll.kind is PollKind.TIMEOUT and poll.node != view.leader else []
+        self.recorder.downtime_explainer.record_view(view.at, view.leader, silent)
         self.listener.on_view(view)
         for fact in facts:
             self._emit(FactObserved(fact))
@@ -327,7 +330,8 @@ class Monitor:
         for window in drained.closed:
             self.ended_downtimes.append(window)
             still_s = min(self._last_freeze[1], window.end or drained.at) - max(self._last_freeze[0], window.start)
-            self._emit(WindowClosed(replace(window, stood_still_s=max(still_s, 0.0))))
+            reason = window.reason if still_s <= (window.seconds or 0.0) / 2 else None
+            self._emit(WindowClosed(replace(window, stood_still_s=max(still_s, 0.0), reason=reason)))
         self.listener.on_writes(drained)
 
     def _is_undisturbed_run(self) -> bool:

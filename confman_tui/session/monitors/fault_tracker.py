@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Sequence
 from contextlib import suppress
 
-from confman_tui.cluster.elections import BY_USER, Fault, FaultKind
+from confman_tui.cluster.elections import BY_USER, DowntimeKind, DowntimeReason, Fault, FaultKind
 from confman_tui.cluster.states import ClusterView
 from confman_tui.core.errors import EXIT_OK, EXIT_UNAVAILABLE, ExitReason
 from confman_tui.faults import report
@@ -22,7 +22,7 @@ from confman_tui.settings.fault_kinds import ALL_FAULTS, UNDONE_BY
 COMMAND_LIMIT_S = 60.0
 """The max time to wait for a fault or undo command to finish and take effect."""
 MAX_LEADERLESS_ELECTION_TIMEOUTS = 5
-"""Faults are undone once the cluster has had no working leader for this many of its longest election timeouts."""
+"""Faults are undone after this many of the cluster's longest election timeouts without a leader or a write."""
 _RENEW_FAST_POLLING_EVERY_S = 1.0
 """How often fast polling is renewed; it would end while a slow fault command has no visible effect yet."""
 
@@ -95,13 +95,18 @@ class FaultTracker:
             return
         for cycle in active:
             if cycle.leaderless_s is None:
-                cycle.leaderless_s = leaderless_s
+                cycle.leaderless_s, cycle.downtime_reason = leaderless_s, self._downtime_reason(view)
                 # A drill or a schedule fails through its verdict, but a key may be pressed outside any run.
                 code = EXIT_UNAVAILABLE if cycle.fault.by == BY_USER else EXIT_OK
                 self._emit(NoticeGiven(Level.ERROR, report.leaderless_text(cycle), view.at, code))
             if cycle.ended_at is None:
                 with suppress(FaultRefusedError):  # its command is still running, or there is no way to undo it
                     self.inject(UNDONE_BY[cycle.fault.kind], cycle.node, cycle.fault.by)
+
+    def _downtime_reason(self, view: ClusterView) -> DowntimeReason | None:
+        if (downtime := self._monitor.ongoing_downtime) is not None and downtime.reason is not None:
+            return downtime.reason
+        return DowntimeReason(DowntimeKind.NO_LEADER) if view.leader is None else None
 
     def faults_in_progress(self) -> list[FaultCycle]:
         """Return the faults whose effect or recovery is still expected."""

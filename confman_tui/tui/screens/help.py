@@ -21,7 +21,7 @@ from confman_tui.tui.screens.dialog import Box, Dialog
 from confman_tui.tui.text import wrap
 
 _METRIC_HELP = (
-    ("write downtime", "the cluster accepted no write: from one acknowledged write to the next"),
+    ("write downtime", "from one acknowledged write to the next: no leader, refusals or slowness"),
     ("client stall", "the longest that one user went without a success, think time excluded"),
     ("writes succeed", "acknowledged writes of the run; between runs, of a probe that writes once a second"),
     ("healthy, degraded", "degraded: a member is down or over a limit; unavailable: no write can succeed"),

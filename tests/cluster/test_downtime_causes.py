@@ -1,0 +1,83 @@
+"""Downtime is explained as no leader, refusals or slowness, and slowness is claimed only with a leader in place."""
+
+import pytest
+
+from confman_tui.checks.downtime import downtime_finding
+from confman_tui.cluster.downtime.causes import DowntimeExplainer
+from confman_tui.cluster.elections import Fault, FaultKind, WriteWindow
+from confman_tui.faults.lifecycle import FaultCycle, FaultTimeLimits
+from confman_tui.faults.report import faults_finding
+from confman_tui.history.write_outcome import WriteOutcome
+from confman_tui.history.write_verdict import Verification
+from confman_tui.results.model import Outage
+from confman_tui.results.timeline.run_timeline import cluster_incidents
+from tests.support.operations import put
+
+START, END = 10.0, 21.0
+TIMED_OUT = [(at, at + 2.0, WriteOutcome.UNKNOWN) for at in range(10, 19, 2)]
+ERRORS = [(at, at + 0.01, WriteOutcome.UNKNOWN) for at in range(10, 21)]
+TOO_SLOW = "writes were slower than the timeout of 2 s"
+
+
+def explainer(failures=(), leaders=(), silent=()):
+    made = DowntimeExplainer(2.0, 2.0)
+    for at, leader in ((0.0, "a"), *leaders):
+        made.record_view(at, leader)
+    made.record_view(END, made._leaders[-1][1], silent)
+    for start, end, outcome in failures:
+        made.record_failed_write(put("bench-small-000", "k", 1, start, end, "node", outcome))
+    return made
+
+
+def reason_of(*arguments, **keywords):
+    return explainer(*arguments, **keywords).explain(WriteWindow(START, END, 0.1), END).reason
+
+
+@pytest.mark.parametrize(
+    ("failures", "leaders", "text"),
+    [
+        (TIMED_OUT, (), TOO_SLOW),
+        (TIMED_OUT, [(15.0, None), (15.2, "a")], TOO_SLOW),
+        (TIMED_OUT, [(10.4, None), (13.0, "b")], f"no leader at first, then {TOO_SLOW}"),
+        ((), (), "writes were slow"),
+        (ERRORS, (), "writes were refused"),
+        (ERRORS, [(10.1, None), (20.5, "b")], "no leader"),
+        (TIMED_OUT, [(10.4, None), (20.5, "b")], "no leader"),
+        (TIMED_OUT, [(10.4, None), (20.9, "a")], "no leader"),
+        (TIMED_OUT, [(20.5, "b")], "no leader"),
+        (TIMED_OUT, [(10.4, None)], "no leader"),
+        ((), [(10.4, None), (13.0, "b")], "no leader"),
+    ],
+)
+def test_reason(failures, leaders, text):
+    assert reason_of(failures, leaders).text == text
+
+
+def test_writes_that_hang_on_a_silent_follower_are_not_called_slow():
+    assert reason_of(TIMED_OUT, silent=["node"]) is None
+
+
+def test_the_finding_says_how_many_were_applied_and_what_to_try():
+    verification = Verification(acknowledged=9, unknown=272, recovered=270, checked=281)
+    assert downtime_finding([11.0], [reason_of(TIMED_OUT)], verification).summary == (
+        f"11.00 s: {TOO_SLOW}; 270 of 272 indeterminate writes were applied; try --request-timeout 10s"
+    )
+
+
+def test_a_run_of_slow_acknowledgements_is_one_event_and_a_later_one_another():
+    made, starts = explainer(), (10.0, 13.0, 16.0, 19.0, 22.0, 60.0)
+    reasons = [made.explain(WriteWindow(at, at + 3, 0.1), at + 3).reason for at in starts]
+    assert "in one run of slow acknowledgements" in downtime_finding([3.0] * 5, reasons[:5]).summary
+    assert downtime_finding([3.0] * 6, reasons).metrics == {"outages": 2, "max_s": 3.0}
+    outages = [Outage(at, 3.0, 0.1, reason=reason) for at, reason in zip(starts, reasons, strict=True)]
+    first, _ = cluster_incidents((), outages, ())
+    assert first.text.startswith("slow writes for 15.0 s, with 5 gaps")
+
+
+def test_a_fault_that_is_cut_short_gets_the_true_reason():
+    cycle = FaultCycle(Fault(FaultKind.PAUSE, "node", START), FaultTimeLimits(30.0, 3.0))
+    cycle.leaderless_s, cycle.downtime_reason = 15.0, reason_of(TIMED_OUT)
+    finding = faults_finding([cycle], [], [], lambda cycle: "")
+    assert finding.brief == "writes too slow after the fault"
+    assert f"cut short: {TOO_SLOW}; try --request-timeout 10s" in finding.summary
+    assert "no working leader" not in finding.summary
