@@ -71,7 +71,7 @@ _KEYS = {
     "comparison": "kept_at runs_before runs_after entries_before changes",
     "comparison.changes": "measure before after change noise within_noise",
     "generator_bound": "seconds reason advice since",
-    "outages": "start seconds uncertainty_s fault cause lasting",
+    "outages": "start seconds uncertainty_s fault cause lasting reason",
     "outages.fault": "kind node at by amount command peer",
     "generator": (
         "engine_cpu engine_wait worker_cpu_max worker_wait_max program_cpu machine_cpu hub_lag_ms "
