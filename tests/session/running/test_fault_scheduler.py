@@ -227,4 +227,4 @@ def test_a_leader_under_which_no_write_succeeds_does_not_count():
     host.due.append((1002.0, lambda: setattr(host.writes, "acknowledged", lambda *_: None)))
     finding, records = conducted("kill follower @1s for 30s", host, 40.0)
     assert timeline(records)[1][0] < 18.0
-    assert finding.brief == "no leader after the fault"
+    assert finding.brief == "no writes after the fault"
