@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from math import inf
 
@@ -27,14 +27,18 @@ class FailedRequests:
     error_texts: Mapping[str, int] = field(default_factory=dict)
 
 
-def election_periods(elections: Iterable[Election]) -> list[Period]:
-    """Return the period of each election. A leader that only stalled and then went on explains no failure."""
+def election_periods(elections: Sequence[Election], last_begun_at: float | None = None) -> list[Period]:
+    """Return the period of each finished election, and of the one that began at ``last_begun_at`` if it is still
+    open. A leader that only stalled and then went on explains no failure."""
     periods = []
-    for one in elections:
-        if not one.stalled:
-            steps = (one.serving_s, one.agree_s, one.first_write_s)
-            periods.append((one.origin, one.origin + max((step for step in steps if step is not None), default=inf)))
-    return periods
+    if last_begun_at is not None and all(_end_of(one) < last_begun_at for one in elections):
+        periods.append((last_begun_at, inf))
+    return [*((one.origin, _end_of(one)) for one in elections if not one.stalled), *periods]
+
+
+def _end_of(election: Election) -> float:
+    steps = (election.serving_s, election.agree_s, election.first_write_s)
+    return election.origin + max((step for step in steps if step is not None), default=inf)
 
 
 def unexplained_failures(failures: Iterable[FailedRequests], disturbances: Iterable[Period]) -> list[FailedRequests]:

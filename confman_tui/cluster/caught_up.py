@@ -7,7 +7,15 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 
 from confman_tui.cluster.membership import Membership
-from confman_tui.cluster.states import HEALTHY_STATES, NO_RESPONSE_STATES, STATE_TEXT, ClusterView, NodeState, NodeView
+from confman_tui.cluster.states import (
+    HEALTHY_STATES,
+    NO_RESPONSE_STATES,
+    STATE_TEXT,
+    ClusterView,
+    NodeState,
+    NodeView,
+    Poll,
+)
 
 GIVE_UP_AFTER_DOWN_S = 5.0
 """A node without a valid response for longer than this is not waited for: it may never come back."""
@@ -50,6 +58,27 @@ class LaggingNode:
         if waiting_since is not None and now - waiting_since > behind_s + 1.0:
             text += f", not caught up for {now - waiting_since:.0f} s"
         return text
+
+
+class LogPositions:
+    """How far the leader's log is committed and each node's is applied, on systems that report that."""
+
+    def __init__(self) -> None:
+        self.committed = 0
+        """The leader's commit index or, if it reports none, its applied index; 0 if unknown."""
+        self._applied: dict[str, int] = {}
+
+    def record_poll(self, poll: Poll, view: ClusterView) -> None:
+        if (vitals := poll.vitals) is None:
+            return
+        if vitals.applied_index is not None:
+            self._applied[poll.node] = vitals.applied_index
+        if poll.node == view.write_endpoint:
+            self.committed = vitals.commit_index or vitals.applied_index or 0
+
+    def is_behind(self, node: str, index: int) -> bool:
+        """Return whether the node's last reported applied index is below ``index``; False if it reports none."""
+        return self._applied.get(node, index) < index
 
 
 class CatchUpTracker:

@@ -126,6 +126,8 @@ cluster.downtime.usual_gap: LEAST_WINDOW_S>MIN_WINDOW_S USUAL_GAPS>USUAL_GAP_FAC
 cluster.downtime.usual_wait > cluster.downtime.outage_bounds: UsualWait>UsualLatency
 cluster.election_cause > cluster.election_analysis.cause: Answers>RecentResponses AnswerLog>ResponseLog
   Evidence>ElectionEvidence Judgement>CauseDiagnosis judge>diagnose_cause ANSWERS_KEPT_S>RESPONSE_HISTORY_S
+  transfer_evidence>cluster.election_analysis.transfer.transfer_evidence
+  MAX_TRANSFER_S>cluster.election_analysis.transfer.MAX_TRANSFER_S
   GONE_S>GONE_AFTER_SILENCE_S TOO_LATE_S>MIN_SILENCE_BEFORE_CAMPAIGN_S CUT_OFF_S>PARTITIONED_AFTER_S
 cluster.election_meter > cluster.election_analysis.meter
 cluster.faults > faults
@@ -142,7 +144,7 @@ cluster.polling: parse_answer>parse_response HANDSHAKES>MAX_HANDSHAKE_ROUND_TRIP
 cluster.recovery: span_of>measuring_span_s back_at>recovered_at BEFORE_S>BASELINE_S LEAST_BEFORE_S>MIN_BASELINE_S
   EXPECTED_WRITES>MIN_WRITES_PER_MEASUREMENT MOST_SPAN_S>MAX_MEASURING_SPAN_S
 cluster.states: WELL_STATES>HEALTHY_STATES NO_ANSWER_STATES>NO_RESPONSE_STATES STATE_WORDS>STATE_TEXT
-cluster.transfer > cluster.election_analysis.cause: WITHIN_S>MAX_TRANSFER_S
+cluster.transfer > cluster.election_analysis.transfer: WITHIN_S>MAX_TRANSFER_S
 cluster.unlisted_leader > cluster.leadership: witness>follower_of_unlisted_leader
 cluster.watch_mode > cluster.polling_mode: WatchMode>PollingMode agrees>all_follow_leader
   DEFAULT_POLL_ALERT_S>DEFAULT_FAST_POLL_S PROBE_ALERT_S>FAST_PROBE_INTERVAL_S WELL_FOR_S>HEALTHY_BEFORE_NORMAL_MODE_S

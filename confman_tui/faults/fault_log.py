@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Iterator
 
+from confman_tui.cluster.caught_up import LogPositions
 from confman_tui.cluster.election_analysis.meter import POLL_TOLERANCE_S
 from confman_tui.cluster.elections import Fault
 from confman_tui.cluster.health.tracker import HealthTracker
@@ -46,8 +47,7 @@ class FaultLog:
         self._links_in_process = link_faults_end_with_process
         self._tracked_cycles: list[FaultCycle] = []
         self._changes: deque[tuple[FaultCycle, FaultTransition]] = deque()
-        self._leader_commit_index = 0
-        self._applied_index: dict[str, int] = {}
+        self._log_positions = LogPositions()
         self._blamed: set[FaultCycle] = set()
 
     def record(self, request: Fault, undo_error: str = "") -> None:
@@ -71,12 +71,7 @@ class FaultLog:
 
     def record_poll(self, poll: Poll) -> None:
         """Record the node's applied index and the leader's commit index, on systems that report them."""
-        if (vitals := poll.vitals) is None:
-            return
-        if vitals.applied_index is not None:
-            self._applied_index[poll.node] = vitals.applied_index
-        if poll.node == self.view.write_endpoint:
-            self._leader_commit_index = vitals.commit_index or 0
+        self._log_positions.record_poll(poll, self.view)
 
     def observe(self, view: ClusterView) -> None:
         self.view = view
@@ -91,8 +86,8 @@ class FaultLog:
                 not removed.isdisjoint(cycle.fault.nodes) or leaderless
             )
             if cycle.ended_at is None or cycle.node not in view.responding:
-                cycle.missed_index = self._leader_commit_index
-            lagging = self._applied_index.get(cycle.node, cycle.missed_index) < cycle.missed_index
+                cycle.missed_index = self._log_positions.committed
+            lagging = self._log_positions.is_behind(cycle.node, cycle.missed_index)
             self._changes.extend((cycle, change) for change in cycle.observe(view, lagging))
         self._tracked_cycles = [cycle for cycle in self._tracked_cycles if cycle.needs_observation(view.at)]
 

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 from math import sqrt
 
-from confman_tui.cluster.caught_up import why_behind
+from confman_tui.cluster.caught_up import LogPositions, why_behind
 from confman_tui.cluster.downtime.ack_history import BINS_PER_SECOND, AckHistory
 from confman_tui.cluster.downtime.gaps import LATE_REPORT_WAIT_S, WriteStream
 from confman_tui.cluster.election_analysis.meter import POLL_TOLERANCE_S
@@ -36,12 +36,18 @@ _MAX_RECENT_WRITES_PER_KEY = 64
 
 @dataclass(slots=True)
 class _RecoveryMeasurement:
-    """A recovery being measured, in clock times. Its steps are: the node responded, followed the leader, and served a
-    fresh read. Throughput dips and elections up to `attribute_until` count as its impact."""
+    """A recovery being measured, in clock times. Its steps are: the node responded, followed the leader, applied what
+    it had missed, and served a fresh read. Throughput dips and elections up to `attribute_until` are its impact."""
 
     recovery: NodeRecovery
     steady_from: float | None
     """The start of the period of steady write rate before the recovery; None if the rate was not steady."""
+    missed_index: int = 0
+    """The leader's commit index when the fault ended; 0 if the system reports none."""
+    behind: bool = False
+    """Whether the node has yet to apply `missed_index`. A fresh read proves nothing then: it may be forwarded."""
+    applied_at: float | None = None
+    index_read_at: float = 0.0
     responded_at: float | None = None
     followed_at: float | None = None
     fresh_read_at: float | None = None
@@ -58,11 +64,10 @@ class _RecoveryMeasurement:
 
     def with_timings(self) -> NodeRecovery:
         found = self.recovery
-        caught_up = (
-            None
-            if self.fresh_read_at is None or self.followed_at is None
-            else max(self.fresh_read_at, self.followed_at)
-        )
+        evidence = self.fresh_read_at or (None if self.reads_seen else self.applied_at)
+        caught_up = None
+        if evidence is not None and self.followed_at is not None and not self.behind:
+            caught_up = max(evidence, self.followed_at, self.applied_at or evidence)
         seconds = [None if at is None else at - found.at for at in (self.responded_at, self.followed_at, caught_up)]
         return replace(
             found, answers_s=seconds[0], follows_s=seconds[1], caught_up_s=seconds[2], uncertainty_s=self.uncertainty_s
@@ -83,6 +88,7 @@ class RecoveryTimer:
 
     def __init__(self, writes: WriteStream) -> None:
         self._writes = writes
+        self._log_positions = LogPositions()
         self._active_faults: dict[str, Fault] = {}
         self._open_recoveries: list[_RecoveryMeasurement] = []
         self._load_since = float("-inf")
@@ -99,7 +105,7 @@ class RecoveryTimer:
         kind, away_s = (None, None) if hurt is None else (hurt.kind, fault.at - hurt.at)
         found = NodeRecovery(fault.node, fault.at, kind, fault.by, away_s)
         steady_from = max(self._load_since, self._undisturbed_since) if self._open_election is None else None
-        self._open_recoveries.append(_RecoveryMeasurement(found, steady_from))
+        self._open_recoveries.append(_RecoveryMeasurement(found, steady_from, self._log_positions.committed))
 
     def load_changed(self, at: float) -> None:
         """Record a change in the number of writers: throughput before and after can't be compared."""
@@ -120,6 +126,7 @@ class RecoveryTimer:
 
     def record_poll(self, poll: Poll, view: ClusterView) -> None:
         """Update the recoveries' step times from a poll, which ``view`` already reflects."""
+        self._log_positions.record_poll(poll, view)
         for timing in self._open_recoveries:
             if timing.steps_reported or poll.node != timing.recovery.node:
                 continue
@@ -127,10 +134,20 @@ class RecoveryTimer:
                 # A poll sent before the fault ended shows that the node responds, but not its current state.
                 if timing.responded_at is None:
                     timing.responded_at = timing.record_step(poll.answered, timing.last_poll_sent_at)
+                self._record_applied_index(timing, poll)
                 is_of_now = poll.sent >= timing.recovery.at
                 if timing.followed_at is None and is_of_now and not why_behind(view, view.node(poll.node)):
                     timing.followed_at = timing.record_step(poll.answered, timing.last_poll_sent_at)
             timing.last_poll_sent_at = poll.sent
+
+    def _record_applied_index(self, timing: _RecoveryMeasurement, poll: Poll) -> None:
+        if timing.applied_at is not None or not timing.missed_index:
+            return
+        timing.behind = self._log_positions.is_behind(poll.node, timing.missed_index)
+        if poll.vitals is not None and poll.vitals.applied_index is not None:
+            if not timing.behind:
+                timing.applied_at = timing.record_step(poll.answered, timing.index_read_at)
+            timing.index_read_at = poll.sent
 
     def on_operation(self, operation: Operation) -> None:
         for timing in self._open_recoveries:
@@ -181,11 +198,12 @@ class RecoveryTimer:
                 yield cost
 
     def _step_timing_done(self, timing: _RecoveryMeasurement, now: float) -> bool:
-        if timing.followed_at is not None and timing.fresh_read_at is not None:
-            return True
-        unread = timing.followed_at is not None and timing.reads_seen == 0 and now - timing.followed_at > READS_LIMIT_S
+        if timing.followed_at is not None and not timing.behind:
+            unread = timing.reads_seen == 0 and now - timing.followed_at > READS_LIMIT_S
+            if timing.fresh_read_at is not None or unread:
+                return True
         again = timing.recovery.node in self._active_faults
-        return unread or again or now - timing.recovery.at > STEPS_LIMIT_S
+        return again or now - timing.recovery.at > STEPS_LIMIT_S
 
     # -- impact on the cluster
 

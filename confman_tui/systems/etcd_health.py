@@ -8,7 +8,7 @@ from collections.abc import Mapping
 from typing import Any, Final
 
 from confman_tui.systems.interface import JSON_HEADERS, Request, line
-from confman_tui.systems.signs import DataHash, Sign, Signs
+from confman_tui.systems.signs import DataHash, HashResponse, Sign, Signs
 from confman_tui.systems.vitals import Alarm, HealthLimits, HealthSeries, Limit, Vitals, unsigned
 
 SERIES: Final = HealthSeries(
@@ -65,9 +65,11 @@ def _health_endpoint_passed(code: int, body: bytes) -> bool | None:
     return code == 200 if b'"health"' in body and b"ALARM" not in body else None
 
 
-def _parse_compact_revision_and_hash(body: bytes) -> tuple[int, int]:
+def _parse_hash(body: bytes) -> HashResponse:
     response = dict(json.loads(body))
-    return int(response.get("compact_revision", 0)), int(response["hash"])
+    return HashResponse(
+        int(response.get("compact_revision", 0)), int(response["hash"]), int(response["header"]["revision"])
+    )
 
 
 _COUNT_UNUSED_KEY: Final = b'{"key":"YmVuY2gtaGVhbHRoLWNoZWNr","count_only":true}'
@@ -78,7 +80,7 @@ SIGNS: Final = Signs(
     responds=Sign(Request("GET", "/version"), lambda code, body: code == 200 and b'"etcdserver"' in body),
     data_hash=DataHash(
         lambda revision: Request("POST", "/v3/maintenance/hashkv", b'{"revision":"%d"}' % revision, JSON_HEADERS),
-        _parse_compact_revision_and_hash,
+        _parse_hash,
     ),
 )
 """etcd's read-only health checks."""

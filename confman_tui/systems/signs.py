@@ -27,13 +27,21 @@ class Sign(NamedTuple):
     """False if a node can pass on its own, so that passing shows nothing about the rest of the cluster."""
 
 
+class HashResponse(NamedTuple):
+    """A hash of the revisions after ``compacted``, from a member that is at ``latest_revision``."""
+
+    compacted: int
+    value: int
+    latest_revision: int
+
+
 class DataHash(NamedTuple):
     """The request and parser for a hash of a member's data at one revision, used to compare members."""
 
     request: Callable[[int], Request]
-    """Builds the request, given the revision."""
-    parse: Callable[[bytes], tuple[int, int]]
-    """Parses the body of a 200 response into (compacted revision, hash). Raises ValueError, KeyError or TypeError."""
+    """Builds the request, given the revision; 0 for the latest."""
+    parse: Callable[[bytes], HashResponse]
+    """Parses the body of a 200 response. Raises ValueError, KeyError or TypeError."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -30,6 +30,12 @@ def test_an_election_lasts_until_its_last_step_and_a_stall_is_none():
     assert election_periods([won, undecided, stall]) == [(10.0, 11.6), (20.0, inf)]
 
 
+def test_an_election_that_is_still_open_explains_all_later_failures():
+    won = election(origin=10.0)
+    assert election_periods([won], last_begun_at=10.0) == [(10.0, 11.6)]
+    assert election_periods([won], last_begun_at=20.0) == [(10.0, 11.6), (20.0, inf)]
+
+
 def test_the_warning_counts_the_failures_and_names_the_usual_error():
     failures = [FailedRequests(0, 1, 60, {"500 from :1": 60}), FailedRequests(1, 2, 40, {"timeout": 40})]
     reason = failed_requests_finding(failures, 205).exit_reason

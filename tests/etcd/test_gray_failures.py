@@ -1,6 +1,7 @@
 """Real etcd members that name their leader, but don't work or contradict each other."""
 
 import json
+import re
 from base64 import b64encode
 from contextlib import ExitStack, suppress
 
@@ -157,6 +158,21 @@ def test_members_whose_gateway_has_no_free_stream_still_make_a_quorum(tmp_path, 
         code, status = status_of(cluster.urls, tmp_path, "--protocol", "http")
     assert (code, status["health"], kinds(status)) == (14, "degraded", ["member_not_ready"] * 2)
     assert [member["evidence"]["serves"] for member in status["members"]] == [True] * 3
+
+
+def test_a_hash_from_the_last_compaction_does_not_hide_diverged_data(tmp_path):
+    with etcd_members() as cluster:
+        leader, odd = cluster.leader(), cluster.followers()[0]
+        put = cluster.call(leader, "kv/put", key="YQ==", value=b64encode(b"colour-green").decode())
+        revision = put["header"]["revision"]
+        cluster.call(odd, "kv/compaction", revision=revision, physical=True)
+        database = odd.folder / odd.name / "member/snap/db"
+        with database.open("r+b") as file:  # in place: a restart would drop the stored hash
+            for found in re.finditer(b"colour-green", database.read_bytes()):
+                file.seek(found.start())
+                file.write(b"colour-brown")
+        code, status = status_of(cluster.urls, tmp_path)
+    assert (code, kinds(status)) == (14, ["data_diverged"])
 
 
 def test_a_large_database_is_hashed_only_on_request(tmp_path):

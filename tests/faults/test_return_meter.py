@@ -1,5 +1,7 @@
 """What follows the end of a fault, in made-up time."""
 
+from dataclasses import replace
+
 import pytest
 
 from confman_tui.cluster.downtime.gaps import WriteStream
@@ -8,6 +10,7 @@ from confman_tui.cluster.view import ViewMachine
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.faults.recovery_timer import ATTRIBUTION_WINDOW_S, STEPS_LIMIT_S, RecoveryTimer
 from confman_tui.history.write_outcome import WriteOutcome
+from confman_tui.systems.vitals import Vitals
 from tests.support.operations import register_read, register_write
 from tests.support.timelines import FAST, NODES, answer
 
@@ -33,8 +36,9 @@ class Story:
         for node in (B, C):
             self.poll(node, AT - 3, "leader" if node == B else "follower", B, 2)
 
-    def poll(self, node, sent, role, leader, term, took=FAST):
+    def poll(self, node, sent, role, leader, term, took=FAST, **indexes):
         poll = answer(node, sent, role, leader, term, took=took)
+        poll = replace(poll, vitals=Vitals(**indexes)) if indexes else poll
         self.machine.apply(poll)
         self.meter.record_poll(poll, self.machine.view(poll.answered))
 
@@ -86,6 +90,22 @@ def test_each_step_is_the_moment_at_which_it_was_shown():
     costs = story.returned[1]
     assert len(story.returned) == 2
     assert (costs.over, costs.dip_s, costs.writes_failed, costs.election_s) == (True, 0.0, 0, None)
+
+
+@pytest.mark.parametrize("leaders_index", ["commit_index", "applied_index"])
+@pytest.mark.parametrize("reads", [True, False], ids=["forwarded reads", "no reads"])
+def test_caught_up_follows_the_applied_index(leaders_index, reads):
+    story = Story()
+    story.poll(B, AT - 0.1, "leader", B, 2, **{leaders_index: 500})
+    story.resume()
+    story.write(1, AT + 0.01)
+    for second in range(9):
+        story.poll(A, AT + second + 0.1, "follower", B, 2, applied_index=500 if second == 8 else 100)
+        if reads:
+            story.read(1, AT + second + 0.15)
+        story.run(AT + second + 0.5)
+    assert story.returned[0].follows_s == pytest.approx(0.1 + FAST)
+    assert story.returned[0].caught_up_s == pytest.approx(8.1 + FAST)
 
 
 def test_a_poll_sent_before_the_end_of_the_fault_only_shows_that_the_node_answers():

@@ -16,10 +16,9 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from itertools import pairwise
 
-from confman_tui.cluster.elections import Election, ElectionCause
+from confman_tui.cluster.elections import ElectionCause
 from confman_tui.cluster.states import Poll, PollKind
 from confman_tui.core.quorum import quorum_of
-from confman_tui.settings.fault_kinds import FaultKind
 
 GONE_AFTER_SILENCE_S = 1.0
 """A node that is silent for this long counts as gone. This is the shortest usual election timeout."""
@@ -32,14 +31,6 @@ PARTITIONED_AFTER_S = 1.0
 RESPONSE_HISTORY_S = 15.0
 _MAX_STORED_POLLS = 4_000
 _MAX_STORED_WRITES = 200
-
-MAX_TRANSFER_S = 0.7
-"""A leader change faster than this is a leadership transfer: on etcd and Consul, an election timeout takes longer, even
-when one heartbeat interval is subtracted."""
-_HANDOVER_S = 0.3
-"""How long followers may still name a leader that has closed its port and is handing over."""
-_LEADERLESS_S = 0.2
-"""A longer time without a working leader means an election timeout, not a leadership transfer."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -101,6 +92,8 @@ class ElectionEvidence:
     """Whether the old leader gave up in its own term, as it does without a quorum."""
     old_leader_left: bool = False
     """Whether the old leader left the cluster, or exited after stepping down."""
+    may_have_resigned: bool = False
+    """Whether the system may let an operator depose its leader in a way that polls can't tell from a late heartbeat."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -190,6 +183,8 @@ def _cause_of_live_leader(
         return CauseDiagnosis(
             ElectionCause.PARTITION, f"{responses_text}, but nobody could be elected for {leaderless_s:.1f} s"
         )
+    if evidence.may_have_resigned:
+        return _unknown_cause_diagnosis(f"{responses_text}; it was asked to step down, or a heartbeat was late")
     text = f"; {down_count} of {evidence.voter_count} nodes {'was' if down_count == 1 else 'were'} away"
     return CauseDiagnosis(ElectionCause.SPURIOUS, responses_text + text * bool(down_count))
 
@@ -282,65 +277,3 @@ def _describe_leader_responses(evidence: ElectionEvidence, leader_silence: _Sile
     wrote = any(by == evidence.old_leader and since <= sent < until for by, sent, _ in evidence.responses.writes)
     text = f"the old leader answered {len(replies)} of {len(polled)} {polls}{' and took writes' * wrote}"
     return f"{text}, never silent for more than {leader_silence.seconds:.1f} s"
-
-
-def transfer_evidence(evidence: ElectionEvidence, election: Election) -> str:
-    """Return the evidence that this election was a transfer, as text; empty if there is none. Nodes don't report
-    transfers, so a successor that leads sooner than an election timeout is taken as evidence."""
-    fault, old_term = election.fault, election.term_before or 0
-    if election.rounds != 1 or election.new_leader == election.old_leader:
-        return ""
-    if fault is not None and (fault.command is None or not fault.kind.ends_process):
-        return ""  # SIGKILL, a pause and a cut link leave no chance to hand over
-    polls = [poll for poll in evidence.responses.polls if poll.sent >= evidence.leading_since]
-    replies = [poll for poll in polls if poll.kind is PollKind.ANSWER]
-    before = [poll for poll in replies if poll.term == old_term]
-    led = [poll for poll in before if poll.node == evidence.old_leader and poll.role == "leader"]
-    taken_over = min((poll.answered for poll in replies if (poll.term or 0) > old_term), default=None)
-    if not led or taken_over is None:
-        return ""
-    last_led = max(poll.sent for poll in led)
-    after = [poll for poll in polls if poll.node == evidence.old_leader and poll.sent > last_led]
-    closed = min((poll.answered for poll in after if poll.kind in (PollKind.REFUSED, PollKind.RESET)), default=None)
-    recent = [poll for poll in before if poll.sent >= evidence.campaigned_at - evidence.look_back_s]
-    if last_led > taken_over + _LEADERLESS_S or any(
-        not poll.ready for poll in recent if _sent_during_old_leadership(poll, evidence)
-    ):
-        return ""  # it did not know of its successor, or a follower had already given it up
-    quick = taken_over - last_led < MAX_TRANSFER_S
-    if closed is not None:
-        # After our own stop a handover is expected, and may be slow on a busy machine.
-        patience_s = MAX_TRANSFER_S if fault is not None and fault.kind is FaultKind.STOP else _HANDOVER_S
-        waited = any(poll.sent > closed + patience_s for poll in before)
-        # etcd closes its client port first, and keeps leading until the open requests have ended.
-        served = _wrote_throughout(evidence, last_led)
-        return "the old leader handed over and shut down" if served or (quick and not waited) else ""
-    own = [
-        poll
-        for poll in polls
-        if poll.node == evidence.old_leader and poll.sent >= evidence.campaigned_at - evidence.look_back_s
-    ]
-    responsive = all(poll.kind is PollKind.ANSWER for poll in own)
-    responsive = responsive and all(later.answered - one.sent < GONE_AFTER_SILENCE_S for one, later in pairwise(own))
-    if (
-        quick
-        and responsive
-        and evidence.old_leader_rejoined_at is not None
-        and (election.without_writes_s or 0.0) < MAX_TRANSFER_S
-    ):
-        return "the old leader kept responding and followed its successor at once"
-    return ""
-
-
-def _wrote_throughout(evidence: ElectionEvidence, since: float) -> bool:
-    """Return whether writes succeeded from ``since`` until less than an election timeout before the new term."""
-    acknowledged = sorted(
-        at
-        for _, sent, at in evidence.responses.writes
-        if since + _LEADERLESS_S < sent and at < evidence.campaigned_at - _LEADERLESS_S
-    )
-    return bool(acknowledged) and evidence.campaigned_at - acknowledged[-1] < MAX_TRANSFER_S
-
-
-def _sent_during_old_leadership(poll: Poll, evidence: ElectionEvidence) -> bool:
-    return evidence.leading_since + _LEADERLESS_S < poll.sent < evidence.campaigned_at - _LEADERLESS_S

@@ -51,13 +51,21 @@ class ElectionMeter:
     """
 
     def __init__(
-        self, faults: InjectedFaults, writes: WriteStream, timeout_s: float = 0.0, *, transfers: bool = False
+        self,
+        faults: InjectedFaults,
+        writes: WriteStream,
+        timeout_s: float = 0.0,
+        *,
+        transfers: bool = False,
+        resigns: bool = False,
     ) -> None:
-        """``timeout_s`` is the system's longest election timeout; ``transfers``: whether leaders can hand over."""
+        """``timeout_s`` is the system's longest election timeout; ``transfers``: whether leaders can hand over.
+        ``resigns``: whether they may also step down on request without a recognizable handover."""
         self._writes = writes
         self._view: ClusterView | None = None
         self._faults = faults
         self._supports_transfer = transfers
+        self._may_resign = resigns
         self._election_timeout_s = timeout_s
         self._responses = ResponseLog(timeout_s)
         self._leading_since = 0.0
@@ -182,6 +190,7 @@ class ElectionMeter:
         self._open_election = opened = OpenElection(None, step.at - step.uncertainty, node, known, step, lost_seen)
         opened.steady_load_since = max(self._load_since, self._undisturbed_since)
         opened.last_lost_at, opened.old_leader_since = step.at, self._leading_since
+        opened.may_have_resigned = self._may_resign
         self._attribute_to_fault(opened)
         return ended
 

@@ -12,8 +12,8 @@ from confman_tui.cluster.election_analysis.cause import (
     RecentResponses,
     ResponseLog,
     diagnose_cause,
-    transfer_evidence,
 )
+from confman_tui.cluster.election_analysis.transfer import transfer_evidence
 from confman_tui.cluster.elections import Election, ElectionCause, Fault
 from confman_tui.cluster.states import Poll, PollKind
 
@@ -61,6 +61,8 @@ class OpenElection:
     old_leader_stepped_down: bool = False
     old_leader_left: bool = False
     """Whether the old leader left the cluster, or exited after stepping down."""
+    may_have_resigned: bool = False
+    """See `ElectionEvidence.may_have_resigned`."""
     responses: RecentResponses | None = None
     """The polls and writes around the successor's `campaign`; None until they are all collected."""
 
@@ -178,6 +180,7 @@ class OpenElection:
             log.look_back_s,
             self.old_leader_stepped_down,
             self.old_leader_left,
+            self.may_have_resigned,
         )
 
 

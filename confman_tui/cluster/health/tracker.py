@@ -115,10 +115,6 @@ class HealthTracker:
         with self._lock:
             return tuple(sorted(self._balanced_members.endpoints.union(membership.balancers)))
 
-    def revision_of(self, endpoint: str) -> int | None:
-        with self._lock:
-            return self._reports[endpoint].vitals.revision
-
     def assess(self, view: ClusterView) -> ClusterHealth:
         has_leader, counted = view.leader is not None, view.membership.counted
         with self._lock:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Sequence
 from dataclasses import replace
 from typing import Final
 
@@ -12,10 +13,11 @@ from confman_tui.core.errors import ClusterError
 from confman_tui.results.formatting import clock_time
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.systems.interface import Meaning
-from confman_tui.systems.signs import DataHash, signs_of
+from confman_tui.systems.signs import DataHash, HashResponse, signs_of
 
 MAX_AUTO_HASH_BYTES: Final = 100 * 1024 * 1024
 """Hashing makes a member read its whole database, so larger databases need ``--compare-data``."""
+_LATEST_REVISION: Final = 0
 
 
 async def with_data_compared(
@@ -30,15 +32,14 @@ async def with_data_compared(
     if not user_requested and any((member.db_bytes or 0) >= MAX_AUTO_HASH_BYTES for member in health.members):
         return replace(health, data_not_compared="data hashes (the database has 100 MB or more: use --compare-data)")
     urls = {one.name: one.endpoint for one in health.members if one.endpoint and one.works and one.voter}
-    revision = min((tracker.revision_of(url) or 0 for url in urls.values()), default=0)
-    responses = await asyncio.gather(
-        *(_request_data_hash(cluster, signs.data_hash, url, revision) for url in urls.values())
-    )
-    hashes = {name: found for name, found in zip(urls, responses, strict=True) if isinstance(found, tuple)}
+    responses = await _hashes_at_one_revision(cluster, signs.data_hash, list(urls.values()))
+    hashes = {name: found for name, found in zip(urls, responses, strict=True) if isinstance(found, HashResponse)}
     # Hashes are comparable only between members that have compacted the same revisions.
-    compacted = [one for one, _ in hashes.values()]
+    compacted = [one.compacted for one in hashes.values()]
     usual = max(compacted, key=compacted.count, default=0)
-    compared = {name: value for name, (one, value) in hashes.items() if one == usual and compacted.count(usual) > 1}
+    compared = {
+        name: one.value for name, one in hashes.items() if one.compacted == usual and compacted.count(usual) > 1
+    }
     tracker.agreement.hashes = compared
     left_out = ", ".join(member.name for member in health.members if member.voter and member.name not in compared)
     why = next((f" ({response})" for response in responses if isinstance(response, str)), "")
@@ -84,10 +85,29 @@ async def compare_and_describe(cluster: ClusterConnection) -> str:
     return "; ".join(filter(None, (compared, missing and f"not compared: {missing}")))
 
 
+async def _hashes_at_one_revision(
+    cluster: ClusterConnection, data_hash: DataHash, urls: Sequence[str]
+) -> list[HashResponse | str]:
+    """Return each member's newly computed hash, or an error message. Only a hash of the latest revision is certain to
+    be new: for the revision of its last compaction, etcd returns the hash that it stored then. So a revision is named
+    only to the members that are ahead of the others."""
+    latest = await asyncio.gather(*(_request_data_hash(cluster, data_hash, url, _LATEST_REVISION) for url in urls))
+    revision = min((one.latest_revision for one in latest if isinstance(one, HashResponse)), default=0)
+
+    async def at_revision(url: str, first: HashResponse | str) -> HashResponse | str:
+        if isinstance(first, str) or first.latest_revision == revision:
+            return first
+        if first.compacted >= revision:
+            return "it has compacted the others' latest revision"
+        return await _request_data_hash(cluster, data_hash, url, revision)
+
+    return await asyncio.gather(*map(at_revision, urls, latest))
+
+
 async def _request_data_hash(
     cluster: ClusterConnection, data_hash: DataHash, url: str, revision: int
-) -> tuple[int, int] | str:
-    """Return (compacted revision, hash), or an error message."""
+) -> HashResponse | str:
+    """Return a member's hash, or an error message."""
     try:
         response = await cluster.data_client.invoke(url, data_hash.request(revision), MAX_HEALTH_BYTES)
         if response.outcome.meaning is not Meaning.DONE:

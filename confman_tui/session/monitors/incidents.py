@@ -41,6 +41,7 @@ class IncidentTracker:
             monitor.recorder.stream,
             facts.longest_election_timeout_s,
             transfers=facts.transfers_leadership,
+            resigns=facts.is_plugin,
         )
         self._overload_explainer = ElectionOverloadExplainer(monitor.metrics)
         self._stalled_write_counter = StalledWriteCounter(monitor.recorder.slow_writes)

@@ -32,6 +32,7 @@ from confman_tui.results.timeline.run_timeline import RunTimeline, fault_text, g
 from confman_tui.results.verdict import STOPPED_EARLY, not_steady_text
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.events import (
+    ElectionAdvanced,
     ElectionMeasured,
     Event,
     FaultCaused,
@@ -122,6 +123,7 @@ class ScenarioRun:
         self._consecutive_seconds_with_resets = 0
         self._failures: list[FailedRequests] = []
         self._oldest_in_flight_s = 0.0
+        self._open_election_origin: float | None = None
         self._rate = plan.rate
         self._rate_changes: list[tuple[float, float]] = []
         self._files: RunFiles | None = None
@@ -143,6 +145,8 @@ class ScenarioRun:
                 self._pending_timeline_notes.append(fault_text(fault))
             case ElectionMeasured(election) if len(self.timeline.elections) > elections:
                 self._pending_timeline_notes.append(election_mark(election))
+            case ElectionAdvanced(election):
+                self._open_election_origin = election.origin
             case WritesAcknowledged(open_window=window) if window is not None:
                 self._in_write_downtime = True
 
@@ -208,9 +212,8 @@ class ScenarioRun:
 
     def unexplained_failures(self) -> list[FailedRequests]:
         """Return the requests that failed outside any fault or election, second by second, without the warm-up."""
-        return unexplained_failures(
-            self._failures, [*self.faults.periods(), *election_periods(self.timeline.elections)]
-        )
+        elections = election_periods(self.timeline.elections, self._open_election_origin)
+        return unexplained_failures(self._failures, [*self.faults.periods(), *elections])
 
     def _stop_before_quota_is_full(self, sample: SecondSample) -> None:
         self._successful_writes += sample.writes_ok
