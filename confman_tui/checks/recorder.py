@@ -7,6 +7,8 @@ from collections.abc import Callable
 from dataclasses import replace
 from threading import RLock
 
+import msgspec
+
 from confman_tui.checks.stalled_writes import STALL_THRESHOLD_S, SlowWrite
 from confman_tui.cluster.downtime.causes import DowntimeExplainer
 from confman_tui.cluster.downtime.gaps import WriteActivity, WriteStream
@@ -19,6 +21,35 @@ from confman_tui.settings.tiers import PROBE_NAMESPACE
 _SERVED = frozenset((WriteOutcome.ACKNOWLEDGED, WriteOutcome.CONFLICT))
 """The outcomes that show that the cluster serves writes; a compare-and-swap conflict does so too."""
 _MAX_SLOW_WRITES = 10_000
+MAX_DEFERRED_OPERATIONS = 100_000
+"""How many operations may wait to be packed into the log. They take 10 MB, and are packed after the run."""
+
+
+class _DeferredLog:
+    """An `OperationLog` that is filled when it is read. Serializing a batch holds up the load less than packing it."""
+
+    def __init__(self) -> None:
+        self._log = OperationLog()
+        self._batches: deque[bytes] = deque()
+        self._count = 0
+        self._decode = msgspec.msgpack.Decoder(list[Operation]).decode
+
+    def extend(self, operations: list[Operation]) -> None:
+        self._pack_oldest(self._count - MAX_DEFERRED_OPERATIONS)
+        if operations:
+            self._batches.append(msgspec.msgpack.encode(operations))
+            self._count += len(operations)
+
+    def filled(self) -> OperationLog:
+        self._pack_oldest(self._count)
+        return self._log
+
+    def _pack_oldest(self, count: int) -> None:
+        while count > 0 and self._batches:
+            operations = self._decode(self._batches.popleft())
+            self._log.extend(operations)
+            count -= len(operations)
+            self._count -= len(operations)
 
 
 class HistoryRecorder:
@@ -38,7 +69,7 @@ class HistoryRecorder:
         self.on_writes: Callable[[list[Operation]], None] = lambda writes: None
         """Called on any thread with each batch of writes, whatever their outcome."""
         self._times = times
-        self._log = OperationLog()
+        self._log = _DeferredLog()
         self._queue: deque[Operation] = deque()
         self._lock = RLock()
         self.started = self.stream.started
@@ -49,13 +80,14 @@ class HistoryRecorder:
     @property
     def log(self) -> OperationLog:
         """The current log, with everything reported so far."""
-        self.settle(wait=True)
-        return self._log
+        with self._lock:
+            self.settle(wait=True)
+            return self._log.filled()
 
     def take_log(self) -> OperationLog:
         """Return the log and start a new one, which gets the operations that are still in flight."""
         with self._lock:
-            finished, self._log = self.log, OperationLog()
+            finished, self._log = self.log, _DeferredLog()
         return finished
 
     def log_only(self, operation: Operation) -> None:
