@@ -1,22 +1,26 @@
-"""Ten readers on the JSON gateway of one etcd member: this program against k6 and wrk, in alternating runs.
+"""Ten readers on the JSON gateway of one etcd member: this program against a bare gevent loop, k6 and wrk, in turn.
 
 python -m tests.benchmarks.peers [--repeat 5] [--seconds 5]
 
 Each side keeps ten connections to the leader of three members, and reads 1 KB values linearizably, chosen at random
-from 100 keys. k6 is on conda-forge and wrk in Debian; one that is not on the PATH is left out.
+from 100 keys. The bare loop only writes prebuilt requests and reads responses, which is the limit for any client under
+Locust, and is our target. k6 is on conda-forge and wrk in Debian; one that is not on the PATH is left out.
 """
 
 import argparse
 import base64
 import json
+import random
 import re
 import shutil
 import statistics
 import subprocess
 import sys
 import tempfile
+import time
 from pathlib import Path
 
+import gevent.socket
 import httpx
 
 from tests.support.etcd_members import etcd_members
@@ -71,7 +75,31 @@ def wrk(url, seconds, folder):
     return float(re.search(r"Requests/sec: +([\d.]+)", text)[1])
 
 
-TARGETS = {k6: 1.3, wrk: 0.85}
+def gevent_loop(url, seconds, folder):
+    host, port = url.removeprefix("http://").split(":")
+    head = f"POST /v3/kv/range HTTP/1.1\r\nHost: {host}:{port}\r\nGrpc-Metadata-hasleader: true\r\nContent-Length: "
+    requests = [f"{head}{len(body)}\r\n\r\n{body}".encode() for body in BODIES]
+    begins = time.monotonic() + 1  # after a warm-up like ours
+
+    def read_until_the_end():
+        count = 0
+        with gevent.socket.create_connection((host, int(port)), timeout=10) as connection:
+            while (sent_at := time.monotonic()) < begins + seconds:
+                connection.sendall(random.choice(requests))
+                response = connection.recv(65536)
+                while not response.endswith((b'"count":"1"}', b"\r\n0\r\n\r\n")):
+                    more = connection.recv(65536)
+                    assert more, response
+                    response += more
+                assert response.startswith(b"HTTP/1.1 200"), response
+                count += sent_at >= begins
+        return count
+
+    return sum(user.get() for user in [gevent.spawn(read_until_the_end) for _ in range(USERS)]) / seconds
+
+
+TARGET = 0.9
+"""Our requests/s relative to the bare gevent loop's."""
 
 
 def main():
@@ -79,9 +107,7 @@ def main():
     parser.add_argument("--repeat", type=int, default=5)
     parser.add_argument("--seconds", type=int, default=5)
     given = parser.parse_args()
-    peers = [peer for peer in TARGETS if shutil.which(peer.__name__)]
-    if not peers:
-        parser.error("neither k6 nor wrk is on the PATH")
+    peers = [gevent_loop, *(peer for peer in (k6, wrk) if shutil.which(peer.__name__))]
     rates = {side: [] for side in (ours, *peers)}
     with etcd_members() as cluster:
         url = cluster.leader().url
@@ -93,14 +119,15 @@ def main():
                 with tempfile.TemporaryDirectory() as folder:
                     rates[side].append(side(url, given.seconds, Path(folder)))
     print(f"confman-tui: {statistics.median(rates[ours]):,.0f}/s")
-    reached = True
+    medians = {}
     for peer in peers:
         ratios = [own / theirs for own, theirs in zip(rates[ours], rates[peer], strict=True)]
         ratio, rate = statistics.median(ratios), statistics.median(rates[peer])
         spread = f"{min(ratios):.2f} to {max(ratios):.2f}"
-        print(f"{peer.__name__}: {rate:,.0f}/s; ours is {ratio:.2f} times that ({spread}), target {TARGETS[peer]}")
-        reached &= ratio >= TARGETS[peer]
-    return 0 if reached else 1
+        print(f"{peer.__name__}: {rate:,.0f}/s; ours is {ratio:.2f} times that ({spread})")
+        medians[peer] = ratio
+    print(f"target: {TARGET} of gevent_loop")
+    return 0 if medians[gevent_loop] >= TARGET else 1
 
 
 if __name__ == "__main__":
