@@ -5,7 +5,8 @@ from __future__ import annotations
 import contextlib
 import os
 import sys
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
+from functools import partial
 from typing import TYPE_CHECKING, Literal
 
 from confman_tui import docs
@@ -17,7 +18,9 @@ from confman_tui.settings import ResolvedSettings, Settings, check_key_bindings,
 from confman_tui.settings.command_line import parse
 from confman_tui.settings.fault_injection import FaultInjectionMethods, can_relay_etcd
 from confman_tui.settings.options.cluster import AUTO
+from confman_tui.settings.resolution import Flags
 from confman_tui.settings.setting import (
+    AB,
     BENCH,
     CAPACITY,
     CHECK,
@@ -43,6 +46,8 @@ from confman_tui.systems.registry import reference
 if TYPE_CHECKING:
     from confman_tui.demo.processes.launched import LaunchedCluster
     from confman_tui.demo.processes.supervisor import DemoCluster
+    from confman_tui.results.files.experiment_file import Experiment
+    from confman_tui.session.experiment.plan import ExperimentPlan
 
 _THREADS_PER_SESSION, _THREADS_PER_CHILD_PROCESS = 16, 3
 """Threads (a process counts as one) that a session needs, and that each worker or demo node adds."""
@@ -74,7 +79,7 @@ def main(argv: Sequence[str] | None = None) -> int:
             _check_thresholds(resolved)
             write_result(resolved.explain())
             return errors.EXIT_OK
-        return _run(resolved)
+        return _run_experiment(resolved, parsed.flags) if parsed.command == AB else _run(resolved)
     except errors.ConfmanTuiError as error:
         print(f"confman-tui: {error}", file=sys.stderr)
         return error.exit_code
@@ -156,9 +161,7 @@ def _run(resolved: ResolvedSettings) -> int:
 
         write_result(results_only(settings.output_dir, as_json=settings.json))
         return errors.EXIT_OK
-    check_can_start_threads(
-        _THREADS_PER_SESSION + _THREADS_PER_CHILD_PROCESS * (settings.workers + settings.demo * settings.demo_nodes)
-    )
+    _check_threads_for(settings)
     if (
         settings.headless
         or settings.command in (CAPACITY, CLEAN, DRILL, STATUS, SWEEP)
@@ -187,6 +190,41 @@ def _run(resolved: ResolvedSettings) -> int:
     return run_interactive(resolved, make_demo)
 
 
+def checked_experiment_plan(resolved: ResolvedSettings, flags: Flags, environ: Mapping[str, str]) -> ExperimentPlan:
+    """Plan ``confman-tui ab``, and check both sides before either is started; raises UsageError."""
+    from confman_tui.session.experiment.plan import plan_experiment
+
+    plan = plan_experiment(resolved, flags, environ)
+    for side in plan.sides.values():
+        check_settings(side)
+        _check_threads_for(side.settings)
+    return plan
+
+
+def _run_experiment(resolved: ResolvedSettings, flags: Flags) -> int:
+    plan, settings = checked_experiment_plan(resolved, flags, os.environ), resolved.settings
+    if not (settings.headless or settings.json) and _terminal_supports_tui():
+        from confman_tui.tui.experiment.app import run_live_experiment
+
+        return run_live_experiment(plan, make_demo)
+    from confman_tui.headless import run_experiment
+
+    return run_experiment(plan, make_demo)
+
+
+def _check_threads_for(settings: Settings) -> None:
+    check_can_start_threads(
+        _THREADS_PER_SESSION + _THREADS_PER_CHILD_PROCESS * (settings.workers + settings.demo * settings.demo_nodes)
+    )
+
+
+def _terminal_supports_tui() -> bool:
+    with contextlib.suppress(errors.UsageError):
+        check_terminal_supports_tui(os.environ)
+        return all(stream.isatty() for stream in (sys.stdin, sys.stdout, sys.stderr))
+    return False
+
+
 def _show_manual(topic: str) -> int:
     if all(stream.isatty() for stream in (sys.stdin, sys.stdout, sys.stderr)):
         with contextlib.suppress(errors.UsageError):
@@ -201,7 +239,9 @@ def _show_manual(topic: str) -> int:
 def _run_saved_runs_command(settings: Settings) -> int:
     command: Callable[[Settings], tuple[str, int]]
     if settings.command == RUNS:
-        from confman_tui.results.store.commands import run_runs as command
+        from confman_tui.results.store.commands import run_runs
+
+        command = partial(run_runs, experiment_text=_experiment_text)
     elif settings.command == REPORT:
         from confman_tui.results.reports.commands import run_report as command
     elif settings.command == CHECK:
@@ -215,6 +255,12 @@ def _run_saved_runs_command(settings: Settings) -> int:
     text, code = command(settings)
     write_result(text)
     return code
+
+
+def _experiment_text(experiment: Experiment) -> str:
+    from confman_tui.results.comparison.experiment import ExperimentResult
+
+    return ExperimentResult(experiment).text()
 
 
 def _check_key_bindings(resolved: ResolvedSettings) -> None:

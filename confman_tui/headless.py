@@ -19,6 +19,7 @@ from confman_tui.core import errors, event_loop, signals
 from confman_tui.core.clock import now
 from confman_tui.core.errors import ExitReason
 from confman_tui.core.streams import write_result
+from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.files.drill_files import drill_document
 from confman_tui.results.files.series_files import series_document
 from confman_tui.results.files.summary import json_document
@@ -41,6 +42,8 @@ from confman_tui.session.events import (
     ScenarioStarted,
 )
 from confman_tui.session.exit_reasons import ExitReasons
+from confman_tui.session.experiment.plan import ExperimentPlan, time_text
+from confman_tui.session.experiment.runner import ExperimentProgress, ExperimentRunner
 from confman_tui.session.running import changes
 from confman_tui.session.running.capacity_search import run_capacity_search as search_capacity
 from confman_tui.session.running.drill import run_drill as run_session_drill
@@ -323,6 +326,48 @@ def run_drill(settings: Settings, make_demo: MakeDemo, printer: Printer | None =
         output.print_result(result, as_json=settings.json)
 
     return _run_task(settings, make_demo, work, output)
+
+
+def run_experiment(plan: ExperimentPlan, make_demo: MakeDemo, printer: Printer | None = None) -> int:
+    """Run ``confman-tui ab``, with a line for each sample. Raises UsageError or ClusterError if none can be taken."""
+    output, printed_samples = printer or Printer(sys.stderr), 0
+
+    def print_progress(progress: ExperimentProgress) -> None:
+        nonlocal printed_samples
+        if progress.notice:
+            output.print_line(progress.notice)
+        for sample in progress.result.experiment.samples[printed_samples:]:
+            printed_samples += 1
+            left = f"; {time_text(progress.left_s)} left" if progress.left_s and sample.finished else ""
+            output.print_line(f"{progress.place}: {progress.result.sample_text(sample)}{left}")
+
+    def stop(name: str) -> None:
+        runner.stop(interrupted=True)
+        with contextlib.suppress(RuntimeError):  # it may have interrupted the writing of a line
+            output.print_line(f"{name}: stopping, and keeping the finished pairs (repeat to quit immediately)")
+
+    def leave(name: str) -> None:
+        runner.abandon()
+        os._exit(errors.EXIT_INTERRUPTED)
+
+    runner = ExperimentRunner(plan, make_demo, print_progress)
+    output.print_line(plan.announcement)
+    with signals.handle_exit_signals(stop, leave):
+        return finish_experiment(plan, event_loop.run(runner.run()), output)
+
+
+def finish_experiment(plan: ExperimentPlan, result: ExperimentResult, printer: Printer) -> int:
+    """Print an experiment's result, write its reports, and return the exit code."""
+    reasons = ExitReasons()
+    for reason in result.verdict.reasons:
+        if reason.code:
+            reasons.add(reason.code, reason.text)
+    printer.print_result(CommandOutput(result.document, result.text, []), as_json=plan.settings.json)
+    if result.experiment.samples:
+        printer.print_line(f"saved as {result.experiment.run_id} in {plan.settings.output_dir}")
+        _write_reports(plan.settings, plan.made_at, reasons, printer)
+    printer.print_exit_reasons(reasons)
+    return reasons.exit_code
 
 
 class JsonLinesPrinter(Printer):

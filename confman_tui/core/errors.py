@@ -36,7 +36,7 @@ EXIT_CODES = {
     EXIT_DATA_LOSS: "a lost, diverged or phantom write; a CAS, watch or lease violation",
     EXIT_GENERATOR_BOUND: "--strict: the generator, not the cluster, was the limit of a run",
     EXIT_WORKER_FAILED: "a worker did not start, did not join or was lost: the results are invalid",
-    EXIT_REGRESSION: "compare --fail-on worse: a metric is worse",
+    EXIT_REGRESSION: "compare or ab with --fail-on worse: a metric is worse",
     EXIT_THRESHOLD: "a threshold (--threshold) failed, or there was no data to check it against",
     EXIT_NOT_LINEARIZABLE: "--check-reads strict, check: the history is not linearizable",
     EXIT_INCONCLUSIVE: "inconclusive: a check could not finish, or a fault did not take effect",

@@ -25,6 +25,7 @@ from confman_tui.settings.options.load import CAPACITY_SCENARIO, CAPACITY_TRIAL_
 from confman_tui.settings.options.run_parameters import EDITABLE_PARAMETERS
 from confman_tui.settings.scenarios import ReadRouting, Routing
 from confman_tui.settings.setting import (
+    AB,
     BENCH,
     CAPACITY,
     DEMO,
@@ -228,7 +229,7 @@ def _add_url_schemes(draft: SettingsDraft) -> None:
 
 def _check_demo_system_and_set_defaults(draft: SettingsDraft) -> None:
     values = draft.values
-    if values["launch_spec"] is not None:
+    if values["launch_spec"] is not None or draft.command == AB:  # an experiment checks each side's own settings
         return
     _refuse_flags(draft, ["launch-env"], "{flag} needs --launch")
     if not (values["demo"] and values["system"] == ETCD.facts.name):
@@ -328,9 +329,10 @@ def _resolve_seed_for_random_faults(draft: SettingsDraft) -> None:
 def _split_list_into_first_value_and_series_steps(draft: SettingsDraft, setting_name: str, steps_field: str) -> None:
     setting = BY_NAME[setting_name]
     given = draft.values[setting.field] or ()
-    if len(given) > 1 and draft.command in (*MONITORING_COMMANDS, CAPACITY, DRILL, SWEEP):
+    if len(given) > 1 and draft.command in (*MONITORING_COMMANDS, AB, CAPACITY, DRILL, SWEEP):
         if draft.given_as_flag(setting_name):
-            raise UsageError(f"--{setting_name}: a {draft.command} takes one value; several make a series of runs")
+            taker = "an experiment" if draft.command == AB else f"a {draft.command}"
+            raise UsageError(f"--{setting_name}: {taker} takes one value; several make a series of runs")
         # A series set in the environment or the file does not apply here.
         given = () if setting.default is None else setting.parse(setting.default)
         draft.values["payload_given"] &= setting_name != "payload"

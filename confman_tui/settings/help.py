@@ -10,6 +10,7 @@ from confman_tui import docs
 from confman_tui.core.errors import EXIT_CODES
 from confman_tui.settings.options import BY_NAME, SETTINGS
 from confman_tui.settings.setting import (
+    AB,
     ARGUMENT_USAGE,
     BENCH,
     CAPACITY,
@@ -32,6 +33,16 @@ from confman_tui.settings.setting import (
 )
 
 HELP_OVERRIDES = {
+    AB: {
+        "demo": "use the demo cluster instead of a SPEC",
+        "scenario": "scenario to measure (repeatable; default: write-stress-10u)",
+        "users": "concurrent users (default: the scenario's)",
+        "duration": "measured time of each scenario (default: the scenario's)",
+        "warmup": "warm-up of each scenario (default: the longer one of the two SPECs)",
+        "fault": "make each sample one drill round: kill, pause …",
+        "headless": "print progress as lines instead of the live view",
+        "report": "write a report of the experiment (repeatable): html, markdown or junit",
+    },
     CLEAN: {
         "tier": "remove only this tier: small, large, xlarge or large-1mb (default: all)",
         "yes": "remove the data; without this flag, only list it",
@@ -86,6 +97,10 @@ _COMMON_FLAGS = {
     ),
     DRILL: ("demo", "nodes", "api-key", "allow-faults", "fault", "rounds", "max-unavailable", "label", "json"),
     CAPACITY: ("demo", "nodes", "scenario", "workload", "threshold", "step", "max-rate", "workers", "label", "json"),
+    AB: (
+        *("vary", "pairs", "scenario", "workload", "locustfile", "duration", "warmup", "fault"),
+        *("fail-on", "label", "json"),
+    ),
     SWEEP: ("demo", "nodes", "api-key", "entries", "payload", "duration", "repeat", "label", "json"),
 }
 """For commands with many flags: the settings that the short ``--help`` shows, in this order."""
@@ -110,6 +125,7 @@ _MANUAL_TOPIC_BY_COMMAND = {
     **dict.fromkeys((RUNS, COMPARE, REPORT, REPLAY, EXPORT), "runs"),
     **dict.fromkeys((STATUS, WATCH), "health"),
     **dict.fromkeys((CAPACITY, SWEEP, WORKER), "load"),
+    AB: "ab",
     DRILL: "faults",
     CHECK: "checks",
 }

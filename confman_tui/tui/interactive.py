@@ -2,11 +2,8 @@
 
 from __future__ import annotations
 
-import contextlib
 import os
 import sys
-import termios
-from collections.abc import Callable
 from typing import TYPE_CHECKING
 
 from confman_tui.core import errors, signals
@@ -17,6 +14,7 @@ from confman_tui.session.session_thread import SessionThread
 from confman_tui.settings import ResolvedSettings, check_key_bindings, themes
 from confman_tui.settings.options.load import CAPACITY_TRIAL_S
 from confman_tui.settings.setting import WATCH
+from confman_tui.tui.terminal.restoring import terminal_restorer
 
 if TYPE_CHECKING:
     from confman_tui.tui.app import ConfmanApp
@@ -27,9 +25,6 @@ SHORT_JOIN_TIMEOUT_S = 0.1
 """Longest wait for the session if the user quit immediately or the shutdown has already timed out."""
 DEMO_SHUTDOWN_TIMEOUT_S = 0.6
 """Longest wait for the end of the demo cluster's processes when the session did not end."""
-STDIN, STDOUT = 0, 1
-_RESET_TERMINAL = b"\x1b[?1000l\x1b[?1002l\x1b[?1003l\x1b[?1006l\x1b[?1015l\x1b[?2004l\x1b[?25h\x1b[?1049l\x1b[0m"
-"""xterm sequences: mouse and bracketed paste off, cursor on, main screen, default colours."""
 
 
 def run_interactive(resolved: ResolvedSettings, make_demo: MakeDemo) -> int:
@@ -63,7 +58,7 @@ def run_interactive(resolved: ResolvedSettings, make_demo: MakeDemo) -> int:
             ends_after_s=settings.watch_s,
         ),
     )
-    restore, tui_closed = _terminal_restorer(), False
+    restore, tui_closed = terminal_restorer(), False
 
     def before_forced_exit() -> None:
         session.abandon(DEMO_SHUTDOWN_TIMEOUT_S / 2)
@@ -110,24 +105,3 @@ def _final_exit_code(app: ConfmanApp, session: SessionThread, *, session_ended: 
         sys.stderr.write(f"confman-tui: {reason.text}\n")
         reasons.add(reason.code, reason.text, printed=True)
     return report_exit_code(app.state, session.exit_reasons)
-
-
-def _terminal_restorer() -> Callable[[], None]:
-    """Return a function that restores the terminal's present state. It skips output that would block."""
-    try:
-        before = termios.tcgetattr(STDIN)
-    except termios.error:
-        return lambda: None
-
-    def restore() -> None:
-        with contextlib.suppress(OSError, termios.error):
-            termios.tcsetattr(STDIN, termios.TCSANOW, before)
-        with contextlib.suppress(OSError):
-            # the shell shares this open file, so its flags must be restored
-            os.set_blocking(STDOUT, False)
-            try:
-                os.write(STDOUT, _RESET_TERMINAL)
-            finally:
-                os.set_blocking(STDOUT, True)
-
-    return restore

@@ -75,6 +75,7 @@ def test_flag_beats_environment_beats_file_beats_default(tmp_path):
 
 
 _TEXTS = {
+    "pairs": "12",
     "host": "http://10.0.0.1:6100",
     "nodes": "http://10.0.0.1:6100,http://10.0.0.2:6100",
     "api-key": _SECRET,
@@ -167,6 +168,7 @@ _TEXTS = {
 
 _AS_THE_DEFAULT = {
     *("launch", "launch_env", "launch_spec"),
+    "vary",
     "watch_s",
     "compare_data",
     "command",

@@ -7,26 +7,21 @@ import sys
 from collections.abc import Callable, Iterator, Sequence
 from functools import cache
 from pathlib import Path
-from typing import Any
 
-from confman_tui import __version__
 from confman_tui.core.errors import EXIT_OK, EXIT_REGRESSION, EXIT_USAGE, ExitReason, UsageError, exit_code_of
 from confman_tui.results.comparison.compare import compare_runs
+from confman_tui.results.comparison.documents import comparisons_document
 from confman_tui.results.comparison.model import (
     ComparisonVerdict,
-    MetricComparison,
     NotComparableError,
     RunComparison,
-    Side,
 )
 from confman_tui.results.comparison.text import (
     comparison_markdown,
     comparison_text,
-    overall_verdict,
-    summary_line,
     worse_metrics_text,
 )
-from confman_tui.results.formatting import iso, one_line, rounded
+from confman_tui.results.formatting import one_line
 from confman_tui.results.store.manifest import Manifest
 from confman_tui.results.store.related_runs import SERIES_KINDS, RelatedRuns
 from confman_tui.results.store.run_store import RunStore, StoredRun, related_runs_in
@@ -183,66 +178,3 @@ def _find_by_id_or_label(store: RunStore, text: str, *, label_first: bool = Fals
         if labelled:
             return labelled
         raise UsageError(f"{error}; no run has such a label either") from None
-
-
-def comparisons_document(comparisons: Sequence[RunComparison], problems: Sequence[str] = ()) -> dict[str, Any]:
-    """Return the output of ``--json``: each comparison, and the ``problems`` that explain why runs were left out."""
-    document: dict[str, Any] = {
-        "version": __version__,
-        "verdict": str(overall_verdict(comparisons)[0]),
-        "worse": any(one.is_worse for one in comparisons),
-        "comparisons": [comparison_document(one) for one in comparisons],
-    }
-    if problems:
-        document["problems"] = list(problems)
-    return document
-
-
-def comparison_document(comparison: RunComparison) -> dict[str, Any]:
-    return {
-        "name": comparison.name,
-        "old": _side_json(comparison.old),
-        "new": _side_json(comparison.new),
-        "not_comparable": list(comparison.not_comparable),
-        "experiment": list(comparison.cluster_differences),
-        "summary": summary_line(comparison),
-        "worse": [one.metric.name for one in comparison.metrics_with_verdict(ComparisonVerdict.WORSE)],
-        "better": [one.metric.name for one in comparison.metrics_with_verdict(ComparisonVerdict.BETTER)],
-        "metrics": [_metric_json(one) for one in comparison.metrics],
-        "notes": [*comparison.failures, *comparison.notes],
-    }
-
-
-def _side_json(side: Side) -> dict[str, Any]:
-    return {
-        "ids": list(side.ids),
-        "label": side.label,
-        "runs": side.runs,
-        "samples": side.samples,
-        "start": iso(side.started, "microseconds"),
-        "entries_before": rounded(side.entries_before, 1),
-    }
-
-
-def _metric_json(compared: MetricComparison) -> dict[str, Any]:
-    """Serialize a metric's comparison. ``change`` is relative (0.03 is 3 % more) or, for a failure rate, absolute;
-    ``shift`` is in the metric's unit, and ``p_together`` is ``p`` corrected for multiple tests."""
-    return {
-        "metric": compared.metric.name,
-        "unit": str(compared.metric.unit),
-        "method": str(compared.metric.method),
-        "old": rounded(compared.old),
-        "new": rounded(compared.new),
-        "shift": rounded(compared.shift),
-        "shift_low": rounded(compared.shift_low),
-        "shift_high": rounded(compared.shift_high),
-        "change": rounded(compared.change),
-        "change_low": rounded(compared.change_low),
-        "change_high": rounded(compared.change_high),
-        "least_change": compared.metric.min_change,
-        "p": rounded(compared.p),
-        "p_together": rounded(compared.adjusted_p),
-        "verdict": str(compared.verdict),
-        "old_values": [rounded(value) for value in compared.old_values],
-        "new_values": [rounded(value) for value in compared.new_values],
-    }

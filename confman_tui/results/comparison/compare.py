@@ -33,7 +33,7 @@ from confman_tui.results.formatting import one_line
 from confman_tui.results.model import DrillRound, ScenarioResult
 from confman_tui.results.statistics.joint_test import has_enough_runs
 from confman_tui.results.store.manifest import Manifest
-from confman_tui.results.store.related_runs import SERIES_KINDS
+from confman_tui.results.store.related_runs import EXPERIMENT, SERIES_KINDS
 from confman_tui.results.store.run_store import StoredRun
 from confman_tui.results.verdict import State, label_of, not_steady_text
 from confman_tui.settings.setting import PROGRAM
@@ -112,6 +112,8 @@ def _validate_sides(old: Sequence[StoredRun], new: Sequence[StoredRun]) -> None:
     if twice := [run.id for run in new if (run.id, run.manifest.copy_identity) in earlier]:
         raise UsageError(f"{min(twice)} is on both sides; a run can't be compared with itself")
     for run in (*old, *new):
+        if run.manifest.kind == EXPERIMENT:
+            raise UsageError(f"{run.id} is an experiment, which compares its own sides: `{PROGRAM} runs show` shows it")
         if run.manifest.kind in SERIES_KINDS and not run.manifest.objective:
             raise UsageError(f"{run.id} is a {run.manifest.kind}: its steps can be compared, each with another run")
     drills = [run for run in (*old, *new) if run.manifest.kind == "drill"]

@@ -34,6 +34,8 @@ class SignificanceTest(StrEnum):
 
     WELCH = "Welch"
     MANN_WHITNEY = "Mann-Whitney"
+    PAIRED = "paired"
+    """For all metrics of an experiment."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -70,7 +72,7 @@ class MetricComparison:
     """One value per sample that has the metric or, if the samples are too few for a test, per run or drill round."""
     old: float | None
     new: float | None
-    """``old`` and ``new`` are each side's mean (for Welch's test) or median; None without values."""
+    """``old`` and ``new`` are each side's mean (Welch), geometric mean (paired) or median; None without values."""
     shift: float | None
     """``new`` minus ``old``; None if a side has no value."""
     shift_low: float | None
@@ -81,6 +83,10 @@ class MetricComparison:
     adjusted_p: float | None
     """The p-value corrected for testing many metrics, which decides the verdict; None if it can't be computed."""
     verdict: ComparisonVerdict
+    detectable: float | None = None
+    """In an experiment: the smallest `change` that it would probably have found."""
+    pairs_needed: int | None = None
+    """In an experiment: how many pairs would probably find a change of 5 %."""
 
     @property
     def change(self) -> float | None:
@@ -145,6 +151,7 @@ class RunComparison:
     """What differs in the cluster under test, such as ``fsync: off against on``."""
     failures: tuple[str, ...] = ()
     """One sentence for each side that has failed runs, with their count and the reasons."""
+    side_names: tuple[str, str] = ("old", "new")
 
     def metrics_with_verdict(self, verdict: ComparisonVerdict) -> tuple[MetricComparison, ...]:
         return tuple(one for one in self.metrics if one.verdict is verdict)

@@ -9,6 +9,7 @@ from itertools import compress
 
 from confman_tui.results.comparison.drift import TAIL_DRIFT_FACTOR
 from confman_tui.results.comparison.model import (
+    ComparedMetric,
     ComparisonUnit,
     ComparisonVerdict,
     MetricComparison,
@@ -38,13 +39,16 @@ DRIFT_LEGEND = (
 )
 MIXED_ANSWER = "partly worse, partly better"
 _UNDECIDED = (ComparisonVerdict.NOT_SEPARATED, ComparisonVerdict.TOO_FEW)
-_HEADING = ("metric", "old", "new", "change", "95 % interval", "verdict")
 _TONES: dict[ComparisonVerdict, Tone] = {ComparisonVerdict.BETTER: "good", ComparisonVerdict.WORSE: "bad"}
 NOT_COMPARABLE_WARNING = "NOT COMPARABLE, compared anyway"
 
 
 def metric_label_with_unit(compared: MetricComparison) -> str:
-    return f"{compared.metric.label} {DISPLAY_UNITS[compared.metric.unit]}"
+    return metric_title(compared.metric)
+
+
+def metric_title(metric: ComparedMetric) -> str:
+    return f"{metric.label} {DISPLAY_UNITS[metric.unit]}"
 
 
 def format_value(value: float | None, unit: ComparisonUnit) -> str:
@@ -194,7 +198,8 @@ def comparison_table(comparison: RunComparison) -> Table:
     """Tabulate each metric's change, without the columns that would say nothing in any row."""
     omitted = set() if comparison.is_tested else {"95 % interval"}
     omitted |= {"verdict"} if _common_verdict(comparison) in _UNDECIDED else set()
-    shown = [title not in omitted for title in _HEADING]
+    titles = ("metric", *comparison.side_names, "change", "95 % interval", "verdict")
+    shown = [title not in omitted for title in titles]
     rows = [
         (
             metric_label_with_unit(one),
@@ -205,9 +210,9 @@ def comparison_table(comparison: RunComparison) -> Table:
         )
         for one in comparison.metrics
     ]
-    heading, *cells = (tuple(compress(row, shown)) for row in (_HEADING, *rows))
+    heading, *cells = (tuple(compress(row, shown)) for row in (titles, *rows))
     tones = [_TONES.get(one.verdict, "plain") for one in comparison.metrics]
-    return Table(comparison.name, heading, cells, comparison.notes, 1, tones, ("95 % interval", "old", "new"))
+    return Table(comparison.name, heading, cells, comparison.notes, 1, tones, ("95 % interval", *titles[1:3]))
 
 
 def comparison_markdown(comparisons: Sequence[RunComparison], problems: Sequence[str] = ()) -> str:

@@ -11,6 +11,7 @@ from confman_tui.results.formatting import one_line
 from confman_tui.results.graphs.model import Axis, Graph, Line
 from confman_tui.results.graphs.of_latency import histogram_graph, percentile_graph
 from confman_tui.results.latencies import Latencies
+from confman_tui.settings.scenarios import DRILL_NAME
 
 _BAR_GRAPH_METRICS = ("without_writes_s", CLIENT_STALL.name, "capacity_rps")
 """The metrics that get a bar graph, with a bar for each run or drill round, in display order."""
@@ -19,9 +20,9 @@ _BAR_GRAPH_METRICS_IF_REPEATED = ("rps", "p99_us", "reads_p99_us", "writes_p99_u
 
 def comparison_graphs(comparison: RunComparison, bins: int = 60) -> list[Graph]:
     """Return bar graphs of the main metrics, followed by latency graphs unless the runs are drills."""
-    sides = [("before", "old", comparison.old), ("after", "new", comparison.new)]
+    sides = list(zip(("before", "after"), comparison.side_names, (comparison.old, comparison.new), strict=True))
     sides = [(role, one_line(f"{word}: {side.label}" if side.label else word, 40), side) for role, word, side in sides]
-    is_drill = comparison.old.sample_kind == "round"
+    is_drill = comparison.name == DRILL_NAME
     names = _BAR_GRAPH_METRICS + _BAR_GRAPH_METRICS_IF_REPEATED * (max(comparison.old.runs, comparison.new.runs) > 1)
     bars = [
         _bar_graph(one, sides)
@@ -39,7 +40,7 @@ def _bar_graph(comparison: MetricComparison, sides: list[tuple[str, str, Side]])
     """Plot one metric with a bar per run. ``sides`` is a (colour key, legend name, runs) each for old and new runs."""
     metric, unit, counted = comparison.metric, DISPLAY_UNITS[comparison.metric.unit], sides[0][2].sample_kind
     scale = 1000 if metric.unit is ComparisonUnit.MICROSECONDS else 1
-    average = "mean" if metric.method is SignificanceTest.WELCH else "median"
+    average = "median" if metric.method is SignificanceTest.MANN_WHITNEY else "mean"
     lines, ticks, left = [], [], 0.5
     each = zip(sides, (comparison.old_values, comparison.new_values), (comparison.old, comparison.new), strict=True)
     for (role, name, _), values, middle in each:

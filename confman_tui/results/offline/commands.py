@@ -25,7 +25,7 @@ from confman_tui.results.files.history_file import read_history
 from confman_tui.results.files.output_folder import os_error_text, replacing
 from confman_tui.results.formatting import one_line, wrap_for_terminal
 from confman_tui.results.offline.saved_run import check_saved
-from confman_tui.results.store.related_runs import SERIES_KINDS
+from confman_tui.results.store.related_runs import PARENT_KINDS
 from confman_tui.results.store.run_store import RunStore
 from confman_tui.results.tables.findings import STATUS_GLYPHS, evidence_chart_lines, finding_line
 from confman_tui.results.verdict import verdict_from_reasons
@@ -86,7 +86,7 @@ def export_history(settings: Settings) -> tuple[str, int]:
     if len(settings.words) != 1:
         raise UsageError("export takes one saved run: an ID, latest or a directory")
     run = RunStore(settings.output_dir).find(settings.words[0])
-    if run.manifest.kind in SERIES_KINDS:
+    if run.manifest.kind in PARENT_KINDS:
         raise UsageError(f"{run.id} has no history of its own: name a step that `confman-tui runs show` lists for it")
     saved = read_history(run.folder)
     # a register with some of its writes missing would not be linearizable

@@ -12,6 +12,7 @@ from confman_tui.core.errors import (
     EXIT_INCONCLUSIVE,
     EXIT_INTERRUPTED,
     EXIT_OK,
+    EXIT_REGRESSION,
     EXIT_THRESHOLD,
     EXIT_UNAVAILABLE,
     EXIT_UNHEALTHY,
@@ -19,6 +20,8 @@ from confman_tui.core.errors import (
 )
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import Verification
+from confman_tui.results.comparison.experiment import ExperimentResult
+from confman_tui.results.comparison.text import summary_line
 from confman_tui.results.findings import findings_of
 from confman_tui.results.formatting import one_line
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, ThresholdResult, ThresholdState
@@ -47,6 +50,33 @@ def render_junit(runs: Sequence[RunData]) -> str:
                 case.name = f"{name} ({number})"
             taken.add((case.classname, case.name))
         document.add_testsuite(suite)
+    return _xml_text(document)
+
+
+def render_experiment_junit(result: ExperimentResult) -> str:
+    """Render an experiment: a test case for each load, which fails if B is worse, and one for each other failure."""
+    suite = TestSuite(_xml_safe(result.experiment.run_id))
+    suite.add_property("answer", _xml_safe(result.answer))
+    comparisons, cases = {one.name: one for one in result.comparisons}, []
+    for load in result.experiment.loads:
+        case, compared = TestCase("B is not worse than A"), comparisons.get(load.name)
+        case.classname = f"{_PROGRAM_NAME}.{_xml_safe(load.name)}"
+        if compared is None or not compared.is_tested:
+            case.result = [Skipped("too few pairs were measured")]
+        elif compared.is_worse:
+            case.result = [Failure(_xml_safe(summary_line(compared)), "worse")]
+        cases.append(case)
+    for reason in result.verdict.reasons:
+        if reason.code not in (EXIT_OK, EXIT_REGRESSION):
+            cases.append(_mark_failed(TestCase(_xml_safe(short_reason(reason)), f"{_PROGRAM_NAME}.samples"), reason))
+    suite.add_testcases(cases)
+    suite.update_statistics()
+    document = JUnitXml(_PROGRAM_NAME)
+    document.add_testsuite(suite)
+    return _xml_text(document)
+
+
+def _xml_text(document: JUnitXml) -> str:
     document.update_statistics()
     written: bytes | str = document.tostring()
     text = written.decode() if isinstance(written, bytes) else written

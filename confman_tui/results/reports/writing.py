@@ -12,13 +12,16 @@ from typing import Any
 
 from confman_tui.core.errors import ExitReason, UsageError
 from confman_tui.results.comparison.commands import compare_all
+from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.comparison.model import RunComparison
+from confman_tui.results.files.experiment_file import Experiment
 from confman_tui.results.files.output_folder import ResultsError, os_error_text, replacing
 from confman_tui.results.files.series_files import SERIES_SUFFIXES
 from confman_tui.results.formatting import one_line
 from confman_tui.results.monitoring_text import monitoring_headline_text
 from confman_tui.results.reports.building import build_report
 from confman_tui.results.reports.comparison import ComparisonReport, comparison_report
+from confman_tui.results.reports.experiment import experiment_report
 from confman_tui.results.reports.model import RunData, RunReport
 from confman_tui.results.statistics.repeats import merge_repeats
 from confman_tui.results.store.loader import open_run
@@ -36,6 +39,8 @@ _SERIES_FILE_ENDINGS = tuple(ending[1:] for ending in SERIES_SUFFIXES)
 def report_text(store: RunStore, runs: Sequence[StoredRun], format: str, *, anyway: bool = False) -> str:
     """Render a report on the runs, with a comparison if there are several. ``anyway`` (the ``--anyway`` flag) allows
     comparing runs whose settings differ. Raises ResultsError if a compared run is unreadable."""
+    if (experiment := _only_experiment(runs)) is not None:
+        return _experiment_report_text(ExperimentResult(experiment), runs[0].folder.parent, format)
     data = [
         load_run_data(run, [one for one in store.repeats(run) if one.manifest.repeat < run.manifest.repeat])
         for run in runs
@@ -47,6 +52,24 @@ def report_text(store: RunStore, runs: Sequence[StoredRun], format: str, *, anyw
     return _render_html_or_markdown(
         [build_report(one) for one in data], comparison_of(store, runs, anyway=anyway), format
     )
+
+
+def _only_experiment(runs: Sequence[StoredRun]) -> Experiment | None:
+    """Return the experiment if that is what ``runs`` holds; raise UsageError if there are other runs beside one."""
+    for run in runs:
+        if (experiment := run.experiment()) is not None:
+            if len(runs) > 1:
+                raise UsageError(f"{run.id} is an experiment, which gets a report of its own: name it alone")
+            return experiment
+    return None
+
+
+def _experiment_report_text(result: ExperimentResult, runs_folder: Path, format: str) -> str:
+    if format == JUNIT:
+        from confman_tui.results.reports.junit import render_experiment_junit
+
+        return render_experiment_junit(result)
+    return _render_html_or_markdown([], experiment_report(result, runs_folder), format)
 
 
 def render_comparison(comparisons: Sequence[RunComparison], problems: Sequence[str] = (), format: str = HTML) -> str:

@@ -16,7 +16,13 @@ from confman_tui.results.formatting import count, iso, milliseconds, one_line, r
 from confman_tui.results.monitoring_text import polling_text
 from confman_tui.results.store.loader import OpenedRun, open_run
 from confman_tui.results.store.manifest import Manifest
-from confman_tui.results.store.related_runs import collapsed_steps, step_count_text, step_setting_text
+from confman_tui.results.store.related_runs import (
+    EXPERIMENT,
+    collapsed_steps,
+    step_count_text,
+    step_noun,
+    step_setting_text,
+)
 from confman_tui.results.store.run_store import RunStore, StoredRun, is_in_progress
 from confman_tui.results.tables.drill_table import drill_table
 from confman_tui.results.tables.model import Table
@@ -74,7 +80,7 @@ def _table_lines(
 def steps_list_text(series: Manifest, steps: Sequence[Manifest]) -> str:
     """Format the steps of a series, or the trials of a capacity search, as a table with one row each."""
     rows = ((one_line(one.id, 200), step_setting_text(one, series), *_table_row(one)[3:]) for one in steps)
-    return "\n".join(_table_lines(steps, ("trial" if series.objective else "step", "at"), rows, {}))
+    return "\n".join(_table_lines(steps, (step_noun(series), "at"), rows, {}))
 
 
 def _table_row(run: Manifest) -> tuple[str, ...]:
@@ -86,6 +92,8 @@ def run_state_text(run: Manifest) -> str:
     metrics = run.figures
     if metrics.state == State.OVER_LIMIT:
         return metrics.state
+    if run.complete and run.kind == EXPERIMENT and metrics.state != State.FAILED:
+        return "; ".join(map(label_of, dict.fromkeys((metrics.verdict, *metrics.reasons))))
     if run.complete:
         return ": ".join(map(label_of, [metrics.state, *metrics.reasons[:1]])) or label_of(metrics.verdict) or "-"
     return "in progress" if is_in_progress(run) else "aborted"
@@ -111,6 +119,7 @@ def run_details_json(run: StoredRun) -> str:
         document["result"] = None if result is None else scenario_document(result)
         document["series"] = None if series is None else series_document(series)
         document["drill"] = run.document("drill.json")
+        document["experiment"] = run.document("experiment.json")
     except ResultsError as error:
         document["problems"] = [str(error)]
     return json.dumps(document, indent=2)
@@ -142,6 +151,7 @@ def run_details_table(run: StoredRun) -> Table:
         ("lasted", f"{one.duration_s:.1f} s" if one.duration_s is not None and one.ended is not None else ""),
         ("repeat", f"{one.repeat} of {one.repeats}" if one.repeats > 1 else ""),
         ("part of", one.parent),
+        ("sample", one.sample),
         ("keys", f"{one.entries_before:,} at start" if one.entries_before is not None else ""),
         ("payload", one.payload_bytes and f"{one.payload_bytes:,} bytes {one.payload_kind or ''}"),
         ("workers", one.workers),

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from typing import TypeVar, get_args
 
 from confman_tui.results.files.event_lines import EventLines, LineDecoder
+from confman_tui.results.files.experiment_file import Experiment
 from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.files.timeline_rows import Timeline, read_timeline
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
@@ -27,6 +28,7 @@ class OpenedRun:
     drill: DrillEnded | None = None
     series: RunSeries | None = None
     problems: tuple[str, ...] = ()
+    experiment: Experiment | None = None
 
     def read_or_default(self, reader: Callable[[], _T], default: _T) -> _T:
         """Call ``reader``; on a ResultsError, add its message to `problems` and return ``default``."""
@@ -66,4 +68,5 @@ def open_run(stored: StoredRun) -> OpenedRun:
     run = OpenedRun(stored)
     run.result, run.drill = run.read_or_default(stored.result, None), run.read_or_default(stored.drill, None)
     run.series = run.read_or_default(stored.series, None)
+    run.experiment = run.read_or_default(stored.experiment, None)
     return run

@@ -14,11 +14,11 @@ from confman_tui.results.metrics import values_in
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.verdict import NO_ROUND_CHECKED, NO_SUCCESS, Verdict, short_reason, verdict_of
 
-SCHEMA_VERSION = 3
+SCHEMA_VERSION = 4
 """Version of ``run.json``, to be raised by one with every addition."""
 FILE_NAME = "run.json"
 
-RunKind = Literal["scenario", "step", "series", "drill", "sweep", "watch"]
+RunKind = Literal["scenario", "step", "series", "drill", "sweep", "watch", "experiment"]
 
 
 class MonitoringInfo(msgspec.Struct, frozen=True, kw_only=True):
@@ -155,7 +155,9 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
     """Commit of the folder in which the program was started; empty if that is not in a repository."""
     git_branch: str = ""
     parent: str = ""
-    """ID of the series or sweep that the run is a step of."""
+    """ID of the series, sweep or experiment that the run is part of."""
+    sample: str = ""
+    """In an experiment, the run's side and pair, such as ``B3``."""
     repeat: int = 1
     """The run's number, from 1, out of the total of ``repeats`` (``--repeat``)."""
     repeats: int = 1

@@ -12,6 +12,9 @@ from confman_tui.settings.values import format_size
 
 SERIES_KINDS = ("series", "sweep")
 """The kinds of runs that have steps. A capacity search is a series."""
+EXPERIMENT = "experiment"
+PARENT_KINDS = (*SERIES_KINDS, EXPERIMENT)
+"""The kinds of runs that consist of other runs."""
 
 
 def collapsed_steps(runs: Iterable[Manifest]) -> dict[str, list[Manifest]]:
@@ -21,7 +24,7 @@ def collapsed_steps(runs: Iterable[Manifest]) -> dict[str, list[Manifest]]:
     folded: dict[str, list[Manifest]] = {}
     for run in sorted(by_id.values(), key=lambda one: (one.started, one.id)):
         series = by_id.get(run.parent)
-        if series is None or series.parent or series.kind not in SERIES_KINDS:
+        if series is None or series.parent or series.kind not in PARENT_KINDS:
             continue
         if run.figures.state != State.FAILED or series.figures.state == State.FAILED:
             folded.setdefault(series.id, []).append(run)
@@ -29,11 +32,17 @@ def collapsed_steps(runs: Iterable[Manifest]) -> dict[str, list[Manifest]]:
 
 
 def step_count_text(series: Manifest, count: int) -> str:
-    return f"{count:,} {'trial' if series.objective else 'step'}{'s' * (count != 1)}"
+    return f"{count:,} {step_noun(series)}{'' if count == 1 else 's'}"
+
+
+def step_noun(series: Manifest) -> str:
+    return "run" if series.kind == EXPERIMENT else "trial" if series.objective else "step"
 
 
 def step_setting_text(step: Manifest, series: Manifest) -> str:
-    """Return the key count, payload size or rate of a step as text; empty if only the number of users varies."""
+    """Return a step's key count, payload size, rate or sample as text; empty if only the number of users varies."""
+    if series.kind == EXPERIMENT:
+        return step.sample if series.of_scenario else f"{step.sample} {step.scenario}"
     if series.kind == "sweep":
         return f"{step.entries_before or 0:,} keys"
     if series.scenario == f"{series.of_scenario}-{SeriesKind.PAYLOAD}":

@@ -16,6 +16,7 @@ import msgspec
 from confman_tui.core.errors import EXIT_OK, UsageError
 from confman_tui.core.processes import started_at
 from confman_tui.results.files.drill_files import read_drill
+from confman_tui.results.files.experiment_file import Experiment, read_experiment
 from confman_tui.results.files.formats import INVALID_DOCUMENT_ERRORS, read_json
 from confman_tui.results.files.output_folder import ResultsError, os_error_text
 from confman_tui.results.files.series_files import SERIES_SUFFIXES, read_series
@@ -24,7 +25,7 @@ from confman_tui.results.formatting import one_line
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.store.early_results import migrate_early_results
 from confman_tui.results.store.manifest import FILE_NAME, Manifest, read_manifest, with_verdict_of, write_manifest
-from confman_tui.results.store.related_runs import SERIES_KINDS, RelatedRuns, without_copies
+from confman_tui.results.store.related_runs import EXPERIMENT, PARENT_KINDS, SERIES_KINDS, RelatedRuns, without_copies
 from confman_tui.results.store.run_folder import RUNS_FOLDER
 from confman_tui.results.verdict import OVERLOAD_CODES, State
 
@@ -75,6 +76,9 @@ class StoredRun:
             if (path := self.path_or_none(kind)) is not None:
                 return read_series(path)
         return None
+
+    def experiment(self) -> Experiment | None:
+        return read_experiment(self.folder) if self.manifest.kind == EXPERIMENT else None
 
     def document(self, suffix: str) -> Any:
         """Parse one of the run's JSON files; None if it is missing."""
@@ -200,10 +204,10 @@ class RunStore:
         return run.siblings(related_runs_in(run.folder.parent).repeats(run.manifest)) if run.manifest.group else (run,)
 
     def steps(self, run: StoredRun) -> tuple[StoredRun, ...]:
-        """Return the runs that are the steps of a series or sweep; empty for any other kind of run."""
+        """Return the runs that are the parts of a series, sweep or experiment; empty for any other kind of run."""
         return (
             run.siblings(related_runs_in(run.folder.parent).steps(run.manifest))
-            if run.manifest.kind in SERIES_KINDS
+            if run.manifest.kind in PARENT_KINDS
             else ()
         )
 

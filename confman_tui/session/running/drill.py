@@ -45,9 +45,10 @@ LOAD_STARTUP_S = 0.5
 """How long it takes until all users have started and their writes are observed."""
 
 
-async def run_drill(session: Session) -> DrillEnded | None:
-    """Run the drill and write its files; None if it was stopped before it began. Raises UsageError for an impossible
-    fault or user count, and ClusterError if there is no leader, a node is down, or seeding fails."""
+async def run_drill(session: Session, warmup_s: float = 0.0) -> DrillEnded | None:
+    """Run the drill, with ``warmup_s`` more of its load before the first round, and write its files; None if it was
+    stopped before it began. Raises UsageError for an impossible fault or user count, and ClusterError if there is no
+    leader, a node is down, or seeding fails."""
     load = session.settings.drill_scenario
     refuse_writes(session.settings.read_only, (load.name,))
     rate = session.settings.rate or load.rate
@@ -68,7 +69,7 @@ async def run_drill(session: Session) -> DrillEnded | None:
         announce_run(session, run)
         cluster = SessionDrillHost(session, run)
         with as_current_run(session, run):
-            ended = await _drill_under_load(cluster, plan, session.stop_requested)
+            ended = await _drill_under_load(cluster, plan, session.stop_requested, warmup_s)
         ended = with_load_verdict(ended, cluster.load_result)
         run.writer.write_drill(ended)
         session.drill, session.drill_load = ended, cluster.load_result
@@ -206,11 +207,13 @@ class SessionDrillHost:
         return result.verification if session.settings.verify.mode != "off" else None, faults
 
 
-async def _drill_under_load(cluster: SessionDrillHost, plan: DrillPlan, stop: asyncio.Event) -> DrillEnded:
+async def _drill_under_load(
+    cluster: SessionDrillHost, plan: DrillPlan, stop: asyncio.Event, warmup_s: float = 0.0
+) -> DrillEnded:
     cluster.start_load()
     try:
         # Only a state under load can be steady; the probe's regular writes before that must not count.
-        await sleep_or_until_set(plan.steady_s + LOAD_STARTUP_S, stop)
+        await sleep_or_until_set(warmup_s + plan.steady_s + LOAD_STARTUP_S, stop)
         return await run_rounds(cluster, plan)
     finally:
         with contextlib.suppress(ClusterError):

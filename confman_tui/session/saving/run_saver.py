@@ -58,6 +58,8 @@ class RunSaver:
     """Manages the folders and event recordings of the runs in progress. Used on the session's loop."""
 
     def __init__(self, session: SavingSession) -> None:
+        self.run_fields: Mapping[str, Any] = {}
+        """Manifest fields for every run of this session, such as the experiment that it is a sample of."""
         self._session = session
         self._environment: RunEnvironment | None = None
         self._latest_state_events = StateEvents()
@@ -105,7 +107,7 @@ class RunSaver:
         # a step of a series has the scenario's plain name, without its number of users
         plan = run.plan
         name = name_with_users(plan.scenario, plan.users) if run.is_series_step and plan.rate is None else run.name
-        folder = self._new_folder(kind, name, run.settings, more)
+        folder = self._new_folder(kind, name, run.settings, {**more, **self.run_fields})
         if folder is not None and runs > 1 and number == 1:
             self._first_repeat_run_id = folder.id
             self._update_manifest(folder, group=folder.id)

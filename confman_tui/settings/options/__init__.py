@@ -4,7 +4,7 @@ variables, file keys, ``--help`` and ``--print-config`` are all derived from the
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass, fields
+from dataclasses import dataclass, fields, replace
 from pathlib import Path
 from typing import Any
 
@@ -13,6 +13,7 @@ from confman_tui.settings.options.checks import CheckOptions
 from confman_tui.settings.options.cluster import ClusterOptions
 from confman_tui.settings.options.data import DataOptions
 from confman_tui.settings.options.demo import DemoOptions
+from confman_tui.settings.options.experiment import BORROWED_FLAGS, ExperimentOptions
 from confman_tui.settings.options.faults import FaultOptions
 from confman_tui.settings.options.general import GeneralOptions
 from confman_tui.settings.options.load import RunOptions, SeriesOptions
@@ -22,7 +23,7 @@ from confman_tui.settings.options.run_parameters import NextRuns
 from confman_tui.settings.options.tui import TuiOptions
 from confman_tui.settings.options.workers import MAX_WORKERS, WorkerOptions
 from confman_tui.settings.scenarios import Scenario
-from confman_tui.settings.setting import Setting
+from confman_tui.settings.setting import AB, Setting
 from confman_tui.settings.values import VerifyMode
 from confman_tui.systems.launch import is_secret_name
 
@@ -37,6 +38,7 @@ _NOT_STORED = (
     "payload_given",
     "host_given",
     "launch_spec",
+    "vary",
 )
 
 
@@ -46,6 +48,7 @@ class Settings(
     RunOptions,
     NextRuns,
     SeriesOptions,
+    ExperimentOptions,
     DataOptions,
     CheckOptions,
     WorkerOptions,
@@ -118,6 +121,7 @@ class Settings(
 _DECLARED = [
     Setting(item.name, **item.metadata) for topic in Settings.__bases__ for item in fields(topic) if item.metadata
 ]
+_DECLARED = [replace(one, commands=one.commands | {AB}) if one.name in BORROWED_FLAGS else one for one in _DECLARED]
 _GROUPS = [setting.group for setting in _DECLARED]
 SETTINGS: tuple[Setting, ...] = tuple(sorted(_DECLARED, key=lambda setting: _GROUPS.index(setting.group)))
 """All settings, in the order of ``--help``."""

@@ -6,6 +6,7 @@ import sys
 
 from confman_tui.core import signals
 from confman_tui.core.errors import EXIT_CRASH, EXIT_INTERRUPTED, EXIT_OK, UsageError
+from confman_tui.results.store.related_runs import EXPERIMENT
 from confman_tui.results.store.run_store import RunStore, StoredRun
 from confman_tui.session.event_log.recording import EVENT_LOG_NAME
 from confman_tui.session.event_log.replay import RecordedEvents
@@ -29,6 +30,8 @@ def requested_run(settings: Settings) -> StoredRun:
 
 
 def recording_of(run: StoredRun) -> RecordedEvents:
+    if run.manifest.kind == EXPERIMENT:
+        raise UsageError(f"{run.id} is an experiment: name one of its runs, which `confman-tui runs show` lists")
     return RecordedEvents(run.path(EVENT_LOG_NAME))
 
 

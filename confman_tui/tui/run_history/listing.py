@@ -12,7 +12,7 @@ from rich.cells import cell_len
 
 from confman_tui.results.store.listing import METRIC_COLUMNS
 from confman_tui.results.store.manifest import Manifest
-from confman_tui.results.store.related_runs import collapsed_steps, step_count_text, step_setting_text
+from confman_tui.results.store.related_runs import EXPERIMENT, collapsed_steps, step_count_text, step_setting_text
 from confman_tui.results.verdict import STOPPED_IN_WARMUP, State, label_of
 from confman_tui.tui import numbers
 from confman_tui.tui.text import clean, fit
@@ -80,7 +80,8 @@ class RunRow:
         pieces = words.get(self.marker)
         if pieces is None and self.manifest is not None:
             # the glyph says the state where the reason needs the room
-            pieces = "passed" if self.marker is RunMarker.PASSED else clean(label_of(self.manifest.figures.verdict), 80)
+            just_passed = self.marker is RunMarker.PASSED and self.manifest.kind != EXPERIMENT
+            pieces = "passed" if just_passed else clean(label_of(self.manifest.figures.verdict), 80)
         return pieces or ""
 
 

@@ -16,6 +16,8 @@ from textual.content import Content
 from textual.events import Resize
 from textual.widgets import Static
 
+from confman_tui.results.comparison.experiment import ExperimentResult
+from confman_tui.results.files.experiment_file import Experiment
 from confman_tui.results.monitoring_text import monitoring_headline_text
 from confman_tui.results.store import listing
 from confman_tui.results.store.loader import OpenedRun
@@ -28,6 +30,7 @@ from confman_tui.settings.scenarios import CATALOGUE
 from confman_tui.tui.charts.axis import TimeWindow
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.election_card import card_lines
+from confman_tui.tui.experiment.dialog import ExperimentDialog, ShownExperiment
 from confman_tui.tui.node_names import address_names, display_names
 from confman_tui.tui.on_thread import on_thread
 from confman_tui.tui.run_history.reading import GraphData, load_graph_data
@@ -205,7 +208,21 @@ class SavedSeriesDialog(SeriesDialog, SavedRunDialog):
         self.saved_run, self.run_actions = run, actions
 
 
+class SavedExperimentDialog(ExperimentDialog, SavedRunDialog):
+    def __init__(
+        self, run: OpenedRun, experiment: Experiment, renderer: ChartRenderer, actions: SavedRunActions
+    ) -> None:
+        super().__init__(ShownExperiment.of(ExperimentResult(experiment)), dialog_title(run.stored.manifest), renderer)
+        self.saved_run, self.run_actions = run, actions
+
+    @property
+    def border_keys(self) -> str:
+        return "← → metric · o report · ↑ ↓ · c copy · esc close"
+
+
 def dialog_for(run: OpenedRun, renderer: ChartRenderer, actions: SavedRunActions) -> SavedRunDialog:
+    if run.experiment is not None:
+        return SavedExperimentDialog(run, run.experiment, renderer, actions)
     if run.drill is not None:
         return SavedDrillDialog(run, renderer, actions)
     if run.series is not None:

@@ -2,7 +2,6 @@
 
 import json
 import random
-from pathlib import Path
 
 import pytest
 
@@ -15,10 +14,8 @@ from confman_tui.results.comparison.text import comparison_text
 from confman_tui.results.model import RateChange, RunFault
 from confman_tui.settings.fault_kinds import FaultKind
 from tests.support.compared_runs import figures_of, keep
+from tests.support.experiments import DRIFT
 from tests.support.result_samples import NODES, START
-
-DRIFT = json.loads((Path(__file__).parents[2] / "data" / "drift.json").read_text())
-"""Writes/s of 120 runs of 3 s in a row, each on a new cluster of the same etcd, on an otherwise idle shared machine."""
 
 
 def sides(order, values):

@@ -51,6 +51,7 @@ from confman_tui.session import events
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.watch.watch_lines import json_lines_of, summary_json_line
 from tests.support import program
+from tests.support.experiments import drifting_pairs, experiment_of, keep_experiment
 from tests.support.operations import log_of
 from tests.support.result_samples import NODES, START, settings_for, sweep, user_series
 
@@ -152,6 +153,10 @@ def _results(folder: Path) -> Samples:
 
 def _saved_runs(folder: Path) -> Samples:
     yield "manifest", to_json(full(Manifest))
+    reasons = (full(ExitReason),)
+    experiment = experiment_of(drifting_pairs(3), reasons={"A1": reasons}, troubles=reasons)
+    saved = StoredRun(full(Manifest, kind="experiment"), keep_experiment(folder / "ab", experiment))
+    yield "runs show", json.loads(run_details_json(saved))
     damaged = folder / "runs" / "damaged"
     damaged.mkdir(parents=True)
     for name in ("run.json", "small-write-10u_summary.json"):

@@ -1,0 +1,76 @@
+"""Comparisons as JSON."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Any
+
+from confman_tui import __version__
+from confman_tui.results.comparison.model import ComparisonVerdict, MetricComparison, RunComparison, Side
+from confman_tui.results.comparison.text import overall_verdict, summary_line
+from confman_tui.results.formatting import iso, rounded
+
+
+def comparisons_document(comparisons: Sequence[RunComparison], problems: Sequence[str] = ()) -> dict[str, Any]:
+    """Return the output of ``--json``: each comparison, and the ``problems`` that explain why runs were left out."""
+    document: dict[str, Any] = {
+        "version": __version__,
+        "verdict": str(overall_verdict(comparisons)[0]),
+        "worse": any(one.is_worse for one in comparisons),
+        "comparisons": [comparison_document(one) for one in comparisons],
+    }
+    if problems:
+        document["problems"] = list(problems)
+    return document
+
+
+def comparison_document(comparison: RunComparison) -> dict[str, Any]:
+    return {
+        "name": comparison.name,
+        "old": _side_json(comparison.old),
+        "new": _side_json(comparison.new),
+        "not_comparable": list(comparison.not_comparable),
+        "experiment": list(comparison.cluster_differences),
+        "summary": summary_line(comparison),
+        "worse": [one.metric.name for one in comparison.metrics_with_verdict(ComparisonVerdict.WORSE)],
+        "better": [one.metric.name for one in comparison.metrics_with_verdict(ComparisonVerdict.BETTER)],
+        "metrics": [_metric_json(one) for one in comparison.metrics],
+        "notes": [*comparison.failures, *comparison.notes],
+    }
+
+
+def _side_json(side: Side) -> dict[str, Any]:
+    return {
+        "ids": list(side.ids),
+        "label": side.label,
+        "runs": side.runs,
+        "samples": side.samples,
+        "start": iso(side.started, "microseconds"),
+        "entries_before": rounded(side.entries_before, 1),
+    }
+
+
+def _metric_json(compared: MetricComparison) -> dict[str, Any]:
+    """Serialize a metric's comparison. ``change`` is relative (0.03 is 3 % more) or, for a failure rate, absolute;
+    ``shift`` is in the metric's unit, and ``p_together`` is ``p`` corrected for multiple tests."""
+    return {
+        "metric": compared.metric.name,
+        "unit": str(compared.metric.unit),
+        "method": str(compared.metric.method),
+        "old": rounded(compared.old),
+        "new": rounded(compared.new),
+        "shift": rounded(compared.shift),
+        "shift_low": rounded(compared.shift_low),
+        "shift_high": rounded(compared.shift_high),
+        "change": rounded(compared.change),
+        "change_low": rounded(compared.change_low),
+        "change_high": rounded(compared.change_high),
+        "least_change": compared.metric.min_change,
+        "detectable": rounded(compared.detectable),
+        "pairs_for_5_percent": compared.pairs_needed,
+        "p": rounded(compared.p),
+        "p_together": rounded(compared.adjusted_p),
+        "verdict": str(compared.verdict),
+        "old_values": [rounded(value) for value in compared.old_values],
+        "new_values": [rounded(value) for value in compared.new_values],
+    }

@@ -1,0 +1,128 @@
+"""Compares the two sides of an experiment, pair by pair."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+from statistics import fmean, geometric_mean
+
+from confman_tui.results.comparison.metrics import metrics_to_compare
+from confman_tui.results.comparison.model import (
+    ComparedMetric,
+    ComparisonVerdict,
+    MetricComparison,
+    RunComparison,
+    Side,
+    SignificanceTest,
+)
+from confman_tui.results.files.experiment_file import SIDES, Experiment, ExperimentSample, SideName
+from confman_tui.results.statistics.joint_test import ERROR_RATE
+from confman_tui.results.statistics.paired_test import MIN_PAIRS, PairedDifferences, PairedResult, paired_results
+
+SMALL_CHANGE = 0.05
+"""An experiment says how many pairs would detect a change of this size."""
+
+
+@dataclass(frozen=True, slots=True)
+class _PairedValues:
+    """One metric of one load, with (A, B) for each pair; None where a side lacks it."""
+
+    load: str
+    metric: ComparedMetric
+    pairs: tuple[tuple[float, float] | None, ...]
+
+    @property
+    def known(self) -> list[tuple[float, float]]:
+        return list(filter(None, self.pairs))
+
+    @property
+    def is_ratio(self) -> bool:
+        """Whether logarithms are compared, since drift scales both sides of a pair alike."""
+        return self.metric.is_relative and all(min(pair) > 0 for pair in self.known)
+
+    def differences(self) -> PairedDifferences:
+        scale = math.log if self.is_ratio else float
+        values = tuple(None if pair is None else scale(pair[1]) - scale(pair[0]) for pair in self.pairs)
+        return PairedDifferences(values, self.metric.weight)
+
+
+def compare_experiment(experiment: Experiment) -> list[RunComparison]:
+    """Return a comparison for each load, corrected over all of them together; none before the first pair."""
+    pairs = experiment.pairs
+    if not pairs:
+        return []
+    rows = [row for load in experiment.loads for row in _paired_values(load.name, pairs)]
+    results = paired_results([row.differences() for row in rows])
+    compared = [(row.load, _compare(row, result)) for row, result in zip(rows, results, strict=True)]
+    return [
+        RunComparison(
+            load.name,
+            _side(experiment, "A", load.name, [a for a, _ in pairs]),
+            _side(experiment, "B", load.name, [b for _, b in pairs]),
+            tuple(metric for name, metric in compared if name == load.name),
+            side_names=SIDES,
+        )
+        for load in experiment.loads
+    ]
+
+
+def _paired_values(load: str, pairs: Sequence[tuple[ExperimentSample, ExperimentSample]]) -> list[_PairedValues]:
+    """Return the load's metrics, without those that only a few pairs happen to have, such as a stray election's."""
+    values = [(a.values_of(load), b.values_of(load)) for a, b in pairs]
+    rows = [
+        _PairedValues(
+            load,
+            replace(metric, method=SignificanceTest.PAIRED),
+            tuple((a[metric.name], b[metric.name]) if metric.name in a.keys() & b.keys() else None for a, b in values),
+        )
+        for metric in metrics_to_compare([side for pair in values for side in pair if side])
+    ]
+    needed = min(MIN_PAIRS, sum(map(all, values)))
+    return [row for row in rows if len(row.known) >= max(1, needed)]
+
+
+def _compare(row: _PairedValues, result: PairedResult | None) -> MetricComparison:
+    metric, (a_values, b_values) = row.metric, zip(*row.known, strict=True)
+    a, b = map(geometric_mean if row.is_ratio else fmean, (a_values, b_values))
+    compared = MetricComparison(
+        metric, a_values, b_values, a, b, b - a, None, None, None, None, ComparisonVerdict.TOO_FEW
+    )
+    if result is None:
+        return compared
+
+    def as_shift(difference: float) -> float:
+        return a * math.expm1(min(difference, 20.0)) if row.is_ratio else difference
+
+    low, high = as_shift(result.mean - result.margin), as_shift(result.mean + result.margin)
+    # a change from zero can't be given as a share, so any change counts
+    matters = (compared.change is None or abs(compared.change) >= metric.min_change) and max(a, b) >= metric.floor
+    if matters and result.adjusted_p <= ERROR_RATE and low * high > 0:
+        verdict = metric.verdict_on(b - a)
+    else:
+        verdict, low, high = ComparisonVerdict.NO_DIFFERENCE, min(low, 0.0), max(high, 0.0)
+    compared = replace(
+        compared, shift_low=low, shift_high=high, p=result.p, adjusted_p=result.adjusted_p, verdict=verdict
+    )
+    if not (metric.is_relative and a > 0 and result.deviation):
+        return compared
+    return replace(
+        compared,
+        detectable=max(as_shift(result.detectable) / a, metric.min_change),
+        pairs_needed=result.pairs_to_detect(math.log1p(SMALL_CHANGE) if row.is_ratio else SMALL_CHANGE * a),
+    )
+
+
+def _side(experiment: Experiment, side: SideName, load: str, samples: Sequence[ExperimentSample]) -> Side:
+    ids = tuple(one.run_id for sample in samples for one in sample.measurements if one.load == load)
+    title, count = experiment.title_of(side) or side, len(samples)
+    return Side(ids, title, count, samples[0].started, None, "sample", samples=count)
+
+
+def earlier_comparisons(experiment: Experiment, count: int) -> list[list[RunComparison]]:
+    """Return the comparisons after up to ``count`` evenly spread pairs, from the first with an interval to the last."""
+    last = len(experiment.pairs)
+    numbers = {round(MIN_PAIRS + (last - MIN_PAIRS) * step / (count - 1)) for step in range(count)}
+    return (
+        [compare_experiment(experiment.until_pair(number)) for number in sorted(numbers)] if last >= MIN_PAIRS else []
+    )

@@ -1,0 +1,163 @@
+"""Turns the command line of ``confman-tui ab`` into the settings of its two sides."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field, replace
+
+from confman_tui.core.clock import now
+from confman_tui.core.errors import UsageError
+from confman_tui.results.files.experiment_file import SIDES, Experiment, MeasuredLoad, SideName
+from confman_tui.settings import ResolvedSettings, Settings, resolve
+from confman_tui.settings.fault_kinds import ROLLING_RESTART
+from confman_tui.settings.options import BY_NAME
+from confman_tui.settings.options.experiment import DEFAULT_SCENARIO, SAMPLE_FLAGS, VARIABLE_FLAGS
+from confman_tui.settings.resolution import Flags
+from confman_tui.settings.scenarios import DRILL_NAME, Scenario
+from confman_tui.settings.setting import AB, BENCH, DRILL, PROGRAM
+from confman_tui.settings.sources.origins import Rank
+from confman_tui.settings.values import KB
+from confman_tui.systems.launch import is_secret_name
+
+DEMO_WARMUP_S = 2.0
+_START_AND_STOP_S, _VERIFY_S, _DRILL_ROUND_S = 6.0, 1.5, 15.0
+"""Rough times for the first estimate; later ones use the samples' own."""
+_USAGE = f"{PROGRAM} {AB} takes two SPECs, or one SPEC or --demo with --vary NAME=V1,V2"
+
+
+@dataclass(frozen=True, slots=True)
+class ExperimentPlan:
+    settings: Settings
+    """The settings of the experiment as a whole."""
+    sides: Mapping[SideName, ResolvedSettings]
+    """The settings of each side's samples: those of a headless run, or of a drill."""
+    experiment: Experiment
+    """The experiment without samples."""
+    made_at: float = field(default_factory=now)
+
+    @property
+    def scenarios(self) -> list[Scenario]:
+        """The scenarios of each sample; none for a drill."""
+        return _scenarios_of(self.sides["A"].settings)
+
+    @property
+    def announcement(self) -> str:
+        """The line that is shown first, with the estimated time."""
+        experiment = self.experiment
+        loads, pairs = ", ".join(one.name for one in experiment.loads), experiment.planned_pairs
+        total = time_text(2 * pairs * self.estimated_sample_s)
+        return f"{pairs} pairs of {loads}, with {experiment.warmup_s:g} s of warm-up on each new cluster: {total}"
+
+    @property
+    def estimated_sample_s(self) -> float:
+        settings = self.sides["A"].settings
+        rounds = settings.demo_nodes if settings.fault == ROLLING_RESTART else 1
+        loads = [settings.duration_s or one.duration_s for one in self.scenarios] or [rounds * _DRILL_ROUND_S]
+        return _START_AND_STOP_S + sum(self.experiment.warmup_s + seconds + _VERIFY_S for seconds in loads)
+
+
+def time_text(seconds: float) -> str:
+    """Format an estimated time, such as ``about 7 min``."""
+    minutes = round(seconds / 60)
+    if seconds < 90:
+        return f"about {max(5, round(seconds / 5) * 5)} s"
+    return f"about {minutes} min" if minutes < 120 else f"about {minutes / 60:.1f} h"
+
+
+def plan_experiment(resolved: ResolvedSettings, flags: Flags, environ: Mapping[str, str]) -> ExperimentPlan:
+    """Plan the experiment that ``resolved`` describes, which came from these flags and variables. Raises UsageError."""
+    settings = resolved.settings
+    command = DRILL if "fault" in flags else BENCH
+    shared, variants = _shared_flags(resolved, flags, command), _variants(settings, flags)
+    sides = {}
+    for side, (_, own) in zip(SIDES, variants, strict=True):
+        variables = [*_as_list(shared.get("launch-env")), *_as_list(own.get("launch-env"))]
+        given = {**shared, **own, **({"launch-env": variables} if variables else {})}
+        sides[side] = resolve(command, given, environ, resolved.config_file)
+    warmup_s = settings.warmup_s if "warmup" in flags else max(map(_warmup_of, sides.values()))
+    sides = {side: replace(one, settings=_for_one_sample(one.settings, warmup_s)) for side, one in sides.items()}
+    first = sides["A"].settings
+    loads = [MeasuredLoad(one.name, _main_metric(first, one)) for one in _scenarios_of(first)]
+    experiment = Experiment(
+        a=settings.redact(variants[0][0]),
+        b=settings.redact(variants[1][0]),
+        loads=tuple(loads or [MeasuredLoad(DRILL_NAME, "without_writes_s")]),
+        fault=settings.fault if command == DRILL else "",
+        warmup_s=warmup_s,
+        planned_pairs=settings.pairs,
+        fail_on_worse=settings.fail_on == "worse",
+    )
+    return ExperimentPlan(settings, sides, experiment)
+
+
+def _shared_flags(resolved: ResolvedSettings, flags: Flags, command: str) -> Flags:
+    shared = {name: value for name, value in flags.items() if name in SAMPLE_FLAGS}
+    if unfit := [name for name in shared if command not in BY_NAME[name].commands]:
+        raise UsageError(f"--{unfit[0]} does not apply with --fault, which makes each sample one drill round")
+    if command == DRILL:
+        return shared
+    if "max-unavailable" in shared:
+        raise UsageError("--max-unavailable is for drill rounds: it needs --fault")
+    if all(resolved.origins[name].rank is Rank.DEFAULT for name in ("scenario", "workload", "locustfile")):
+        shared["scenario"] = [DEFAULT_SCENARIO]
+    return {**shared, "headless": True, "read-only": False}
+
+
+def _variants(settings: Settings, flags: Flags) -> list[tuple[str, Flags]]:
+    """Return the title and the own flags of A and of B."""
+    specs, variation, is_demo = settings.words, settings.vary, bool(flags.get("demo"))
+    if len(specs) != (0 if is_demo else 1 if variation else 2):
+        raise UsageError(_USAGE)
+    demo: tuple[str, Flags] = ("the demo cluster", {"demo-ports": "auto"})
+    bases: list[tuple[str, Flags]] = [(spec, {"launch": spec}) for spec in specs] or [demo]
+    if variation is None:
+        return [bases[0], bases[-1]]
+    (title, base), name = bases[0], variation.name
+    if name in flags:
+        raise UsageError(f"--vary sets {name} on both sides, so leave --{name} out")
+    if is_demo and name not in VARIABLE_FLAGS:
+        raise UsageError(f"--vary: variables need a SPEC; with --demo, vary one of {', '.join(VARIABLE_FLAGS)}")
+    return [
+        (
+            f"{title} with {name}={'(hidden)' if is_secret_name(name) else value}",
+            {**base, **({name: value} if name in VARIABLE_FLAGS else {"launch-env": [f"{name}={value}"]})},
+        )
+        for value in variation.values
+    ]
+
+
+def _as_list(value: object) -> list[str]:
+    return list(value) if isinstance(value, list | tuple) else []
+
+
+def _warmup_of(side: ResolvedSettings) -> float:
+    spec = side.settings.launch_spec
+    return max(side.settings.warmup_s, DEMO_WARMUP_S if spec is None else spec.warmup_s)
+
+
+def _for_one_sample(settings: Settings, warmup_s: float) -> Settings:
+    """Drop what the settings file or the environment sets for other runs, such as repeats or a folder to keep."""
+    return replace(
+        settings,
+        warmup_s=warmup_s,
+        repeat=1,
+        rounds=1,
+        label=None,
+        demo_data=None,
+        no_cleanup=False,
+        rate=None if settings.rate_steps else settings.rate,
+        payload_bytes=KB if settings.payload_steps else settings.payload_bytes,
+        payload_given=settings.payload_given and not settings.payload_steps,
+        user_steps=(),
+        rate_steps=(),
+        payload_steps=(),
+    )
+
+
+def _scenarios_of(settings: Settings) -> list[Scenario]:
+    return [] if settings.command == DRILL else [settings.scenario(name) for name in settings.scenario_names]
+
+
+def _main_metric(settings: Settings, scenario: Scenario) -> str:
+    is_paced = settings.rate or scenario.rate or max(scenario.wait_s) > 0 or scenario.workload.locustfile
+    return "p50_us" if is_paced else "rps"

@@ -1,0 +1,83 @@
+"""Keeps an experiment in the run history: one folder, which is the parent of its samples' runs."""
+
+from __future__ import annotations
+
+import contextlib
+from typing import Any
+
+from confman_tui.results.comparison.experiment import ExperimentResult
+from confman_tui.results.files.experiment_file import FILE_NAME
+from confman_tui.results.files.formats import write_json
+from confman_tui.results.files.output_folder import ResultsError
+from confman_tui.results.store.manifest import Manifest, ManifestMetrics, read_manifest, verdict_fields
+from confman_tui.results.store.process_info import collect_environment
+from confman_tui.results.store.run_folder import RunFolder, id_for
+from confman_tui.results.store.run_store import RunStore, StoredRun, remove_runs
+from confman_tui.results.verdict import State
+from confman_tui.session.experiment.plan import ExperimentPlan
+from confman_tui.settings.setting import AB
+
+
+class ExperimentFolder:
+    """The folder of a running experiment. Its methods raise ResultsError."""
+
+    def __init__(self, plan: ExperimentPlan, started: float) -> None:
+        settings, here, loads = plan.settings, collect_environment(), plan.experiment.loads
+        name = f"{loads[0].name}-{AB}" if len(loads) == 1 else AB
+        manifest = Manifest(
+            id=id_for(started, name, settings.tier),
+            kind="experiment",
+            started=started,
+            scenario=name,
+            of_scenario=loads[0].name if len(loads) == 1 else "",
+            tier=settings.tier,
+            label=settings.redact(settings.label or ""),
+            warmup_s=plan.experiment.warmup_s,
+            versions=here.versions,
+            machine=here.machine,
+            git_commit=here.git_commit,
+            git_branch=here.git_branch,
+            writer_pid=here.pid,
+            writer_started=here.started,
+        )
+        self._store = RunStore(settings.output_dir)
+        self._folder = RunFolder(settings.output_dir, manifest)
+        self.id = self._folder.id
+
+    def save(self, result: ExperimentResult, *, ended: float | None) -> None:
+        """Save the samples so far, so that they outlast a kill, and with ``ended`` mark the experiment complete."""
+        write_json(self._folder.path / FILE_NAME, result.document())
+        if ended is None:
+            return
+        experiment, runs = result.experiment, self._sample_manifests(result)
+        self._folder.update(
+            complete=True,
+            ended=ended,
+            duration_s=ended - self._folder.manifest.started,
+            stopped_early=len(experiment.pairs) < experiment.planned_pairs,
+            figures=_listed_metrics(result, [run.figures for run in runs]),
+            **({"cluster": runs[0].cluster} if runs else {}),
+        )
+
+    def discard(self) -> None:
+        """Remove the folder, and that of a first sample that measured nothing."""
+        own = StoredRun(self._folder.manifest, self._folder.path)
+        remove_runs([*self._store.steps(own), own])
+
+    def _sample_manifests(self, result: ExperimentResult) -> list[Manifest]:
+        found = []
+        for run_id in (one.run_id for sample in result.experiment.samples for one in sample.measurements):
+            with contextlib.suppress(ResultsError):
+                found.append(read_manifest(self._store.folder / run_id))
+        return found
+
+
+def _listed_metrics(result: ExperimentResult, runs: list[ManifestMetrics]) -> ManifestMetrics:
+    """Return the totals over all samples. Unless the experiment failed, the answer takes the place of the verdict."""
+    fields: dict[str, Any] = verdict_fields(result.verdict)
+    if result.verdict.state is not State.FAILED:
+        fields["verdict"] = result.short_answer
+    for name in ("requests", "failed", "elections", "lost"):
+        known = [value for run in runs if (value := getattr(run, name)) is not None]
+        fields[name] = sum(known) if known else None
+    return ManifestMetrics(**fields)

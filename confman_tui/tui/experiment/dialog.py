@@ -1,0 +1,87 @@
+"""The dialog of an experiment: its answer, one metric's samples and intervals, and the tables."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from functools import partial
+from typing import ClassVar, Self
+
+from textual.app import ComposeResult
+from textual.binding import Binding, BindingType
+from textual.widgets import Static
+
+from confman_tui.results.comparison.experiment import ExperimentResult
+from confman_tui.results.comparison.metrics import METRICS
+from confman_tui.results.comparison.model import RunComparison
+from confman_tui.results.comparison.paired import earlier_comparisons
+from confman_tui.results.tables.model import Tone
+from confman_tui.tui.charts.renderer_client import ChartRenderer
+from confman_tui.tui.experiment.strips import narrowing_intervals, sample_dots
+from confman_tui.tui.screens.dialog import Box
+from confman_tui.tui.screens.result_dialog import Block, ResultDialog, text_block
+
+_INTERVAL_ROWS = 6
+_METRIC_BY_NAME = {metric.name: metric for metric in METRICS}
+
+
+@dataclass(frozen=True, slots=True)
+class ShownExperiment:
+    result: ExperimentResult
+    history: list[list[RunComparison]]
+    """The comparisons after some of the pairs, oldest first."""
+
+    @classmethod
+    def of(cls, result: ExperimentResult) -> Self:
+        """Do all the computing, which takes a second for hundreds of pairs: call it on another thread."""
+        _ = result.verdict
+        return cls(result, earlier_comparisons(result.experiment, _INTERVAL_ROWS))
+
+
+class ExperimentDialog(ResultDialog):
+    BINDINGS: ClassVar[list[BindingType]] = [
+        Binding("right", "choose_metric(1)", "Next metric", show=False, priority=True),
+        Binding("left", "choose_metric(-1)", "Previous metric", show=False, priority=True),
+    ]
+
+    def __init__(self, shown: ShownExperiment, title: str, renderer: ChartRenderer) -> None:
+        super().__init__(renderer)
+        self.shown = shown
+        self._title = title
+        self._chosen: tuple[str, str] | None = None
+
+    def compose(self) -> ComposeResult:
+        with Box(self._title, self.border_keys, wide=True, id="experiment-text"):
+            yield Static(id="verdict", markup=False)
+            yield Static(id="rest", markup=False)
+
+    def head_sentences(self) -> list[tuple[str, Tone]]:
+        result = self.shown.result
+        return [(result.answer, result.tone), (result.sensitivity, "plain")]
+
+    def update_content(self) -> None:
+        result, (load, name) = self.shown.result, self._chosen_metric()
+        sides: list[tuple[str, Tone]] = [(text, "plain") for text in result.side_lines()[:2]]
+        self.write("verdict", text_block(*self.head_sentences(), *sides))
+        steps = [one.metric(name) for comparisons in self.shown.history for one in comparisons if one.name == load]
+        blocks: list[Block] = [
+            partial(sample_dots, result.experiment, load, _METRIC_BY_NAME[name]),
+            partial(narrowing_intervals, list(filter(None, steps))),
+            text_block(*((f"▲ {text}", "warn") for text in self.warnings())),
+        ]
+        self.write("rest", *blocks, *result.tables())
+
+    def warnings(self) -> list[str]:
+        return self.shown.result.warnings
+
+    def action_choose_metric(self, step: int) -> None:
+        choices = [(one.name, row.metric.name) for one in self.shown.result.comparisons for row in one.metrics]
+        if choices:
+            chosen = self._chosen_metric()
+            self._chosen = choices[((choices.index(chosen) if chosen in choices else 0) + step) % len(choices)]
+            self.update_content()
+
+    def _chosen_metric(self) -> tuple[str, str]:
+        """Return (load, metric) that the user chose, or else the first load's main metric."""
+        load = self.shown.result.experiment.loads[0]
+        main = self.shown.result.main_metric(load)
+        return self._chosen or (load.name, load.main_metric if main is None else main.metric.name)
