@@ -97,7 +97,7 @@ class Outcome(Enum):
     UNAUTHORIZED = auto()
     FORBIDDEN = auto()
     BUSY = auto()
-    """The node is overloaded or rate-limits the client (HTTP 429)."""
+    """The node throttles the client (HTTP 429), which says nothing about the cluster."""
     REJECTED = auto()
     """The request was refused for any other reason, such as being invalid."""
     UNAVAILABLE = auto()
@@ -129,8 +129,10 @@ class Plugin(ABC):
     max_value_bytes = 512 * 1024
     forwards_requests = False
     """Whether followers pass requests on to the leader. Otherwise the load goes to the leader."""
+    leader_only = False
+    """Whether followers refuse `get` instead of serving, forwarding or redirecting it. Only the leader is then read."""
     reads_need_leader = True
-    """False if an isolated node still serves `get`, so that a successful read does not prove that it is healthy."""
+    """Whether `get` fails on a node that has no working leader, so that a served `get` proves that the node works."""
     metrics_path = ""
     """The URL path of the nodes' Prometheus metrics; empty if there are none."""
     metrics: Mapping[str, str] = {}
@@ -186,6 +188,10 @@ class Plugin(ABC):
 
     def login(self, user: str, password: str) -> Steps[str]:
         """Get a token with exactly one request."""
+        raise NotImplementedError
+
+    def token_ttl(self) -> Steps[float | None]:
+        """Return the seconds until the API key expires, or None if it does not."""
         raise NotImplementedError
 
     def swap(self, key: str, revision: int, value: str) -> Request:

@@ -35,7 +35,7 @@ from confman_tui.clients.throttle import WhenThrottled
 from confman_tui.core.errors import ClusterError
 from confman_tui.core.local_limits import LocalLimit, local_limit_of
 from confman_tui.history.write_outcome import WriteOutcome
-from confman_tui.plugin import Response, Steps
+from confman_tui.plugin import Response
 from confman_tui.settings.tiers import SHARED_NAMESPACES, TIERS, namespaces_of, owner_namespace, workload_namespaces
 from confman_tui.settings.values import MAX_PAYLOAD
 from confman_tui.systems import CONFMANS_ACCESS, SYSTEMS
@@ -57,7 +57,8 @@ from confman_tui.systems.interface import (
     System,
 )
 from confman_tui.systems.members import MAX_MEMBERS, ListsMembers, MemberList
-from confman_tui.systems.plugin_system import PluginSystem, failure_text, member_list, request_of
+from confman_tui.systems.plugin_system import PluginSystem, member_list
+from confman_tui.systems.plugins.guard import PluginCallError
 from confman_tui.systems.refusals import StatusRefusedError, read_status
 from confman_tui.systems.signs import signs_of
 from confman_tui.systems.vitals import Vitals
@@ -283,6 +284,8 @@ class ClusterClient:
                 if (status := read_status(self.system, reader, response.status, response.body)) is not None:
                     return status
         except StatusError as error:
+            if response.outcome.meaning is Meaning.PLUGIN_ERROR:
+                raise self._error_from_response(response) from None
             if isinstance(error, StatusRefusedError) and error.foreign:
                 refused = ThrottledError if error.refusal is Refusal.THROTTLED else DeniedError
                 raise refused(f"{self._short_name(node)} {error}") from None
@@ -300,8 +303,8 @@ class ClusterClient:
         """Return the cluster's members according to one node; None if the system does not list them."""
         if not isinstance(self.system, ListsMembers):
             return None
-        if isinstance(system := self.system, PluginSystem):
-            return await self.run_plugin_method(node, system.plugin.members, member_list)
+        if isinstance(self.system, PluginSystem):
+            return await self.run_plugin_method(node, "members", member_list)
         in_status = signs.members_in_status if (signs := signs_of(self.system)) else None
         parse_list: Callable[[bytes], MemberList]
         request, parse_list = self.system.members_request, self.system.members
@@ -345,8 +348,12 @@ class ClusterClient:
         self, node: str, namespace: str, key: str, value: str, timeout_s: float = 2.0
     ) -> WriteAttempt:
         """Write once and return the outcome instead of raising. ``timeout_s`` includes any redirect."""
+        try:
+            prepared = self._prepare_put(namespace, key, value)
+        except PluginCallError as error:
+            return WriteAttempt(WriteOutcome.NOT_SENT, str(error), node, None, plugin_failed=True)
         policy = self._sender.new_policy(node)
-        last = await self._attempt_put(policy, *self._prepare_put(namespace, key, value), timeout_s)
+        last = await self._attempt_put(policy, *prepared, timeout_s)
         return replace(last, outcome=policy.outcome_of_all_attempts(last.outcome))
 
     async def _attempt_put(
@@ -371,7 +378,8 @@ class ClusterClient:
         outcome = WriteOutcome.REFUSED if response.outcome.not_done else WriteOutcome.UNKNOWN
         detail = f"{response.status} {response.outcome.text}".strip()
         outcome = outcome if response.sent else WriteOutcome.NOT_SENT
-        return WriteAttempt(outcome, detail, response.node, response.status, response.redirected, response.refusal)
+        attempt = WriteAttempt(outcome, detail, response.node, response.status, response.redirected, response.refusal)
+        return replace(attempt, plugin_failed=response.outcome.meaning is Meaning.PLUGIN_ERROR)
 
     # Sending requests
 
@@ -390,24 +398,22 @@ class ClusterClient:
     async def run_plugin_method(
         self,
         node: str,
-        call_method: Callable[[], Steps[Any]],
+        method: str,
         convert: Callable[[Any], _T],
+        *arguments: object,
         limit: int = bounds.MAX_HEALTH_BYTES,
     ) -> _T:
         """Send the requests that a plug-in's method yields, and convert its result. A failed request raises."""
+        assert isinstance(self.system, PluginSystem)
+        steps = self.system.guard.steps(method, convert, *arguments)
         try:
-            steps = call_method()
-            request = next(steps)
+            step = next(steps)
             while True:
-                response = await self._request(node, request_of(request), missing_ok=True, limit=limit)
-                request = steps.send(Response(response.status, response.body))
+                response = await self._request(node, step.request, missing_ok=True, limit=limit)
+                step = steps.send(Response(response.status, response.body))
         except StopIteration as end:
-            with _translate_parse_errors(node, self.system):
-                return convert(end.value)
-        except ClusterError:
-            raise
-        except Exception as error:
-            raise RejectedError(f"{self.system.facts.title}: {failure_text(error)}") from None
+            result: _T = end.value
+            return result
 
     async def stream_lines(
         self, node: str, request: Request, max_line_bytes: int = bounds.MAX_BUFFERED_BYTES

@@ -89,3 +89,9 @@ class WriteAttempt:
     status: int | None
     redirected: bool = False
     refusal: Refusal | None = None
+    plugin_failed: bool = False
+
+    @property
+    def concerns_client(self) -> bool:
+        """Whether the write failed for a reason that says nothing about the cluster."""
+        return self.refusal is not None or self.plugin_failed

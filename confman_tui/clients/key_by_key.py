@@ -10,7 +10,7 @@ from typing import Any
 
 from confman_tui.clients import bounds
 from confman_tui.clients.client import BENCHMARK_NAMESPACES, OWNER_LOCK_NAMESPACES, ClusterClient
-from confman_tui.clients.errors import UnknownSystemError, WriteAttempt
+from confman_tui.clients.errors import WriteAttempt
 from confman_tui.clients.http_failures import printable_line
 from confman_tui.clients.light_transport import MAX_BODY_BYTES
 from confman_tui.clients.responses import NodeResponse
@@ -18,6 +18,7 @@ from confman_tui.history.operation import Operation
 from confman_tui.settings.values import MAX_PAYLOAD
 from confman_tui.systems.interface import Entry, Namespace, Request
 from confman_tui.systems.plugin_system import PluginSystem
+from confman_tui.systems.plugins.guard import PluginCallError
 
 
 class WrittenKeys:
@@ -44,18 +45,23 @@ class KeyByKeyClient(ClusterClient):
         super().__init__(*arguments, **keywords)
         self._written_keys = written
 
-    async def _list_keys(self, node: str, namespace: str) -> list[str]:
-        prefix, keys = f"{namespace}/", set[str]()
-        if self.system.plugin.supports("keys"):
-            listed = await self.run_plugin_method(
-                node, lambda: self.system.plugin.keys(prefix), list, bounds.MAX_STREAMED_LIST_BYTES
+    async def listed_keys(self, node: str, namespace: str) -> set[str]:
+        """Return the keys that the plug-in lists in a namespace; none if it can't list keys."""
+        if not self.system.facts.lists_keys:
+            return set()
+        prefix = f"{namespace}/"
+        listed = await self.run_plugin_method(node, "keys", list, prefix, limit=bounds.MAX_STREAMED_LIST_BYTES)
+        keys = {str(key).removeprefix(prefix) for key in listed}
+        # Listed keys become paths of requests that delete.
+        if odd := [key for key in keys if not re.fullmatch(r"(?a)\w[\w.-]*", key)]:
+            raise PluginCallError(
+                f"keys({prefix!r}) of {self.system.facts.name}: expected benchmark keys with this prefix, "
+                f"got {printable_line(min(odd))!r}"
             )
-            keys = {str(key).removeprefix(prefix) for key in listed}
-            # Listed keys become paths of requests that delete.
-            if odd := [key for key in keys if not re.fullmatch(r"(?a)\w[\w.-]*", key)]:
-                raise UnknownSystemError(
-                    f"{node} lists {printable_line(min(odd))!r} under {prefix}, which is no benchmark key"
-                )
+        return keys
+
+    async def _list_keys(self, node: str, namespace: str) -> list[str]:
+        keys = await self.listed_keys(node, namespace)
         self._written_keys.flush()
         return sorted(keys.union(self._written_keys.by_namespace[namespace]))
 

@@ -23,6 +23,7 @@ from confman_tui.core.clock import now
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.systems import SYSTEMS
 from confman_tui.systems.interface import Access, Meaning, Outcome, Request
+from confman_tui.systems.plugins.guard import PluginCallError
 from confman_tui.systems.refusals import outcome_of
 
 LOGIN_INTERVAL_S: Final = 0.25
@@ -103,6 +104,8 @@ class Credentials:
             return self.back_off(status, body, outcome)
         try:
             self.account = replace(self.account, token=self.system.token(body))
+        except PluginCallError as error:
+            return self.back_off(502, b"", Outcome(Meaning.PLUGIN_ERROR, True, str(error)))
         except ValueError:
             # without the body, which may hold a secret in an unexpected form
             return self.back_off(502, b"", Outcome(Meaning.REJECTED, True, "the response to a login has no token"))

@@ -20,6 +20,7 @@ from confman_tui.clients.http_failures import PROXY_ERROR_STATUSES, printable_li
 from confman_tui.clients.redirects import FOLLOWED_STATUSES, format_location
 from confman_tui.core.errors import ClusterError
 from confman_tui.systems.interface import Meaning, Outcome, Refusal, System
+from confman_tui.systems.plugins.guard import PluginCallError
 
 _ERRORS: dict[Meaning, tuple[type[ClusterError], str]] = {
     Meaning.NO_LEADER: (NoLeaderError, "no leader is known"),
@@ -52,6 +53,8 @@ class NodeResponse:
 
 def error_of(response: NodeResponse, node_name: str, system: System) -> ClusterError:
     meaning, _, text = response.outcome
+    if meaning is Meaning.PLUGIN_ERROR:
+        return PluginCallError(text)
     if advice := advice_on_empty_500(response, system):
         return RejectedError(f"500 from {node_name}, without a reason; {advice}")
     if meaning not in _ERRORS and response.status >= 500:

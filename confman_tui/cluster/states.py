@@ -34,6 +34,8 @@ class MemberCheck:
     """How the read failed, such as ``500``."""
     advice: str = ""
     """The system's advice for that failure, if it has any."""
+    offered: bool = True
+    """False for a follower of a store that serves only on the leader: no read was sent."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -586,6 +586,7 @@ settings.volume: largest>peak_volume MOST_BYTES>MAX_UNCONFIRMED_BYTES Volume>See
 settings.worker_token: of_this_program>generate_token LEAST_BYTES>MIN_BYTES VARIABLE>TOKEN_VARIABLE
 settings.workload: MAX_LISTED_VALUE>MAX_LISTED_VALUE_BYTES MIN_UNIQUE_VALUE>MIN_UNIQUE_VALUE_BYTES
 settings.workload_file: FIELDS>PARSER_BY_FIELD
+systems.plugin_system: failure_text>systems.plugins.guard.failure_text request_of>systems.plugins.guard.request_of
 systems.replicas > systems.interface
 tui.actions.leaving > tui.actions.quitting: LeavingActions>QuitActions
 tui.actions.view: picture_with_blanks>preserve_svg_spaces SCROLL>SCROLL_WINDOW_FRACTION

@@ -44,6 +44,7 @@ from confman_tui.load.transport.node_socket import CONNECTION_TIMEOUT_S
 from confman_tui.load.user_options import apply_plan, client_options
 from confman_tui.settings.scenarios import REQUEST_TIMEOUT_S
 from confman_tui.settings.workload import OperationKind, Workload
+from confman_tui.systems.plugins.guard import PluginCallError
 
 READ_NAME = LOCUST_ROWS[OperationKind.GET][1]
 WRITE_NAME = LOCUST_ROWS[OperationKind.PUT][1]
@@ -148,7 +149,11 @@ class ConfmanUser(FastHttpUser):
             raise StopUser
         schedule = shared.schedule
         due = self._wait_until_due(schedule) if schedule is not None else None
-        kind, prepared = self._next_request()
+        try:
+            kind, prepared = self._next_request()
+        except PluginCallError as error:
+            self._report_unbuilt_request(failure_from_error(error))
+            return
         write = prepared if isinstance(prepared, Mutation) else None
         route = shared.read_route if write is None else shared.write_route
         node = route(shared.board.current, self.number) or self._wait_for_node(route)
@@ -176,6 +181,19 @@ class ConfmanUser(FastHttpUser):
         self._report_request_end(kind, due, failure, start_time)
         if failure is not None:
             self._handle_failure(failure, route, started)
+
+    def _report_unbuilt_request(self, failure: RequestFailure) -> None:
+        """Count a request that the plug-in could not build as failed, and back off."""
+        shared = self.shared
+        if not shared.admit_error_text(failure.text):
+            failure.text = f"{CAUSE_TEXT[failure.cause]}: further texts"
+        if (node := self._wait_for_node(shared.write_route)) is None:
+            return
+        request_type, name = LOCUST_ROWS[OperationKind.PUT if shared.plan.write_share else OperationKind.GET]
+        self.client.request_event.fire(
+            request_type=request_type, name=name, response_time=0, response_length=0, exception=failure, node=node
+        )
+        self._back_off(shared.write_route, node)
 
     def _handle_failure(self, failure: RequestFailure, route: Route, started: float) -> None:
         shared, failed_at = self.shared, now()

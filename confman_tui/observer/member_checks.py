@@ -36,6 +36,7 @@ TIMEOUT_S: Final = 2.0
 _FIRST_CHECKS_PER_MEMBER: Final = 4
 """At first, a load balancer is checked after every poll, until it has had this many checks per cluster member."""
 _NO_CHECK: Final = MemberCheck()
+_NOT_OFFERED: Final = MemberCheck(offered=False)
 
 
 class _CheckResult(NamedTuple):
@@ -95,8 +96,15 @@ class MemberChecker:
 
     def start_if_due(self, poll: Poll, view: ClusterView, *, fast: bool) -> None:
         """Start a check of the polled node if due, unless the node has reported that it can't serve."""
-        checks, silent = self._checks[poll.node], poll.kind is PollKind.TIMEOUT
-        if checks.task is not None or not ((silent and self._needs_quorum) or (poll.ready and not poll.learner)):
+        checks = self._checks[poll.node]
+        if self._health_check_requests.serves.leader_only and poll.node != view.leader:
+            checks.latest, checks.started_at = _NOT_OFFERED, -inf
+        elif checks.task is None:
+            self._start_if_due(poll, view, checks, fast=fast)
+
+    def _start_if_due(self, poll: Poll, view: ClusterView, checks: _EndpointChecks, *, fast: bool) -> None:
+        silent = poll.kind is PollKind.TIMEOUT
+        if not ((silent and self._needs_quorum) or (poll.ready and not poll.learner)):
             return
         if checks.latest.lacks_credentials and view.at - checks.started_at < WITHOUT_CREDENTIALS_INTERVAL_S:
             return

@@ -16,6 +16,7 @@ from confman_tui.checks.reads.finding import reads_finding
 from confman_tui.core.errors import EXIT_NO_SUCCESS, EXIT_NOT_LINEARIZABLE
 from confman_tui.history.finding import Evidence, Finding, FindingStatus, worst_of_each
 from confman_tui.load.run_model import RunOutcome
+from confman_tui.results.client_findings import client_findings
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.statistics.drill_rounds import downtimes
 from confman_tui.results.statistics.repeats import merge_reads_verdicts, merge_verifications
@@ -49,6 +50,7 @@ def _derive_findings(runs: Sequence[ScenarioResult | DrillEnded]) -> Iterator[Fi
     if (reads := merge_reads_verdicts(run.reads_verdict for run in runs)) is not None:
         yield reads_finding(reads, strict=any(map(_fails_on_read_violations, runs)))
     scenarios = [run for run in runs if isinstance(run, ScenarioResult)]
+    yield from client_findings([run.outcome for run in scenarios])
     if any(run.outages or (run.watch and _has_recorded_writes(run)) for run in scenarios):
         outages = [outage for run in scenarios for outage in run.outages]
         yield downtime_finding([one.seconds for one in outages], [one.reason for one in outages], verification)

@@ -278,6 +278,8 @@ class Facts:
     """Whether the system can list the keys of a namespace."""
     advice_on_empty_500: str = field(default="", kw_only=True)
     """The likely cause of a 500 without a body, worded to follow a semicolon."""
+    leader_only: bool = field(default=False, kw_only=True)
+    """Whether followers neither serve, forward nor redirect requests for keys."""
     is_plugin: bool = False
     """Whether the system is a `confman_tui.plugin.Plugin`, which must classify every response, even a 200."""
 

@@ -3,19 +3,14 @@
 from __future__ import annotations
 
 import inspect
-import json
-import sys
-import traceback
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Sequence
 from contextlib import suppress
-from typing import Any, Final, NoReturn
-from urllib.parse import quote
+from typing import Final, NoReturn
 
 from confman_tui import plugin as public
 from confman_tui.core.errors import ClusterError
 from confman_tui.systems.cas import Swap, Versioned
 from confman_tui.systems.interface import (
-    JSON_HEADERS,
     UNKNOWN_CLIENT,
     Account,
     Entry,
@@ -33,6 +28,8 @@ from confman_tui.systems.interface import (
     line,
 )
 from confman_tui.systems.members import MAX_MEMBERS, Member, MemberCount, MemberList
+from confman_tui.systems.plugins.guard import PluginCallError, PluginGuard, Step, checked_headers
+from confman_tui.systems.plugins.keys import PluginRead, PluginWriter, revision_in
 from confman_tui.systems.refusals import StatusRefusedError, status_refused
 from confman_tui.systems.signs import Sign, Signs
 from confman_tui.systems.vitals import Vitals, unsigned
@@ -47,7 +44,6 @@ _OUTCOMES: Final = {
     public.Outcome.REJECTED: Outcome(Meaning.REJECTED, True),
     public.Outcome.UNAVAILABLE: Outcome(Meaning.NOT_REPLICATED, False),
 }
-_NO_HEADERS: Final[dict[str, str]] = {}
 _DUMMY_KEY: Final = "bench-probe", "key-none"
 _METRIC_NAMES: Final = (
     "flushes",
@@ -62,54 +58,26 @@ _METRIC_NAMES: Final = (
 _MAX_STATUS_REQUESTS: Final = 5
 
 
-def failure_text(error: BaseException) -> str:
-    """Describe an exception from a plug-in in one line, with the innermost place in the plug-in's own code."""
-    if isinstance(error, public.PluginError):
-        return line(str(error), 200)
-    place = ""
-    for frame, number in traceback.walk_tb(error.__traceback__):
-        if frame.f_globals.get("__name__", "").partition(".")[0] not in ("confman_tui", *sys.stdlib_module_names):
-            place = f" ({frame.f_code.co_filename}, line {number})"
-    return f"{type(error).__name__}: {line(str(error), 120)}{place}"
-
-
-def request_of(request: object) -> Request:
-    """Convert a plug-in's request to the internal form. Raise TypeError if it is not a valid request."""
-    if not isinstance(request, public.Request) or not request.path.startswith("/"):
-        raise TypeError(f"expected a Request whose path begins with /, got {request!r}")
-    body, headers = request.body, request.headers or _NO_HEADERS  # shared objects are encoded only once
-    if request.json is not None:
-        body, headers = json.dumps(request.json), {**JSON_HEADERS, **headers} if headers else JSON_HEADERS
-    path = quote(request.path, safe="/?&=%:@!$'()*+,;")
-    return Request(request.method.upper(), path, body.encode() if isinstance(body, str) else body, headers)
-
-
-def _run_single_step(steps: public.Steps[Any], body: bytes) -> Any:
-    """Run a plug-in method that yields one request, given its successful response's body. Raises ValueError."""
-    try:
-        next(steps)
-        steps.send(public.Response(200, body))
-    except StopIteration as end:
-        return end.value
-    except Exception as error:
-        raise ValueError(failure_text(error)) from None
-    raise ValueError("the plug-in yields more than one request")
-
-
-def _validate_plugin(plugin: public.Plugin) -> None:
+def _validate_plugin(plugin: public.Plugin, guard: PluginGuard) -> None:
     key = "/".join(_DUMMY_KEY)
-    for method in ("status", "get", "keys", "members", "setup", "login"):
-        if plugin.supports(method) and not inspect.isgeneratorfunction(getattr(plugin, method)):
+    for method in ("status", "get", "keys", "members", "setup", "login", "token_ttl"):
+        if guard.supports(method) and not inspect.isgeneratorfunction(getattr(plugin, method)):
             raise public.PluginError(f"{method} must get its response by `response = yield Request(...)`")
-    for method, request in {"put": plugin.put(key, "x"), "delete": plugin.delete(key)}.items():
-        if not isinstance(request, public.Request):
-            raise public.PluginError(f"{method}: expected a Request to be returned, got {type(request).__name__}")
-        request_of(request)
-    request_of(next(plugin.get(key)))
+    guard.request("put", key, "x")
+    guard.request("delete", key)
+    guard.first_request("get", key)
     if unknown := plugin.metrics.keys() - _METRIC_NAMES:
         raise public.PluginError(f"metrics has {min(unknown)}; choose from {', '.join(_METRIC_NAMES)}")
-    if plugin.supports("swap") and not plugin.supports("revision"):
+    if guard.supports("swap") and not guard.supports("revision"):
         raise public.PluginError("swap needs revision")
+    if plugin.leader_only and plugin.forwards_requests:
+        raise public.PluginError("leader_only and forwards_requests contradict each other")
+
+
+def _known_outcome(outcome: object) -> Outcome:
+    if not isinstance(outcome, public.Outcome):
+        raise TypeError(f"it returns {type(outcome).__name__}, not an Outcome")
+    return _OUTCOMES[outcome]
 
 
 class PluginSystem:
@@ -120,10 +88,14 @@ class PluginSystem:
     members_permission = "a token that may list the members"
     """What listing the members requires, for the error message if the request is denied."""
 
-    def __init__(self, name: str, plugin: public.Plugin) -> None:
-        """Wrap and validate a plug-in. Raises PluginError, or whatever the plug-in's own code raises."""
+    def __init__(self, name: str, plugin: public.Plugin, *, leader_only: bool = False) -> None:
+        """Wrap and validate a plug-in. ``leader_only``: whether followers were found to serve nothing. Raises
+        PluginError or PluginCallError, as does any method that builds a request or parses a body."""
         self.plugin = plugin
-        credentials = "CONFMAN_BENCH_API_KEY" if not plugin.supports("login") else "--user and CONFMAN_BENCH_PASSWORD"
+        """Only for its attributes: `guard` calls its methods."""
+        self.guard = guard = PluginGuard(plugin)
+        self._account = Account("", "")
+        credentials = "CONFMAN_BENCH_API_KEY" if not guard.supports("login") else "--user and CONFMAN_BENCH_PASSWORD"
         advice = f"check {credentials}, and the permissions for keys that begin with bench-"
         advice += "".join(f", {key}={value}" for key, value in plugin.options.items())
         self.facts = Facts(
@@ -133,32 +105,34 @@ class PluginSystem:
             largest_value=int(plugin.max_value_bytes),
             any_node_writes=plugin.forwards_requests,
             request_timeout_s=float(plugin.request_timeout_s),
-            takes_key=not plugin.supports("login"),
+            takes_key=not guard.supports("login"),
             consistencies=(),
             has_namespaces=False,
             ignores_case=False,
             longest_election_timeout_s=float(plugin.election_timeout_s),
             advice=dict.fromkeys(UNKNOWN_CLIENT, advice),
             is_plugin=True,
-            lists_keys=plugin.supports("keys"),
+            lists_keys=guard.supports("keys"),
+            leader_only=plugin.leader_only or leader_only,
         )
         series = {key: (Series(one, ms=1000.0 if "_seconds" in one else 1.0),) for key, one in plugin.metrics.items()}
         self.metrics = Metrics(plugin.metrics_path, series)
-        _validate_plugin(plugin)
-        self.status_request = _StatusReader(self).status_request
+        _validate_plugin(plugin, guard)
+        self.status_request = guard.first_request("status")
         # `OffersSigns`, `Swaps` and `ListsMembers` are recognized by their attributes.
         if plugin.reads_need_leader:
-            self.signs = Signs(Sign(self.read(*_DUMMY_KEY).request, self._quorum_read_succeeded, as_client=True))
-        if plugin.supports("swap"):
+            read = self.read(*_DUMMY_KEY).request
+            self.signs = Signs(Sign(read, self._quorum_read_succeeded, as_client=True, leader_only=plugin.leader_only))
+        if guard.supports("swap"):
             self.swap = self._compare_and_swap_request
-        if plugin.supports("members"):
-            self.members_request = request_of(next(plugin.members()))
+        if guard.supports("members"):
+            self.members_request = guard.first_request("members")
 
     def _quorum_read_succeeded(self, code: int, body: bytes) -> bool | None:
         """Return whether a read was served; None for a refusal, which the node may have decided alone."""
         meaning = self.outcome(code, body).meaning
         if meaning is Meaning.DONE:
-            with suppress(ValueError):
+            with suppress(PluginCallError):
                 self.read(*_DUMMY_KEY).value(body)
                 return True
         return {Meaning.MISSING: True, Meaning.NOT_REPLICATED: False}.get(meaning)
@@ -171,21 +145,26 @@ class PluginSystem:
         return _StatusReader(self).status(code, body) or Status(False, False, None, None)
 
     def headers(self, secret: str) -> dict[str, str]:
-        return {"Accept-Encoding": "identity", **(self.plugin.headers(secret) if secret else {})}
+        return {
+            "Accept-Encoding": "identity",
+            **(self.guard.call("headers", checked_headers, secret) if secret else {}),
+        }
 
     def login(self, account: Account) -> Request | None:
-        return None if self.facts.takes_key else request_of(next(self.plugin.login(account.user, account.password)))
+        self._account = account
+        return None if self.facts.takes_key else self.guard.first_request("login", account.user, account.password)
 
     def token(self, body: bytes) -> str:
-        if not isinstance(token := _run_single_step(self.plugin.login("", ""), body), str):
+        token = self.guard.parse("login", body, lambda found: found, self._account.user, self._account.password)
+        if not isinstance(token, str):
             raise ValueError("no token")
         return token
 
     def outcome(self, code: int, body: bytes | None) -> Outcome:
         try:
-            outcome = _OUTCOMES[self.plugin.outcome(public.Response(code, body or b""))]
-        except Exception as error:
-            return Outcome(Meaning.FOREIGN, False, failure_text(error))
+            outcome = self.guard.call("outcome", _known_outcome, public.Response(code, body or b""))
+        except PluginCallError as error:
+            return Outcome(Meaning.PLUGIN_ERROR, False, str(error))
         if outcome.meaning is Meaning.DONE:
             return outcome
         return outcome._replace(text=line(" ".join((body or b"")[:200].decode("utf-8", "replace").split()), 100))
@@ -194,42 +173,39 @@ class PluginSystem:
         """Return the value unchanged, because the plug-in itself encodes values for its write requests."""
         return value
 
-    def writer(self, namespace: str, beginning: str) -> _Writer:
+    def writer(self, namespace: str, beginning: str) -> PluginWriter:
         """Return a builder of write requests for the keys that start with ``beginning``."""
-        return _Writer(self.plugin.put, f"{namespace}/{beginning}")
+        return PluginWriter(self.guard, f"{namespace}/{beginning}")
 
     def batch(self, entries: Sequence[Entry]) -> Request | None:
-        if not self.plugin.supports("put_many"):
+        if not self.guard.supports("put_many"):
             return None
         values = {f"{one.namespace}/{one.key}": one.value for one in entries or [Entry(*_DUMMY_KEY, "")]}
-        return request_of(self.plugin.put_many(values))
+        return self.guard.request("put_many", values)
 
     def read(
         self, namespace: str, key: str, known: KnownValue | None = None, *, compared: int = 0, consistency: str = ""
-    ) -> _Read:
+    ) -> PluginRead:
         """Prepare a read that checks the length and first ``compared`` characters of the ``known`` value, if given."""
-        return _Read(self.plugin.get, f"{namespace}/{key}", known, compared)
+        return PluginRead(self.guard, f"{namespace}/{key}", known, compared)
 
     def create(self, namespace: str, description: str | None, owner: str | None) -> None:
         """Return no request, because a plug-in's namespaces need not be created."""
 
     def delete(self, namespace: str, key: str | None = None) -> Request:
-        return self._unsupported() if key is None else request_of(self.plugin.delete(f"{namespace}/{key}"))
+        return self._unsupported() if key is None else self.guard.request("delete", f"{namespace}/{key}")
 
     def _compare_and_swap_request(self, namespace: str, key: str, revision: int, value: str) -> Request:
-        return request_of(self.plugin.swap(f"{namespace}/{key}", revision, value))
+        return self.guard.request("swap", f"{namespace}/{key}", revision, value)
 
     def swap_result(self, body: bytes) -> Swap:
         """Parse a successful compare-and-swap; `outcome` detects conflicts."""
-        revision = self.plugin.revision(public.Response(200, body))
-        return Swap(True, None if revision is None else Versioned(int(revision)))
+        revision = revision_in(self.guard, body)
+        return Swap(True, None if revision is None else Versioned(revision))
 
     def versioned(self, body: bytes) -> Versioned:
-        """Parse a key's value and revision from the response to a read."""
-        value = self.read(*_DUMMY_KEY).value(body)
-        return (
-            Versioned(0) if value is None else Versioned(self.plugin.revision(public.Response(200, body)) or 0, value)
-        )
+        """Parse the response to a read whose key is unknown. `PluginRead.versioned` knows the key."""
+        return self.read(*_DUMMY_KEY).versioned(body)
 
     def _unsupported(self, *_: object, **__: object) -> NoReturn:
         raise NotImplementedError("confman_tui.clients.key_by_key does this for plug-ins")
@@ -246,52 +222,59 @@ class _StatusReader:
         self._begin_new_poll()
 
     def _begin_new_poll(self) -> None:
-        self._status_generator, self._requests_sent = self._system.plugin.status(), 0
+        self._steps, self._requests_sent = self._system.guard.steps("status", _convert_status), 0
         self._throttled: StatusError | None = None
-        self._set_next_request(next(self._status_generator))
+        self._failure: PluginCallError | None = None
+        try:
+            self._set_next_request(next(self._steps))
+        except PluginCallError as error:  # reported with the next poll, whose result it is
+            self._failure, self.status_request, self._may_cache_response = error, self._system.status_request, False
 
-    def _set_next_request(self, request: public.Request) -> None:
+    def _set_next_request(self, step: Step) -> None:
         self._requests_sent += 1
         if self._requests_sent > _MAX_STATUS_REQUESTS:
-            raise public.PluginError(f"the plug-in's status takes more than {_MAX_STATUS_REQUESTS} requests")
-        self.status_request, self._may_cache_response = request_of(request), request.cached
+            raise PluginCallError(
+                f"the plug-in's status takes more than {_MAX_STATUS_REQUESTS} requests", intended=True
+            )
+        self.status_request, self._may_cache_response = step
 
     def status(self, code: int, body: bytes) -> Status | None:
-        outcome, response = self._system.outcome(code, body), public.Response(code, body)
-        if outcome.meaning in UNKNOWN_CLIENT:
-            self._begin_new_poll()
-            text = f"refuses to tell its status: {self._system.facts.explain(outcome)}"
-            raise _generic(StatusRefusedError(text, Refusal.DENIED))
+        outcome = self._system.outcome(code, body)
         if outcome.meaning is Meaning.THROTTLED:
             self._throttled = status_refused(Refusal.THROTTLED, code, body)
         # Some stores tell a node's role by a 429. It is a refusal unless the plug-in finds a leader all the same.
         throttled = self._throttled
         try:
-            status = self._continue_poll(response, outcome)
+            status = self._continue_poll(public.Response(code, body), outcome)
         except StatusError as error:
+            self._begin_new_poll()
             raise throttled or error from None
-        if throttled and status is not None and not status.ready:
-            raise throttled
+        if status is not None:
+            self._begin_new_poll()
+            if throttled and not status.ready:
+                raise throttled
         return status
 
     def _continue_poll(self, response: public.Response, outcome: Outcome) -> Status | None:
-        code, body = response.status, response.body
+        if self._failure is not None or outcome.meaning is Meaning.PLUGIN_ERROR:
+            raise StatusError(f"can't be polled: {self._failure or outcome.text}", foreign=False)
+        if outcome.meaning in UNKNOWN_CLIENT:
+            reason = self._system.facts.explain(outcome)
+            raise _generic(StatusRefusedError(f"refuses to tell its status: {reason}", Refusal.DENIED))
         if self._may_cache_response and outcome.meaning is Meaning.DONE:
             self._cache[self.status_request[1:3]] = response
         try:
-            try:
-                self._set_next_request(self._status_generator.send(response))
-                while (cached := self._cache.get(self.status_request[1:3])) is not None:
-                    self._set_next_request(self._status_generator.send(cached))
-            except StopIteration as end:
-                self._begin_new_poll()
-                return _convert_status(end.value)
-        except Exception as error:
-            self._begin_new_poll()
-            if isinstance(error, public.PluginError):
-                raise StatusError(f"is not usable: {failure_text(error)}", foreign=False) from None
-            text = described(code, body) + f": {failure_text(error)}" * (code < 300)
-            raise _generic(StatusError(text, foreign=code != 500)) from None
+            self._set_next_request(self._steps.send(response))
+            while (cached := self._cache.get(self.status_request[1:3])) is not None:
+                self._set_next_request(self._steps.send(cached))
+        except StopIteration as end:
+            status: Status = end.value
+            return status
+        except PluginCallError as error:
+            if error.intended:
+                raise StatusError(f"is not usable: {error}", foreign=False) from None
+            text = described(response.status, response.body) + (f": {error}" if response.status < 300 else "")
+            raise _generic(StatusError(text, foreign=response.status != 500)) from None
         return None
 
 
@@ -333,58 +316,3 @@ def _convert_status(reported: public.NodeStatus) -> Status:
     vitals = Vitals(version, unsigned(reported.commit_index), unsigned(reported.applied_index))
     term, detail = unsigned(reported.term), line(reported.not_ready)
     return Status(leads, leader is not None, term, leader, own, version, vitals=vitals, detail=detail)
-
-
-class _Writer:
-    """Implements `Writer` for a plug-in. ``method`` and ``headers`` are those of the most recently built request."""
-
-    method = ""
-    headers: Mapping[str, str] = _NO_HEADERS
-
-    def __init__(self, put: Callable[[str, str], public.Request], prefix: str) -> None:
-        self._put = put
-        self._prefix = prefix
-
-    def __call__(self, rest: str, value: bytes) -> tuple[str, bytes, bytes]:
-        """Return (path, body, no expected response bytes) for the key prefix followed by ``rest``."""
-        self.method, path, body, self.headers = request_of(self._put(self._prefix + rest, value.decode()))
-        return path, body or b"", b""
-
-    def is_done(self, body: bytes | None, proof: bytes) -> bool:
-        """Return True, because the plug-in's ``outcome`` has already checked the response; ``proof`` is unused."""
-        return True
-
-
-class _Read:
-    def __init__(
-        self,
-        get: Callable[[str], public.Steps[str | None]],
-        key: str,
-        expected_value: KnownValue | None,
-        compared_chars: int,
-    ) -> None:
-        self.request = request_of(next(get(key)))
-        self._get = get
-        self._key = key
-        self._expected_size = expected_value and expected_value.size
-        self._expected_prefix = (
-            expected_value.first(min(expected_value.size, compared_chars or expected_value.size))
-            if expected_value
-            else ""
-        )
-
-    def is_in(self, body: bytes | None) -> bool:
-        """Return whether the response contains the key, with the expected value if one was given."""
-        try:
-            value = self.value(body or b"")
-        except ValueError:
-            return False
-        return (
-            value is not None and self._expected_size in (None, len(value)) and value.startswith(self._expected_prefix)
-        )
-
-    def value(self, body: bytes) -> str | None:
-        value = _run_single_step(self._get(self._key), body)
-        if not isinstance(value, str | bytes | None):
-            raise ValueError(f"the plug-in's get returns {type(value).__name__}, not str")
-        return value.decode("utf-8", "replace") if isinstance(value, bytes) else value

@@ -15,10 +15,13 @@ from urllib.parse import parse_qsl, quote, unquote, urlencode
 from confman_tui.core.errors import UsageError
 from confman_tui.plugin import Plugin, PluginError
 from confman_tui.systems.interface import System
-from confman_tui.systems.plugin_system import PluginSystem, failure_text
+from confman_tui.systems.plugin_system import PluginSystem
+from confman_tui.systems.plugins.guard import failure_text
 
 GROUP: Final = "confman_tui.systems"
 """The entry point group under which packages register system plug-ins."""
+LEADER_ONLY: Final = "=leader-only"
+"""The option in a reference that says that followers were found to serve nothing. No plug-in's option has a ``=``."""
 
 
 def installed() -> dict[str, Any]:
@@ -47,12 +50,13 @@ def is_file(system: str) -> bool:
 
 def from_plugin(name: str, kind: type[Plugin], options: Mapping[str, str]) -> System:
     """Instantiate the plug-in class ``kind`` with its options, as the `System` called ``name``."""
-    if unknown := options.keys() - kind.options.keys():
+    if unknown := options.keys() - kind.options.keys() - {LEADER_ONLY}:
         raise UsageError(f"--system-option {min(unknown)}: {name} takes {', '.join(kind.options) or 'no options'}")
     plugin = kind.__new__(kind)
-    plugin.options = {**kind.options, **options}  # before __init__, which may check them
+    # before __init__, which may check them
+    plugin.options = {**kind.options, **{key: value for key, value in options.items() if key != LEADER_ONLY}}
     kind.__init__(plugin)
-    return PluginSystem(name, plugin)
+    return PluginSystem(name, plugin, leader_only=LEADER_ONLY in options)
 
 
 class Systems(Mapping[str, System]):

@@ -25,6 +25,8 @@ class Sign(NamedTuple):
     """Whether the request is sent with credentials and follows a redirect, like a client's."""
     needs_quorum: bool = True
     """False if a node can pass on its own, so that passing shows nothing about the rest of the cluster."""
+    leader_only: bool = False
+    """Whether followers are not meant to pass."""
 
 
 class HashResponse(NamedTuple):

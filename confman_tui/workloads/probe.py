@@ -178,7 +178,7 @@ class WriteProbe:
         outcome, refused = WriteOutcome.UNKNOWN, False
         try:
             attempt = await self._client.attempt_put(node, PROBE_NAMESPACE, key, value, self._timeout_s)
-            node, outcome, refused = attempt.node, attempt.outcome, attempt.refusal is not None
+            node, outcome, refused = attempt.node, attempt.outcome, attempt.concerns_client
         finally:
             # Even if it is cancelled at the end of the program it is recorded, because it may have happened.
             kind, digest = Kind.PUT if recording else Kind.PROBE, value_digest(value)

@@ -73,8 +73,9 @@ def test_an_error_in_a_200_is_no_acknowledgement(store, tmp_path):
 def test_a_delete_without_effect_is_reported(store, tmp_path):
     store.deletes = False
     done = run([*WRITE, *plugin_flags(tmp_path, MINIMAL, store.urls)], tmp_path)
-    assert done.returncode != 0
-    assert "is still there after it was deleted" in done.stderr
+    assert done.returncode == 2
+    assert re.search(r"get after delete: expected no value, got '.*; bench-probe/key-\w+ may stay", done.stderr)
+    assert len(store.data) == 2
 
 
 def test_quitting_the_dashboard_waits_for_a_slow_cleanup(store, tmp_path):

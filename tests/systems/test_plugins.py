@@ -33,7 +33,10 @@ def test_the_manuals_example_is_short_and_loads(tmp_path):
         (MINIMAL + "class Other(Plugin): ...", "found 2"),
         (MINIMAL.replace("def delete", "def remove"), "Odd lacks delete"),
         (MINIMAL + "    def get(self, key): return Request('GET', key)", "get must get its response by"),
-        (MINIMAL + "    def put(self, key, value): return 'PUT', key", "put: expected a Request"),
+        (
+            MINIMAL + "    def put(self, key, value): return 'PUT', key",
+            "line 2., in put: TypeError: expected a Request",
+        ),
         (MINIMAL + "    def __init__(self): raise PluginError('no table')", "py: no table$"),
         (MINIMAL + "    metrics = {'speed': 'x'}", "metrics has speed"),
         (MINIMAL + "    def swap(self, key, revision, value): ...", "swap needs revision"),
@@ -86,7 +89,7 @@ def test_only_a_clear_refusal_counts_as_not_applied(tmp_path, status, body, mean
 
 def test_an_exception_in_status_names_its_line(tmp_path):
     reader = load(tmp_path, MINIMAL).status_reader()
-    with pytest.raises(StatusError, match=r"KeyError: 'leader' \(.*line 9\)"):
+    with pytest.raises(StatusError, match=r"my store\.py, line 9, in status: KeyError: 'leader'"):
         reader.status(200, b"{}")
     assert reader.status(200, b'{"leader": "a", "leads": true}').leads
 

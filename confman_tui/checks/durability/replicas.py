@@ -8,7 +8,7 @@ from contextlib import suppress
 
 from confman_tui.clients import bounds
 from confman_tui.clients.client import ClusterClient
-from confman_tui.clients.leader_requests import StoppedError, unless_stopped
+from confman_tui.clients.leader_requests import LeaderGetter, StoppedError, unless_stopped
 from confman_tui.core.errors import ClusterError
 from confman_tui.history.write_verdict import UnreadNode
 from confman_tui.systems.interface import Entry, ForwardsReads
@@ -21,8 +21,10 @@ _MIN_WAIT_S = 2.0
 class ReplicaReader:
     """An `EntryReader` for each member's local data. Call `catch_up` first, because that data may lag."""
 
-    def __init__(self, client: ClusterClient) -> None:
+    def __init__(self, client: ClusterClient, leader_of: LeaderGetter = lambda: None) -> None:
+        """``leader_of`` returns the node that gets all reads of a store that serves only on its leader."""
         self._client = client
+        self._leader_of = leader_of
         self.key_by_key = client.key_by_key
         """Whether keys must be read one at a time instead of by listing."""
         self._local: set[str] = set()
@@ -67,4 +69,6 @@ class ReplicaReader:
         return self._client.each_entry(node, namespace, local=node in self._local)
 
     def get_entry(self, node: str, namespace: str, key: str, value_bytes: int) -> Awaitable[Entry | None]:
+        if self._client.system.facts.leader_only:
+            node = self._leader_of() or node
         return self._client.get_entry(node, namespace, key, value_bytes, local=node in self._local)

@@ -167,7 +167,7 @@ class EndpointReports:
     def can_check_reads(self, linearizable: bool) -> bool:
         """Return whether reads are sent to the node, and we have credentials for them as far as known."""
         is_checked = linearizable or (self.poll is not None and self.poll.check is not None)
-        return is_checked and not self.check.lacks_credentials
+        return is_checked and self.check.offered and not self.check.lacks_credentials
 
     def serves_clients(self, now: float, leader_since: float, linearizable: bool) -> bool | None:
         """Return `serves` or, on a system without ``linearizable`` reads, whether the node answers ordinary ones."""

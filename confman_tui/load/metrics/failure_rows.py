@@ -16,14 +16,17 @@ def failure_rows(failed: Mapping[Cause, int], texts: Mapping[str, int]) -> list[
     rows = []
     for cause, count in sorted(failed.items(), key=lambda item: list(Cause).index(item[0])):
         if cause in (Cause.ERROR_STATUS, Cause.THIS_MACHINE, Cause.OTHER, *NOT_THE_CLUSTERS_CAUSES):
-            own = sorted(
-                (item for item in texts.items() if _text_matches_cause(cause, item[0])), key=lambda item: -item[1]
-            )
+            own = sorted(texts_of_cause(cause, texts).items(), key=lambda item: -item[1])
             rows += own[:_MAX_ROWS_PER_CAUSE]
             count -= sum(number for _text, number in own[:_MAX_ROWS_PER_CAUSE])
         if count > 0:
             rows.append((CAUSE_TEXT[cause], count))
     return rows
+
+
+def texts_of_cause(cause: Cause, texts: Mapping[str, int]) -> dict[str, int]:
+    """Return the counts of those error texts that give the details of this cause."""
+    return {text: count for text, count in texts.items() if _text_matches_cause(cause, text)}
 
 
 def _text_matches_cause(cause: Cause, text: str) -> bool:

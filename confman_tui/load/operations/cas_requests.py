@@ -16,7 +16,9 @@ from confman_tui.load.run_model import RunPlan
 from confman_tui.settings.workload import OperationKind
 from confman_tui.systems import SYSTEMS
 from confman_tui.systems.cas import MALFORMED, Swaps, Versioned
-from confman_tui.systems.interface import Meaning, Outcome, Request
+from confman_tui.systems.interface import Meaning, Outcome, Read, Request
+from confman_tui.systems.plugin_system import PluginSystem
+from confman_tui.systems.plugins.keys import PluginRead
 from confman_tui.workloads.keyspace import KeySpace, key_chooser
 
 
@@ -54,7 +56,7 @@ class CasRequests:
         seen = self._cached_states.get(number, _ABSENT)
         on_state = partial(self._update_cache, number, seen)
         if seen is None:
-            return OperationKind.GET, _CounterRead(self._read(namespace, key).request, self._system, on_state)
+            return OperationKind.GET, _CounterRead(self._read(namespace, key), self._system, on_state)
         value = counter_text(seen.value + 1, self._payload(b"").decode())
         request = self._system.swap(namespace, key, seen.revision, value)
         return OperationKind.CAS, _Increment(namespace, key, request, seen.value, self._system, on_state)
@@ -101,19 +103,20 @@ class _Increment(Mutation):
             self._on_state(None)
             self.outcome = WriteOutcome.CONFLICT
             return True
-        return self.is_in(body) and self.outcome is WriteOutcome.CONFLICT
+        # Only Consul tells a conflict by the body alone; a plug-in parses nothing but successful responses.
+        return not isinstance(self._system, PluginSystem) and self.is_in(body) and self.outcome is WriteOutcome.CONFLICT
 
 
 class _CounterRead:
-    def __init__(self, request: Request, system: Swaps, on_state: _StateCallback) -> None:
-        self.request = request
-        self._system = system
+    def __init__(self, read: Read, system: Swaps, on_state: _StateCallback) -> None:
+        self.request = read.request
+        self._parse = read.versioned if isinstance(read, PluginRead) else system.versioned
         self._on_state = on_state
 
     def is_in(self, body: bytes | None) -> bool:
         """Return whether the body holds a valid counter, and pass on its state."""
         try:
-            self._on_state(_CounterState.from_versioned(self._system.versioned(body or b"")))
+            self._on_state(_CounterState.from_versioned(self._parse(body or b"")))
         except MALFORMED:
             return False
         return True

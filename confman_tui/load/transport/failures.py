@@ -18,6 +18,7 @@ from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load.run_model import CAUSE_TEXT, LOCAL_CAUSES, NOT_THE_CLUSTERS_CAUSES, Cause
 from confman_tui.load.transport.http_client import ResponseTooLarge
 from confman_tui.systems.interface import Meaning, Outcome
+from confman_tui.systems.plugins.guard import PluginCallError
 
 _RESET_ERRNOS = (errno.ECONNRESET, errno.EPIPE, errno.ECONNABORTED, errno.ENOTCONN, errno.ESHUTDOWN)
 _CAUSE_BY_MEANING = {Meaning.NO_LEADER: Cause.NO_LEADER, Meaning.NOT_REPLICATED: Cause.NOT_REPLICATED}
@@ -71,6 +72,8 @@ def failure_from_response(status: int, outcome: Outcome, node: str, *, grpc: boo
     """Return the failure for a response other than 200; ``node`` is a short name. With ``grpc``, the status is only the
     HTTP equivalent of a gRPC code."""
     meaning, not_done, text = outcome
+    if meaning is Meaning.PLUGIN_ERROR:
+        return RequestFailure(Cause.PLUGIN_ERROR, text, did_not_happen=not_done)
     if meaning in _CAUSE_BY_MEANING:
         failure = RequestFailure(_CAUSE_BY_MEANING[meaning], did_not_happen=not_done)
         if status == 503 and not grpc:
@@ -104,10 +107,16 @@ def _failure_from_local_limit(limit: LocalLimit) -> RequestFailure:
 def failure_from_error(error: BaseException) -> RequestFailure:
     if isinstance(error, RequestFailure):
         return error
+    if isinstance(error, PluginCallError):
+        return RequestFailure(Cause.PLUGIN_ERROR, str(error)[:250])
     if isinstance(error, GrpcError):
         return _failure_from_grpc_error(error)
     if (limit := local_limit_of(error)) is not None:
         return _failure_from_local_limit(limit)
+    return _failure_from_transport_error(error)
+
+
+def _failure_from_transport_error(error: BaseException) -> RequestFailure:
     if isinstance(error, ConnectionRefusedError):
         return RequestFailure(Cause.REFUSED, did_not_happen=True)
     if isinstance(error, TimeoutError | gevent.Timeout):

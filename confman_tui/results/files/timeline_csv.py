@@ -15,7 +15,7 @@ from confman_tui.cluster.elections import Election, WriteWindow
 from confman_tui.cluster.states import ClusterView
 from confman_tui.load.metrics.generator_use import gauges_of
 from confman_tui.load.metrics.saturation import GeneratorSample
-from confman_tui.load.run_model import Cause, SecondSample
+from confman_tui.load.run_model import NOT_THE_CLUSTERS_CAUSES, Cause, SecondSample
 from confman_tui.results.files.output_folder import os_error_text
 from confman_tui.results.formatting import iso, node_display_name
 
@@ -44,7 +44,7 @@ since the previous scrape, ``…_max_ms`` is an upper bound of the maximum, and 
 
 
 def _columns(nodes: Sequence[str]) -> list[str]:
-    causes = [f"failed_{cause}" for cause in Cause]
+    causes = [f"failed_{cause}" for cause in Cause if cause not in NOT_THE_CLUSTERS_CAUSES]
     states, sent, cpu = (
         [f"{metric} {node_display_name(node)}" for node in nodes] for metric in ("state", "sent", "cpu")
     )
@@ -59,6 +59,8 @@ def _columns(nodes: Sequence[str]) -> list[str]:
         *_GENERATOR_COLUMNS,
         *cpu,
         *metrics,
+        # last, so that the columns before them keep their released positions
+        *(f"failed_{cause}" for cause in Cause if cause in NOT_THE_CLUSTERS_CAUSES),
     ]
 
 

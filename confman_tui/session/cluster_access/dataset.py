@@ -12,6 +12,7 @@ from pathlib import Path
 
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.errors import KeyReadOnlyError
+from confman_tui.clients.key_by_key import KeyByKeyClient
 from confman_tui.clients.leader_requests import StoppedError, unless_stopped
 from confman_tui.core import paths
 from confman_tui.core.clock import Clock
@@ -34,6 +35,7 @@ from confman_tui.settings.workload import OperationKind, Workload
 from confman_tui.workloads.data import key_registry, removal, seeding
 from confman_tui.workloads.data.lease import RELEASE_TIMEOUT_AFTER_STOP_S, TierLease
 from confman_tui.workloads.data.removal import DataInventory
+from confman_tui.workloads.data.round_trip import check_round_trip
 from confman_tui.workloads.data.space import QuotaSpace, check_value_size
 from confman_tui.workloads.keyspace import KeySpace
 from confman_tui.workloads.probe import key_prefix
@@ -169,7 +171,10 @@ class Dataset:
         return self._lease is not None
 
     async def claim(self) -> None:
-        """Reserve the tier on this cluster; raises ClusterError, naming the owner, if it is taken."""
+        """Reserve the tier on this cluster; raises ClusterError, naming the owner, if it is taken. These are the
+        first writes, so a plug-in is checked first, which may raise UsageError."""
+        if isinstance(self._client, KeyByKeyClient):
+            await check_round_trip(self._client, self._leader)
         self._lease = await self._acquire_tier_lease(self.tier.name)
         self.dirty = True
 

@@ -16,7 +16,7 @@ from confman_tui.cluster.membership import Membership
 from confman_tui.core import event_loop
 from confman_tui.core.errors import ClusterError, UsageError
 from confman_tui.session.cluster_access.connect_errors import reject_unusable_endpoints
-from confman_tui.session.cluster_access.plugin_setup import configured_system, run_setup
+from confman_tui.session.cluster_access.plugin_setup import configured_system, run_setup, try_reads
 from confman_tui.settings import Settings
 from confman_tui.settings.options import BY_NAME
 from confman_tui.settings.options.cluster import AUTO
@@ -89,12 +89,15 @@ async def _with_members(cluster: IdentifiedCluster, settings: Settings) -> Ident
     options = TlsOptions.of(settings)
     tls = make_context(options) if settings.discover else context_for(cluster.nodes, options)
     timeout_s = max(TIMEOUT_S, 4 * settings.poll_timeout_s)
-    async with ClusterClient(
-        api_key_for(system, settings), nodes=cluster.nodes, tls=tls, access=cluster.access, timeout_s=timeout_s
-    ) as client:
+    new_client = partial(
+        ClusterClient, api_key_for(system, settings), nodes=cluster.nodes, tls=tls, timeout_s=timeout_s
+    )
+    async with new_client(access=cluster.access) as client:
         detected = await run_setup(client, cluster.nodes, settings)
         membership = await read_membership(client, cluster.nodes, discover=settings.discover, timeout_s=timeout_s)
         access = replace(cluster.access, system=reference(cluster.access.system, detected), account=client.account)
+    async with new_client(access=access) as client:
+        access = replace(access, system=reference(access.system, await try_reads(client, cluster.nodes, timeout_s)))
     return replace(cluster, nodes=membership.endpoints, membership=membership, access=access)
 
 

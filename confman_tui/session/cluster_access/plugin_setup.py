@@ -6,16 +6,17 @@ import asyncio
 from collections.abc import Mapping, Sequence
 
 from confman_tui.clients.client import ClusterClient
-from confman_tui.clients.errors import RETRYABLE
+from confman_tui.clients.errors import RETRYABLE, NotReplicatedError, RedirectedAwayError, RejectedError
 from confman_tui.core.clock import now
 from confman_tui.core.errors import ClusterError, UsageError
-from confman_tui.plugin import PluginError, Steps
 from confman_tui.settings import Settings
 from confman_tui.settings.setting import CLEAN, MONITORING_COMMANDS
+from confman_tui.settings.tiers import PROBE_NAMESPACE
 from confman_tui.systems import SYSTEMS
 from confman_tui.systems.interface import System
-from confman_tui.systems.plugin_system import PluginSystem, failure_text
-from confman_tui.systems.registry import reference
+from confman_tui.systems.plugin_system import PluginSystem
+from confman_tui.systems.plugins.guard import PluginCallError
+from confman_tui.systems.registry import LEADER_ONLY, reference
 
 _SETUP_RETRY_INTERVAL_S = 0.25
 
@@ -37,20 +38,16 @@ async def run_setup(client: ClusterClient, nodes: Sequence[str], settings: Setti
     """Run `Plugin.setup` and return the options that it detected. Commands that write retry for up to ``--wait``
     seconds until a node responds; other commands try each node once."""
     system, writing = client.system, settings.command not in MONITORING_COMMANDS
-    if not isinstance(system, PluginSystem) or not system.plugin.supports("setup"):
+    if not isinstance(system, PluginSystem) or not system.guard.supports("setup"):
         return {}
-
-    def steps() -> Steps[Mapping[str, object] | PluginError | None]:
-        try:
-            return (yield from system.plugin.setup(writing))
-        except PluginError as error:
-            return error
-
     deadline = now() + settings.wait_s
     while True:
         for node in nodes:
             try:
-                return await client.run_plugin_method(node, steps, _detected_options)
+                return await client.run_plugin_method(node, "setup", _detected_options, writing)
+            except PluginCallError as error:
+                if error.intended or writing:
+                    raise UsageError(str(error)) from None
             except ClusterError as error:
                 if writing and (not isinstance(error, RETRYABLE) or (node == nodes[-1] and now() > deadline)):
                     raise
@@ -59,7 +56,33 @@ async def run_setup(client: ClusterClient, nodes: Sequence[str], settings: Setti
         await asyncio.sleep(_SETUP_RETRY_INTERVAL_S)
 
 
-def _detected_options(detected: Mapping[str, object] | PluginError | None) -> dict[str, str]:
-    if isinstance(detected, PluginError):
-        raise UsageError(failure_text(detected))
+def _detected_options(detected: Mapping[str, object] | None) -> dict[str, str]:
     return {key: str(value) for key, value in (detected or {}).items()}
+
+
+async def try_reads(client: ClusterClient, nodes: Sequence[str], timeout_s: float) -> dict[str, str]:
+    """Read a missing key through each node with a user's plug-in. Return the option `LEADER_ONLY` if the leader serves
+    the read and every follower that responds declines it. Raises PluginCallError for a mistake in the plug-in."""
+    system = client.system
+    if not isinstance(system, PluginSystem) or system.facts.name in SYSTEMS:
+        return {}
+    found = set(await asyncio.gather(*(_role_and_read(client, node, timeout_s) for node in nodes))) - {None}
+    leader_only = found == {(True, True), (False, False)} and not system.facts.any_node_writes
+    return {LEADER_ONLY: "yes"} if leader_only else {}
+
+
+async def _role_and_read(client: ClusterClient, node: str, timeout_s: float) -> tuple[bool, bool] | None:
+    """Return (whether the node leads, whether it serves a read); None if its responses don't show that."""
+    try:
+        async with asyncio.timeout(timeout_s):
+            if not (status := await client.status(node)).ready:
+                return None
+            try:
+                await client.get_entry(node, PROBE_NAMESPACE, "key-none")
+            except (NotReplicatedError, RejectedError, RedirectedAwayError):
+                return status.leads, False
+            return status.leads, True
+    except PluginCallError:
+        raise
+    except (ClusterError, TimeoutError):
+        return None

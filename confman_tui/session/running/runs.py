@@ -91,6 +91,12 @@ def _routing(settings: Settings, scenario: Scenario) -> Routing:
     return Routing(settings.routing or (None if directed else scenario.workload.routing) or Routing.HEALTHY)
 
 
+def _read_routing(session: Session) -> ReadRouting:
+    """Return ``--reads``; by default only the leader of a store whose followers serve nothing."""
+    reads = ReadRouting(session.settings.reads)
+    return ReadRouting.LEADER if reads is ReadRouting.ALL and session.cluster.system.facts.leader_only else reads
+
+
 def plan_for(session: Session, scenario: Scenario, step: SeriesStep | None = None) -> RunPlan:
     settings, dataset, rate = session.settings, session.cluster.dataset, session.settings.rate
     payload_bytes = (step.payload_bytes if step is not None else None) or settings.payload_bytes
@@ -124,7 +130,7 @@ def plan_for(session: Session, scenario: Scenario, step: SeriesStep | None = Non
         rate=rate,
         warmup_s=(step.warmup_s if step is not None else None) or settings.warmup_s,
         workers=max(settings.workers + settings.expect_workers, 1 if scenario.workload.locustfile else 0),
-        reads=ReadRouting(settings.reads),
+        reads=_read_routing(session),
         writes=ReadRouting(settings.writes) if settings.writes is not None else None,
         routing=_routing(settings, scenario),
         keepalive_s=settings.keepalive_s,

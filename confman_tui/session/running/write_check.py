@@ -21,6 +21,7 @@ from confman_tui.session.events import Phase, VerificationEnded
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.settings.fault_kinds import ALL_FAULTS
+from confman_tui.systems.interface import Facts
 
 
 async def verify_run(session: Session, run: ScenarioRun, history: RunHistory) -> Verification:
@@ -32,17 +33,20 @@ async def verify_run(session: Session, run: ScenarioRun, history: RunHistory) ->
     status = _CatchUpStatus(cluster, settings.wait_s, run.outcome.started if run.outcome is not None else 0.0)
     wanted = settings.verify.mode != "off" and log.read_back_write_count()
     absent = await _wait_for_all_caught_up(session, status, f"{log.read_back_write_count()} writes") if wanted else ()
-    reader = ReplicaReader(cluster.client)
+    reader = ReplicaReader(cluster.client, lambda: cluster.monitor.view.write_endpoint)
     nodes = [node for node in cluster.monitor.view.readable if node not in {one.node for one in absent}]
     # A client agent or a balancer has no copy of its own, so it is read only if no server can be.
     servers = [node for node in nodes if node not in cluster.monitor.membership.proxies]
     absent += await reader.catch_up(servers, settings.wait_s, session.stop_verifying) if wanted else ()
     read = cluster.monitor.view.readable
     skipped = [member for member in cluster.monitor.membership.members if member.endpoint not in read]
+    nodes = [node for node in servers or nodes if node not in {one.node for one in absent}]
+    if cluster.system.facts.leader_only and (leader := cluster.monitor.view.write_endpoint) is not None:
+        nodes, absent, skipped = [leader], (), []
     verification = await verify(
         reader,
         log,
-        [node for node in servers or nodes if node not in {one.node for one in absent}],
+        nodes,
         mode=settings.verify.mode,
         sample=settings.verify.sample,
         payload_bytes=run.plan.payload_bytes,
@@ -62,7 +66,7 @@ async def verify_run(session: Session, run: ScenarioRun, history: RunHistory) ->
             verification.note,
             f"not read from {', '.join(one.name for one in skipped)} (no endpoint, or a learner)" if skipped else "",
             UNVERIFIED_WRITES_NOTE if run.plan.workload.locustfile else "",
-            "followers may have served the leader's copy" if cluster.system.facts.is_plugin else "",
+            _copies_note(cluster.system.facts),
         )
         verification = replace(verification, note="; ".join(filter(None, notes)))
     if verification.asked and session.late_check is not None:
@@ -70,6 +74,12 @@ async def verify_run(session: Session, run: ScenarioRun, history: RunHistory) ->
     run.findings.append(replace(durability_finding(verification), evidence=violations.evidence(history)))
     session.emit(VerificationEnded(run.name, verification))
     return verification
+
+
+def _copies_note(facts: Facts) -> str:
+    if facts.leader_only:
+        return "read from the leader only, because followers serve no reads"
+    return "followers may have served the leader's copy" if facts.is_plugin else ""
 
 
 async def _wait_for_all_caught_up(session: Session, status: _CatchUpStatus, phase_text: str) -> tuple[UnreadNode, ...]:

@@ -72,7 +72,8 @@ class LateWriteCheck:
 
     async def _reread_rejected_writes(self) -> None:
         monitor, writes = self._cluster.monitor, self._rejected_writes
-        nodes = monitor.view.readable
+        view = monitor.view
+        nodes = (view.write_endpoint,) if monitor.facts.leader_only and view.write_endpoint else view.readable
         reading, stop = LatePhantomResult(write_count=len(writes)), asyncio.Event()
         task = asyncio.create_task(
             writes.reread(

@@ -19,9 +19,10 @@ from confman_tui.core.event_loop import threadsafe
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.engine import Engine
+from confman_tui.load.metrics.failure_rows import texts_of_cause
 from confman_tui.load.metrics.generator_use import GeneratorUseTotals
 from confman_tui.load.metrics.saturation import GeneratorBoundDetector, GeneratorSample
-from confman_tui.load.run_model import Cause, RunOutcome, RunPlan, SecondSample
+from confman_tui.load.run_model import NOT_THE_CLUSTERS_CAUSES, Cause, RunOutcome, RunPlan, SecondSample
 from confman_tui.results.files.timeline_csv import downtime_mark, election_mark
 from confman_tui.results.model import NodeMetrics, RateChange, ScenarioResult, Trend
 from confman_tui.results.statistics.trend import TrendDetector
@@ -204,10 +205,14 @@ class ScenarioRun:
         self._write_timeline_row(sample, view, used)
 
     def _record_failures(self, sample: SecondSample) -> None:
-        if sample.failures and not sample.warmup:
+        # refusals and errors of the plug-in have findings of their own
+        count = sum(number for cause, number in sample.failed.items() if cause not in NOT_THE_CLUSTERS_CAUSES)
+        if count and not sample.warmup:
+            others = {text for cause in NOT_THE_CLUSTERS_CAUSES for text in texts_of_cause(cause, sample.error_texts)}
+            texts = {text: number for text, number in sample.error_texts.items() if text not in others}
             # a locustfile's requests are seen only when they end
             age_s = self.plan.request_timeout_s if self.plan.workload.locustfile else self._oldest_in_flight_s
-            self._failures.append(FailedRequests(sample.start - age_s, sample.end, sample.failures, sample.error_texts))
+            self._failures.append(FailedRequests(sample.start - age_s, sample.end, count, texts))
         self._oldest_in_flight_s = sample.oldest_in_flight_s
 
     def unexplained_failures(self) -> list[FailedRequests]:

@@ -1,0 +1,1 @@
+"""The parts of `confman_tui.systems.plugin_system`, which adapts a plug-in to the rest of the program."""
