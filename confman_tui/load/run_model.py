@@ -255,6 +255,8 @@ class SecondSample:
     """The number of requests that failed because this machine ran out of a resource, by resource."""
     slices: tuple[Slice, ...] = field(default=(), repr=False)
     """The slices in which a request ended; empty if unknown, as in older saved runs."""
+    longest_failure_s: float = 0.0
+    """The longest response time of a locustfile's failed requests, which tells when they were sent at the earliest."""
 
     def combined(self, kinds: Collection[OperationKind]) -> OperationSample:
         """Return the sum of this second's samples of the given kinds of operation."""
@@ -426,7 +428,8 @@ class RunOutcome:
     invalid: str = ""
     """Why the run did not generate the requested load (a worker died, for example); empty if it did."""
     by_node: tuple[NodeOutcome, ...] = ()
-    """The totals of each node that received requests, sorted by address; they add up to the run's totals."""
+    """The totals of each node that received requests, sorted by address. They add up to the run's totals, except for a
+    locustfile's requests without a URL."""
     operations: Mapping[OperationKind, OperationOutcome] = field(default_factory=dict)
     """The totals by kind of operation, which add up to the read and write totals. Empty in runs saved by 0.2.0."""
     client_stall_s: float | None = None
@@ -439,7 +442,13 @@ class RunOutcome:
     """The requests to load balancers by the member that responded. ``node`` is its name, or empty if unknown."""
     task_errors: tuple[TaskError, ...] = ()
     locustfile_exit_code: int = 0
-    """What a locustfile set as ``environment.process_exit_code``."""
+    """The exit code that a locustfile chose, as with ``environment.process_exit_code``."""
+    locust_exit_code: int = 0
+    """The code with which Locust ended a locustfile's run, for whatever reason."""
+    errors_accepted: bool = False
+    """Whether a locustfile or its options chose the exit code 0, even for failed requests and exceptions."""
+    shape_users: int | None = None
+    """The highest number of users that a locustfile's load shape reached; None without a shape."""
 
     @property
     def rps(self) -> float:

@@ -55,7 +55,7 @@ class Recorder:
     def on_request(
         self,
         request_type: str,
-        response_time: float,
+        response_time: float | None,
         exception: Any = None,
         late_us: int | None = None,
         node: str = "",
@@ -63,9 +63,9 @@ class Recorder:
         response: Any = None,
         **_: Any,
     ) -> None:
-        """Count one of Locust's request events; ``response_time`` is in ms. ``late_us`` is how long after its due time
-        an open loop's request began, which counts as latency. ``node`` is where the request was sent first, and
-        ``redirect_us`` the time until it was redirected (None: it was not)."""
+        """Count one of Locust's request events; ``response_time`` is in ms, or None if unknown. ``late_us`` is how long
+        after its due time an open loop's request began, which counts as latency. ``node`` is where the request was sent
+        first, and ``redirect_us`` the time until it was redirected (None: it was not)."""
         second = self._second
         sent = second.by_node.get(node)
         if sent is None:
@@ -74,7 +74,7 @@ class Recorder:
         counts = sent.get(kind)
         if counts is None:
             counts = sent[kind] = OperationCounts()
-        took_us = int(response_time * 1000)
+        took_us = int(response_time * 1000) if response_time else 0
         at = self._clock()
         part = self._slice if at < self._slice_ends else self._begin_slice(at)
         if (member := getattr(response, "member", None)) is not None:
@@ -83,10 +83,13 @@ class Recorder:
             if late_us is not None:
                 second.uncorrected[took_us] = second.uncorrected.get(took_us, 0) + 1
                 took_us += late_us
-            counts.latencies[took_us] = counts.latencies.get(took_us, 0) + 1
-            shift = took_us.bit_length() - _SLICE_LATENCY_BITS
-            rounded_us = took_us >> shift << shift if shift > 0 else took_us
-            part.latencies[rounded_us] = part.latencies.get(rounded_us, 0) + 1
+            if response_time is None:
+                counts.untimed += 1
+            else:
+                counts.latencies[took_us] = counts.latencies.get(took_us, 0) + 1
+                shift = took_us.bit_length() - _SLICE_LATENCY_BITS
+                rounded_us = took_us >> shift << shift if shift > 0 else took_us
+                part.latencies[rounded_us] = part.latencies.get(rounded_us, 0) + 1
             if kind in READ_KINDS:
                 self._reads_ok += 1
                 part.reads_ok += 1

@@ -17,6 +17,8 @@ from confman_tui.settings.workload import OperationKind
 MAX_REQUESTS_PER_SECOND = 1_000_000
 """The limit for one worker; a process really sends about 10,000."""
 MAX_NODES = 64
+NO_NODE = "(no node)"
+"""The key in `SecondCounts.by_node` of requests whose destination is unknown; they count for no node."""
 MAX_TEXT_LENGTH = 300
 MAX_SLICES = 100
 """A second has ten or eleven slices, and more only if its process was blocked."""
@@ -53,10 +55,16 @@ class OperationCounts(Struct, array_like=True):
     latencies: Latencies = {}
     """Latencies of the successful requests, from the intended start of each."""
     failed: Number = 0
+    untimed: Number = 0
+    """The successful requests that a locustfile reported without a response time."""
+
+    @property
+    def ok(self) -> int:
+        return sum(self.latencies.values()) + self.untimed
 
     @property
     def requests(self) -> int:
-        return sum(self.latencies.values()) + self.failed
+        return self.ok + self.failed
 
 
 class SliceCounts(Struct, array_like=True):
@@ -118,6 +126,8 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
     """Requests to load balancers by the responding member's name (empty if unknown); `by_node` counts them too."""
     unsent: dict[LocalLimit, Annotated[int, Meta(ge=1, le=MAX_REQUESTS_PER_SECOND)]] = {}
     """The number of requests that failed because this machine ran out of a resource, by resource."""
+    longest_failure_s: Seconds = 0.0
+    """The longest response time of a locustfile's failed requests."""
     slices: Annotated[list[SliceCounts], Meta(max_length=MAX_SLICES)] = []
     """When the requests ended. After merging, several may cover the same time."""
 
@@ -142,6 +152,7 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
                 setattr(whole, name, getattr(whole, name) + getattr(part, name))
             for name in ("oldest_in_flight_s", "engine_cpu", "hub_lag_s", "schedule_lag_s", "client_stall_s"):
                 setattr(whole, name, max(getattr(whole, name), getattr(part, name)))
+            whole.longest_failure_s = max(whole.longest_failure_s, part.longest_failure_s)
             whole.stalled += part.stalled
             whole.worker_cpu.update(part.worker_cpu)
             whole.worker_wait.update(part.worker_wait)
@@ -188,10 +199,11 @@ def request_counts(by_name: Mapping[str, Mapping[OperationKind, OperationCounts]
 def _add_operations(into: dict[_Key, OperationCounts], added: Mapping[_Key, OperationCounts]) -> None:
     for kind, counts in added.items():
         if (existing := into.get(kind)) is None:
-            into[kind] = OperationCounts(dict(counts.latencies), counts.failed)
+            into[kind] = OperationCounts(dict(counts.latencies), counts.failed, counts.untimed)
         else:
             add_counts(existing.latencies, counts.latencies)
             existing.failed += counts.failed
+            existing.untimed += counts.untimed
 
 
 def _shift_slices(slices: list[SliceCounts], seconds: float) -> list[SliceCounts]:

@@ -9,7 +9,14 @@ from dataclasses import asdict
 from confman_tui.cluster.polling_mode import late_write_s
 from confman_tui.core.percentiles import histogram_percentiles
 from confman_tui.load.metrics.histogram import LatencyCounts, encode, percentiles_us
-from confman_tui.load.metrics.second_counts import FailureKey, OperationCounts, SecondCounts, add_counts, request_counts
+from confman_tui.load.metrics.second_counts import (
+    NO_NODE,
+    FailureKey,
+    OperationCounts,
+    SecondCounts,
+    add_counts,
+    request_counts,
+)
 from confman_tui.load.metrics.slices import slices_of
 from confman_tui.load.run_model import (
     Cause,
@@ -39,18 +46,26 @@ class _SumsByNode:
 
     def __init__(self) -> None:
         self.latencies = defaultdict[tuple[str, OperationKind], LatencyCounts](LatencyCounts)
+        self.ok = Counter[tuple[str, OperationKind]]()
         self.failed = Counter[tuple[str, OperationKind]]()
 
     def add(self, by_node: Mapping[str, Mapping[OperationKind, OperationCounts]]) -> None:
         for node, sent in by_node.items():
             for kind, counts in sent.items():
                 self.latencies[node, kind].add(counts.latencies)
+                self.ok[node, kind] += counts.ok
                 self.failed[node, kind] += counts.failed
 
     def add_sums(self, other: _SumsByNode) -> None:
         for key, counts in other.latencies.items():
             self.latencies[key] = LatencyCounts.merged(self.latencies[key], counts)
+        self.ok.update(other.ok)
         self.failed.update(other.failed)
+
+    def counts_of(self, kinds: Collection[OperationKind], node: str | None = None) -> tuple[int, int]:
+        """Return the numbers of successful and of failed requests of these kinds, to one node or to all."""
+        keys = [(sent_to, kind) for sent_to, kind in self.latencies if kind in kinds and node in (None, sent_to)]
+        return sum(self.ok[key] for key in keys), sum(self.failed[key] for key in keys)
 
     def latencies_of(
         self, kinds: Collection[OperationKind] = tuple(OperationKind), node: str | None = None
@@ -64,22 +79,20 @@ class _SumsByNode:
         return {kind: self._outcome_of_operation(kind) for kind in OperationKind if kind in sent}
 
     def _outcome_of_operation(self, kind: OperationKind) -> OperationOutcome:
-        failed = sum(count for (_, sent), count in self.failed.items() if sent is kind)
-        return _operation_outcome(self.latencies_of((kind,)), failed)
+        return _operation_outcome(self.latencies_of((kind,)), *self.counts_of((kind,)))
 
     @property
     def requests(self) -> int:
-        return self.failed.total() + sum(counts.total for counts in self.latencies.values())
+        return self.ok.total() + self.failed.total()
 
     def outcomes(self) -> tuple[NodeOutcome, ...]:
-        return tuple(self._outcome_of_node(node) for node in sorted({node for node, _ in self.latencies}))
+        return tuple(self._outcome_of_node(node) for node in sorted({node for node, _ in self.latencies} - {NO_NODE}))
 
     def _outcome_of_node(self, node: str) -> NodeOutcome:
-        reads, writes = self.latencies_of(READ_KINDS, node), self.latencies_of(WRITE_KINDS, node)
-        reads_failed = sum(self.failed[node, kind] for kind in READ_KINDS)
-        writes_failed = sum(self.failed[node, kind] for kind in WRITE_KINDS)
-        percents = percentiles_us(LatencyCounts.merged(reads, writes), (50.0, 99.0))
-        return NodeOutcome(node, reads.total, writes.total, reads_failed, writes_failed, *percents.values())
+        reads_ok, reads_failed = self.counts_of(READ_KINDS, node)
+        writes_ok, writes_failed = self.counts_of(WRITE_KINDS, node)
+        percents = percentiles_us(self.latencies_of(node=node), (50.0, 99.0))
+        return NodeOutcome(node, reads_ok, writes_ok, reads_failed, writes_failed, *percents.values())
 
 
 class _SummedSecondCounts:
@@ -87,7 +100,7 @@ class _SummedSecondCounts:
         self.nodes, self.members = _SumsByNode(), _SumsByNode()
         self.named = defaultdict[str, LatencyCounts](LatencyCounts)
         """The latencies of a locustfile's successful requests, by request type and name."""
-        self.named_failed = Counter[str]()
+        self.named_ok, self.named_failed = Counter[str](), Counter[str]()
         self.uncorrected = LatencyCounts()
         """Open loop: latencies from each request's actual start rather than from its due time."""
         self.redirects = LatencyCounts()
@@ -101,6 +114,7 @@ class _SummedSecondCounts:
         self.members.add(second.by_member)
         for name, counts in second.named.items():
             self.named[name].add(counts.latencies)
+            self.named_ok[name] += counts.ok
             self.named_failed[name] += counts.failed
         self.uncorrected.add(second.uncorrected)
         self.redirects.add(second.redirects)
@@ -115,6 +129,7 @@ class _SummedSecondCounts:
             whole.members.add_sums(part.members)
             for name, counts in part.named.items():
                 whole.named[name] = LatencyCounts.merged(whole.named[name], counts)
+            whole.named_ok.update(part.named_ok)
             whole.named_failed.update(part.named_failed)
             add_counts(whole.failures, part.failures)
         whole.uncorrected = LatencyCounts.merged(self.uncorrected, other.uncorrected)
@@ -190,7 +205,7 @@ class RunTotals:
             max_us=greatest,
             in_flight=second.in_flight,
             oldest_in_flight_s=second.oldest_in_flight_s,
-            per_node=request_counts(second.by_node),
+            per_node={node: count for node, count in request_counts(second.by_node).items() if node != NO_NODE},
             engine_cpu=second.engine_cpu,
             hub_lag_s=second.hub_lag_s,
             reads_failed=sum(part.failed for part in reads),
@@ -214,6 +229,7 @@ class RunTotals:
             named={name: _operation_sample(counts, None) for name, counts in second.named.items()},
             per_member=request_counts(second.by_member),
             unsent=second.unsent,
+            longest_failure_s=second.longest_failure_s,
             slices=slices_of(second),
         )
 
@@ -229,6 +245,7 @@ class RunTotals:
         started = self._opening_counted_until if left_out else self._started
         reads, writes, whole = map(sums.nodes.latencies_of, (READ_KINDS, WRITE_KINDS, tuple(OperationKind)))
         by_node = sums.nodes.outcomes()
+        (reads_ok, reads_failed), (writes_ok, writes_failed) = map(sums.nodes.counts_of, (READ_KINDS, WRITE_KINDS))
         causes, texts = _failures_by_cause_and_text(sums.failures)
         return RunOutcome(
             started=started,
@@ -237,8 +254,8 @@ class RunTotals:
             failures=sums.nodes.failed.total(),
             failures_by_cause=causes,
             error_texts=texts,
-            reads_ok=reads.total,
-            writes_ok=writes.total,
+            reads_ok=reads_ok,
+            writes_ok=writes_ok,
             **asdict(_uncorrected_percentiles(whole)),
             read_histogram=encode(reads.histogram()),
             write_histogram=encode(writes.histogram()),
@@ -246,8 +263,8 @@ class RunTotals:
             redirected=sums.redirected,
             files=(),
             stopped_early=stopped_early,
-            reads_failed=sum(node_outcome.reads_failed for node_outcome in by_node),
-            writes_failed=sum(node_outcome.writes_failed for node_outcome in by_node),
+            reads_failed=reads_failed,
+            writes_failed=writes_failed,
             redirect_p50_us=percentiles_us(sums.redirects, (50.0,))[50.0],
             redirect_max_us=sums.redirects.max_us,
             opening=self._opening_metrics(ended, is_warmup=left_out),
@@ -259,7 +276,10 @@ class RunTotals:
             client_stall_s=round(self._stall_s, 6),
             stalled_users=len(self._stalled),
             operations=sums.nodes.by_operation(),
-            named={name: _operation_outcome(sums.named[name], sums.named_failed[name]) for name in sorted(sums.named)},
+            named={
+                name: _operation_outcome(sums.named[name], sums.named_ok[name], sums.named_failed[name])
+                for name in sorted(sums.named)
+            },
         )
 
     def _opening_metrics(self, ended: float, *, is_warmup: bool) -> OpeningSeconds | None:
@@ -270,28 +290,28 @@ class RunTotals:
         first_percents, rest_percents = (percentiles_us(counts, (50.0, 99.0)) for counts in (first, rest))
         return OpeningSeconds(
             seconds=seconds,
-            ok=first.total,
+            ok=self._opening_sums.nodes.ok.total(),
             failures=self._opening_sums.nodes.failed.total(),
             p50_us=first_percents[50.0],
             p99_us=first_percents[99.0],
             max_us=first.max_us,
             left_out=is_warmup,
-            rest_rps=rest.total / rest_s,
+            rest_rps=self._after_opening.nodes.ok.total() / rest_s,
             rest_p50_us=rest_percents[50.0],
             rest_p99_us=rest_percents[99.0],
         )
 
 
-def _operation_outcome(counts: LatencyCounts, failed: int) -> OperationOutcome:
+def _operation_outcome(counts: LatencyCounts, ok: int, failed: int) -> OperationOutcome:
     p50, p95, p99, p999 = percentiles_us(counts, (50.0, 95.0, 99.0, 99.9)).values()
-    return OperationOutcome(counts.total, failed, p50, p95, p99, p999, counts.max_us, encode(counts.histogram()))
+    return OperationOutcome(ok, failed, p50, p95, p99, p999, counts.max_us, encode(counts.histogram()))
 
 
 def _operation_sample(counts: OperationCounts, p50_and_p99: tuple[int | None, int | None] | None) -> OperationSample:
     """Return one operation's sample. Pass ``p50_and_p99`` if already computed, to save sorting on the load thread."""
     latencies = counts.latencies
     p50, p99 = p50_and_p99 or (histogram_percentiles(latencies, (50, 99)) if latencies else (None, None))
-    return OperationSample(sum(latencies.values()), counts.failed, p50, p99, latencies)
+    return OperationSample(counts.ok, counts.failed, p50, p99, latencies)
 
 
 def _failures_by_cause_and_text(failures: Mapping[FailureKey, int]) -> tuple[dict[Cause, int], dict[str, int]]:

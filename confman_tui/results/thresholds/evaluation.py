@@ -138,7 +138,7 @@ def _missing_value_reason(threshold: Threshold, requests: RequestStatistics) -> 
     what = _REQUEST_NOUNS.get(threshold.definition.selection, f"{threshold.definition.selection} request")
     if threshold.aggregation in ("rate", "rps", "count"):
         return f"there was no {what}"
-    return f"the result holds no histogram of its {what}s" if requests.ok else f"no {what} succeeded"
+    return f"the result holds no latencies of its {what}s" if requests.ok else f"no {what} succeeded"
 
 
 def threshold_value(

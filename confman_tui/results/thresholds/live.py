@@ -55,7 +55,8 @@ class RequestWindow:
         self._needs_mean = any(one.aggregation == "avg" for one in thresholds)
         self._whole_run_latencies, self._window_latencies = LatencyCounts(), _SlidingLatencyCounts()
         self._samples: deque[SecondSample] = deque()
-        self._latency_sum_us = 0
+        self._timed = self._latency_sum_us = 0
+        """The number and the sum of latencies; a locustfile may report requests without one."""
         self._percentiles: dict[float, int] = {}
 
     def add(self, sample: SecondSample) -> bool:
@@ -74,7 +75,7 @@ class RequestWindow:
             self.seconds = sample.end - self._samples[0].start
             self.filled = self._samples[0].start <= begins + WINDOW_TOLERANCE_S
         counts = self._whole_run_latencies if self._window_s is None else self._window_latencies
-        found = counts.nearest_ranks(self._wanted_percentiles) if self.ok and self._wanted_percentiles else []
+        found = counts.nearest_ranks(self._wanted_percentiles) if self._timed and self._wanted_percentiles else []
         self._percentiles = dict(zip(self._wanted_percentiles, found, strict=False))
         return True
 
@@ -89,6 +90,8 @@ class RequestWindow:
         latencies = part.latencies
         self.ok += sign * part.ok
         self.failed += sign * part.failed
+        if self._needs_mean or self._wanted_percentiles:
+            self._timed += sign * sum(latencies.values())
         if self._needs_mean:
             self._latency_sum_us += sign * sum(map(mul, latencies.keys(), latencies.values()))
         if self._wanted_percentiles:
@@ -97,9 +100,9 @@ class RequestWindow:
             else:
                 self._window_latencies.add(latencies, sign)
 
-    def mean(self) -> float:
-        """Return the mean latency in µs."""
-        return self._latency_sum_us / self.ok
+    def mean(self) -> float | None:
+        """Return the mean latency in µs; None without latencies."""
+        return self._latency_sum_us / self._timed if self._timed else None
 
     def percentile(self, percent: float) -> float | None:
         """Return a latency percentile in µs; None without successes, or if no threshold uses this percentile."""

@@ -130,6 +130,8 @@ def _check_counts_add_up(counts: SecondCounts) -> None:
     by_kind, sums = Counter[OperationKind](), Counter[OperationKind]()
     for sent in counts.by_node.values():
         by_kind.update({kind: part.failed for kind, part in sent.items()})
+        if any(part.untimed for part in sent.values()):
+            raise Implausible("requests without a latency")
     for (kind, _cause, _text), count in counts.failures.items():
         sums[kind] += count
     ok = requests - failed
