@@ -38,5 +38,5 @@ def require_private_names(library: str, references: Iterable[str], *, oldest: st
         package = library.lower()
         raise UsageError(
             f"{library} {version(package)} lacks {missing.replace(':', '.')}, which confman-tui needs; versions "
-            f"{oldest} to {newest} work: pip install '{package}=={newest}.*'"
+            f"{oldest} to {newest}.x work: pip install '{package}=={newest}.*'"
         )

@@ -1,5 +1,6 @@
 """All uses of Textual's private API; each docstring says which change in Textual would make the workaround unnecessary.
-Written for Textual 8.2; `tests/tui/test_textual_hacks.py` fails where a newer version differs."""
+Written for Textual 8.2: importing this module raises UsageError if the installed version lacks a name that it needs, and
+`tests/tui/test_textual_hacks.py` fails where a newer version behaves differently."""
 
 from __future__ import annotations
 
@@ -14,7 +15,6 @@ from typing import Any, TextIO, cast
 from rich.console import COLOR_SYSTEMS, Console
 from rich.segment import Segment
 from rich.style import Style
-from textual._xterm_parser import BRACKETED_PASTE_END, BRACKETED_PASTE_START, XTermParser
 from textual.app import App, ScreenStackError
 from textual.color import BLACK, Color
 from textual.content import Content
@@ -32,7 +32,26 @@ from textual.style import Style as VisualStyle
 from textual.widget import MountError, Widget
 
 from confman_tui.core.errors import EXIT_CRASH, EXIT_INTERRUPTED
+from confman_tui.core.private_names import has_attribute, require_private_names
 from confman_tui.tui.terminal.escape_codes import SegmentWriter
+
+PRIVATE_NAMES = (
+    *(f"textual._xterm_parser:{name}" for name in ("BRACKETED_PASTE_START", "BRACKETED_PASTE_END")),
+    *(f"textual._xterm_parser:XTermParser.{name}" for name in ("feed", "tick")),
+    *(f"textual.app:App.{name}" for name in ("_exit", "_handle_exception", "_return_code", "_fatal_error")),
+    "textual.app:App._close_messages_no_wait",
+    "textual.screen:Screen._compositor",
+    *(f"textual.drivers.linux_driver:{name}" for name in ("XTermParser", "getincrementaldecoder")),
+    *(
+        f"textual.drivers.linux_driver:LinuxDriver.{name}"
+        for name in ("_app", "_loop", "_file", "_auto_restart", "_must_signal_resume", "_sigcont_application")
+    ),
+    "textual.drivers.linux_driver:LinuxDriver.run_input_thread",
+)
+"""The names without which the TUI can't run. Those of partial updates are optional."""
+require_private_names("Textual", PRIVATE_NAMES, oldest="8.2.5", newest="8.2")
+
+from textual._xterm_parser import BRACKETED_PASTE_END, BRACKETED_PASTE_START, XTermParser  # noqa: E402
 
 try:
     from textual._compositor import Compositor, CompositorUpdate
@@ -51,12 +70,7 @@ SHUTDOWN_ERRORS = (MountError, NoMatches, ScreenStackError)
 @cache
 def _partial_updates_possible() -> bool:
     """Return whether Textual has the private names that partial updates need. Without them, output is 4–6× larger."""
-    for owner, names in _PARTIAL_UPDATE_NAMES.items():
-        code = getattr(vars(owner).get("__init__"), "__code__", None)
-        attributes = code.co_names if code is not None else ()
-        if not all(hasattr(owner, name) or name in attributes for name in names):
-            return False
-    return True
+    return all(has_attribute(owner, name) for owner, names in _PARTIAL_UPDATE_NAMES.items() for name in names)
 
 
 class CrashRecordingApp(App[int]):
