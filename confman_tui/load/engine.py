@@ -21,6 +21,7 @@ from confman_tui.load.targets import TargetBoard
 from confman_tui.load.workers.plan import WaitProgress, WorkerPlan
 
 if TYPE_CHECKING:
+    from confman_tui.load.locustfiles.protocol import LocustfileLoaded
     from confman_tui.load.locustfiles.run import LocustfileRun
     from confman_tui.load.workers.master_side.master import Master
 
@@ -88,10 +89,13 @@ class Engine:
         wait. The future gives the address at which workers join, or raises `WorkerError`."""
         return self._submit(partial(self._begin_worker_wait, plan, on_wait))
 
-    def load_locustfile(self, plan: RunPlan, registry_file: str) -> Future[str]:
+    def load_locustfile(
+        self, plan: RunPlan, registry_file: str, arguments: tuple[str, ...] = ()
+    ) -> Future[LocustfileLoaded]:
         """Start workers that import the locustfile of ``plan``, which the next run must use; ``registry_file`` lists
-        the seeded keys. The future gives the locustfile's digest, or raises UsageError (at once after `stop_run`)."""
-        return self._submit(partial(self._begin_locustfile_load, plan, registry_file))
+        the seeded keys, and ``arguments`` are for Locust. The future describes the locustfile, or raises UsageError (at
+        once after `stop_run`)."""
+        return self._submit(partial(self._begin_locustfile_load, plan, registry_file, arguments))
 
     def stop_run(self, *, within_s: float | None = None) -> None:
         """End the current run, if any: start no new requests, and keep sampling until those in flight end or time out.
@@ -245,14 +249,16 @@ class Engine:
 
         return wait_for_address
 
-    def _begin_locustfile_load(self, plan: RunPlan, registry_file: str) -> Callable[[], str]:
+    def _begin_locustfile_load(
+        self, plan: RunPlan, registry_file: str, arguments: tuple[str, ...]
+    ) -> Callable[[], LocustfileLoaded]:
         from confman_tui.load.locustfiles.run import LocustfileRun
 
         if self._locustfile_run is not None:
             self._locustfile_run.close()
         self._locustfile_run = LocustfileRun(self._target_board, lambda message: self.on_trouble(message))
         self._waiting_for_workers = True
-        return partial(self._locustfile_run.load, plan, registry_file)
+        return partial(self._locustfile_run.load, plan, registry_file, arguments)
 
     def _begin_run(
         self, plan: RunPlan, on_sample: Callable[[SecondSample], None], observer: OperationSink | None

@@ -1,9 +1,10 @@
 """Collects the findings (the outcome of each check) of a scenario, drill or series. Durability, read and downtime
 findings are computed from the saved counts, so that old runs have them too and repeats add up. Only their evidence is
-taken from the saved findings. Also builds the finding on a locustfile's exceptions."""
+taken from the saved findings. Also builds the finding on a locustfile."""
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
@@ -11,6 +12,7 @@ from confman_tui.checks.client_stall import stall_finding
 from confman_tui.checks.downtime import CHECK as DOWNTIME
 from confman_tui.checks.downtime import downtime_finding
 from confman_tui.checks.durability.finding import durability_finding
+from confman_tui.checks.failed_requests import FailedRequests
 from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.checks.reads.finding import reads_finding
 from confman_tui.core.errors import EXIT_NO_SUCCESS, EXIT_NOT_LINEARIZABLE
@@ -73,8 +75,11 @@ def _fails_on_read_violations(run: ScenarioResult | DrillEnded) -> bool:
     return run.strict_reads
 
 
-def locustfile_finding(outcome: RunOutcome) -> Finding:
-    """Return the finding on the locustfile: failed if it raised an exception or set an exit code, as in Locust."""
+def locustfile_finding(
+    outcome: RunOutcome, failures: Sequence[FailedRequests] = (), *, excused: bool = False
+) -> Finding:
+    """Return the finding on the locustfile, which follows Locust's exit code. ``failures`` are the failed requests that
+    nothing excuses; ``excused`` says that there were others only, or that a threshold decides about them."""
     count = sum(error.count for error in outcome.task_errors)
     metrics: dict[str, int | float | str | None] = {"exceptions": count}
     notes = [
@@ -82,24 +87,30 @@ def locustfile_finding(outcome: RunOutcome) -> Finding:
         for error in outcome.task_errors
         for line in (f"{error.count:,} × {error.message}", *(f"at {frame}" for frame in error.frames))
     ]
-    if count:
-        brief = f"{count:,} exception{'s' * (count != 1)} in the locustfile"
-        summary = f"{brief}: {outcome.task_errors[0].message}"
-    elif outcome.locustfile_exit_code:
-        brief = summary = f"the locustfile set exit code {outcome.locustfile_exit_code}"
-    elif outcome.invalid:
-        return Finding(
-            LOCUSTFILE_CHECK,
-            FindingStatus.WARNING,
-            "a worker did not report to the end; the file's writes are not verified",
+    brief, detail = _locustfile_problem(outcome, failures, excused=excused)
+    if brief:
+        status, code = (
+            (FindingStatus.WARNING, 0) if outcome.errors_accepted else (FindingStatus.FAILED, EXIT_NO_SUCCESS)
         )
-    else:
-        return Finding(
-            LOCUSTFILE_CHECK,
-            FindingStatus.PASSED,
-            "no exceptions; the file's own writes are not verified",
-            metrics=metrics,
-        )
-    return Finding(
-        LOCUSTFILE_CHECK, FindingStatus.FAILED, summary, EXIT_NO_SUCCESS, brief, metrics, Evidence(tuple(notes))
-    )
+        summary = f"{brief}: {detail}" if detail else brief
+        return Finding(LOCUSTFILE_CHECK, status, summary, code, brief, metrics, Evidence(tuple(notes)))
+    if outcome.invalid:
+        summary = "a worker did not report to the end; the file's writes are not verified"
+        return Finding(LOCUSTFILE_CHECK, FindingStatus.WARNING, summary)
+    summary = "no exceptions; the file's own writes are not verified"
+    return Finding(LOCUSTFILE_CHECK, FindingStatus.PASSED, summary, metrics=metrics)
+
+
+def _locustfile_problem(outcome: RunOutcome, failures: Sequence[FailedRequests], *, excused: bool) -> tuple[str, str]:
+    """Return (the problem in a few words, its detail); empty texts without a problem."""
+    if count := sum(error.count for error in outcome.task_errors):
+        return f"{count:,} exception{'' if count == 1 else 's'} in the locustfile", outcome.task_errors[0].message
+    if outcome.locustfile_exit_code:
+        return f"the locustfile set exit code {outcome.locustfile_exit_code}", ""
+    if outcome.locust_exit_code and (count := sum(one.count for one in failures)):
+        texts = sum((Counter(one.error_texts) for one in failures), Counter[str]())
+        brief = f"{count:,} failed request{'' if count == 1 else 's'} in the locustfile"
+        return brief, f"{max(texts, key=texts.__getitem__, default='no reason given')} (outside any fault or election)"
+    if outcome.locust_exit_code and not excused:
+        return f"Locust ended with exit code {outcome.locust_exit_code}", ""
+    return "", ""

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import shlex
 from collections.abc import Sequence
 from dataclasses import dataclass
 
@@ -63,6 +64,7 @@ _FLAG_SYNONYMS = {
 def parse(argv: Sequence[str]) -> ParsedCommandLine:
     """Parse the command line, or raise UsageError, whose message never quotes a flag's value (it may be a secret).
     ``--help``, ``--help-all`` and ``--version`` print to stdout and raise SystemExit(0)."""
+    argv, locust_words = _split_off_locust_words(argv)
     argv, off = _expand_switch_values(argv)
     try:
         context = _COMMAND_LINE.make_context(PROGRAM, list(argv))
@@ -91,7 +93,23 @@ def parse(argv: Sequence[str]) -> ParsedCommandLine:
         if command not in takers:
             owners = " and ".join(_command_display_name(owner) for owner in (BENCH, *SUBCOMMANDS) if owner in takers)
             raise UsageError(f"--{name} can't be used with {_command_display_name(command)}; it belongs to {owners}")
+    if locust_words:
+        flags["locust-args"] = shlex.join(locust_words)
     return ParsedCommandLine(command, flags, words=tuple(words))
+
+
+def _split_off_locust_words(argv: Sequence[str]) -> tuple[Sequence[str], Sequence[str]]:
+    """Return (this program's arguments, those for Locust), which follow ``--`` unless the command takes arguments."""
+    if "--" not in argv:
+        return argv, ()
+    own, rest = argv[: argv.index("--")], argv[argv.index("--") + 1 :]
+    try:
+        words = _COMMAND_LINE.make_context(PROGRAM, _expand_switch_values(own)[0]).params["words"] or rest
+    except click.UsageError:
+        return argv, ()
+    command = words[0].lower() if words and words[0].lower() in SUBCOMMANDS else BENCH
+    is_for_locust = command in BY_NAME["locust-args"].commands and (command == BENCH or words is not rest)
+    return (own, rest) if is_for_locust else (argv, ())
 
 
 def _expand_switch_values(argv: Sequence[str]) -> tuple[list[str], list[str]]:
@@ -148,6 +166,8 @@ def _unknown_flag_message(option: str, argv: Sequence[str]) -> str:
     # For -demo, click names only -d. What follows a flag is not repeated: it may be an API key.
     word = next((word for word in argv if word.startswith(option)), option).split("=")[0]
     known = BY_NAME.get(word.removeprefix("--"))
+    if known is not None and known.name == "locust-args":
+        return f"{word} is not a flag; put Locust's options after --, or set {known.env_variable}"
     if known is not None and known.env_only:
         return f"{word} is not a flag, because other users can see command lines; set {known.env_variable}"
     name = word.lstrip("-").lower()

@@ -127,6 +127,8 @@ def _resolve_locustfiles(draft: SettingsDraft) -> None:
     rank, rival = draft.rank("locustfile"), max(draft.rank("scenario"), draft.rank("workload"))
     if own and rank >= rival:
         given["scenario_names"] = (*(given["scenario_names"] if rank is rival else ()), *(one.name for one in own))
+    if not own and draft.given_as_flag("locust-args"):
+        raise UsageError("what follows -- is for Locust, and needs a locustfile; name one with -f")
     if own and draft.given_as_flag("locustfile"):
         _refuse_flags(
             draft, ["rate", "expect-workers", "writes"], "{flag} is not supported with --locustfile; leave it out"

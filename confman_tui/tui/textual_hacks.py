@@ -1,6 +1,6 @@
 """All uses of Textual's private API; each docstring says which change in Textual would make the workaround unnecessary.
-Written for Textual 8.2: importing this module raises UsageError if the installed version lacks a name that it needs, and
-`tests/tui/test_textual_hacks.py` fails where a newer version behaves differently."""
+Written for Textual 8.2: importing this module raises UsageError if the installed version lacks a name that it needs,
+and `tests/tui/test_textual_hacks.py` fails where a newer version behaves differently."""
 
 from __future__ import annotations
 

@@ -32,6 +32,8 @@ class Idle(HttpUser):
     def look(self):
         self.client.get("/health")
 """
+RAMP = "class Ramp(LoadTestShape):\n    def tick(self): return 2, 2\n"
+REQUIRED = "events.init_command_line_parser.add_listener(lambda parser: parser.add_argument('--mine', required=True))\n"
 
 
 def write(folder, text, name="own.py"):
@@ -109,7 +111,9 @@ def test_classes_listeners_and_imports_work_in_several_workers(node, tmp_path):
     assert named["X start"]["requests"] == 4
     assert named["(other)"]["requests"] > 0
     assert len(named) <= 101
-    assert sum(one["requests"] for one in named.values()) == row["requests"] == row["per_node"][node.urls[0]]
+    assert sum(one["requests"] for one in named.values()) == row["requests"]
+    assert 0 < row["per_node"][node.urls[0]] <= row["requests"] - 4 - named["READ nap"]["requests"]
+    assert done.stderr.count("requests of the type 'X' count as writes") == 1
     output = (tmp_path / "results/small-own_output.log").read_text()
     for line in ("fired init", "fired test_start", "fired test_stop", "fired quitting", "stopped", "key (hidden)"):
         assert output.splitlines().count(line) == 2, output
@@ -145,26 +149,30 @@ def test_exceptions_are_counted_with_their_tracebacks_and_fail_the_run(node, tmp
 
 
 @pytest.mark.parametrize(
-    ("text", "message"),
+    ("text", "flags", "message"),
     [
-        ("def broken(:\n", "own.py:3: SyntaxError"),
-        ("import beside\n", "beside.py:2: ModuleNotFoundError: No module named 'missing'"),
-        ("", "has no User class"),
-        ("os._exit(3)\n", "exited with code 3"),
-        (IDLE + "class Ramp(LoadTestShape):\n    def tick(self): pass\n", "load shapes are not supported (Ramp)"),
-        (
-            IDLE + "events.init_command_line_parser.add_listener(lambda parser: parser.add_argument('--mine'))\n",
-            "custom arguments are not supported (--mine)",
-        ),
+        ("def broken(:\n", "", "own.py:3: SyntaxError"),
+        ("import beside\n", "", "beside.py:2: ModuleNotFoundError: No module named 'missing'"),
+        ("", "", "No User class found"),
+        ("os._exit(3)\n", "", "exited with code 3"),
+        (IDLE + RAMP, "--workers 2", "a load shape (Ramp) runs in one worker"),
+        (IDLE + RAMP, "-- --reset-stats", "--reset-stats is not supported with a load shape"),
+        (IDLE + REQUIRED, "", "the following arguments are required: --mine"),
+        (IDLE, "-- --tgas a", "unrecognized arguments: --tgas"),
+        (IDLE, "-- Idel", "Unknown User(s): Idel"),
+        (IDLE, "-- --list", "option --list runs no load"),
+        (IDLE, "-- --help", "option --help runs no load"),
+        (IDLE, "-- -f beside.py", "--locustfile is not supported after --"),
+        (IDLE, "-- --config absent.conf", "absent.conf"),
     ],
-    ids=["syntax", "import", "empty", "exit", "shape", "arguments"],
+    ids=lambda value: value[-25:],
 )
-def test_a_file_that_cannot_run_is_refused_before_any_write(text, message, tmp_path, run_here):
+def test_a_file_that_cannot_run_is_refused_before_any_write(text, flags, message, tmp_path, run_here):
     write(tmp_path, text)
     (tmp_path / "beside.py").write_text("\nimport missing\n")
     writes = []
     with LyingCluster(lambda *write: writes.append(write)) as cluster:
-        done = run_here(["--headless", "--nodes", cluster.nodes, "-f", "own.py"])
+        done = run_here(["--headless", "--nodes", cluster.nodes, "-f", "own.py", *flags.split()])
     assert (done.returncode, writes, len(done.stderr.splitlines())) == (2, [], 1), done.stderr
     assert message in done.stderr
 

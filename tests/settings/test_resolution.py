@@ -187,6 +187,7 @@ _AS_THE_DEFAULT = {
     "yes",
     "print_config",
     "worker_token",
+    "locust_arguments",
     "demo",
     "read_only",
     "keys",

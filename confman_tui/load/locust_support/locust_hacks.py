@@ -1,14 +1,39 @@
-"""All uses of Locust's private names. Written for Locust 2.47; each function says what would make it unnecessary."""
+"""All uses of Locust's private names, which are checked at start-up. Each function says what would make it
+unnecessary."""
 
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Callable, Iterator
+import importlib
+from collections.abc import Callable, Iterable, Iterator
 from types import SimpleNamespace
 from typing import Any
 
-from locust import argument_parser, runners
-from locust.user.task import LOCUST_STATE_STOPPING
+from locust import runners
+
+from confman_tui.core.private_names import require_private_names
+
+PRIVATE_NAMES = (
+    "locust.user.users:User._state",
+    "locust.user.task:LOCUST_STATE_STOPPING",
+    "locust.stats:StatsCSVFileWriter._stats_history_data_rows",
+    "locust.runners:WorkerRunner._send_stats",
+    "locust.runners:MasterRunner._users_dispatcher",
+    "locust.runners:rpc",
+)
+"""What the built-in users, their workers and the CSV files need."""
+MAIN_NAMES = (
+    "locust.main:get_locustfiles_locally",
+    "locust.runners:Runner.spawn_users",
+    "locust.runners:Runner.shape_greenlet",
+    "locust.argument_parser:LocustArgumentParser.secret_args_included_in_web_ui",
+)
+"""The undocumented names that a locustfile's worker needs."""
+
+
+def check_private_names(names: Iterable[str] = PRIVATE_NAMES) -> None:
+    """Raise UsageError if the installed Locust lacks one of the names."""
+    require_private_names("Locust", names, oldest="2.47", newest="2.48")
 
 
 def has_begun(user: Any) -> bool:
@@ -18,7 +43,7 @@ def has_begun(user: Any) -> bool:
 
 def stop_after_task(user: Any) -> None:
     """End a user after its current task, even if it is waiting. Unnecessary once `User.stop` spares waiting users."""
-    user._state = LOCUST_STATE_STOPPING
+    user._state = importlib.import_module("locust.user.task").LOCUST_STATE_STOPPING
 
 
 def write_history_rows(writer: Any, at: float) -> None:
@@ -27,12 +52,13 @@ def write_history_rows(writer: Any, at: float) -> None:
     writer._stats_history_data_rows(writer.stats_history_csv_writer, at)
 
 
-def custom_arguments(events: Any) -> list[str]:
-    """Return the flags that a locustfile adds to Locust's command line. Unnecessary once a parser can list them."""
-    parser = argument_parser.get_empty_argument_parser(default_config_files=[])
-    known = len(parser._actions)
-    events.init_command_line_parser.fire(parser=parser)
-    return [(action.option_strings or [action.dest])[-1] for action in parser._actions[known:]]
+def run_main(locustfile: str) -> None:
+    """Run Locust's ``main`` with ``sys.argv`` and exactly this file, whose path Locust would split at commas; raises
+    SystemExit. Unnecessary once ``main`` takes the files as an argument."""
+    main: Any = importlib.import_module("locust.main")  # imports installed plug-ins, which read the environment
+    check_private_names(MAIN_NAMES)
+    main.get_locustfiles_locally = lambda options: [locustfile]
+    main.main()
 
 
 def send_stats(worker: Any) -> None:

@@ -20,7 +20,8 @@ _prepared = False
 
 
 def prepare_locust() -> None:
-    """Import Locust once, without monkey patching, and restore the SIGWINCH handler. Main thread only."""
+    """Import Locust once, without monkey patching, and restore the SIGWINCH handler. Main thread only. Raises
+    UsageError if the installed Locust lacks a private name that this program needs."""
     global _prepared
     if _prepared:
         return
@@ -32,6 +33,7 @@ def prepare_locust() -> None:
     os.environ[variable] = "1"
     try:
         with _skip_web_ui_and_ca_certificates():
+            importlib.import_module("confman_tui.load.locust_support.locust_hacks").check_private_names()
             importlib.import_module("confman_tui.load.run")
     finally:
         # a child process that wants Locust with its patches must not inherit this

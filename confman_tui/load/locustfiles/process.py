@@ -3,18 +3,22 @@
 from __future__ import annotations
 
 import contextlib
+import json
 import os
 import signal
 import socket
 import tempfile
+from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
 
 import gevent
 import gevent.os
 import gevent.socket
+from msgspec.structs import replace as replace_fields
 
-from confman_tui.core.child_process.start import start
+from confman_tui.core.child_process.start import child_environment, start
+from confman_tui.core.environment import secret_values, user_environment
 from confman_tui.core.errors import UsageError
 from confman_tui.load.locustfiles import protocol
 from confman_tui.load.run_model import RunPlan
@@ -34,15 +38,18 @@ MAX_OUTPUT_BYTES = 1 << 20
 class WorkerProcess:
     """The main process's handle on a locustfile worker. Used on one thread; waiting methods yield to gevent."""
 
-    def __init__(self, plan: RunPlan, index: int, registry_file: str) -> None:
-        """Start worker number ``index``; ``registry_file`` lists the seeded keys. Raises WorkerError."""
+    def __init__(self, plan: RunPlan, index: int, registry_file: str, arguments: Sequence[str] = ()) -> None:
+        """Start worker number ``index``; ``registry_file`` lists the seeded keys, and ``arguments`` are for Locust.
+        Raises WorkerError."""
         self.name = f"worker-{index + 1}"
         self._plan = plan
         self._output = bytearray()
+        variables = user_environment()
+        self._secrets = [plan.api_key, *secret_values(variables)]
         ours, theirs = socket.socketpair()
         self._pipe, sink = os.pipe()
         try:
-            module = "confman_tui.load.locustfiles.worker"
+            module = "confman_tui.load.locustfiles.entry"
             self.process = start(module, str(theirs.fileno()), output=sink, inherit=[theirs.fileno()])
         except OSError as error:
             ours.close()
@@ -51,18 +58,29 @@ class WorkerProcess:
         finally:
             theirs.close()
             os.close(sink)
-        self.process.close_input()  # input() must fail, not block
+        self._hand_over_withheld(variables)
         self._connection = gevent.socket.socket(fileno=ours.detach())
         self.messages = protocol.incoming(self._connection)
         self._reader = gevent.spawn(self._read_output)
-        self.send(protocol.LoadLocustfile(replace(plan, csv_prefix=None), index, registry_file, clock_anchor()))
+        plan = replace(plan, csv_prefix=None)
+        self.send(protocol.LoadLocustfile(plan, index, registry_file, clock_anchor(), tuple(arguments)))
+
+    def _hand_over_withheld(self, variables: dict[str, str]) -> None:
+        """Send the variables that children don't inherit through the pipe, where other processes can't read them."""
+        inherited = child_environment()
+        data = json.dumps({name: value for name, value in variables.items() if name not in inherited}).encode()
+        assert self.process.stdin is not None
+        with contextlib.suppress(OSError):
+            while data:
+                data = data[os.write(self.process.stdin.fileno(), data) :]
+        self.process.close_input()  # input() must fail, not block
 
     def send(self, message: protocol.Message) -> None:
         with contextlib.suppress(OSError):
             protocol.send(self._connection, message)
 
-    def wait_until_loaded(self) -> str:
-        """Wait until the worker has imported the locustfile, and return the file's digest. Raises UsageError."""
+    def wait_until_loaded(self) -> protocol.LocustfileLoaded:
+        """Wait until the worker has imported the locustfile, or has run its ``init`` listeners. Raises UsageError."""
         path = self._plan.workload.locustfile
         with gevent.Timeout(
             IMPORT_TIMEOUT_S, UsageError(f"{path} did not finish loading within {IMPORT_TIMEOUT_S:g} s")
@@ -71,19 +89,21 @@ class WorkerProcess:
         if loaded is None:
             raise UsageError(f"{path} ended its worker while loading: {self.describe_exit()}")
         if loaded.error:
-            raise UsageError(sanitize_text(protocol.hide_api_key(loaded.error, self._plan.api_key), 600))
-        return loaded.digest
+            raise UsageError(sanitize_text(protocol.hide_secrets(loaded.error, self._secrets), 600))
+        self._secrets += loaded.secrets
+        return replace_fields(loaded, secrets=())
 
     def describe_exit(self) -> str:
         """Return the worker's exit status as text, with the last line of its output."""
         self._reader.join(0.5)
         last_line = self.output.strip().rpartition("\n")[2]
-        return self.process.exit_status_text() + f" ({sanitize_text(last_line, 200)})" * bool(last_line)
+        status = self.process.exit_status_text()
+        return f"{status} ({sanitize_text(last_line, 200)})" if last_line else status
 
     @property
     def output(self) -> str:
-        """What the locustfile printed and logged, with the API key hidden."""
-        return protocol.hide_api_key(self._output.decode(errors="replace"), self._plan.api_key)
+        """What the locustfile printed and logged, with secrets hidden."""
+        return protocol.hide_secrets(self._output.decode(errors="replace"), self._secrets)
 
     def _read_output(self) -> None:
         gevent.os.make_nonblocking(self._pipe)
@@ -108,13 +128,13 @@ class WorkerProcess:
 
 def check_locustfiles(settings: Settings) -> None:
     """Import each locustfile in a worker, with a dummy list of seeded keys, as nothing is seeded yet. Raises UsageError
-    if a file can't be imported or uses an unsupported feature."""
+    if a file can't be imported, or if Locust's options are wrong or unsupported."""
     namespaces = namespaces_of(TIERS[settings.tier])
     with tempfile.TemporaryDirectory(prefix="confman-tui-") as folder:
         registry = Path(folder) / "key-registry.json"
         write_registry(registry, ((name, f"key-{n:012x}") for name in namespaces for n in range(100)))
         for one in settings.locustfile_scenarios:
             load = (one.name, one.users, one.duration_s, one.target, one.workload, settings.payload_bytes)
-            plan = RunPlan(*load, namespaces, (), settings.api_key, workers=1)
-            with contextlib.closing(WorkerProcess(plan, 0, str(registry))) as worker:
+            plan = RunPlan(*load, namespaces, (), settings.api_key, workers=max(1, settings.workers))
+            with contextlib.closing(WorkerProcess(plan, 0, str(registry), settings.locust_arguments or ())) as worker:
                 worker.wait_until_loaded()

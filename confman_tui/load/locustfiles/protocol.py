@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Generator
+from collections.abc import Generator, Iterable
 from typing import Any
 
 import msgspec
@@ -10,7 +10,7 @@ from msgspec import Struct
 
 from confman_tui.load.metrics.second_counts import SecondCounts
 from confman_tui.load.run_model import RunPlan, TaskError
-from confman_tui.load.workers.protocol.messages import BeginRun, EndRun, TroubleSeen, UseTargets
+from confman_tui.load.workers.protocol.messages import EndRun, TroubleSeen, UseTargets
 
 
 class LoadLocustfile(Struct, tag=True):
@@ -22,20 +22,47 @@ class LoadLocustfile(Struct, tag=True):
     """The path of the file that lists the seeded keys."""
     clock_anchor: float
     """The seconds that the main process's clock adds to the machine's monotonic clock."""
+    arguments: tuple[str, ...] = ()
+    """The user's arguments for Locust."""
 
 
 class LocustfileLoaded(Struct, tag=True):
-    """The response to `LoadLocustfile`: the locustfile's hash, or the reason why it can't be run."""
+    """The response to `LoadLocustfile`: the locustfile's hash and properties, or the reason why it can't be run."""
 
     digest: str = ""
     error: str = ""
+    shape: str = ""
+    """The name of the file's load shape; empty without one."""
+    shape_reads_users: bool = False
+    """Whether the shape declares that it reads Locust's options, such as the number of users."""
+    overridden: tuple[str, ...] = ()
+    """Locust's flags whose values, set by the user, were replaced."""
+    stop_timeout_s: float = 0.0
+    secrets: tuple[str, ...] = ()
+    """The values of the file's secret arguments, to be hidden in its output."""
+
+
+class StartUsers(Struct, tag=True):
+    """Begins the run. Both times are on the main process's clock; ``ends`` is infinite without a duration."""
+
+    started: float
+    ends: float
+
+
+class UsersStopping(Struct, tag=True):
+    """The run's time is over, and Locust is stopping the users. Their last requests are still reported."""
+
+
+class Remark(Struct, tag=True):
+    """Something that the user should know about the results."""
+
+    text: str
 
 
 class SecondReport(Struct, tag=True):
-    """A worker's counts for second ``number`` of the run (from 1); ``last`` marks its final report."""
+    """A worker's counts for second ``number`` of the run (from 1)."""
 
     number: int
-    last: bool
     counts: SecondCounts
     locust_stats: dict[str, Any]
 
@@ -48,9 +75,11 @@ class TaskErrorsReport(Struct, tag=True):
 
 
 class LocustfileFinished(Struct, tag=True):
-    """The users have stopped and the listeners have run. ``exit_code`` is ``environment.process_exit_code``, or 0."""
+    """Locust has ended, with ``exit_code``."""
 
     exit_code: int
+    set_by_file: bool
+    """Whether the file chose the exit code, so that it does not just follow from failed requests and exceptions."""
 
 
 Message = (
@@ -59,7 +88,9 @@ Message = (
     | SecondReport
     | TaskErrorsReport
     | LocustfileFinished
-    | BeginRun
+    | StartUsers
+    | UsersStopping
+    | Remark
     | EndRun
     | UseTargets
     | TroubleSeen
@@ -82,5 +113,7 @@ def incoming(connection: Any) -> Generator[Any, None, None]:
         return
 
 
-def hide_api_key(text: str, api_key: str) -> str:
-    return text.replace(api_key, "(hidden)") if api_key else text
+def hide_secrets(text: str, secrets: Iterable[str]) -> str:
+    for secret in sorted(filter(None, secrets), key=len, reverse=True):
+        text = text.replace(secret, "(hidden)")
+    return text

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import replace
 from itertools import chain
 from pathlib import Path
@@ -19,17 +19,25 @@ from confman_tui.core.clock import now
 from confman_tui.history.operation import OperationSink
 from confman_tui.load.locust_support.locust_csv import CsvFiles
 from confman_tui.load.locustfiles.process import WorkerProcess
-from confman_tui.load.locustfiles.protocol import LocustfileFinished, SecondReport, TaskErrorsReport
+from confman_tui.load.locustfiles.protocol import (
+    LocustfileFinished,
+    LocustfileLoaded,
+    Remark,
+    SecondReport,
+    StartUsers,
+    TaskErrorsReport,
+    UsersStopping,
+)
 from confman_tui.load.run_model import EngineHealth, RunOutcome, RunPlan, SecondSample, TaskError
 from confman_tui.load.targets import TargetBoard, Targets
 from confman_tui.load.workers.master_side.master import wait_until
 from confman_tui.load.workers.master_side.merge import SampleEmitter
-from confman_tui.load.workers.protocol.messages import BeginRun, EndRun, TroubleSeen, UseTargets
+from confman_tui.load.workers.protocol.messages import EndRun, TroubleSeen, UseTargets
 
 STOP_TIMEOUT_S = 4.0
-"""A worker that has not sent its final report this long after the run's end is killed."""
-TEARDOWN_TIMEOUT_S = 15.0
-"""How long ``on_stop`` and the file's listeners may take after `STOP_TIMEOUT_S`."""
+"""A worker that has not begun to stop its users this long after the run's end is killed."""
+TEARDOWN_TIMEOUT_S = 60.0
+"""How long ``on_stop`` and the file's listeners may take, in addition to Locust's ``--stop-timeout``."""
 _SHUTDOWN_TIMEOUT_S = 1.5
 """Replaces the stop and teardown timeouts when the program is exiting."""
 _FINISHED_WORKER_EXIT_TIMEOUT_S = 1.0
@@ -46,7 +54,11 @@ class LocustfileRun:
         self._workers: list[WorkerProcess] = []
         self._latest_reports: dict[str, SecondReport] = {}
         self._errors: dict[str, list[tuple[str, TaskError]]] = {}
-        self._exit_codes: dict[str, int] = {}
+        self._loaded = LocustfileLoaded()
+        self._stopping_workers: set[str] = set()
+        self._exits: list[LocustfileFinished] = []
+        self._remarks: set[str] = set()
+        self._peak_users = 0
         self._problems: list[str] = []
         self._fatal_error: BaseException | None = None
         self._stop_requested = Event()
@@ -57,20 +69,20 @@ class LocustfileRun:
         self._environment.runner = runner
         setup_distributed_stats_event_listeners(self._environment.events, self._environment.stats)
 
-    def load(self, plan: RunPlan, registry_file: str) -> str:
-        """Start the workers, wait until they are ready, and return the locustfile's digest. ``registry_file`` is the
-        path of the file that lists the seeded keys. Raises UsageError."""
+    def load(self, plan: RunPlan, registry_file: str, arguments: Sequence[str] = ()) -> LocustfileLoaded:
+        """Start the workers, wait until they are ready, and describe the locustfile. ``registry_file`` is the path of
+        the file that lists the seeded keys, and ``arguments`` are for Locust. Raises UsageError."""
         try:
             for index in range(plan.workers):
-                self._workers.append(WorkerProcess(plan, index, registry_file))
-            digest, *_ = [worker.wait_until_loaded() for worker in self._workers]
+                self._workers.append(WorkerProcess(plan, index, registry_file, arguments))
+            self._loaded, *_ = [worker.wait_until_loaded() for worker in self._workers]
             self._broadcast(UseTargets(self._board.current))
             for worker in self._workers:
-                worker.wait_until_loaded()
+                self._loaded.stop_timeout_s = worker.wait_until_loaded().stop_timeout_s  # a listener may have set it
         except BaseException:
             self.close()
             raise
-        return digest
+        return self._loaded
 
     def attach(self, plan: RunPlan, on_sample: Callable[[SecondSample], None], observer: OperationSink | None) -> None:
         """Set the plan and the callbacks that `execute` will use."""
@@ -103,7 +115,7 @@ class LocustfileRun:
         if self.began is not None:
             self._broadcast(UseTargets(targets))
 
-    def _broadcast(self, message: BeginRun | EndRun | UseTargets) -> None:
+    def _broadcast(self, message: StartUsers | EndRun | UseTargets) -> None:
         for worker in self._workers:
             worker.send(message)
 
@@ -142,13 +154,14 @@ class LocustfileRun:
         self.began = started = now()
         ends = float("inf") if plan.duration_s is None else started + plan.warmup_s + plan.duration_s
         emitter = SampleEmitter(started, plan.warmup_s, self._on_sample, self._stop_with_error)
-        self._broadcast(BeginRun(started))
+        self._broadcast(StartUsers(started, ends))
         self.set_targets(self._board.current)
         readers = [gevent.spawn(self._read_messages, worker, emitter) for worker in self._workers]
         greenlets += readers
-        while not self._stop_requested.wait(0.05) and now() < ends and not all(reader.ready() for reader in readers):
+        while not self._stop_requested.wait(0.05) and now() < ends and len(self._stopping_workers) < len(readers):
             emitter.emit_complete()
         stopped_at = now()
+        shape_ended = bool(self._loaded.shape) and not self._stop_requested.is_set()
         if stopped_at < ends:
             self._broadcast(EndRun())
         self._stop_requested.set()
@@ -157,18 +170,23 @@ class LocustfileRun:
         if self._fatal_error is not None:
             raise self._fatal_error
         ended = stopped_at if self._problems else emitter.ended
+        stopped_early = min(stopped_at, ended) < ends - 0.01 and not (shape_ended and not self._problems)
         return replace(
-            emitter.totals.outcome(max(ended, emitter.ended), stopped_early=ended < ends - 0.01),
+            emitter.totals.outcome(max(ended, emitter.ended), stopped_early=stopped_early),
             invalid="; ".join(self._problems[:3]),
             task_errors=self._merged_errors(),
-            locustfile_exit_code=max(map(abs, self._exit_codes.values()), default=0),
+            locustfile_exit_code=max((abs(one.exit_code) for one in self._exits if one.set_by_file), default=0),
+            locust_exit_code=max((abs(one.exit_code) for one in self._exits), default=0),
+            errors_accepted=bool(self._exits) and all(one.set_by_file and not one.exit_code for one in self._exits),
+            shape_users=self._peak_users if self._loaded.shape else None,
         )
 
     def _wait_for_workers_to_exit(self, readers: list[Any], stopped_at: float) -> None:
         for worker, reader in zip(self._workers, readers, strict=True):
             while not reader.ready():
-                stopped = worker.name in self._latest_reports and self._latest_reports[worker.name].last
-                if now() > min(self._kill_at, stopped_at + STOP_TIMEOUT_S + TEARDOWN_TIMEOUT_S * stopped):
+                stopped = worker.name in self._stopping_workers
+                limit_s = self._loaded.stop_timeout_s + TEARDOWN_TIMEOUT_S if stopped else STOP_TIMEOUT_S
+                if now() > min(self._kill_at, stopped_at + limit_s):
                     reader.kill()
                     worker.kill()
                     why = "on_stop or a listener did not return" if stopped else "a task did not yield"
@@ -189,17 +207,25 @@ class LocustfileRun:
             self._stop_with_error(error)
         finally:
             emitter.leave(worker.name)
+            self._stopping_workers.add(worker.name)
 
     def _on_message(self, worker: str, message: object, emitter: SampleEmitter) -> None:
         match message:
-            case SecondReport(number, last, counts, stats):
+            case SecondReport(number, counts, stats):
                 self._latest_reports[worker] = message
                 self._environment.runner.user_count = self.health.users
+                self._peak_users = max(self._peak_users, counts.users)
                 if counts.start >= (warm_at := emitter.started + self._plan.warmup_s) - 0.0005:
                     self._environment.events.worker_report.fire(client_id=worker, data=stats)
                     self._environment.stats.total.start_time = warm_at  # Locust's rates count from there
-                emitter.add(worker, number, counts, last=last)
-                emitter.emit_complete()
+                emitter.add(worker, number, counts)
+                if len(self._stopping_workers) < len(self._workers):
+                    emitter.emit_complete()
+            case UsersStopping():
+                self._stopping_workers.add(worker)
+            case Remark(text) if text not in self._remarks:
+                self._remarks.add(text)
+                self._on_notice(f"{self._plan.scenario}: {text}")
             case TroubleSeen(what=what):
                 self._report_trouble(what)
             case TaskErrorsReport(errors):
@@ -207,8 +233,8 @@ class LocustfileRun:
                 self._errors[worker] = errors
                 for error in (error for _, error in errors if error.frames not in known):
                     self._on_notice(f"{self._plan.scenario} raised {' at '.join((error.message, *error.frames[:1]))}")
-            case LocustfileFinished(code):
-                self._exit_codes[worker] = code
+            case LocustfileFinished():
+                self._exits.append(message)
 
     def _merged_errors(self) -> tuple[TaskError, ...]:
         merged: dict[object, TaskError] = {}

@@ -1,5 +1,4 @@
-"""The process that runs a locustfile; its argument is the file descriptor of its socket to the main process. As under
-``locust --headless``, the locustfile sees a `LocalRunner`, the global events and monkey patching."""
+"""Runs a locustfile with Locust's own ``main``, as ``locust --headless`` does, and takes part through its events."""
 
 from __future__ import annotations
 
@@ -9,216 +8,201 @@ import locust  # patches the standard library, so it comes before everything tha
 # isort: on
 import logging
 import os
-import socket
 import sys
-import threading
-import time
-from collections.abc import Iterator
+from collections.abc import Callable
+from math import inf
 from typing import Any
 
 import gevent
+import gevent.socket
 from gevent.event import Event
-from locust.runners import STATE_SPAWNING, STATE_STOPPED, LocalRunner
+from gevent.lock import Semaphore
+from locust.runners import STATE_CLEANUP
 
-from confman_tui.clients.node_names import short_names
-from confman_tui.clients.tls import DEFAULT_TLS_OPTIONS, make_context
-from confman_tui.core.child_process.inside import EXIT_ORPHANED, end_with_program
+from confman_tui.core.child_process.inside import EXIT_ORPHANED
 from confman_tui.core.clock import now
+from confman_tui.core.environment import secret_values
 from confman_tui.core.errors import UsageError
-from confman_tui.load.locustfiles import loader
+from confman_tui.load.locust_support import locust_hacks
+from confman_tui.load.locustfiles import loader, protocol
 from confman_tui.load.locustfiles.meter import Meter
-from confman_tui.load.locustfiles.protocol import (
-    LoadLocustfile,
-    LocustfileFinished,
-    LocustfileLoaded,
-    SecondReport,
-    TaskErrorsReport,
-    incoming,
-    send,
-)
-from confman_tui.load.metrics.cpu_wait import run_queue_wait_s
-from confman_tui.load.targets import ROUTES, Targets
+from confman_tui.load.locustfiles.options import LocustOptions, command_line
+from confman_tui.load.locustfiles.placement import UserPlacement
+from confman_tui.load.locustfiles.protocol import LoadLocustfile, LocustfileFinished, LocustfileLoaded, StartUsers
+from confman_tui.load.locustfiles.reporter import Reporter
+from confman_tui.load.locustfiles.task_errors import TaskErrorCounter
 from confman_tui.load.workers.clock_offset import ClockOffset
-from confman_tui.load.workers.protocol.messages import BeginRun, EndRun, TroubleSeen, UseTargets, sanitize_text
-
-TICK_S = 0.05
-"""The period of the timer that measures the event-loop lag and detects stalled requests."""
-STALL_THRESHOLD_S = 1.0
-"""A request that is in flight for longer is reported as stalled, which makes the program check the nodes more often."""
-ON_STOP_GRACE_S = 1.0
-"""Requests that a user's ``on_stop`` sends are counted if they end within this time."""
-
-
-class LocustfileRunner(LocalRunner):
-    """Starts this worker's share of the users, each on the node that ``--reads`` chooses."""
-
-    def __init__(self, environment: Any, job: LoadLocustfile, meter: Meter) -> None:
-        super().__init__(environment)
-        self.worker_index, self.worker_count = job.index, job.plan.workers
-        self._meter = meter
-        self._route = ROUTES[job.plan.reads]
-        self._tls = job.plan.tls
-        self._targets = Targets()
-        self._next_number = 0
-
-    def set_targets(self, targets: Targets) -> None:
-        """Point each user at its current node, unless the locustfile has changed the address of the user's client."""
-        self._targets = targets
-        self._meter.nodes = short_names(targets.nodes)
-        for number, user in self._meter.users.values():
-            node, client = self._route(targets, number) or user.host, getattr(user, "client", None)
-            if isinstance(client, locust.clients.HttpSession | locust.contrib.fasthttp.FastHttpSession):
-                client.base_url = node if client.base_url == user.host else client.base_url
-            user.host = node
-
-    def spawn_users(self, user_classes_spawn_count: dict[str, int], wait: bool = False) -> None:
-        """Start users as Locust does, with their host set before their ``__init__`` reads it."""
-        self.update_state(STATE_SPAWNING)
-        for name in (name for name, count in user_classes_spawn_count.items() for _ in range(count)):
-            number, self._next_number = self._next_number, self._next_number + 1
-            if number % self.worker_count == self.worker_index:
-                user = self._new_user(self.user_classes_by_name[name], number)
-                self._meter.users[user.start(self.user_greenlets)] = number, user
-
-    def _new_user(self, user_class: Any, user_number: int) -> Any:
-        tls = self._tls
-        if (
-            tls != DEFAULT_TLS_OPTIONS
-            and issubclass(user_class, locust.FastHttpUser)
-            and user_class.ssl_context_factory is None
-        ):
-            context = make_context(tls)
-            user_class.ssl_context_factory, user_class.insecure = staticmethod(lambda *_, **__: context), tls.insecure
-        user_class.host = self._route(self._targets, user_number) or self.environment.host
-        user = user_class(self.environment)
-        user.host = user.host  # copies the class attribute to the instance
-        if isinstance(user, locust.HttpUser | locust.FastHttpUser):
-            client: Any = user.client
-            if hasattr(client, "request"):
-                client.request = self._meter.track_in_flight(client.request, user_number)
-            if tls != DEFAULT_TLS_OPTIONS and isinstance(user, locust.HttpUser):
-                client.verify = False if tls.insecure else tls.ca_file or True
-                client.cert = (tls.cert_file, tls.key_file) if tls.key_file else tls.cert_file
-        return user
+from confman_tui.load.workers.protocol.messages import EndRun, UseTargets
+from confman_tui.systems import SYSTEMS
+from confman_tui.systems.request_kinds import read_test_of
 
 
 class LocustfileWorker:
-    """Runs the users and reports each second. Only the main greenlet writes to the socket, to keep messages whole."""
+    """Listens to one run of Locust. Its ``init`` listeners hold Locust back until the main process is ready."""
 
-    def __init__(self, connection: Any, job: LoadLocustfile, environment: Any) -> None:
+    _environment: Any
+    _placement: UserPlacement
+    _reporter: Reporter
+
+    def __init__(self, connection: Any) -> None:
         self._connection = connection
-        self._job = job
-        self._environment = environment
-        self._meter = meter = Meter(job.plan, environment.stats)
-        self._runner = environment.runner = LocustfileRunner(environment, job, meter)
-        self._clock_offset_s = ClockOffset(job.clock_anchor).seconds
+        self._send_lock = Semaphore()
+        self._messages = protocol.incoming(connection)
+        self._job: LoadLocustfile = self._receive()
+        self._options = LocustOptions(self._job.plan)
+        self._last_listeners: list[tuple[Any, Callable[..., None]]] = []
         self._stop_requested = Event()
-        self._second_number = self._errors_sent = 0
-        self._last_cpu_times = self._read_clock_cpu_time_and_core_wait_s()
-        environment.events.request.add_listener(meter.on_request)
-        environment.events.user_error.add_listener(meter.on_exception)
-        # Exceptions of listeners and of on_stop are only logged, and those that end a greenlet only printed.
-        for logger in (logging.getLogger(), logging.getLogger("locust.user.task")):
-            logger.addFilter(self._count_logged_exception)
-        gevent.get_hub().print_exception = lambda context, kind, error, trace: meter.on_exception(error)
+        self._logged_error = ""
+        self._began = self._locust_shut_down = False
 
-    def _count_logged_exception(self, record: logging.LogRecord) -> bool:
-        """Count an exception that Locust logs, and drop the record: there may be thousands per second."""
-        if record.levelno < logging.ERROR or not loader.is_library_file(record.pathname) or not sys.exception():
-            return True
-        self._meter.on_exception(sys.exception())
-        return False
-
-    def serve(self, messages: Iterator[Any]) -> None:
-        """Handle the main process's messages: fire Locust's ``init`` event, do one run, and report its end."""
-        environment, runner = self._environment, self._runner
-        for message in messages:
-            if isinstance(message, UseTargets):
-                runner.set_targets(message.targets)
-                environment.host = environment.parsed_options.host = message.targets.for_leader(0)
-                environment.events.init.fire(environment=environment, runner=runner, web_ui=None)
-                send(self._connection, LocustfileLoaded())
-            elif isinstance(message, BeginRun):
-                gevent.spawn(self._handle_messages_during_run, messages)
-                self._run(message.started - self._clock_offset_s)
-                environment.events.quitting.fire(environment=environment, reverse=True)
-                environment.events.quit.fire(exit_code=environment.process_exit_code or 0)
-                self._send_errors()
-                send(self._connection, LocustfileFinished(int(environment.process_exit_code or 0)))
+    def run(self) -> None:
+        """Run Locust to its end, and report its exit code or why it could not begin."""
+        path = self._job.plan.workload.locustfile
+        try:
+            self._run_locust(path)
+        except BaseException as error:
+            if not self._began:
+                self._refuse(error, path)
                 return
+            if not isinstance(error, SystemExit):
+                raise
+            self._finish(error.code if isinstance(error.code, int) else int(error.code is not None))
 
-    def _handle_messages_during_run(self, messages: Iterator[Any]) -> None:
-        for message in messages:
-            if isinstance(message, UseTargets):
-                self._runner.set_targets(message.targets)
-            elif isinstance(message, EndRun):
-                self._stop_requested.set()
-        os._exit(EXIT_ORPHANED)
+    def _run_locust(self, path: str) -> None:
+        self._is_read = read_test_of(SYSTEMS[self._job.plan.access.system])
+        sys.argv = command_line(path, self._job.arguments)
+        loader.prepare_import(self._job)
+        events: Any = locust.events
+        events.init_command_line_parser.add_listener(self._on_parser)
+        events.init.add_listener(self._before_init)
+        logging.getLogger("locust.main").addFilter(self._note_logged_error)
+        locust_hacks.run_main(path)
 
-    def _run(self, started: float) -> None:
-        plan, meter, runner = self._job.plan, self._meter, self._runner
-        ends = float("inf") if plan.duration_s is None else started + plan.warmup_s + plan.duration_s
-        meter.close_second(started, 0, 0.0)  # drops the requests of init listeners
-        self._last_cpu_times, lag_s = self._read_clock_cpu_time_and_core_wait_s(), 0.0
-        runner.start(plan.users, spawn_rate=plan.users)
+    def _refuse(self, error: BaseException, path: str) -> None:
+        if isinstance(error, UsageError):
+            text = str(error)
+        elif not isinstance(error, SystemExit):
+            text = loader.import_error_text(error, path)
+        elif self._logged_error:
+            text = f"Locust can't run {path}: {self._logged_error}"
+        else:
+            raise error  # the main process quotes the last line of the output
+        text = protocol.hide_secrets(text, self._options.secrets)
+        self._send(LocustfileLoaded(error=text.encode(errors="replace").decode()))
+
+    def _note_logged_error(self, record: logging.LogRecord) -> bool:
+        if record.levelno >= logging.ERROR:
+            self._logged_error = record.getMessage().strip()
+        return True
+
+    def _on_parser(self, parser: Any, **_: Any) -> None:
+        """Watch the options, and listen after the locustfile's listeners, which have all been added by now."""
+        self._options.watch(parser)
+        for event, listener in self._last_listeners:  # a file may make a parser of its own while it is imported
+            event.remove_listener(listener)
+        self._last_listeners = [(locust.events.init, self._after_init), (locust.events.quitting, self._on_quitting)]
+        for event, listener in self._last_listeners:
+            event.add_listener(listener)
+
+    def _before_init(self, environment: Any, **_: Any) -> None:
+        """Report the imported file, wait for the nodes, and begin to count."""
+        job, options, self._environment = self._job, self._options, environment
+        self._send(self._description())
+        targets = self._receive().targets
+        meter = Meter(self._is_read, (*secret_values(os.environ), *options.secrets))
+        errors = TaskErrorCounter(meter.sanitize)
+        self._reporter = Reporter(f"worker-{job.index + 1}", environment.runner, meter, errors, self._send)
+        self._placement = UserPlacement(environment, job, meter, options.host)
+        self._placement.attach(targets)
+        errors.listen(environment.events)
+        environment.events.request.add_listener(meter.on_request)
+        environment.events.spawning_complete.add_listener(self._on_spawning_complete)
+
+    def _description(self) -> LocustfileLoaded:
+        plan, environment, shape = self._job.plan, self._environment, self._environment.shape_class
+        name, error = type(shape).__name__ if shape else "", ""
+        if shape and plan.workers > 1:
+            error = f"{plan.workload.locustfile}: a load shape ({name}) runs in one worker; leave out --workers"
+        elif shape and environment.reset_stats:
+            error = f"Locust's option --reset-stats is not supported with a load shape ({name}); use --warmup"
+        return LocustfileLoaded(
+            loader.digest(plan.workload.locustfile, self._options.affecting_load),
+            error,
+            shape=name,
+            shape_reads_users=bool(shape and shape.use_common_options),
+            overridden=tuple(self._options.overridden),
+            stop_timeout_s=float(environment.stop_timeout),
+            secrets=tuple(self._options.secrets),
+        )
+
+    def _after_init(self, **_: Any) -> None:
+        """Wait for the run's beginning; Locust starts the users when this returns."""
+        self._placement.record_class_hosts()
+        self._send(LocustfileLoaded(stop_timeout_s=float(self._environment.stop_timeout or 0)))
+        start: StartUsers = self._receive()
+        offset_s = ClockOffset(self._job.clock_anchor).seconds
+        self._reporter.begin(start.started - offset_s, offset_s)
+        self._began = True
+        gevent.spawn(self._handle_messages)
+        self._ticker = gevent.spawn(self._tick_to_end, start.ends - offset_s)
+
+    def _on_spawning_complete(self, **_: Any) -> None:
+        if self._environment.reset_stats:
+            self._reporter.drop_unreported()
+
+    def _handle_messages(self) -> None:
         while True:
-            due = min(now() + TICK_S, started + self._second_number + 1, ends)
-            self._stop_requested.wait(max(0.0, due - now()))
-            at = now()
-            lag_s = max(lag_s, at - due)
-            if self._stop_requested.is_set() or at >= ends or runner.state == STATE_STOPPED:
-                break
-            meter.recorder.mark_reads(at)
-            if trouble := meter.outage_text or "a request is stalled" * (meter.oldest_s(at) > STALL_THRESHOLD_S):
-                meter.outage_text = ""
-                send(self._connection, TroubleSeen(0, sanitize_text(trouble)))
-            if at >= started + self._second_number + 1:
-                self._second_number = int(at - started)
-                self._report_second(at, runner.user_count, lag_s)
-                lag_s = 0.0
-        users, stopping = runner.user_count, gevent.spawn(runner.quit)
-        stopping.join(ON_STOP_GRACE_S)
-        self._second_number += 1
-        self._report_second(at, users, lag_s, last=True)
-        stopping.join()
+            match self._receive():
+                case UseTargets(targets=targets):
+                    self._placement.set_targets(targets)
+                case EndRun():
+                    self._stop_requested.set()
 
-    @staticmethod
-    def _read_clock_cpu_time_and_core_wait_s() -> tuple[float, float, float]:
-        return now(), time.process_time(), run_queue_wait_s(threading.get_native_id()) or 0.0
+    def _tick_to_end(self, ends: float) -> None:
+        reporter = self._reporter
+        while True:
+            due = min(reporter.next_tick_at(), ends)
+            if self._stop_requested.wait(max(0.0, due - now())) or now() >= ends:
+                reporter.stop()
+                self._stop_users(by_request=now() < ends)
+                self._stop_requested, ends = Event(), inf
+            reporter.tick(due)
 
-    def _report_second(self, at: float, users: int, lag_s: float, *, last: bool = False) -> None:
-        second, stats = self._meter.close_second(at, users, lag_s)
-        before, self._last_cpu_times = self._last_cpu_times, self._read_clock_cpu_time_and_core_wait_s()
-        seconds, cpu, wait = (later - earlier for later, earlier in zip(self._last_cpu_times, before, strict=True))
-        name, seconds = f"worker-{self._job.index + 1}", max(seconds, 1e-3)
-        second.worker_cpu, second.worker_wait = {name: cpu / seconds}, {name: min(1.0, wait / seconds)}
-        second.start, second.end = second.start + self._clock_offset_s, second.end + self._clock_offset_s
-        self._send_errors()
-        send(self._connection, SecondReport(self._second_number, last, second, stats))
+    def _stop_users(self, *, by_request: bool) -> None:
+        """Make Locust quit, unless it does so by itself. A second stop would interrupt the users' ``on_stop``."""
+        runner = self._environment.runner
+        if runner.state == STATE_CLEANUP and runner.user_count:
+            return
+        if runner.shape_greenlet is not None:
+            runner.shape_greenlet.kill(block=False)  # Locust quits when its shape has ended
+        elif by_request or not self._environment.parsed_options.run_time:
+            gevent.spawn(runner.quit)
 
-    def _send_errors(self) -> None:
-        errors = [(key[0], error) for key, error in self._meter.errors.items()]
-        if (count := sum(error.count for _, error in errors)) > self._errors_sent:
-            self._errors_sent = count
-            send(self._connection, TaskErrorsReport(errors))
+    def _on_quitting(self, **_: Any) -> None:
+        self._locust_shut_down = True
+        self._reporter.stop()
+
+    def _finish(self, exit_code: int) -> None:
+        with self._send_lock:  # not in the middle of a message
+            self._ticker.kill()
+        self._reporter.stop()
+        self._reporter.report_since_stop()
+        environment = self._environment
+        set_by_file = environment.process_exit_code is not None or not environment.parsed_options.exit_code_on_error
+        self._send(LocustfileFinished(exit_code, set_by_file or not self._locust_shut_down))
+
+    def _receive(self) -> Any:
+        message = next(self._messages, None)
+        if message is None:
+            os._exit(EXIT_ORPHANED)
+        return message
+
+    def _send(self, message: protocol.Message) -> None:
+        with self._send_lock:
+            protocol.send(self._connection, message)
 
 
 def main(socket_fd: int) -> None:
     os.set_inheritable(socket_fd, False)
-    connection = socket.socket(fileno=socket_fd)
-    messages = incoming(connection)
     sys.stdout.reconfigure(line_buffering=True, errors="backslashreplace")  # type: ignore[union-attr]
-    job = next(messages)
-    try:
-        environment = loader.load(job)
-    except UsageError as error:
-        send(connection, LocustfileLoaded(error=str(error).encode(errors="replace").decode()))
-        return
-    logging.basicConfig(level=logging.INFO, format="%(asctime)s %(levelname)s %(name)s: %(message)s")
-    worker = LocustfileWorker(connection, job, environment)
-    send(connection, LocustfileLoaded(loader.digest(job.plan.workload.locustfile)))
-    worker.serve(messages)
-
-
-if __name__ == "__main__":
-    main(int(end_with_program()[0]))
+    LocustfileWorker(gevent.socket.socket(fileno=socket_fd)).run()

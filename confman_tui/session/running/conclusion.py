@@ -15,11 +15,11 @@ from confman_tui.clients.leader_requests import LeaderRequests
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.results.files.history_file import save_history, truncation_finding
 from confman_tui.results.files.output_folder import ResultsError
-from confman_tui.results.findings import locustfile_finding
 from confman_tui.results.model import ScenarioResult
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.events import CheckEnded, Phase
 from confman_tui.session.running.fault_scheduler import wait_for_recovery
+from confman_tui.session.running.locustfiles import finding_on_locustfile
 from confman_tui.session.running.write_check import verify_run
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
@@ -62,7 +62,7 @@ async def verify_and_build_result(session: Session, run: ScenarioRun, *, open_en
         members += gray_failures(run.timeline.watched.health)
     findings += filter(None, _cluster_findings(run, started, outcome.ended, members))
     findings += filter(None, [failed_requests_finding(run.unexplained_failures(), outcome.requests)])
-    findings += [locustfile_finding(outcome)] if run.plan.workload.locustfile else []
+    findings += [finding_on_locustfile(run, outcome)] if run.plan.workload.locustfile else []
     reads = None
     if has_registers:
         promise = read_promise(cluster.system.facts, cluster.found.access.consistency)

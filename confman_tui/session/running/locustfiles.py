@@ -1,23 +1,36 @@
-"""Prepares a run of a user's locustfile: refuses unsupported settings, loads the file, and chooses the interval of the
-probe writes that detect write downtime."""
+"""The session's part in a run of a user's locustfile: refuses unsupported settings, loads the file, chooses the
+interval of the probe writes that detect write downtime, and decides which failed requests fail the run."""
 
 from __future__ import annotations
 
 import asyncio
 import contextlib
 import os
+from collections.abc import Iterable
 from dataclasses import replace
+from typing import TYPE_CHECKING
+from weakref import WeakKeyDictionary
 
+from confman_tui.checks.failed_requests import election_periods, unexplained_failures
 from confman_tui.cluster.polling_mode import FAST_PROBE_INTERVAL_S
 from confman_tui.core.errors import UsageError
-from confman_tui.load.run_model import RunPlan
-from confman_tui.session.events import Phase
+from confman_tui.history.finding import Finding
+from confman_tui.load.run_model import RunOutcome, RunPlan
+from confman_tui.results.findings import locustfile_finding
+from confman_tui.results.thresholds.grammar import Threshold
+from confman_tui.results.thresholds.metrics import MetricFamily, NamedRequests, operation_kinds_of
+from confman_tui.session.events import Level, Phase
+from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.settings import Settings
 from confman_tui.settings.scenarios import DRILL_NAME, Routing
 
+if TYPE_CHECKING:
+    from confman_tui.load.locustfiles.protocol import LocustfileLoaded
+
 LOCUSTFILE_PROBE_INTERVAL_S = 0.5
 """Seconds between the probe writes that detect write downtime; faster probing would reduce the measured throughput."""
+_given_notices = WeakKeyDictionary[Session, set[str]]()
 
 
 def reject_unsupported_locustfile_options(plan: RunPlan, settings: Settings) -> None:
@@ -33,22 +46,64 @@ def reject_unsupported_locustfile_options(plan: RunPlan, settings: Settings) -> 
         raise UsageError(f"{flag} is not supported with the locustfile {plan.workload.name}; leave it out")
 
 
-async def with_locustfile_loaded(session: Session, plan: RunPlan) -> RunPlan:
-    """Have the workers import the plan's locustfile, if any, and return the plan with the file's digest. Returns soon
-    after a stop. Raises UsageError if the file can't be run."""
+async def with_locustfile_loaded(session: Session, plan: RunPlan, *, is_step: bool = False) -> RunPlan:
+    """Have the workers import the plan's locustfile, if any, and return the plan with the file's digest. A load shape
+    runs to its own end, unless the user has set a duration or the run ``is_step`` of a series. Returns soon after a
+    stop. Raises UsageError if the file can't be run."""
     if not plan.workload.locustfile or session.stopping():
         return plan
     session.report_phase(Phase.GATHERING, plan.workload.name)
     registry = next(map(os.path.abspath, session.cluster.dataset.registry_files), "")
-    loaded = asyncio.wrap_future(session.engine.load_locustfile(plan, registry))
+    arguments = session.settings.locust_arguments or ()
+    loaded = asyncio.wrap_future(session.engine.load_locustfile(plan, registry, arguments))
     while not (loaded.done() or session.stopping()):
         await asyncio.wait([loaded], timeout=0.05)
     if not session.stopping():
-        return replace(plan, workload=replace(plan.workload, digest=loaded.result()))
+        file = loaded.result()
+        _announce_overrides(session, file)
+        if file.shape and not is_step and session.settings.duration_s is None:
+            plan = replace(plan, duration_s=None)
+        return replace(plan, workload=replace(plan.workload, digest=file.digest))
     session.engine.stop_run()
     with contextlib.suppress(UsageError):
         await loaded
     return plan
+
+
+def _announce_overrides(session: Session, file: LocustfileLoaded) -> None:
+    """Say, once in a session, which of the user's values have no effect."""
+    texts, given = [], _given_notices.setdefault(session, set())
+    if file.overridden:
+        texts.append(
+            f"overrode Locust's {', '.join(file.overridden)}: confman-tui sets users, spawn rate, duration, host, "
+            "workers and output"
+        )
+    if file.shape and not file.shape_reads_users and (session.settings.users or session.settings.user_steps):
+        texts.append(f"--users has no effect: the load shape {file.shape} sets the number of users")
+    for text in texts:
+        if text not in given:
+            given.add(text)
+            session.notice(text, Level.WARNING)
+
+
+def finding_on_locustfile(run: ScenarioRun, outcome: RunOutcome) -> Finding:
+    """Judge the run as Locust does, except that faults and elections excuse failed requests, and thresholds on failures
+    decide about those that they select. As in Locust, the warm-up counts."""
+    if thresholds_cover_failures(run.thresholds, outcome):
+        return locustfile_finding(outcome, excused=True)
+    disturbances = (*run.faults.periods(), *election_periods(run.timeline.elections))
+    failures = unexplained_failures(run.locustfile_failures, disturbances)
+    return locustfile_finding(outcome, failures, excused=bool(run.locustfile_failures) and not failures)
+
+
+def thresholds_cover_failures(thresholds: Iterable[Threshold], outcome: RunOutcome) -> bool:
+    """Return whether there are thresholds on failures, and they select every request name or kind that failed."""
+    selections = [one.definition.selection for one in thresholds if one.definition.family is MetricFamily.FAILURES]
+    kinds = {kind for selection in selections for kind in operation_kinds_of(selection)}
+    failed_names = {name: name for name, row in outcome.named.items() if row.failures}
+    names = {name for one in selections if isinstance(one, NamedRequests) for name in one.matching_rows(failed_names)}
+    by_kind = all(kind in kinds for kind, row in outcome.operations.items() if row.failures)
+    return bool(selections) and (by_kind or names == failed_names.keys())
 
 
 def probe_interval_s(plan: RunPlan) -> float:

@@ -224,7 +224,9 @@ async def new_run(
     the caller must check ``session.stopping()``. Raises UsageError if the writes would exceed the storage quota."""
     reject_unsupported_locustfile_options(plan, session.settings)
     await session.wait_for_workers()
-    plan = await with_locustfile_loaded(session, await _with_workload_keys_seeded(session, plan))
+    plan = await with_locustfile_loaded(
+        session, await _with_workload_keys_seeded(session, plan), is_step=step is not None
+    )
     if plan.workload.locustfile:  # on a small machine, its import can delay the polls
         await session.cluster.monitor.wait_for_normal_polling(NORMAL_POLLING_TIMEOUT_S, session.stopping)
     await session.cluster.generator_monitor.prepare_run()

@@ -123,6 +123,9 @@ class ScenarioRun:
         self._quota_before_run, self._successful_writes, self._quota_stop_reason = free_quota or QuotaSpace(), 0, ""
         self._consecutive_seconds_with_resets = 0
         self._failures: list[FailedRequests] = []
+        self.locustfile_failures: list[FailedRequests] = []
+        """All failed requests of a locustfile, second by second, whatever their cause and in the warm-up too."""
+        self.thresholds = tuple(thresholds)
         self._oldest_in_flight_s = 0.0
         self._open_election_origin: float | None = None
         self._rate = plan.rate
@@ -205,6 +208,9 @@ class ScenarioRun:
         self._write_timeline_row(sample, view, used)
 
     def _record_failures(self, sample: SecondSample) -> None:
+        if sample.failures and self.plan.workload.locustfile:
+            since = sample.start - sample.longest_failure_s
+            self.locustfile_failures.append(FailedRequests(since, sample.end, sample.failures, sample.error_texts))
         # refusals and errors of the plug-in have findings of their own
         count = sum(number for cause, number in sample.failed.items() if cause not in NOT_THE_CLUSTERS_CAUSES)
         if count and not sample.warmup:
@@ -327,7 +333,7 @@ class ScenarioRun:
             name=self.name,
             scenario="" if self.name == self.plan.scenario else self.plan.scenario,
             tier=self.settings.tier,
-            users=self.plan.users,
+            users=outcome.shape_users or self.plan.users,
             duration_s=outcome.ended - outcome.started,
             payload_bytes=self.plan.value_bytes,
             entries_before=self.entries_before,

@@ -35,6 +35,7 @@ _NOT_STORED = (
     "password",
     "workload_scenario",
     "locustfile_scenarios",
+    "locust_arguments",
     "payload_given",
     "host_given",
     "launch_spec",

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 from dataclasses import dataclass
 from functools import partial
 
@@ -20,6 +21,13 @@ CAPACITY_SCENARIO, CAPACITY_TRIAL_S = "write-10u", 10.0
 """Defaults of ``--scenario`` and ``--step`` in a capacity search."""
 
 _option = partial(setting, "runs")
+
+
+def _parse_words(text: str) -> tuple[str, ...]:
+    try:
+        return tuple(shlex.split(text))
+    except ValueError:
+        raise ValueError("must be words as a shell reads them, with each quote closed") from None
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -52,6 +60,16 @@ class RunOptions:
         many=True,
     )
     locustfile_scenarios: tuple[Scenario, ...]
+    locust_arguments: tuple[str, ...] | None = _option(
+        "--locust-args TEXT",
+        BENCH_OR_DRILL,
+        "Locust's own options and user classes for a locustfile, as after -- on the command line: --tags read Shopper",
+        _parse_words,
+        secret=True,
+        env_only=True,
+        repr=False,
+    )
+    """Never saved, because a locustfile's own arguments may be credentials."""
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -1,0 +1,115 @@
+"""Applies this program's settings to the options that Locust has parsed. Other options stay as the user set them."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from confman_tui.core.errors import UsageError
+from confman_tui.load.run_model import RunPlan
+
+_OVERRIDDEN_FLAGS = {
+    "num_users": "--users",
+    "csv_prefix": "--csv",
+    "stats_history_enabled": "--csv-full-history",
+    "html_file": "--html",
+    **{
+        name: f"--{name.replace('_', '-')}"
+        for name in (
+            *("spawn_rate", "run_time", "host", "processes", "enable_rebalancing"),
+            *("master", "master_bind_host", "master_bind_port", "expect_workers", "expect_workers_max_wait"),
+            *("worker", "master_host", "master_port", "json", "json_file", "print_stats", "logfile"),
+            *("headful", "autostart", "autoquit", "class_picker", "build_path", "tls_cert", "tls_key"),
+            *("web_host", "web_host_display_name", "web_port", "web_login", "web_base_path"),
+        )
+    },
+}
+"""The options on users, spawn rate, duration, host, workers and output, with their flags. Values are never shown, as a
+host may contain a password."""
+_REFUSED_FLAGS = {
+    "list_commands": "--list",
+    "show_task_ratio": "--show-task-ratio",
+    "show_task_ratio_json": "--show-task-ratio-json",
+}
+_FLAGS_THAT_EXIT = ("-h", "--help", "-V", "--version")
+_OPTIONS_WITHOUT_EFFECT_ON_LOAD = ("locustfile", "config", "headless", "only_summary", "loglevel", "skip_log_setup")
+
+
+def command_line(path: str, arguments: Sequence[str]) -> list[str]:
+    """Return the ``sys.argv`` for Locust; ``arguments`` are the user's. Raises UsageError."""
+    if flag := next((word for word in arguments if word in _FLAGS_THAT_EXIT), None):
+        raise _runs_nothing_error(flag)
+    return ["locust", "-f", path, *arguments]
+
+
+def _runs_nothing_error(flag: str) -> UsageError:
+    return UsageError(f"Locust's option {flag} runs no load; leave it out, or give it to `locust` itself")
+
+
+class LocustOptions:
+    """Overrides Locust's options that this program owns, and remembers what the user had set."""
+
+    def __init__(self, plan: RunPlan) -> None:
+        self.overridden: list[str] = []
+        """The flags whose values were set by the user and replaced."""
+        self.host = ""
+        """The user's value of Locust's ``--host``, of which all but the address still applies."""
+        self.secrets: list[str] = []
+        """The values of the custom arguments that the locustfile declares as secret."""
+        self.affecting_load: dict[str, str] = {}
+        """The user's values that may change what is sent, except secrets. They count towards the file's digest."""
+        self._plan = plan
+
+    def watch(self, parser: Any) -> None:
+        """Make Locust's ``parser`` return options with this program's values. Parsing then raises UsageError."""
+        parse = parser.parse_args
+
+        def refuse(message: str) -> None:
+            raise UsageError(f"Locust's options for {self._plan.workload.locustfile}: {message}")
+
+        parser.parse_args = lambda *arguments, **keywords: self._apply(parser, parse(*arguments, **keywords))
+        parser.error = refuse
+
+    def _apply(self, parser: Any, options: Any) -> Any:
+        given = {name: value for name, value in vars(options).items() if value != parser.get_default(name)}
+        if not options.stop_timeout:  # its default is a text
+            given.pop("stop_timeout", None)
+        if options.user_classes:  # their default is the user's LOCUST_USER_CLASSES
+            given["user_classes"] = options.user_classes
+        if flag := next((flag for name, flag in _REFUSED_FLAGS.items() if name in given), None):
+            raise _runs_nothing_error(flag)
+        if options.locustfile != self._plan.workload.locustfile:
+            raise UsageError("Locust's option --locustfile is not supported after --; give -f before it")
+        own = self._own_values()
+        self.host = given.get("host") or ""
+        self.overridden = [
+            flag for name, flag in _OVERRIDDEN_FLAGS.items() if name in given and given[name] != own.get(name)
+        ]
+        self._record_values(given, parser.secret_args_included_in_web_ui)
+        vars(options).update({name: parser.get_default(name) for name in _OVERRIDDEN_FLAGS}, **own)
+        return options
+
+    def _own_values(self) -> dict[str, object]:
+        plan = self._plan
+        return {
+            "num_users": plan.users,
+            "spawn_rate": plan.users,
+            "run_time": plan.duration_s and _whole_if_possible(plan.warmup_s + plan.duration_s),
+            "headless": True,
+            "only_summary": True,
+        }
+
+    def _record_values(self, given: Mapping[str, object], secret_names: Mapping[str, object]) -> None:
+        self.secrets = [str(value) for name, value in given.items() if name in secret_names]
+        left_out = {*_OVERRIDDEN_FLAGS, *_OPTIONS_WITHOUT_EFFECT_ON_LOAD, *secret_names}
+        self.affecting_load = {
+            name: repr(value)
+            for name, value in given.items()
+            # the text of any other object may differ from run to run
+            if name not in left_out and isinstance(value, str | int | float | list | dict)
+        }
+
+
+def _whole_if_possible(seconds: float) -> float:
+    """Return whole seconds as an int, which is what files expect of ``run_time``."""
+    return int(seconds) if seconds == int(seconds) else seconds

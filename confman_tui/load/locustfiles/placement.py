@@ -1,0 +1,132 @@
+"""Starts a worker's share of a locustfile's users, and keeps each one pointed at the node that ``--reads`` chooses."""
+
+from __future__ import annotations
+
+import re
+from typing import Any
+
+from locust import FastHttpUser, HttpUser
+from locust.clients import HttpSession
+from locust.contrib.fasthttp import FastHttpSession
+from locust.runners import STATE_SPAWNING
+from locust.user.users import PytestUser
+
+from confman_tui.clients.tls import DEFAULT_TLS_OPTIONS, make_context
+from confman_tui.load.locustfiles.hosts import on_node
+from confman_tui.load.locustfiles.meter import Meter
+from confman_tui.load.locustfiles.protocol import LoadLocustfile
+from confman_tui.load.targets import ROUTES, Targets
+
+_HTTP_USERS = (HttpUser, FastHttpUser, PytestUser)
+_HTTP_SESSIONS = (HttpSession, FastHttpSession)
+_CREDENTIALS = re.compile(r"(?<=://)[^/]*@")
+
+
+class UserPlacement:
+    """Gives each user a host of its own, where Locust has one for a whole class."""
+
+    def __init__(self, environment: Any, job: LoadLocustfile, meter: Meter, given_host: str) -> None:
+        """``given_host`` is the user's value of Locust's ``--host``, or empty."""
+        self._environment = environment
+        self._job = job
+        self._meter = meter
+        self._route = ROUTES[job.plan.reads]
+        self._tls = job.plan.tls
+        self._targets = Targets()
+        self._given_host = given_host
+        self._initial_host = ""
+        self._original_hosts: dict[type, object] = {}
+        """Each class's host as Locust would have it."""
+        self._placed: dict[Any, tuple[int, Any, str]] = {}
+        """Each user's number, `User` object and assigned host, by its greenlet."""
+        self._next_number = 0
+
+    def attach(self, targets: Targets) -> None:
+        """Take over the spawning of users. Call this before the locustfile's ``init`` listeners run."""
+        environment, runner = self._environment, self._environment.runner
+        self.set_targets(targets)
+        self._initial_host = on_node(self._given_host, targets.for_leader(0) or "")
+        environment.host = environment.parsed_options.host = self._initial_host
+        runner.worker_index, runner.worker_count = self._job.index, self._job.plan.workers
+        runner.spawn_users = self._spawn_users
+
+    def record_class_hosts(self) -> None:
+        """Note the host of each class, before Locust overwrites it with the environment's at the start."""
+        for user_class in self._environment.user_classes:
+            self._original_hosts.setdefault(user_class, user_class.host)
+
+    def set_targets(self, targets: Targets) -> None:
+        """Point each user at its current node, unless the locustfile has changed the address."""
+        self._targets = targets
+        self._meter.set_nodes(targets)
+        for greenlet, (number, user, old) in self._placed.items():
+            if user.host == old and (new := self._host_of(type(user), number)) != old:
+                user.host, self._placed[greenlet] = new, (number, user, new)
+                for session in _sessions_of(user):
+                    _move_session(session, old, new)
+
+    def _host_of(self, user_class: Any, number: int) -> str:
+        changed = self._environment.host != self._initial_host  # by a listener
+        original = self._environment.host if changed else self._given_host or self._original_hosts.get(user_class)
+        node = self._route(self._targets, number) or self._targets.for_leader(number) or ""
+        return on_node(original if isinstance(original, str) else "", node, is_url=issubclass(user_class, _HTTP_USERS))
+
+    def _spawn_users(self, user_classes_spawn_count: dict[str, int], wait: bool = False) -> list[Any]:
+        """Do what `Runner.spawn_users` does, but set each user's host before its ``__init__`` reads it."""
+        runner, users = self._environment.runner, []
+        runner.update_state(STATE_SPAWNING)
+        for name in (name for name, count in user_classes_spawn_count.items() for _ in range(count)):
+            number, self._next_number = self._next_number, self._next_number + 1
+            if number % self._job.plan.workers == self._job.index:
+                users.append(self._start_user(runner.user_classes_by_name[name], number))
+        if wait:
+            runner.user_greenlets.join()
+        return users
+
+    def _start_user(self, user_class: Any, number: int) -> Any:
+        self._prepare_class(user_class)
+        host = user_class.host = self._host_of(user_class, number)
+        user = user_class(self._environment)
+        user.host = user.host  # copies the class attribute to the instance
+        for session in _sessions_of(user):
+            self._prepare_session(session, number)
+        greenlet = user.start(self._environment.runner.user_greenlets)
+        self._placed[greenlet], self._meter.user_numbers[greenlet] = (number, user, host), number
+        greenlet.rawlink(self._forget_user)
+        return user
+
+    def _forget_user(self, greenlet: Any) -> None:
+        del self._placed[greenlet]
+        self._meter.forget_user(greenlet)
+
+    def _prepare_class(self, user_class: Any) -> None:
+        tls = self._tls
+        if tls != DEFAULT_TLS_OPTIONS and issubclass(user_class, FastHttpUser) and not user_class.ssl_context_factory:
+            context = make_context(tls)
+            user_class.ssl_context_factory, user_class.insecure = staticmethod(lambda *_, **__: context), tls.insecure
+        if issubclass(user_class, PytestUser):
+            # such a user creates its sessions only when it runs
+            user_class.fixtures = property(lambda user: vars(user).get("fixtures", ()), self._set_fixtures)
+
+    def _set_fixtures(self, user: Any, fixtures: list[object]) -> None:
+        vars(user)["fixtures"] = fixtures
+        for session in _sessions_of(user):
+            self._prepare_session(session, self._meter.user_numbers[user.greenlet])
+
+    def _prepare_session(self, session: Any, number: int) -> None:
+        tls = self._tls
+        session.request = self._meter.track_in_flight(session.request, number)
+        if tls != DEFAULT_TLS_OPTIONS and isinstance(session, HttpSession):
+            session.verify = False if tls.insecure else tls.ca_file or True
+            session.cert = (tls.cert_file, tls.key_file) if tls.key_file else tls.cert_file  # type: ignore[assignment]
+
+
+def _sessions_of(user: Any) -> list[Any]:
+    candidates = user.fixtures if isinstance(user, PytestUser) else [vars(user).get("client")]
+    return [one for one in candidates if isinstance(one, _HTTP_SESSIONS)]
+
+
+def _move_session(session: Any, old_host: str, new_host: str) -> None:
+    old, new = (_CREDENTIALS.sub("", host).rstrip("/") for host in (old_host, new_host))  # a session takes them out
+    if f"{session.base_url}/".startswith(f"{old}/"):
+        session.base_url = new + session.base_url[len(old) :]

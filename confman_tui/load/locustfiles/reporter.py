@@ -1,0 +1,115 @@
+"""Reports a locustfile's run from its worker to the main process, second by second."""
+
+from __future__ import annotations
+
+import threading
+import time
+from collections.abc import Callable
+from math import ceil
+from typing import Any
+
+from locust.runners import STATE_CLEANUP
+
+from confman_tui.core.clock import now
+from confman_tui.load.locustfiles.meter import Meter
+from confman_tui.load.locustfiles.protocol import Message, Remark, SecondReport, TaskErrorsReport, UsersStopping
+from confman_tui.load.locustfiles.task_errors import TaskErrorCounter
+from confman_tui.load.metrics.cpu_wait import run_queue_wait_s
+from confman_tui.load.workers.protocol.messages import TroubleSeen, sanitize_text
+
+TICK_S = 0.05
+"""The period of the timer that measures the event-loop lag and detects stalled requests."""
+STALL_THRESHOLD_S = 1.0
+"""A request that is in flight for longer is reported as stalled, which makes the program check the nodes more often."""
+_LAST_SECOND_EXTENSION_S = 0.25
+"""A run's last second is extended by up to this much, rather than followed by a very short one."""
+
+
+class Reporter:
+    """Sends a run's counts. As in Locust's statistics, a run lasts until its last request, such as one in ``on_stop``;
+    the time that the users need to stop without sending anything does not count."""
+
+    def __init__(
+        self, name: str, runner: Any, meter: Meter, errors: TaskErrorCounter, send: Callable[[Message], None]
+    ) -> None:
+        self._name = name
+        self._runner = runner
+        self._meter = meter
+        self._errors = errors
+        self._send = send
+        self._started = self._clock_offset_s = self._lag_s = self._next_report_at = 0.0
+        self._stopped_at: float | None = None
+        self._users = self._second_number = self._errors_sent = 0
+        self._remarked = False
+        self._last_cpu_times = _read_clock_cpu_time_and_core_wait_s()
+
+    def begin(self, started: float, clock_offset_s: float) -> None:
+        """Drop the requests so far. ``clock_offset_s`` converts this process's times to the main process's."""
+        self._started, self._next_report_at, self._clock_offset_s = started, started + 1, clock_offset_s
+        self.drop_unreported()
+        self._last_cpu_times = _read_clock_cpu_time_and_core_wait_s()
+
+    def drop_unreported(self) -> None:
+        self._meter.close_second(max(self._started, self._meter.recorder.second_start), 0, 0.0)
+
+    def next_tick_at(self) -> float:
+        return min(now() + TICK_S, self._next_report_at)
+
+    def tick(self, due: float) -> None:
+        """Measure how late the timer for the time ``due`` is, and send whatever is to be reported."""
+        meter, at = self._meter, now()
+        self._lag_s = max(self._lag_s, at - due)
+        meter.recorder.mark_reads(at)
+        if meter.outage_text or meter.oldest_s(at) > STALL_THRESHOLD_S:
+            trouble, meter.outage_text = meter.outage_text or "a request is stalled", ""
+            self._send(TroubleSeen(0, sanitize_text(trouble)))
+        if self._stopped_at is None and self._runner.state != STATE_CLEANUP:
+            self._users = self._runner.user_count or (0 if self._runner.environment.shape_class else self._users)
+        if at < self._next_report_at:
+            return
+        if self._stopped_at is None:
+            self._next_report_at = self._started + int(at - self._started) + 1
+            self._report(at, int(at - self._started))
+        else:
+            self._next_report_at = at + 1
+            self.report_since_stop()
+
+    def stop(self) -> None:
+        """Note that the run is over, except for the requests of users and listeners that are still finishing."""
+        if self._stopped_at is None:
+            self._stopped_at = now()
+            self._users = self._runner.user_count or self._users
+            self._next_report_at = self._stopped_at + 1
+            self._send(UsersStopping())
+
+    def report_since_stop(self) -> None:
+        assert self._stopped_at is not None
+        recorder = self._meter.recorder
+        end = max(self._stopped_at, self._meter.last_request_at, recorder.second_start)
+        if end > recorder.second_start or recorder.pending_requests:
+            self._report(end, max(self._second_number + 1, ceil(end - self._started - _LAST_SECOND_EXTENSION_S)))
+        self._report_errors()
+
+    def _report(self, at: float, number: int) -> None:
+        second, stats = self._meter.close_second(at, self._users, self._lag_s)
+        self._second_number, self._lag_s = number, 0.0
+        before, self._last_cpu_times = self._last_cpu_times, _read_clock_cpu_time_and_core_wait_s()
+        seconds, cpu, wait = (later - earlier for later, earlier in zip(self._last_cpu_times, before, strict=True))
+        seconds = max(seconds, 1e-3)
+        second.worker_cpu, second.worker_wait = {self._name: cpu / seconds}, {self._name: min(1.0, wait / seconds)}
+        second.start, second.end = second.start + self._clock_offset_s, second.end + self._clock_offset_s
+        self._report_errors()
+        self._send(SecondReport(number, second, stats))
+        if (kind := self._meter.unclassified_type) and not self._remarked:
+            self._remarked = True
+            self._send(Remark(f"requests of the type '{kind}' count as writes; report a read with the type READ"))
+
+    def _report_errors(self) -> None:
+        errors = [(key[0], error) for key, error in self._errors.errors.items()]
+        if (count := sum(error.count for _, error in errors)) > self._errors_sent:
+            self._errors_sent = count
+            self._send(TaskErrorsReport(errors))
+
+
+def _read_clock_cpu_time_and_core_wait_s() -> tuple[float, float, float]:
+    return now(), time.process_time(), run_queue_wait_s(threading.get_native_id()) or 0.0
