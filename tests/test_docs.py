@@ -14,6 +14,7 @@ from confman_tui.settings.help import help_text
 from confman_tui.settings.options import SETTINGS
 from confman_tui.settings.setting import DOCS, SUBCOMMANDS
 from confman_tui.tui.keys.table import ACTIONS, format_key
+from tests.support.launches import write_manual_files, write_program
 
 TOP = Path(__file__).parent.parent
 PAGES = {
@@ -90,6 +91,9 @@ def test_a_line_that_may_be_copied_is_one(line, tmp_path, monkeypatch):
     for name, text in re.findall(r"as `(\w+\.toml)`.*?```toml\n(.*?)```", MANUAL["howto"], flags=re.DOTALL):
         Path(name).write_text(text, encoding="utf-8")
     Path("shop.py").touch()
+    write_manual_files(tmp_path)
+    write_program(Path("bin/etcd"), "")
+    write_program(Path("bin/Release/net10.0/Confman.Api.dll"), "")
     line = line.replace("$NODES", "127.0.0.1:1,127.0.0.1:2,127.0.0.1:3")
     words = shlex.split(line.partition(" > ")[0].removesuffix("&"), comments=True)
     parsed = parse(words[1:])

@@ -5,7 +5,11 @@ from __future__ import annotations
 import contextlib
 import json
 import re
+from datetime import datetime
 from enum import IntEnum
+
+LOG_FILE = "node.log"
+"""The file in a local node's folder that gets its standard output and standard error."""
 
 
 class LogLevel(IntEnum):
@@ -27,10 +31,11 @@ _WORDS = "|".join(_LEVEL_BY_WORD)
 _LEVEL = re.compile(
     rf'(?i:(?:level|severity)"?[:=] ?"?({_WORDS})\b|^(?:==> )?({_WORDS})(?:[: ])|\[({_WORDS})\])|\b({_WORDS.upper()})\b'
 )
-_LEVEL_WITHIN_CHARS = 120
+_PREFIX_CHARS = 120
 _TIMED_PREFIX = re.compile(
     rf"^\s*\[?[\d/-]*[T ]?\d\d:\d\d:\d\d[\d.,]*(?:Z|[+-][\d:]+)?\]? +(?:\[?(?:{_WORDS.upper()})\]? +(?:\| )?)?"
 )
+_TIME = re.compile(r"(\d{4})[-/](\d\d)[-/](\d\d)[T ](\d\d:\d\d:\d\d[.,]\d+(?:Z|[+-]\d\d:?\d\d)?)")
 _LOGGER_NAME = re.compile(r"^[\w./]+: ")
 _EXCEPTION = re.compile(
     r"(Unhandled exception\. |Exception in thread .*? )?[\w.`+]*(Exception|Error)\b( \(\w+\))?(:|$)"
@@ -48,8 +53,16 @@ def printable(line: str) -> str:
 
 def level_of(line: str) -> LogLevel | None:
     """Return the level that a line states; None if it has none, like the continuation of a message."""
-    if found := _LEVEL.search(line, 0, _LEVEL_WITHIN_CHARS):
+    if found := _LEVEL.search(line, 0, _PREFIX_CHARS):
         return _LEVEL_BY_WORD[found[found.lastindex or 0].lower()]
+    return None
+
+
+def time_of(line: str) -> float | None:
+    """Return the time that a line begins with, in epoch seconds; None without a date or a fraction of a second."""
+    if found := _TIME.search(line, 0, _PREFIX_CHARS):
+        with contextlib.suppress(ValueError, OverflowError, OSError):
+            return datetime.fromisoformat("{}-{}-{}T{}".format(*found.groups())).timestamp()
     return None
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from pathlib import Path
 from typing import NamedTuple, Protocol
 
 from confman_tui.cluster.fault_command import FaultCommand
@@ -55,6 +56,8 @@ class EndedNode(NamedTuple):
     short_reason: str
     explanation: str
     """The full reason, and what the user can do."""
+    reason: str = ""
+    """The explanation without its advice."""
 
 
 class DemoControl(NodeControl, Protocol):
@@ -66,6 +69,18 @@ class DemoControl(NodeControl, Protocol):
     @property
     def pids(self) -> Mapping[str, int]:
         """The process id of each node that runs, by URL."""
+
+    @property
+    def node_folders(self) -> Mapping[str, Path]:
+        """The folder of each node's data and log, by URL."""
+
+    @property
+    def marks(self) -> tuple[str, ...]:
+        """Regular expressions for the log lines that are shown on a node's lane."""
+
+    @property
+    def secrets(self) -> tuple[str, ...]:
+        """The credentials that the nodes were given, and may log."""
 
     def start(self) -> None:
         """Start the nodes without waiting for them; raises UsageError if a port or the data folder is unusable."""

@@ -11,6 +11,7 @@ from confman_tui.core.percentiles import PERCENTILES, Percentile, histogram_perc
 from confman_tui.results.formatting import milliseconds, rate, seconds, three_digits
 from confman_tui.results.latencies import Latencies
 from confman_tui.results.model import ScenarioResult, Unit
+from confman_tui.settings.values import format_size
 
 MIN_CHANGE = 0.01
 """Throughput or median latency must change by at least this fraction to be reported as better or worse."""
@@ -36,6 +37,8 @@ _FORMATS: dict[Unit, Callable[[float], str]] = {
     Unit.SHARE: lambda value: f"{three_digits(value * 100)} %",
     Unit.PER_SECOND: lambda value: f"{rate(value)} req/s",
     Unit.COUNT: lambda value: f"{value:,.0f}",
+    Unit.BYTES: format_size,
+    Unit.RATIO: three_digits,
 }
 
 
@@ -133,6 +136,20 @@ def _lost_writes(result: ScenarioResult) -> int | None:
     return result.verification.lost if result.verification is not None and result.verification.conclusive else None
 
 
+def _peak_memory(result: ScenarioResult) -> int | None:
+    return max(filter(None, (node.peak_memory_bytes for node in result.node_resources)), default=None)
+
+
+def _disk_per_written_byte(result: ScenarioResult) -> float | None:
+    """Return the mean growth of the nodes' folders per byte of written values; a folder that shrank counts as 0."""
+    growth = [
+        max(0, node.disk_end_bytes - node.disk_start_bytes)
+        for node in result.node_resources
+        if node.disk_start_bytes is not None and node.disk_end_bytes is not None
+    ]
+    return round(sum(growth) / len(growth) / result.written_bytes, 3) if growth and result.written_bytes else None
+
+
 _throughput = partial(RunMetric, unit=Unit.PER_SECOND, more_is_better=True, compares_means=True)
 _duration = partial(RunMetric, unit=Unit.SECONDS, min_change=MIN_TAIL_CHANGE)
 
@@ -166,6 +183,30 @@ METRICS: tuple[RunMetric, ...] = (
         floor=0.3,
         is_secondary=True,
         listed_as="client_stall_s",
+    ),
+    RunMetric(
+        "peak_memory_bytes",
+        "peak memory",
+        Unit.BYTES,
+        _peak_memory,
+        min_change=MIN_TAIL_CHANGE,
+        is_secondary=True,
+        threshold="memory.max",
+        description="peak resident memory of any demo or launched node",
+        is_further=True,
+    ),
+    # below 1, the nodes have reused or compacted space, which says little about the writes
+    RunMetric(
+        "disk_per_written_byte",
+        "disk per written byte",
+        Unit.RATIO,
+        _disk_per_written_byte,
+        min_change=MIN_TAIL_CHANGE,
+        floor=1.0,
+        is_secondary=True,
+        threshold="disk.per_byte",
+        description="growth of a demo or launched node's folder per byte of written values",
+        is_further=True,
     ),
     RunMetric("requests", "requests", Unit.COUNT, attrgetter("outcome.requests"), listed_as="requests"),
     RunMetric("failures", "failed requests", Unit.COUNT, attrgetter("outcome.failures"), listed_as="failed"),

@@ -11,6 +11,7 @@ from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.checks.reads.availability import NodeAvailability
 from confman_tui.clients.metrics.activity import NodeActivity
 from confman_tui.cluster.elections import DowntimeReason, Election, Fault, FaultKind
+from confman_tui.cluster.node_usage import NodeResources
 from confman_tui.cluster.polling_mode import MonitoringLoad
 from confman_tui.cluster.states import Fact
 from confman_tui.core.errors import ExitReason, exit_code_of
@@ -130,6 +131,8 @@ class Unit(StrEnum):
     SHARE = "share"
     PER_SECOND = "per_s"
     COUNT = "count"
+    BYTES = "bytes"
+    RATIO = "ratio"
 
 
 class ThresholdState(StrEnum):
@@ -310,6 +313,10 @@ class ScenarioResult:
 
     node_metrics: tuple[NodeMetrics, ...] = ()
     """Server metrics of the last repeat; empty if no node has metrics or they were not scraped."""
+    node_resources: tuple[NodeResources, ...] = ()
+    """Memory and disk space in the last repeat; empty unless this program ran the nodes."""
+    written_bytes: int | None = None
+    """The size of all values that the last repeat wrote; None if unknown."""
     outages: tuple[Outage, ...] = ()
     """The write downtime of all repeats, in order."""
     strict: bool = False

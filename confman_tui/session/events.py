@@ -10,6 +10,8 @@ from enum import StrEnum
 from confman_tui.checks.reads.analysis import ReadsVerdict, StaleRead
 from confman_tui.clients.metrics.activity import NodeScrape
 from confman_tui.cluster.elections import Election
+from confman_tui.cluster.node_logs import LogLine
+from confman_tui.cluster.node_usage import NodeUsage
 from confman_tui.cluster.polling_mode import MonitoringIntervals
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import BrokenKey, Verification
@@ -179,6 +181,17 @@ class ThresholdsChanged:
     thresholds: tuple[ThresholdResult, ...]
     broken: tuple[ThresholdResult, ...] = ()
     """The thresholds that have just failed for the first time in this run."""
+
+
+@dataclass(frozen=True, slots=True)
+class NodesSampled:
+    """What the nodes of a demo or launched cluster use, and have logged since the last such event; once a second."""
+
+    at: float
+    usage: tuple[NodeUsage, ...]
+    lines: tuple[LogLine, ...] = ()
+    skipped_lines: int = 0
+    """How many less important lines were left out, because there were too many."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -366,6 +379,7 @@ Event = (
     | SampleRecorded
     | ThresholdsChanged
     | GeneratorWatched
+    | NodesSampled
     | GeneratorLimitReached
     | ScenarioEnded
     | FaultCaused

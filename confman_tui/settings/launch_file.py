@@ -10,6 +10,7 @@ from pathlib import Path, PurePosixPath
 from typing import Any
 
 from confman_tui.core.errors import UsageError
+from confman_tui.core.log_lines import LOG_FILE
 from confman_tui.settings import values
 from confman_tui.settings.options import BY_NAME
 from confman_tui.settings.sources.settings_file import read_toml
@@ -193,8 +194,10 @@ def _files(value: object) -> dict[str, str]:
     files = _table(value)
     for name in files:
         path = PurePosixPath(name)
-        if path.is_absolute() or ".." in path.parts or path.name in ("", "node.log"):
-            raise ValueError(f"{values.quote_input(name)} must be a path within the node's folder, other than node.log")
+        if path.is_absolute() or ".." in path.parts or path.name in ("", LOG_FILE):
+            raise ValueError(
+                f"{values.quote_input(name)} must be a path within the node's folder, other than {LOG_FILE}"
+            )
     return files
 
 

@@ -13,6 +13,8 @@ CONFMAN_PROGRAM = "Confman.Api.dll"
 DEFAULT_WARMUP_S = 5.0
 DEFAULT_START_TIMEOUT_S = 60.0
 _SECRET_NAME = re.compile(r"(?i)token|secret|passw|credential|key(?![a-z])|auth(?![a-z])")
+_MIN_SECRET_CHARS = 6
+"""A shorter value, such as ``true``, is a switch, and would be hidden in every line."""
 _ETCD_TIMING_VARIABLES = frozenset(("ETCD_ELECTION_TIMEOUT", "ETCD_HEARTBEAT_INTERVAL"))
 
 
@@ -65,7 +67,8 @@ class LaunchSpec:
     @property
     def secret_values(self) -> tuple[str, ...]:
         """The values of the variables whose names suggest a credential."""
-        return tuple(value for name, value in {**self.env, **self.variables}.items() if is_secret_name(name))
+        variables = {**self.env, **self.variables}.items()
+        return tuple(value for name, value in variables if is_secret_name(name) and len(value) >= _MIN_SECRET_CHARS)
 
     def with_variables(self, variables: Mapping[str, str]) -> LaunchSpec:
         return replace(self, variables={**self.variables, **variables})

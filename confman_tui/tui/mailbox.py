@@ -15,6 +15,7 @@ from confman_tui.session.events import (
     Event,
     GeneratorWatched,
     HealthChanged,
+    NodesSampled,
     ProgressMade,
     ThresholdsChanged,
     WritesAcknowledged,
@@ -71,7 +72,7 @@ class Mailbox:
                     self._queue.append(self._progress)
                     self._progress = None
                 self._queue.append(event)
-                urgent = not isinstance(event, WritesAcknowledged | GeneratorWatched | ThresholdsChanged)
+                urgent = not isinstance(event, WritesAcknowledged | GeneratorWatched | NodesSampled | ThresholdsChanged)
                 urgent = event.news if isinstance(event, HealthChanged) else urgent
             wake = urgent and not self._wakeup_posted
             self._wakeup_posted = self._wakeup_posted or urgent

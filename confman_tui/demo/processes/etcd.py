@@ -105,7 +105,7 @@ class EtcdCluster(LaunchedCluster):
         self._relay_end_reported = True
         status = relay.exit_status_text()
         why = f"is cut off because the {self.title}'s relay has ended ({status}); start the program again"
-        return tuple(EndedNode(url, "relay ended", f"{url} {why}") for url in self.urls)
+        return tuple(EndedNode(url, "relay ended", f"{url} {why}", f"{url} {why}") for url in self.urls)
 
     # -- faults of Raft links (NodeControl)
 

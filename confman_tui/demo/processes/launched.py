@@ -20,10 +20,11 @@ import psutil
 from confman_tui.core.child_process.start import KILL_TIMEOUT_S, ChildProcess, inherited_environment, start
 from confman_tui.core.errors import ClusterError, UsageError
 from confman_tui.core.link_impairment import Impair
+from confman_tui.core.log_lines import LOG_FILE
 from confman_tui.demo.processes import ports as ports_of
 from confman_tui.demo.processes import process_tree
 from confman_tui.demo.processes.data_folder import DataFolder
-from confman_tui.demo.processes.node_exit import LOG_FILE, exit_reason, last_error
+from confman_tui.demo.processes.node_exit import exit_reason, last_error
 from confman_tui.demo.processes.node_processes import NodeProcess, ProcessCluster
 from confman_tui.demo.processes.node_program import Program
 from confman_tui.faults.control import EndedNode, FaultRefusedError

@@ -6,12 +6,11 @@ import os
 import signal
 from pathlib import Path
 
-from confman_tui.core.log_lines import LogLevel, is_exception, is_stack_frame, level_of, message_of, printable
+from confman_tui.core.log_lines import LOG_FILE, LogLevel, is_exception, is_stack_frame, level_of, message_of, printable
 from confman_tui.demo.node_contract import EXIT_DAMAGED, EXIT_DISK
 from confman_tui.demo.storage import disk
 from confman_tui.demo.storage.disk import DamagedError
 
-LOG_FILE = "node.log"
 _LOG_TAIL_BYTES = 1024 * 1024
 """Go prints the stack of every goroutine after a fatal error."""
 _MAX_MESSAGE_CHARS = 600

@@ -22,10 +22,11 @@ from confman_tui.clients.addresses import MAX_NODES
 from confman_tui.cluster.fault_command import FaultCommand
 from confman_tui.core.child_process.start import ChildProcess
 from confman_tui.core.errors import ClusterError, UsageError
+from confman_tui.core.log_lines import LOG_FILE
 from confman_tui.demo.node_contract import EXIT_DAMAGED, EXIT_PORT_TAKEN
 from confman_tui.demo.processes import ports as ports_of
 from confman_tui.demo.processes.data_folder import DataFolder
-from confman_tui.demo.processes.node_exit import LOG_FILE, exit_reason, recovery_advice, short_exit_reason
+from confman_tui.demo.processes.node_exit import exit_reason, recovery_advice, short_exit_reason
 from confman_tui.demo.processes.process_tree import is_alive
 from confman_tui.demo.storage import disk
 from confman_tui.demo.storage.disk import DamagedError
@@ -33,9 +34,6 @@ from confman_tui.faults.control import EndedNode, FaultRefusedError
 from confman_tui.faults.shutdown import track_shutdown
 from confman_tui.systems import CONFMAN
 from confman_tui.systems.interface import UNKNOWN_CLIENT, StatusError, System
-
-_MIN_SECRET_CHARS = 6
-"""A shorter value, such as ``true``, would be hidden in every line."""
 
 
 class NodeReadiness(NamedTuple):
@@ -142,7 +140,7 @@ class ProcessCluster:
     def redact(self, text: str) -> str:
         """Replace the secrets that the nodes were given with ``(hidden)``."""
         for secret in (*self.secrets, self._api_key):
-            text = text.replace(secret, "(hidden)") if len(secret) >= _MIN_SECRET_CHARS else text
+            text = text.replace(secret, "(hidden)") if secret else text
         return text
 
     def start(self) -> None:
@@ -259,9 +257,9 @@ class ProcessCluster:
                 node.exit_reported = True
                 self._end(node)  # what it started would keep its ports and files
                 way = recovery_advice(node.folder, code if self.has_demo_exit_codes else None)
-                sentence = f"{node.url} exited unexpectedly: {self._exit_reason(node, code)}; {way}"
+                what = f"{node.url} exited unexpectedly: {self._exit_reason(node, code)}"
                 short = short_exit_reason(code) if self.has_demo_exit_codes or code < 0 else "crashed"
-                found.append(EndedNode(node.url, short, sentence))
+                found.append(EndedNode(node.url, short, f"{what}; {way}", what))
         return found
 
     def alive(self, node: str) -> bool:

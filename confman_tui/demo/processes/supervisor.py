@@ -26,6 +26,8 @@ class DemoCluster(ProcessCluster):
     arguments.
     """
 
+    marks = (r" (ERROR|CRITICAL) ", r"snapshot (written|restored)")
+
     def __init__(
         self,
         nodes: int = 3,

@@ -77,6 +77,7 @@ class RaftNode:
         self._reads = ReadBarrier(settings.name, self, self._links)
         self._timer: asyncio.TimerHandle | None = None
         self._tick_scheduled = False
+        self._logged_leader: str | None = None
         self._last_tick = clock()
         self._next_ping = 0.0
         self._may_start_first_election = settings.first_election
@@ -342,8 +343,14 @@ class RaftNode:
         else:
             self._writes.abandon_all()
         self._reads.after_tick()
+        self._log_leader_change()
         if self._journal.needs_fsync:
             self.schedule_tick()
+
+    def _log_leader_change(self) -> None:
+        if (leader := self.leader) != self._logged_leader:
+            self._logged_leader = leader
+            log.info("term %s: %s", self.status.term, f"{leader} is the leader" if leader else "no leader is known")
 
     def _entries_before_compaction(self) -> int:
         """Return the log length that triggers compaction. It grows with the store, like a snapshot's cost, so that the

@@ -137,6 +137,7 @@ class Snapshots:
         else:
             self._writing = None
             self._state = SERIALIZER_STATE.SUCCESS
+            log.info("snapshot written")
 
     def _on_write_error(self, error: OSError) -> None:
         log.error("no snapshot could be written: %s", error)
@@ -225,6 +226,7 @@ class Snapshots:
         self._state = SERIALIZER_STATE.NOT_SERIALIZING
         disk.rename(self._incoming_file, self._file, fsync=self._fsync)
         self._loaded, self.rejection_reason = loaded, ""
+        log.info("snapshot restored from the leader")
         return True
 
     def _close_incoming_file(self) -> None:

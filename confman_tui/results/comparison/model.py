@@ -27,6 +27,8 @@ class ComparisonUnit(StrEnum):
     SECONDS = "s"
     SHARE = "share"
     """A share of all requests: 0.01 is 1 %."""
+    BYTES = "bytes"
+    RATIO = "ratio"
 
 
 class SignificanceTest(StrEnum):

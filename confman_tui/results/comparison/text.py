@@ -16,7 +16,7 @@ from confman_tui.results.comparison.model import (
     RunComparison,
     Side,
 )
-from confman_tui.results.formatting import milliseconds, one_line, three_digits, wrap_for_terminal
+from confman_tui.results.formatting import one_line, three_digits, wrap_for_terminal
 from confman_tui.results.model import DRIFT_FACTOR
 from confman_tui.results.tables.model import Table, Tone, as_markdown, escape_markdown
 
@@ -25,7 +25,11 @@ DISPLAY_UNITS = {
     ComparisonUnit.MICROSECONDS: "ms",
     ComparisonUnit.SECONDS: "s",
     ComparisonUnit.SHARE: "%",
+    ComparisonUnit.BYTES: "MB",
+    ComparisonUnit.RATIO: "B",
 }
+DISPLAY_DIVISORS = {ComparisonUnit.MICROSECONDS: 1000, ComparisonUnit.SHARE: 0.01, ComparisonUnit.BYTES: 1024**2}
+"""What a value is divided by to get its display unit, if that differs."""
 _MAIN_METRICS = ("rps", "p50_us", "p99_us", "without_writes_s", "client_stall_s")
 LEGEND = (
     "throughput: means, with Welch's interval; other metrics: medians, with the Mann-Whitney interval",
@@ -53,9 +57,7 @@ def metric_title(metric: ComparedMetric) -> str:
 
 def format_value(value: float | None, unit: ComparisonUnit) -> str:
     """Format a value in its display unit, without naming the unit; ``-`` for None."""
-    if value is None or unit is ComparisonUnit.MICROSECONDS:
-        return milliseconds(value)
-    return three_digits(value * 100 if unit is ComparisonUnit.SHARE else value)
+    return three_digits(value and value / DISPLAY_DIVISORS.get(unit, 1))
 
 
 def change_text(compared: MetricComparison) -> str:

@@ -108,6 +108,8 @@ def scenario_document(result: ScenarioResult) -> dict[str, Any]:
         "generator": _generator_document(result.generator),
         "watch": _monitoring_document(result.watch),
         "node_metrics": [metrics_document(node) for node in result.node_metrics],
+        "node_resources": to_json(result.node_resources),
+        "written_bytes": result.written_bytes,
         "thresholds": to_json(result.thresholds),
         **verdict_document(result),
         "outages": [

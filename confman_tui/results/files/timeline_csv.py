@@ -12,6 +12,7 @@ from pathlib import Path
 
 from confman_tui.clients.metrics.activity import NodeActivity
 from confman_tui.cluster.elections import Election, WriteWindow
+from confman_tui.cluster.node_usage import NodeUsage
 from confman_tui.cluster.states import ClusterView
 from confman_tui.load.metrics.generator_use import gauges_of
 from confman_tui.load.metrics.saturation import GeneratorSample
@@ -59,6 +60,7 @@ def _columns(nodes: Sequence[str]) -> list[str]:
         *_GENERATOR_COLUMNS,
         *cpu,
         *metrics,
+        *(f"{metric} {node_display_name(node)}" for metric in ("memory_bytes", "disk_bytes") for node in nodes),
         # last, so that the columns before them keep their released positions
         *(f"failed_{cause}" for cause in Cause if cause in NOT_THE_CLUSTERS_CAUSES),
     ]
@@ -90,6 +92,7 @@ class TimelineWriter:
         has_write_downtime: bool = False,
         generator: GeneratorSample | None = None,
         metrics: Mapping[str, NodeActivity] | None = None,
+        usage: Sequence[NodeUsage] = (),
     ) -> None:
         """Append one second's row, with any server ``metrics`` that were just scraped, by node."""
         self._first_row_start = self._first_row_start or sample.start
@@ -126,6 +129,9 @@ class TimelineWriter:
             cells.update(
                 {f"{metric} {node_display_name(node)}": value for metric, value in _node_cells(activity).items()}
             )
+        for used in usage:
+            name = node_display_name(used.node)
+            cells.update({f"memory_bytes {name}": used.memory_bytes, f"disk_bytes {name}": used.disk_bytes})
         self._write([cells.get(name) for name in self._columns])
 
     def _write(self, row: Sequence[object]) -> None:

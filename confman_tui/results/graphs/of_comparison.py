@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections import Counter
 
 from confman_tui.results.comparison.metrics import CLIENT_STALL, OVERALL_LATENCIES
-from confman_tui.results.comparison.model import ComparisonUnit, MetricComparison, RunComparison, Side, SignificanceTest
-from confman_tui.results.comparison.text import DISPLAY_UNITS, format_value
+from confman_tui.results.comparison.model import MetricComparison, RunComparison, Side, SignificanceTest
+from confman_tui.results.comparison.text import DISPLAY_DIVISORS, DISPLAY_UNITS, format_value
 from confman_tui.results.formatting import one_line
 from confman_tui.results.graphs.model import Axis, Graph, Line
 from confman_tui.results.graphs.of_latency import histogram_graph, percentile_graph
@@ -39,7 +39,7 @@ def comparison_graphs(comparison: RunComparison, bins: int = 60) -> list[Graph]:
 def _bar_graph(comparison: MetricComparison, sides: list[tuple[str, str, Side]]) -> Graph:
     """Plot one metric with a bar per run. ``sides`` is a (colour key, legend name, runs) each for old and new runs."""
     metric, unit, counted = comparison.metric, DISPLAY_UNITS[comparison.metric.unit], sides[0][2].sample_kind
-    scale = 1000 if metric.unit is ComparisonUnit.MICROSECONDS else 1
+    scale = DISPLAY_DIVISORS.get(metric.unit, 1)
     average = "median" if metric.method is SignificanceTest.MANN_WHITNEY else "mean"
     lines, ticks, left = [], [], 0.5
     each = zip(sides, (comparison.old_values, comparison.new_values), (comparison.old, comparison.new), strict=True)

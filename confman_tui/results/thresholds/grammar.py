@@ -8,7 +8,7 @@ Units, windows, the scenario and ``abort`` are additions::
     window      = "[" whole seconds "s" "]"
     operator    = "<" | "<=" | ">" | ">=" | "==" | "===" | "!="
     number      = digits ["." digits]
-    unit        = "us" | "ms" | "s" | "%"
+    unit        = "us" | "ms" | "s" | "%" | "kb" | "mb" | "gb"
 
 Spaces are allowed between all of these, and letters of any case. Numbers may have the same digit separators as in
 command-line options. A latency without a unit is in milliseconds, as in k6; any other time needs its unit. A ratio is a
@@ -41,6 +41,13 @@ ALL_SCENARIOS = "all"
 """The scenario name that applies a threshold to all scenarios, which is the same as naming none."""
 MAX_WINDOW_S = 600
 _MICROSECONDS_PER_UNIT = {"us": Decimal(1), "ms": Decimal(1000), "s": Decimal(1_000_000)}
+_BYTES_PER_UNIT = {"kb": 1024, "mb": 1024**2, "gb": 1024**3}
+_UNITS = {
+    Unit.MICROSECONDS: tuple(_MICROSECONDS_PER_UNIT),
+    Unit.SECONDS: tuple(_MICROSECONDS_PER_UNIT),
+    Unit.SHARE: ("%",),
+    Unit.BYTES: tuple(_BYTES_PER_UNIT),
+}
 _NUMBER_RE = re.compile(r"[0-9]+(?:[.,_][0-9]+| [0-9]{3}(?![0-9]))*")
 _PERCENTILE_RE = re.compile(r"[0-9]+(?:[.,][0-9]+)?")
 _MAX_PERCENT_DECIMALS = 4
@@ -72,7 +79,7 @@ class Threshold:
     amount: Decimal
     """The limit as written, in ``unit``."""
     unit: str = ""
-    """``us``, ``ms``, ``s``, ``%``; empty for a plain number."""
+    """``us``, ``ms``, ``s``, ``%``, ``kb``, ``mb``, ``gb``; empty for a plain number."""
     percent: float | None = None
     """The N of ``p(N)``."""
     window_s: int | None = None
@@ -120,6 +127,8 @@ class Threshold:
             return float(self.amount * _MICROSECONDS_PER_UNIT[self.unit or "ms"])
         if self.measured_in is Unit.SECONDS:
             return float(self.amount * _MICROSECONDS_PER_UNIT[self.unit] / _MICROSECONDS_PER_UNIT["s"])
+        if self.measured_in is Unit.BYTES:
+            return float(self.amount * _BYTES_PER_UNIT[self.unit])
         return float(self.amount / 100 if self.unit == "%" else self.amount)
 
     def passes(self, value: float) -> bool:
@@ -284,15 +293,15 @@ class _Parser:
         unit = self._take(_UNIT_RE)
         if unit == "abort" and before[:1] in (" ", "\t"):
             self._position, unit = at, ""
-        times = measured_in in (Unit.MICROSECONDS, Unit.SECONDS)
-        allowed = tuple(_MICROSECONDS_PER_UNIT) if times else ("%",) if measured_in is Unit.SHARE else ()
+        allowed = _UNITS.get(measured_in, ())
         if unit and unit not in allowed:
             of = f"one of {', '.join(allowed)}" if len(allowed) > 1 else allowed[0] if allowed else "none"
             raise self._error(
                 f"{quote_input(unit)} is not a unit of this metric; its unit is {of}", self._position - len(unit)
             )
-        if measured_in is Unit.SECONDS and not unit:
-            raise self._error(f"a time needs its unit: {', '.join(_MICROSECONDS_PER_UNIT)}", at)
+        if measured_in in (Unit.SECONDS, Unit.BYTES) and not unit:
+            what = "time" if measured_in is Unit.SECONDS else "size"
+            raise self._error(f"a {what} needs its unit: {', '.join(allowed)}", at)
         if measured_in is Unit.SHARE and amount > (100 if unit else 1):
             raise self._error("a share is 0 to 1, or 0 % to 100 %", start)
         if measured_in is Unit.SHARE and amount == 1 and not unit:

@@ -37,6 +37,8 @@ def format_threshold_value(value: float, unit: Unit, limit: float | None = None)
 def _divisor_and_suffix(value: float, unit: Unit) -> tuple[float, str]:
     if unit is Unit.SHARE:
         return 0.01, " %"
+    if unit in (Unit.BYTES, Unit.RATIO):
+        return (1024.0**2, " MB") if unit is Unit.BYTES else (1.0, "")
     if unit is Unit.PER_SECOND:
         return 1.0, "/s"
     in_us = 1.0 if unit is Unit.MICROSECONDS else 1e-6

@@ -38,6 +38,7 @@ from confman_tui.session.events import ConfigurationChanged, Level, NoticeGiven,
 from confman_tui.session.monitors.cluster_monitor import Monitor
 from confman_tui.session.monitors.cpu_monitor import CpuMeter, GeneratorMonitor
 from confman_tui.session.monitors.incidents import IncidentTracker
+from confman_tui.session.monitors.node_monitor import NodeMonitor
 from confman_tui.session.monitors.read_check import ReadCheck, request_rates_for_registers
 from confman_tui.settings import Settings
 from confman_tui.settings.fault_injection import FaultInjectionMethods
@@ -160,6 +161,10 @@ class ClusterConnection:
             client.set_aliases(self.monitor.view_machine.names.aliases)
         self.generator_monitor = GeneratorMonitor(self._cpu_meter(), self.monitor.pop_max_loop_lag_s, emit, clock=clock)
         self.incidents = IncidentTracker(self.monitor, self._fault_injector(), emit, clock)
+        secrets = tuple(filter(None, (settings.api_key, settings.password, settings.worker_token)))
+        on_crash = self.incidents.fault_tracker.on_crash
+        self.node_monitor = None if demo is None else NodeMonitor(demo, secrets, on_crash, emit, clock)
+        """None unless this program runs the nodes."""
         self.read_check = ReadCheck(settings, self.monitor, lambda: self.incidents.faults, emit, clock)
         self.dataset = (ExistingData if settings.read_only else Dataset)(
             settings, self.data_client, self.monitor, emit, stop, clock, exiting
@@ -219,14 +224,8 @@ class ClusterConnection:
     # -- what the monitor calls
 
     def on_view(self, view: ClusterView) -> None:
-        """React to a new view of the cluster: redirect the load, report exited demo nodes, and check the quota."""
+        """React to a new view of the cluster: redirect the load, and check the quota."""
         self._pause_probe_while_full()
-        if self.demo is not None and (view.leader is None or len(view.responding) < len(self.nodes)):
-            for ended in self.demo.take_ended():
-                notice = NoticeGiven(
-                    Level.ERROR, ended.explanation, self._clock(), node=ended.node, word=ended.short_reason
-                )
-                self._emit(notice)
         nodes, aliases = self._nodes_in_assignment_order, self.monitor.view_machine.names.aliases
         balancers = self.monitor.health.tracker.balancers(view.membership)
         if balancers and not isinstance(self.system, NamesResponder):
@@ -257,7 +256,7 @@ class ClusterConnection:
             await unless_stopped(self._start_monitors_and_check_cluster(), self._stop)
 
     async def _start_monitors_and_check_cluster(self) -> None:
-        await self.monitor.start()
+        await asyncio.gather(self.monitor.start(), *([self.node_monitor.start()] if self.node_monitor else []))
         self.generator_monitor.start()
         await asyncio.gather(self.monitor.wait_all_polled(FIRST_POLLS_TIMEOUT_S), self._read_certificates())
         await require_one_cluster(self.monitor, writing=self._settings.command not in MONITORING_COMMANDS)
@@ -400,6 +399,8 @@ class ClusterConnection:
                 self._emit(NoticeGiven(Level.ERROR, left.warning_text, self._clock(), calls_for=EXIT_UNAVAILABLE))
         if self._certificate_refresh is not None:
             self._certificate_refresh.cancel()
+        if self.node_monitor is not None:
+            await self.node_monitor.stop()
         await self.generator_monitor.stop()
         await self.monitor.stop()
         self.dataset.close()

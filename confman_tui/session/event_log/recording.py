@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
+from dataclasses import replace
 
+from confman_tui.cluster.node_logs import most_important
 from confman_tui.results.files.event_lines import dropped_events_text
 from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.store.run_folder import EVENT_LOG_NAME as EVENT_LOG_NAME
@@ -16,6 +18,7 @@ from confman_tui.session.events import (
     GeneratorWatched,
     HealthChanged,
     MetricsScraped,
+    NodesSampled,
     PhaseChanged,
     WatchModeChanged,
 )
@@ -23,7 +26,8 @@ from confman_tui.session.events import (
 RECORD_AFTER_END_S = 5.0
 """Seconds of recording after a run's end, to include the recovery from a late election."""
 
-
+MAX_RECORDED_LOG_CHARS = 4096
+"""How much of the nodes' logs a replay has for each second; ``nodes.log`` has more."""
 UNCHANGED_READING_SAVE_INTERVAL_S = 30.0
 
 
@@ -65,6 +69,8 @@ class WatchEventFilter:
                 return self._save_interval_elapsed("health", at)
             case MetricsScraped(scrape) if not self._fast_polling:
                 return self._save_interval_elapsed(scrape.node, at)
+            case NodesSampled(lines=lines) if not any(line.marked for line in lines):
+                return self._save_interval_elapsed("nodes", at)
             case _:
                 return True
 
@@ -101,6 +107,9 @@ class Recording:
             self.write(at, event)
 
     def write(self, at: float, event: Event) -> None:
+        if isinstance(event, NodesSampled) and event.lines:
+            kept = most_important(event.lines, MAX_RECORDED_LOG_CHARS)
+            event = replace(event, lines=kept, skipped_lines=event.skipped_lines + len(event.lines) - len(kept))
         if self._writer is not None and (self._event_filter is None or self._event_filter.should_save(at, event)):
             self._writer.write(at, event)
 

@@ -21,7 +21,7 @@ from confman_tui.load.metrics.cpu_wait import run_queue_wait_s
 from confman_tui.load.metrics.saturation import GeneratorSample
 from confman_tui.session.events import GeneratorWatched, Sink
 
-_Key = TypeVar("_Key", int, str)
+_Key = TypeVar("_Key", tuple[str, int], int, str)
 
 PERIOD_S = 1.0
 """Seconds between CPU readings."""
@@ -83,6 +83,8 @@ class CpuMeter:
         self._children: dict[int, psutil.Process] = {}
         self._last_child_search_at = -math.inf
         self._node_processes: dict[str, psutil.Process] = {}
+        self._children_of_nodes: dict[tuple[str, int], psutil.Process] = {}
+        """The processes that launched nodes have started, by node and pid."""
         self._last_node_search_at = -math.inf
         self._node_search_interval_s = MIN_NODE_SEARCH_INTERVAL_S
         self._last_read_at: float | None = None
@@ -104,11 +106,15 @@ class CpuMeter:
         spent: dict[int, float] = {self._pid: time.process_time()}
         _collect_cpu_times(self._children, spent)
         _collect_cpu_times(self._node_processes, spent)
+        _collect_cpu_times(self._children_of_nodes, spent)
         before, self._cpu_s_by_pid = self._cpu_s_by_pid, spent
         used = {pid: max(0.0, cpu - before[pid]) for pid, cpu in spent.items() if pid in before}
         if seconds <= 0:
             return CpuReading(0.0, None, None, {})
         of_nodes = {node: used[p.pid] / seconds for node, p in self._node_processes.items() if p.pid in used}
+        for node, pid in self._children_of_nodes:
+            if node in of_nodes:
+                of_nodes[node] += used.get(pid, 0.0) / seconds
         ours = sum(used[pid] for pid in (self._pid, *self._children) if pid in used)
         return CpuReading(seconds, machine, ours / seconds, of_nodes, wait)
 
@@ -141,7 +147,12 @@ class CpuMeter:
 
     def _find_child_processes(self) -> None:
         with suppress(psutil.Error, OSError):
-            nodes = {process.pid for process in self._node_processes.values()}
+            self._children_of_nodes = {
+                (node, child.pid): child
+                for node, process in (self._node_processes if self._get_demo_pids is not None else {}).items()
+                for child in process.children(recursive=True)
+            }
+            nodes = {process.pid for process in (*self._node_processes.values(), *self._children_of_nodes.values())}
             found = {
                 each.pid: each for each in psutil.Process(self._pid).children(recursive=True) if each.pid not in nodes
             }

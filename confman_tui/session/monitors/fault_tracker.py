@@ -10,7 +10,7 @@ from confman_tui.cluster.elections import BY_USER, DowntimeKind, DowntimeReason,
 from confman_tui.cluster.states import ClusterView
 from confman_tui.core.errors import EXIT_OK, EXIT_UNAVAILABLE, ExitReason
 from confman_tui.faults import report
-from confman_tui.faults.control import FaultRefusedError
+from confman_tui.faults.control import EndedNode, FaultRefusedError
 from confman_tui.faults.fault_log import external_undo
 from confman_tui.faults.injector import FaultInjector
 from confman_tui.faults.lifecycle import FaultCycle, FaultTransition
@@ -73,6 +73,11 @@ class FaultTracker:
             raise FaultRefusedError("; ".join(failed))
         if not done:
             raise FaultRefusedError("no node is down, paused or isolated by this program")
+
+    def on_crash(self, crash: EndedNode) -> None:
+        for cycle in self.log.unrecovered():
+            if cycle.node == crash.node:
+                cycle.record_crash()
 
     def on_view(self, view: ClusterView) -> None:
         self.log.observe(view)

@@ -6,6 +6,7 @@ import asyncio
 
 from confman_tui.checks.alarms import alarms_finding
 from confman_tui.checks.counters import read_counters
+from confman_tui.checks.crashes import crashes_finding
 from confman_tui.checks.end_state import end_state_finding, gray_failures, member_problems
 from confman_tui.checks.failed_requests import failed_requests_finding
 from confman_tui.checks.reads.finding import check_reads, read_promise
@@ -14,7 +15,7 @@ from confman_tui.checks.run_history import RunHistory
 from confman_tui.clients.leader_requests import LeaderRequests
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.results.files.history_file import save_history, truncation_finding
-from confman_tui.results.files.output_folder import ResultsError
+from confman_tui.results.files.output_folder import ResultsError, reporting_errors
 from confman_tui.results.model import ScenarioResult
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.events import CheckEnded, Phase
@@ -74,6 +75,7 @@ async def verify_and_build_result(session: Session, run: ScenarioRun, *, open_en
             findings.append(truncation_finding(FindingStatus.WARNING))
     except ResultsError as error:
         run.report_write_error(str(error))
+    findings += await _conclude_local_nodes(session, run, started)
     for finding in findings:
         session.emit(CheckEnded(run.name, finding))
     run.findings += findings
@@ -84,6 +86,19 @@ async def verify_and_build_result(session: Session, run: ScenarioRun, *, open_en
         planned_stop=open_ended and not session.stop_requested.is_set(),
         interrupted=session.interrupted,
     )
+
+
+async def _conclude_local_nodes(session: Session, run: ScenarioRun, started: float) -> list[Finding]:
+    """Save the logs of a demo or launched cluster's nodes, and return the finding on their crashes, if any."""
+    if (monitor := session.cluster.node_monitor) is None:
+        return []
+    await monitor.read_now()
+    run.nodes.close()
+    if run.folder is not None:
+        with reporting_errors(run.report_write_error):
+            await asyncio.to_thread(run.nodes.save_log, run.folder.path, started)
+    reasons = [crash.reason for crash in monitor.crashes_since(run.nodes.began)]
+    return list(filter(None, [crashes_finding(reasons, launched=session.settings.launch_spec is not None)]))
 
 
 def _member_problems(

@@ -10,6 +10,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from confman_tui.clients.metrics.activity import NodeActivity
+from confman_tui.cluster.node_usage import NodeUsage
 from confman_tui.cluster.states import ClusterView
 from confman_tui.load.metrics.saturation import GeneratorSample
 from confman_tui.load.run_model import RunOutcome, RunPlan, SecondSample
@@ -76,8 +77,9 @@ class RunFiles:
         had_write_downtime: bool,
         generator: GeneratorSample | None,
         metrics: Mapping[str, NodeActivity],
+        usage: Sequence[NodeUsage] = (),
     ) -> None:
-        self._timeline.append_row(sample, view, annotations, had_write_downtime, generator, metrics)
+        self._timeline.append_row(sample, view, annotations, had_write_downtime, generator, metrics, usage)
         self._report_write_errors()
 
     def close(self) -> None:

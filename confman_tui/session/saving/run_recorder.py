@@ -39,6 +39,7 @@ from confman_tui.session.events import (
     FaultCaused,
     GeneratorLimitReached,
     Level,
+    NodesSampled,
     NoticeGiven,
     RateChanged,
     SampleRecorded,
@@ -49,6 +50,7 @@ from confman_tui.session.monitors.streams import StreamMonitor
 from confman_tui.session.monitors.threshold_monitor import ThresholdMonitor
 from confman_tui.session.saving.run_faults import RunFaults
 from confman_tui.session.saving.run_files import RunFiles
+from confman_tui.session.saving.run_nodes import RunNodes, written_bytes_of
 from confman_tui.settings import Settings
 from confman_tui.settings.fault_schedule import Schedule, format_schedule
 from confman_tui.settings.scenarios import Target, name_with_users
@@ -101,6 +103,7 @@ class ScenarioRun:
         self.name = plan.scenario if named else name_with_users(plan.scenario, plan.users)
         self.stem = stem or self.name
         self.faults = RunFaults(cluster.incidents.injector, schedule)
+        self.nodes = RunNodes(clock())
         self.streams = StreamMonitor(plan, cluster.monitor, cluster.client, emit, clock)
         """Runs the workload's watchers and leases."""
         self.settings = settings
@@ -151,6 +154,8 @@ class ScenarioRun:
                 self._pending_timeline_notes.append(election_mark(election))
             case ElectionAdvanced(election):
                 self._open_election_origin = election.origin
+            case NodesSampled():
+                self.nodes.record(event)
             case WritesAcknowledged(open_window=window) if window is not None:
                 self._in_write_downtime = True
 
@@ -269,7 +274,9 @@ class ScenarioRun:
         self._pending_timeline_notes.clear()
         self._in_write_downtime = self._monitor.ongoing_downtime is not None
         if self._files is not None:
-            self._files.write_timeline_row(sample, view, marks, without, cpu_sample, self._scrapes_since_last_row())
+            self._files.write_timeline_row(
+                sample, view, marks, without, cpu_sample, self._scrapes_since_last_row(), self.nodes.latest
+            )
 
     def _scrapes_since_last_row(self) -> dict[str, NodeActivity]:
         metrics, new = self._monitor.metrics, dict[str, NodeActivity]()
@@ -296,6 +303,7 @@ class ScenarioRun:
             self.plan, self.settings, self.folder, names, self._monitor.nodes, at, self.report_write_error
         )
         self._cluster.generator_monitor.begin_run()
+        self._request_node_reading()
         used_before = self._monitor.monitoring_overhead()
         self._thresholds.emit_initial_state()
         try:
@@ -303,11 +311,16 @@ class ScenarioRun:
                 yield replace(self.plan, csv_prefix=files.locust_csv_prefix)
             finally:
                 files.close()
+                self._request_node_reading()
                 self._monitoring_overhead = self._monitor.monitoring_overhead().since(used_before)
             if self.outcome is not None:
                 self.outcome = files.publish(self.outcome)
         finally:
             files.remove_scratch()
+
+    def _request_node_reading(self) -> None:
+        if self._cluster.node_monitor is not None:
+            self._cluster.node_monitor.request_reading()
 
     def build_result(
         self,
@@ -362,6 +375,8 @@ class ScenarioRun:
             faults=self.faults.as_results(began),
             fault_schedule=format_schedule(self.faults.schedule),
             node_metrics=self._node_metrics(outcome),
+            node_resources=self.nodes.totals.between(outcome.started, outcome.ended),
+            written_bytes=written_bytes_of(self.plan, outcome),
             fsync=self._cluster.fsync,
             protocol=self.plan.access.protocol,
             remarks=self._cluster.system.facts.remarks_on(written_bytes, self.plan.access.protocol),

@@ -24,6 +24,7 @@ from confman_tui.session.events import (
     LateWritesFound,
     LeftoversFound,
     MetricsScraped,
+    NodesSampled,
     NoticeGiven,
     Phase,
     PhaseChanged,
@@ -109,7 +110,7 @@ def apply(state: UiState, event: Event, now: float) -> bool:
     if isinstance(event, WatchModeChanged):
         state.polling_mode = event
         return False
-    if isinstance(event, StreamsSampled | MetricsScraped):
+    if isinstance(event, StreamsSampled | MetricsScraped | NodesSampled):
         return False  # the history keeps it
     if isinstance(event, GeneratorWatched):
         state.generator_sample = event.sample

@@ -6,6 +6,7 @@ from pathlib import Path
 
 from confman_tui.checks.reads.availability import Basis, NodeAvailability
 from confman_tui.cluster.elections import ElectionCause
+from confman_tui.cluster.node_usage import NodeResources
 from confman_tui.cluster.polling_mode import MonitoringIntervals, MonitoringLoad
 from confman_tui.core.errors import ExitReason
 from confman_tui.history.write_verdict import Breach, BrokenKey, UnreadNode, Verification
@@ -39,7 +40,8 @@ _KEYS = {
         "uncorrected not_started schedule_lag_s error_texts start end stopped_early invalid note trend opening "
         "request_timeout_s fsync warmup_s repeats repeated comparison generator_bound generator watch version cluster "
         "thresholds histograms settings versions machine run_id payload_kind reads_verdict faults fault_schedule "
-        "election_causes returns availability node_metrics state exit_code reasons strict "
+        "election_causes returns availability node_metrics node_resources written_bytes "
+        "peak_memory_bytes disk_per_written_byte state exit_code reasons strict "
         "strict_reads remarks troubles outages findings routing membership_changes stalled_users client_stall_s"
     ),
     "failures_by_cause": "refused reset timeout no_leader not_replicated redirected_again redirected_away wrong_answer "
@@ -157,6 +159,8 @@ def _with_everything():
         ),
         fault_schedule="slow leader by 200ms @5s; kill leader @7s",
         availability=(NodeAvailability(result_samples.NODES[0], 5.125, 2, Basis.POLLS, 7),),
+        node_resources=(NodeResources(result_samples.NODES[0], 2**27, 4096, 12288),),
+        written_bytes=2048,
         strict=True,
         strict_reads=True,
         troubles=(ExitReason(12, "a.csv can't be written: the disk is full"),),

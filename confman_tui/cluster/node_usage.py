@@ -1,0 +1,57 @@
+"""The memory and disk space that local nodes use: one reading, and the summary of a run."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import dataclass, replace
+
+
+@dataclass(frozen=True, slots=True)
+class NodeUsage:
+    node: str
+    memory_bytes: int | None
+    """The resident memory of the node's processes; None while it has none."""
+    disk_bytes: int | None
+    """The space allocated to the files in the node's folder, without its log; None if the folder is gone."""
+
+
+@dataclass(frozen=True, slots=True)
+class NodeResources:
+    """What one node used during a run, without the warm-up; None where nothing could be read."""
+
+    node: str
+    peak_memory_bytes: int | None = None
+    disk_start_bytes: int | None = None
+    disk_end_bytes: int | None = None
+
+
+class UsageTotals:
+    """Turns a run's readings into `NodeResources`."""
+
+    def __init__(self) -> None:
+        self._readings: dict[str, list[tuple[float, NodeUsage]]] = {}
+
+    def add(self, at: float, usage: Iterable[NodeUsage]) -> None:
+        for one in usage:
+            self._readings.setdefault(one.node, []).append((at, one))
+
+    def between(self, start: float, end: float) -> tuple[NodeResources, ...]:
+        """Summarize the period. The first reading after ``end`` counts too, so that a short run has one."""
+        found = []
+        for node, readings in self._readings.items():
+            last = next((at for at, _ in readings if at >= end), end)
+            memory = [one.memory_bytes for at, one in readings if start <= at <= last and one.memory_bytes is not None]
+            resources = NodeResources(node, max(memory, default=None))
+            disk = [(at, one.disk_bytes) for at, one in readings if one.disk_bytes is not None]
+            found.append(replace(resources, disk_start_bytes=_at(disk, start), disk_end_bytes=_at(disk, last)))
+        return tuple(found)
+
+
+def _at(readings: list[tuple[float, int]], moment: float) -> int | None:
+    """Interpolate between the readings around a moment. The first reading stands for earlier moments, because it is
+    taken as the load starts; a moment after the last reading is unknown."""
+    for index, (at, value) in enumerate(readings):
+        if at >= moment:
+            before_at, before = readings[max(0, index - 1)]
+            return round(before + (value - before) * (moment - before_at) / (at - before_at)) if index else value
+    return None

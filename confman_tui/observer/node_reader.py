@@ -1,0 +1,134 @@
+"""The process that reads the memory, disk space and logs of a demo or launched cluster's nodes. In the load's
+interpreter, a chatty log or a folder with many files would hold up requests."""
+
+from __future__ import annotations
+
+import os
+import select
+import time
+from collections.abc import Iterator
+from contextlib import suppress
+from pathlib import Path
+
+import msgspec
+import psutil
+
+from confman_tui.cluster.node_logs import BoundedLog, LogLine
+from confman_tui.cluster.node_usage import NodeUsage
+from confman_tui.core.child_process.inside import STDIN, end_with_program, reserve_stdout_for_messages
+from confman_tui.core.child_process.pipes import receive, send
+from confman_tui.core.log_lines import LOG_FILE
+from confman_tui.observer.log_tail import LogTail
+
+PERIOD_S = 1.0
+MAX_LOG_CHARS_PER_READING = 256 * 1024
+_LOG_POLL_INTERVAL_S = 0.1
+_CHILD_SEARCH_INTERVAL_S = 3.0
+_MAX_WALK_CPU_SHARE = 0.02
+"""A folder with very many files is measured less often, so that it takes at most this share of a core."""
+_BLOCK_BYTES = 512
+
+
+class ReaderOptions(msgspec.Struct, frozen=True):
+    folders: dict[str, bytes]
+    """Each node's folder, by base URL."""
+    marks: tuple[str, ...]
+    secrets: tuple[str, ...]
+    clock_offset_s: float
+    """What turns `time.monotonic` into the program's clock."""
+
+
+class ReaderCommand(msgspec.Struct, frozen=True):
+    """The nodes' current process IDs, by base URL."""
+
+    pids: dict[str, int]
+    request: int = 0
+    """If not 0, a reading is taken at once, and carries this number."""
+
+
+class NodeReading(msgspec.Struct, frozen=True):
+    at: float
+    usage: tuple[NodeUsage, ...]
+    lines: tuple[LogLine, ...]
+    """The lines logged since the previous reading, in order of time."""
+    skipped_lines: int
+    request: int
+
+
+def allocated_bytes(folder: Path) -> int | None:
+    """Return the space that a node's files occupy, without its log; None if the folder is gone. Sizes would overstate
+    sparse files, such as Confman's Raft log."""
+    if not folder.is_dir():
+        return None
+    log = str(folder / LOG_FILE)
+    return _BLOCK_BYTES * sum(dict(_blocks_by_inode(str(folder), log)).values())
+
+
+def _blocks_by_inode(folder: str, left_out: str) -> Iterator[tuple[int, int]]:
+    pending = [folder]
+    while pending:
+        with suppress(OSError), os.scandir(pending.pop()) as entries:
+            for entry in entries:
+                with suppress(OSError):  # the node has just removed it
+                    if entry.is_dir(follow_symlinks=False):
+                        pending.append(entry.path)
+                    if entry.path != left_out:
+                        yield entry.inode(), entry.stat(follow_symlinks=False).st_blocks
+
+
+class _NodeMeter:
+    def __init__(self, node: str, folder: Path) -> None:
+        self._node, self._folder = node, folder
+        self._processes: list[psutil.Process] = []
+        self._search_due_at = self._walk_due_at = 0.0
+        self._disk_bytes: int | None = None
+
+    def read(self, pid: int | None, *, exactly: bool) -> NodeUsage:
+        if exactly or time.monotonic() >= self._walk_due_at:
+            began = time.process_time()
+            self._disk_bytes = allocated_bytes(self._folder)
+            self._walk_due_at = time.monotonic() + (time.process_time() - began) / _MAX_WALK_CPU_SHARE
+        return NodeUsage(self._node, None if pid is None else self._memory_bytes(pid), self._disk_bytes)
+
+    def _memory_bytes(self, pid: int) -> int | None:
+        if not self._processes or self._processes[0].pid != pid or time.monotonic() >= self._search_due_at:
+            self._processes, self._search_due_at = [], time.monotonic() + _CHILD_SEARCH_INTERVAL_S
+            with suppress(psutil.Error, OSError):
+                parent = psutil.Process(pid)
+                self._processes = [parent, *parent.children(recursive=True)]
+        total = 0
+        for process in self._processes:
+            with suppress(psutil.Error, OSError):
+                total += process.memory_info().rss
+        return total or None
+
+
+def _read_until_input_ends(options: ReaderOptions, sink: int) -> None:
+    folders = {node: Path(os.fsdecode(folder)) for node, folder in options.folders.items()}
+    meters = {node: _NodeMeter(node, folder) for node, folder in folders.items()}
+    tails = [LogTail(node, folder / LOG_FILE, options.marks, options.secrets) for node, folder in folders.items()]
+    log, pids, due_at, reported_skips = BoundedLog(MAX_LOG_CHARS_PER_READING), dict[str, int](), float("inf"), 0
+    while True:
+        request = 0
+        if select.select([STDIN], [], [], max(0.0, min(_LOG_POLL_INTERVAL_S, due_at - time.monotonic())))[0]:
+            command = receive(STDIN, ReaderCommand)
+            pids, request = command.pids, command.request
+        for tail in tails:
+            now = time.monotonic() + options.clock_offset_s
+            log.extend(tail.read(now, time.time() - now))
+        if request or time.monotonic() >= due_at:
+            at, due_at = time.monotonic() + options.clock_offset_s, time.monotonic() + PERIOD_S
+            usage = tuple(meter.read(pids.get(node), exactly=bool(request)) for node, meter in meters.items())
+            skips = sum(tail.skipped for tail in tails)
+            send(sink, NodeReading(at, usage, tuple(log.lines()), log.dropped + skips - reported_skips, request))
+            log, reported_skips = BoundedLog(MAX_LOG_CHARS_PER_READING), skips
+
+
+def main() -> None:
+    end_with_program()
+    with suppress(EOFError, BrokenPipeError):
+        _read_until_input_ends(receive(STDIN, ReaderOptions), reserve_stdout_for_messages())
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,123 @@
+"""Monitors the processes of a demo or launched cluster: their exits, memory, disk space and logs."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import time
+from collections.abc import Callable, Sequence
+from contextlib import suppress
+
+from confman_tui.core.child_process.pipes import MessagePipe
+from confman_tui.core.child_process.start import ChildProcess, start
+from confman_tui.core.clock import Clock
+from confman_tui.core.event_loop import cancel_and_wait, sleep_or_until_set
+from confman_tui.faults.control import DemoControl, EndedNode
+from confman_tui.observer.node_reader import NodeReading, ReaderCommand, ReaderOptions
+from confman_tui.session.events import Level, NodesSampled, NoticeGiven, Sink
+
+EXIT_POLL_INTERVAL_S = 0.2
+READING_TIMEOUT_S = 5.0
+
+
+class NodeMonitor:
+    """Emits `NodesSampled` every second, and a notice when a node ends by itself. Used on the session's loop."""
+
+    def __init__(
+        self,
+        nodes: DemoControl,
+        secrets: Sequence[str],
+        on_crash: Callable[[EndedNode], None],
+        emit: Sink,
+        clock: Clock,
+    ) -> None:
+        """``secrets`` are removed from the logs, besides those that the nodes were given."""
+        self.crashes: list[tuple[float, EndedNode]] = []
+        """Each node that has ended by itself, with the time at which that was noticed."""
+        self._nodes, self._on_crash, self._emit, self._clock = nodes, on_crash, emit, clock
+        self._secrets = (*secrets, *nodes.secrets)
+        self._reader: tuple[ChildProcess, MessagePipe] | None = None
+        self._task: asyncio.Task[None] | None = None
+        self._pids: dict[str, int] = {}
+        self._request = 0
+        self._request_done = asyncio.Event()
+
+    async def start(self) -> None:
+        """Start monitoring, and wait for the first reading."""
+        self._pids = await asyncio.to_thread(lambda: dict(self._nodes.pids))
+        self._task = asyncio.create_task(self._watch_processes(), name="node monitor")
+        folders = {node: os.fsencode(folder) for node, folder in self._nodes.node_folders.items()}
+        try:
+            process = start("confman_tui.observer.node_reader")
+        except OSError as error:
+            self._warn_of_missing_reader(str(error.strerror))
+            return
+        assert process.stdout is not None
+        assert process.stdin is not None
+        descriptors = (process.stdout.fileno(), process.stdin.fileno())
+        pipe = MessagePipe(asyncio.get_running_loop(), *descriptors, NodeReading, self._on_reading, self._on_reader_end)
+        self._reader = (process, pipe)
+        pipe.send(ReaderOptions(folders, self._nodes.marks, self._secrets, self._clock() - time.monotonic()))
+        await self.read_now()
+
+    async def stop(self) -> None:
+        await cancel_and_wait([self._task])
+        self._end_reader()
+
+    def request_reading(self) -> None:
+        """Take a reading now, and the next ones at whole seconds from now."""
+        if self._reader is not None:
+            self._request += 1
+            self._request_done.clear()
+            self._reader[1].send(ReaderCommand(self._pids, self._request))
+
+    async def read_now(self) -> None:
+        """Report new exits, take a reading, and wait until it was emitted."""
+        self._report(await asyncio.to_thread(self._nodes.take_ended))
+        if self._reader is not None:
+            self.request_reading()
+            await sleep_or_until_set(READING_TIMEOUT_S, self._request_done)
+
+    def crashes_since(self, moment: float) -> list[EndedNode]:
+        """Return the crashes since ``moment``, and earlier ones whose node is still down."""
+        latest = {crash.node: crash for _, crash in self.crashes if crash.node not in self._pids}
+        return [crash for at, crash in self.crashes if at >= moment or latest.get(crash.node) is crash]
+
+    async def _watch_processes(self) -> None:
+        while True:
+            ended, pids = await asyncio.to_thread(lambda: (self._nodes.take_ended(), dict(self._nodes.pids)))
+            self._report(ended)
+            if pids != self._pids:
+                self._pids = pids
+                if self._reader is not None:
+                    self._reader[1].send(ReaderCommand(pids))
+            await asyncio.sleep(EXIT_POLL_INTERVAL_S)
+
+    def _report(self, crashes: Sequence[EndedNode]) -> None:
+        for crash in crashes:
+            at = self._clock()
+            self.crashes.append((at, crash))
+            self._emit(NoticeGiven(Level.ERROR, crash.explanation, at, node=crash.node, word=crash.short_reason))
+            self._on_crash(crash)
+
+    def _on_reading(self, reading: NodeReading) -> None:
+        self._emit(NodesSampled(reading.at, reading.usage, reading.lines, reading.skipped_lines))
+        if reading.request == self._request:
+            self._request_done.set()
+
+    def _on_reader_end(self) -> None:
+        if self._reader is not None:
+            self._warn_of_missing_reader(self._reader[0].exit_status_text())
+        self._end_reader()
+
+    def _warn_of_missing_reader(self, why: str) -> None:
+        text = f"the nodes' memory, disk space and logs are not recorded: their reader is not running ({why})"
+        self._emit(NoticeGiven(Level.WARNING, text, self._clock()))
+
+    def _end_reader(self) -> None:
+        reader, self._reader = self._reader, None
+        self._request_done.set()
+        if reader is not None:
+            reader[1].close()
+            with suppress(OSError):
+                reader[0].end(0.0)

@@ -1,0 +1,49 @@
+"""Collects what the nodes of a demo or launched cluster use and log during one run."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from confman_tui.cluster.node_logs import BoundedLog
+from confman_tui.cluster.node_usage import NodeUsage, UsageTotals
+from confman_tui.load.run_model import RunOutcome, RunPlan
+from confman_tui.results.files.node_log_file import MAX_NODE_LOG_CHARS, save_node_log
+from confman_tui.session.events import NodesSampled
+from confman_tui.settings.workload import OperationKind
+
+
+class RunNodes:
+    """Used on the session's loop, except for `save_log`."""
+
+    def __init__(self, began: float) -> None:
+        self.began = began
+        """When the run was prepared, shortly before its load; earlier lines are not saved."""
+        self.totals = UsageTotals()
+        self.latest: tuple[NodeUsage, ...] = ()
+        self._log = BoundedLog(MAX_NODE_LOG_CHARS)
+        self._skipped_lines = 0
+        self._closed = False
+
+    def record(self, event: NodesSampled) -> None:
+        if not self._closed:
+            self.latest = event.usage
+            self.totals.add(event.at, event.usage)
+            self._log.extend(line for line in event.lines if line.at >= self.began)
+            self._skipped_lines += event.skipped_lines
+
+    def close(self) -> None:
+        """Ignore further readings, so that another thread may save the log."""
+        self._closed = True
+
+    def save_log(self, folder: Path, origin: float) -> None:
+        """Write the log, with times since ``origin``, unless the nodes were never read. Raises ResultsError."""
+        if self.latest:
+            save_node_log(folder, self._log.lines(), origin, self._log.dropped + self._skipped_lines)
+
+
+def written_bytes_of(plan: RunPlan, outcome: RunOutcome) -> int | None:
+    """Return the bytes of the values that the load wrote; None for a locustfile, whose values are not known."""
+    if plan.workload.locustfile:
+        return None
+    writes = (OperationKind.PUT, OperationKind.OVERWRITE)
+    return plan.value_bytes * sum(part.ok for kind, part in outcome.operations.items() if kind in writes)

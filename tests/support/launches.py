@@ -1,0 +1,65 @@
+"""Things to launch: the manual's launch files, and a Confman build with a stand-in for ``dotnet``."""
+
+from __future__ import annotations
+
+import os
+import re
+import sys
+from pathlib import Path
+
+from tests.support.plugins import EXAMPLE
+
+_PAGE = (Path(__file__).parents[2] / "confman_tui/docs/launch.md").read_text(encoding="utf-8")
+MANUAL_FILES = dict(re.findall(r"as `(\w+\.toml)`.*?```toml\n(.*?)```", _PAGE, flags=re.DOTALL))
+
+CRASH_CAUSE = "System.IO.InvalidDataException: Log entry 312 is out of range"
+CRASH_LOG = (
+    "[2026-12-26T11:54:58.100Z ERR] DotNext.Net.Cluster: Cluster member is unavailable\n"
+    "[2026-12-26T11:54:58.522Z FTL] : Application terminated unexpectedly\n"
+    f"{CRASH_CAUSE}\n" + 12 * "   at DotNext.Net.Cluster.Consensus.Raft.WriteAheadLog.InitializeAsync(Token token)\n"
+)
+"""How Confman's log ends after a crash."""
+
+_DOTNET = f"""
+import json, os, sys
+from pathlib import Path
+
+restarted = Path("started.json").exists()
+Path("started.json").write_text(json.dumps({{"argv": sys.argv[1:], "env": dict(os.environ), "cwd": os.getcwd()}}))
+print("[2026-12-26T11:54:57.000Z DBG] Confman.Api: token", os.environ["BlobStore__ClusterToken"], flush=True)
+if os.environ.get("CRASH") == ("restart" if restarted else "start"):
+    print({CRASH_LOG!r}, end="")
+    sys.exit(0)
+
+from confman_tui.demo.node import block_unused_imports
+from confman_tui.demo.node_contract import NodeOptions
+
+block_unused_imports()
+from confman_tui.demo.server.runner import run
+
+members = sorted(name for name in os.environ if name.startswith("members__"))
+urls = {{f"node-{{number}}": os.environ[name].rstrip("/") for number, name in enumerate(members, 1)}}
+(own,) = (name for name, url in urls.items() if url == sys.argv[sys.argv.index("--urls") + 1])
+sys.exit(run(NodeOptions(own, urls, (300, 600), 10_000, not restarted)))
+"""
+"""Records how it was started, and serves as a node of the demo cluster. ``CRASH`` is ``start`` or ``restart``."""
+
+
+def write_manual_files(folder: Path) -> None:
+    for name, text in {**MANUAL_FILES, "store.py": EXAMPLE}.items():
+        (folder / name).write_text(text, encoding="utf-8")
+
+
+def write_program(path: Path, source: str) -> Path:
+    """Write an executable Python script."""
+    path.parent.mkdir(parents=True, exist_ok=True)
+    path.write_text(f"#!{sys.executable}\n{source}")
+    path.chmod(0o755)
+    return path
+
+
+def confman_build(folder: Path) -> tuple[Path, str]:
+    """Return a build's folder, and a PATH that has the stand-in for ``dotnet``."""
+    (build := folder / "my {build}").mkdir(parents=True)
+    (build / "Confman.Api.dll").touch()
+    return build, f"{write_program(folder / 'bin' / 'dotnet', _DOTNET).parent}{os.pathsep}{os.environ['PATH']}"
