@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
 
-from confman_tui.cluster.health.model import ClusterHealth, Problem, Role
+from confman_tui.cluster.health.model import ClusterHealth, MemberHealth, Problem, Role
 from confman_tui.cluster.health.record import HealthRecord
 from confman_tui.cluster.states import ClusterView, NodeState
 from confman_tui.history.finding import Finding, FindingStatus
@@ -12,6 +12,16 @@ from confman_tui.history.finding import Finding, FindingStatus
 CHECK = "end state"
 MIN_FINAL_OUTAGE_S = 2.0
 """A shorter outage at the end of a run may be an ordinary election, a slow write or a late poll."""
+
+
+def _is_known_to_fail(member: MemberHealth) -> bool:
+    return member.works is False and member.role is not Role.REMOVED and not member.evidence.conflict
+
+
+def _problem_of(member: MemberHealth, name: str | None, *, down: bool) -> tuple[str, str]:
+    if down:
+        return "node down", f"{name} is down"
+    return "node not serving", f"{name} responds, but serves nothing ({member.error or member.problem_text})"
 
 
 def member_problems(
@@ -28,9 +38,7 @@ def member_problems(
     they are down, or have been failing since before the load."""
     yield from (("members contradict each other", finding.text) for finding in health.contradictions)
     nodes = {node.node: node for node in view.nodes}
-    for member in health.members:
-        if member.works is not False or member.role is Role.REMOVED or member.evidence.conflict:
-            continue
+    for member in filter(_is_known_to_fail, health.members):
         down = member.role is Role.DOWN or member.evidence.responds is False
         if (node := nodes.get(member.endpoint or "")) is not None:
             since = node.since or view.at
@@ -39,10 +47,7 @@ def member_problems(
             recent = has_bad_state and node.state is not NodeState.REFUSED and view.at - since < MIN_FINAL_OUTAGE_S
             if node.node in faulted or (not throughout and (recent or (disturbed and not down))):
                 continue
-        name = member.name if view.membership.reported else member.endpoint
-        state = "is down" if down else "responds, but serves nothing"
-        why = "" if down else f" ({member.error or member.problem_text})"
-        yield "node down" if down else "node not serving", f"{name} {state}{why}"
+        yield _problem_of(member, member.name if view.membership.reported else member.endpoint, down=down)
 
 
 def gray_failures(record: HealthRecord) -> Iterator[tuple[str, str]]:

@@ -40,6 +40,27 @@ def _normalise_host(raw_host: str, quoted_url: str) -> str:
     return trimmed
 
 
+def _parse_host_and_port(scheme: str, authority: str, shown: str) -> tuple[str, int]:
+    """Split the part between ``://`` and the path. ``shown`` is the whole address, quoted for error messages."""
+    if not authority.startswith("[") and authority.count(":") > 1:
+        raise UsageError(f"the address {shown} has an IPv6 host without brackets: write it as http://[::1]:6100")
+    try:
+        parts = urlsplit(f"{scheme}://{authority}")
+        raw_host = parts.hostname or ""
+    except ValueError:
+        raise UsageError(f"the address {shown} is malformed: {_ADDRESS_FORMAT_HINT}") from None
+    host = _normalise_host(raw_host, shown)
+    bare = authority.rpartition("]")[2] if authority.startswith("[") else authority
+    if authority.startswith("[") and bare and not bare.startswith(":"):
+        raise UsageError(f"the address {shown} is malformed: {_ADDRESS_FORMAT_HINT}")
+    _, colon, port_text = bare.partition(":")
+    if not colon:
+        return host, _SCHEME_PORTS[scheme]
+    if not (port_text.isascii() and port_text.isdigit() and len(port_text) <= 5 and 1 <= int(port_text) <= 65535):
+        raise UsageError(f"the address {shown} has a port that is not a number from 1 to 65535")
+    return host, int(port_text)
+
+
 def parse_node(text: str) -> str:
     """Return a node's normalised base URL. Raise UsageError unless the text is ``http(s)://host[:port]``."""
     stripped = text.strip()
@@ -61,23 +82,8 @@ def parse_node(text: str) -> str:
         raise UsageError(f"the address {shown} must not have a query or a fragment: {_ADDRESS_FORMAT_HINT}")
     if slash and path:
         raise UsageError(f"the address {shown} must not have a path: {_ADDRESS_FORMAT_HINT}")
-    if not authority.startswith("[") and authority.count(":") > 1:
-        raise UsageError(f"the address {shown} has an IPv6 host without brackets: write it as http://[::1]:6100")
-    try:
-        parts = urlsplit(f"{scheme}://{authority}")
-        raw_host = parts.hostname or ""
-    except ValueError:
-        raise UsageError(f"the address {shown} is malformed: {_ADDRESS_FORMAT_HINT}") from None
-    host = _normalise_host(raw_host, shown)
-    bare = authority.rpartition("]")[2] if authority.startswith("[") else authority
-    if authority.startswith("[") and bare and not bare.startswith(":"):
-        raise UsageError(f"the address {shown} is malformed: {_ADDRESS_FORMAT_HINT}")
-    _, colon, port_text = bare.partition(":")
-    if not colon:
-        return f"{scheme}://{host}:{_SCHEME_PORTS[scheme]}"
-    if not (port_text.isascii() and port_text.isdigit() and len(port_text) <= 5 and 1 <= int(port_text) <= 65535):
-        raise UsageError(f"the address {shown} has a port that is not a number from 1 to 65535")
-    return f"{scheme}://{host}:{int(port_text)}"
+    host, port = _parse_host_and_port(scheme, authority, shown)
+    return f"{scheme}://{host}:{port}"
 
 
 def normalise(text: str) -> str | None:

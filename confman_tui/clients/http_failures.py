@@ -49,6 +49,11 @@ def classify(error: BaseException) -> tuple[PollKind, str]:
     connecting = any(isinstance(one, ConnectionResetError) for one in found)
     if connecting or isinstance(error, httpx.ReadError | httpx.WriteError | httpx.CloseError | ConnectionError):
         return PollKind.RESET, "connection reset"
+    return _classify_other_failure(error, found)
+
+
+def _classify_other_failure(error: BaseException, found: tuple[BaseException, ...]) -> tuple[PollKind, str]:
+    """Classify a failure that is not one of connecting. ``found`` is the chain of its causes."""
     if isinstance(error, httpx.RemoteProtocolError):
         text = str(error)
         # httpx's own transport tells this case from a malformed response only by its text

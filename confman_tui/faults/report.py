@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from math import inf
 
 from confman_tui.cluster.elections import DowntimeKind, Election
@@ -25,6 +25,25 @@ RecoveryAdvice = Callable[[FaultCycle], str]
 """A function that returns advice on how to bring back a fault's node."""
 
 
+def _failure_labels_and_texts(
+    cycles: Sequence[FaultCycle], left: Iterable[FaultCycle], down_nodes: Sequence[str], advice_for: RecoveryAdvice
+) -> list[tuple[str, str]]:
+    problems = [(_cut_short_label(one), leaderless_text(one)) for one in cycles if one.leaderless_s is not None]
+    problems += [(NOT_RECOVERED_LABEL, left_down_text(one, advice_for)) for one in left if failed_to_recover(one)]
+    came_back = {cycle.node: cycle for cycle in cycles if cycle.recovered_at is not None}
+    problems += [
+        (NOT_RECOVERED_LABEL, _down_again_text(came_back[node], advice_for)) for node in down_nodes if node in came_back
+    ]
+    return problems
+
+
+def _missed_fault_texts(cycles: Sequence[FaultCycle], skipped: Sequence[str], load_ended_at: float) -> list[str]:
+    missed = [*(no_effect_text(cycle) for cycle in cycles if cycle.effect_at is None), *skipped]
+    late = [cycle for cycle in cycles if cycle.fault.at < load_ended_at < cycle.observed_fault.at]
+    missed += [f"{cycle.node} was {PAST_TENSE[cycle.fault.kind]} only after the load had ended" for cycle in late]
+    return missed
+
+
 def faults_finding(
     cycles: Sequence[FaultCycle],
     skipped: Sequence[str],
@@ -43,25 +62,8 @@ def faults_finding(
     requested = len(cycles) + len(skipped)
     left = {cycle.node: cycle for cycle in cycles if cycle.open and not cycle.effect_pending}.values()
     # Failures come first: they are usually why later faults were skipped.
-    problems = [
-        (FindingStatus.FAILED, _cut_short_label(one), leaderless_text(one))
-        for one in cycles
-        if one.leaderless_s is not None
-    ]
-    problems += [
-        (FindingStatus.FAILED, NOT_RECOVERED_LABEL, left_down_text(one, advice_for))
-        for one in left
-        if failed_to_recover(one)
-    ]
-    came_back = {cycle.node: cycle for cycle in cycles if cycle.recovered_at is not None}
-    problems += [
-        (FindingStatus.FAILED, NOT_RECOVERED_LABEL, _down_again_text(came_back[node], advice_for))
-        for node in down_nodes
-        if node in came_back
-    ]
-    missed = [*(no_effect_text(cycle) for cycle in cycles if cycle.effect_at is None), *skipped]
-    late = [cycle for cycle in cycles if cycle.fault.at < load_ended_at < cycle.observed_fault.at]
-    missed += [f"{cycle.node} was {PAST_TENSE[cycle.fault.kind]} only after the load had ended" for cycle in late]
+    problems = [(FindingStatus.FAILED, *one) for one in _failure_labels_and_texts(cycles, left, down_nodes, advice_for)]
+    missed = _missed_fault_texts(cycles, skipped, load_ended_at)
     problems += [(FindingStatus.INCONCLUSIVE, NOT_INJECTED_LABEL, text) for text in missed]
     problems += [(FindingStatus.WARNING, brief, text) for brief, text in _warning_labels_and_texts(cycles, elections)]
     problems += [

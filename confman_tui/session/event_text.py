@@ -87,20 +87,10 @@ class EventLine:
     level: Level = Level.INFO
 
 
-def log_line_of(
-    event: Event, node_name: NodeNamer, logged_election_starts: Collection[float], now: float
+def _election_line(
+    event: ElectionMeasured, node_name: NodeNamer, logged_election_starts: Collection[float], now: float
 ) -> EventLine | None:
-    """Return the event's log line; None for samples, progress and periodic readings. ``logged_election_starts`` has the
-    start times of the elections already logged. ``now`` is the timestamp for events that have none."""
     match event:
-        case FactObserved(fact):
-            return _cluster_change_line(fact, node_name)
-        case HealthChanged():
-            return _health_line(event)
-        case FaultCaused(fault):
-            return EventLine(fault.at, "⚑", fault_text(fault, node_name), Topic.FAULTS, Level.WARNING)
-        case WindowClosed(window) if window.end is not None:
-            return _downtime_line(window, window.end)
         case ElectionMeasured(election, stall_ended=True):
             level = Level.WARNING if election.stalled_users else Level.INFO
             return EventLine(now, "…", str(worst_stall([election])), Topic.CLUSTER, level)
@@ -115,10 +105,26 @@ def log_line_of(
             )
         case ElectionMeasured(election) if election.origin in logged_election_starts:
             return _throughput_recovery_line(election)
-        case ElectionMeasured(one):
-            return EventLine(
-                elected_at(one), "◔", election_text(one, node_name), Topic.CLUSTER, election_log_level(one)
-            )
+    one = event.election
+    return EventLine(elected_at(one), "◔", election_text(one, node_name), Topic.CLUSTER, election_log_level(one))
+
+
+def log_line_of(
+    event: Event, node_name: NodeNamer, logged_election_starts: Collection[float], now: float
+) -> EventLine | None:
+    """Return the event's log line; None for samples, progress and periodic readings. ``logged_election_starts`` has the
+    start times of the elections already logged. ``now`` is the timestamp for events that have none."""
+    match event:
+        case FactObserved(fact):
+            return _cluster_change_line(fact, node_name)
+        case HealthChanged():
+            return _health_line(event)
+        case FaultCaused(fault):
+            return EventLine(fault.at, "⚑", fault_text(fault, node_name), Topic.FAULTS, Level.WARNING)
+        case WindowClosed(window) if window.end is not None:
+            return _downtime_line(window, window.end)
+        case ElectionMeasured():
+            return _election_line(event, node_name, logged_election_starts, now)
         case ReturnMeasured(recovery):
             return _node_recovery_line(recovery, node_name)
         case VerificationEnded(scenario, result):

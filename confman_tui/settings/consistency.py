@@ -79,6 +79,7 @@ def make_consistent(draft: SettingsDraft) -> None:
     if draft.command == BENCH:
         _check_bench_flags(draft)
     _check_flag_dependencies(draft)
+    _check_fault_flags(draft)
     formats = {REPORT: REPORT_FORMATS, EXPORT: EXPORT_FORMATS}.get(draft.command, ())
     if draft.given_as_flag("format") and (format := draft.values["format"]) not in formats:
         allowed, other = ", ".join(formats), REPORT if draft.command == EXPORT else EXPORT
@@ -381,6 +382,10 @@ def _check_flag_dependencies(draft: SettingsDraft) -> None:
         raise UsageError("--user is for etcd; Confman takes an API key")
     if values["key_file"] and not values["cert_file"]:
         _refuse_flags(draft, ["key"], "{flag} needs --cert FILE, the certificate that it belongs to")
+
+
+def _check_fault_flags(draft: SettingsDraft) -> None:
+    values = draft.values
     means = FaultInjectionMethods.from_settings(values)
     if values["demo"]:
         _refuse_flags(

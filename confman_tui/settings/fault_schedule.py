@@ -158,40 +158,43 @@ def _split_steps(text: str) -> Iterator[str]:
                 yield " ".join(part.split())
 
 
+def _check_targets(verb: str, target: str, peer: str) -> None:
+    if (verb == FaultKind.PARTITION) != bool(peer) or (peer == target != FOLLOWER):
+        raise ValueError(
+            "partition takes two different nodes, and no other fault does, such as partition leader from follower @5s"
+        )
+    targets = (ALL,) if verb == REVIVE else (LEADER, FOLLOWER) if peer else (LEADER, FOLLOWER, MAJORITY)
+    for end in (target, peer or target):
+        if end not in targets and not re.fullmatch(rf"(?a){NODE_TARGET_PREFIX}[1-9][0-9]{{0,2}}", end):
+            raise ValueError(f"{verb} takes {', '.join(targets)} or {NODE_TARGET_PREFIX}N, N from 1 on")
+
+
+def _parse_amount(verb: str, delay: str | None, share: str | None) -> float | None:
+    if delay and verb != FaultKind.SLOW:
+        raise ValueError("only slow takes a time with by, such as slow follower by 200ms @5s")
+    if share and verb != FaultKind.LOSE:
+        raise ValueError("only lose takes a share, such as lose 20% to leader @5s")
+    if verb in (FaultKind.SLOW, FaultKind.LOSE) and not (delay or share):
+        how = "lose 20% to leader @5s" if verb == FaultKind.LOSE else "slow follower by 200ms @5s"
+        raise ValueError(f"{verb} needs an amount, such as {how}")
+    amount = _parse_delay(delay) if delay else _parse_share(share) if share else None
+    return amount and round(amount, 9)
+
+
 def _parse_step(text: str) -> FaultStep:
     match = _STEP_PATTERN.fullmatch(text)
     if match is None:
         raise ScheduleError(f"{quote_input(text)} is not a step; a step looks like {EXAMPLE_SCHEDULE}")
-    verb, target = match["verb"].lower(), match["target"].lower()
-    if verb not in _VERBS:
-        raise ScheduleError(f"{quote_input(text)}: the faults are {', '.join(_VERBS)}")
-    peer = (match["peer"] or "").lower()
-    if (verb == FaultKind.PARTITION) != bool(peer) or (peer == target != FOLLOWER):
-        how = "partition takes two different nodes, and no other fault does"
-        raise ScheduleError(f"{quote_input(text)}: {how}, such as partition leader from follower @5s")
-    targets = (ALL,) if verb == REVIVE else (LEADER, FOLLOWER) if peer else (LEADER, FOLLOWER, MAJORITY)
-    for end in (target, peer or target):
-        if end not in targets and not re.fullmatch(rf"(?a){NODE_TARGET_PREFIX}[1-9][0-9]{{0,2}}", end):
-            raise ScheduleError(
-                f"{quote_input(text)}: {verb} takes {', '.join(targets)} or {NODE_TARGET_PREFIX}N, N from 1 on"
-            )
-    if match["delay"] and verb != FaultKind.SLOW:
-        raise ScheduleError(f"{quote_input(text)}: only slow takes a time with by, such as slow follower by 200ms @5s")
-    if match["share"] and verb != FaultKind.LOSE:
-        raise ScheduleError(f"{quote_input(text)}: only lose takes a share, such as lose 20% to leader @5s")
-    if verb in (FaultKind.SLOW, FaultKind.LOSE) and not (match["delay"] or match["share"]):
-        how = "lose 20% to leader @5s" if verb == FaultKind.LOSE else "slow follower by 200ms @5s"
-        raise ScheduleError(f"{quote_input(text)}: {verb} needs an amount, such as {how}")
-    if verb == REVIVE and match["length"]:
-        raise ScheduleError(f"{quote_input(text)}: revive takes no duration (for)")
+    verb, target, peer = match["verb"].lower(), match["target"].lower(), (match["peer"] or "").lower()
     try:
-        amount = (
-            _parse_delay(match["delay"]) if match["delay"] else _parse_share(match["share"]) if match["share"] else None
-        )
+        if verb not in _VERBS:
+            raise ValueError(f"the faults are {', '.join(_VERBS)}")
+        _check_targets(verb, target, peer)
+        amount = _parse_amount(verb, match["delay"], match["share"])
+        if verb == REVIVE and match["length"]:
+            raise ValueError("revive takes no duration (for)")
         length = round(_parse_duration(match["length"]), 9) if match["length"] else None
-        return FaultStep(
-            verb, target, round(_parse_start_time(match["at"]), 9), length, amount and round(amount, 9), peer
-        )
+        return FaultStep(verb, target, round(_parse_start_time(match["at"]), 9), length, amount, peer)
     except ValueError as error:
         raise ScheduleError(f"{quote_input(text)}: {error}") from None
 

@@ -57,20 +57,26 @@ class ListParser:
                 self._expects_item = True
                 place += 1
             else:
-                try:
-                    item, after = self._decode_item(text, place)
-                except json.JSONDecodeError:
-                    if len(text) - place > ITEM_CHARACTERS:
-                        raise
+                if (complete := self._complete_item(text, place)) is None:
                     break
-                if after - place > ITEM_CHARACTERS:
-                    raise ValueError("an item is larger than any key with its value in a list")
-                # A number may continue in the next bytes, unlike an item that ends with a bracket or a quote.
-                if not isinstance(item, (dict, list, str)) and not text[after:].strip(_NUMBER_CHARS):
-                    break
+                item, after = complete
                 place, self._expects_item, self._has_items = after, False, True
                 yield item
         self._unparsed_text = text[place:]
+
+    def _complete_item(self, text: str, place: int) -> tuple[Any, int] | None:
+        """Return the item that starts at ``place`` and the place after it; None if more bytes are needed."""
+        try:
+            item, after = self._decode_item(text, place)
+        except json.JSONDecodeError:
+            if len(text) - place > ITEM_CHARACTERS:
+                raise
+            return None
+        if after - place > ITEM_CHARACTERS:
+            raise ValueError("an item is larger than any key with its value in a list")
+        # A number may continue in the next bytes, unlike an item that ends with a bracket or a quote.
+        may_continue = not isinstance(item, (dict, list, str)) and not text[after:].strip(_NUMBER_CHARS)
+        return None if may_continue else (item, after)
 
     def close(self) -> None:
         """Raise ValueError if the input has ended before the list did."""

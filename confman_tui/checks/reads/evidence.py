@@ -17,6 +17,25 @@ def _value_text(value: int) -> str:
     return {NO_VALUE: "null", INVALID_VALUE: "garbage"}.get(value, str(value))
 
 
+def _earlier_on_same_key(culprit: Operation, operations: Sequence[Operation]) -> list[Operation]:
+    return [one for one in operations if one.key == culprit.key and one.start <= culprit.end and one != culprit]
+
+
+def _related_operations(culprit: Operation, seen: int, operations: Sequence[Operation]) -> set[Operation]:
+    """Return ``culprit``, the last write of the value that it has ``seen``, and a few of its neighbours in time."""
+    others = sorted(_earlier_on_same_key(culprit, operations), key=lambda one: one.end)
+    writes = [one for one in others if one.kind is not Kind.REGISTER_READ]
+    effective = [one for one in writes if one.ok or one.outcome is WriteOutcome.UNKNOWN]
+    source = [one for one in effective if one.value == seen] or [one for one in writes if one.value == seen]
+    return {
+        culprit,
+        *source[-1:],
+        *[one for one in writes if one.ok and one.end < culprit.start][-2:],
+        *[one for one in others if one.ok and one.end < culprit.start][-2:],
+        *[one for one in effective if one.end >= culprit.start][:_MAX_CONCURRENT_OPERATIONS_SHOWN],
+    }
+
+
 def violation_evidence(
     culprit: Operation, operations: Sequence[Operation], value_text: Callable[[int], str] = _value_text
 ) -> Evidence:
@@ -28,18 +47,7 @@ def violation_evidence(
         return f"{JEPSEN_FUNCTION_BY_KIND[one.kind]} {expected}{value_text(one.value)}{outcome}"
 
     seen = culprit.revision if culprit.kind is Kind.CAS else culprit.value
-    others = [one for one in operations if one.key == culprit.key and one.start <= culprit.end and one != culprit]
-    others.sort(key=lambda one: one.end)
-    writes = [one for one in others if one.kind is not Kind.REGISTER_READ]
-    effective = [one for one in writes if one.ok or one.outcome is WriteOutcome.UNKNOWN]
-    source = [one for one in effective if one.value == seen] or [one for one in writes if one.value == seen]
-    shown = {
-        culprit,
-        *source[-1:],
-        *[one for one in writes if one.ok and one.end < culprit.start][-2:],
-        *[one for one in others if one.ok and one.end < culprit.start][-2:],
-        *[one for one in effective if one.end >= culprit.start][:_MAX_CONCURRENT_OPERATIONS_SHOWN],
-    }
+    shown = _related_operations(culprit, seen, operations)
     bars = (Bar(one.node, one.start, one.end, label(one), one == culprit) for one in shown)
     register = f"key {culprit.key}" if culprit.key else "the register"
     note = f"No order of the operations explains {label(culprit)}: {register} can't have held {value_text(seen)} then."

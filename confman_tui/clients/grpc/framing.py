@@ -313,10 +313,7 @@ class Channel:
         return out
 
     def _on_control(self, kind: int, flags: int, stream: int, payload: bytes) -> bytes:
-        if len(payload) != _FIXED_LENGTHS.get(kind, len(payload)) or (kind == _GOAWAY and len(payload) < 8):
-            raise MalformedError("a frame of the wrong length")
-        if kind in (_PUSH_PROMISE, _CONTINUATION) or (stream and kind in (_SETTINGS, _PING, _GOAWAY)):
-            raise MalformedError("a frame out of place")
+        _check_control_frame(kind, stream, payload)
         if kind == _WINDOW_UPDATE:
             increment = int.from_bytes(payload) & _UINT31_MAX
             if not stream:
@@ -354,3 +351,10 @@ class Channel:
                     raise MalformedError("an impossible frame size")
                 self._max_frame_bytes = value
         self.ready = True
+
+
+def _check_control_frame(kind: int, stream: int, payload: bytes) -> None:
+    if len(payload) != _FIXED_LENGTHS.get(kind, len(payload)) or (kind == _GOAWAY and len(payload) < 8):
+        raise MalformedError("a frame of the wrong length")
+    if kind in (_PUSH_PROMISE, _CONTINUATION) or (stream and kind in (_SETTINGS, _PING, _GOAWAY)):
+        raise MalformedError("a frame out of place")

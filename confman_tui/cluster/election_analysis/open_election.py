@@ -99,6 +99,10 @@ class OpenElection:
         until = writes.last_processed_ack
         return self.serving is not None and until is not None and until > self.serving.at
 
+    @property
+    def _terms_passed(self) -> int:
+        return 0 if self.term_before is None or self.term_after is None else max(0, self.term_after - self.term_before)
+
     def measure(self, writes: WriteStream, reads: Iterable[tuple[float, float, int, int]]) -> Election:
         """Return the election as known so far. ``reads`` holds intervals of (start, end, succeeded, failed); the reads
         of an interval count in proportion to its overlap with the election."""
@@ -112,9 +116,7 @@ class OpenElection:
         gap = writes.history.longest_gap(self.origin, serving.at) if serving is not None else None
         window, counts = gap if gap is not None and self.has_write_since_serving(writes) else (None, False)
         first = None if window is None or window.end is None else max(0.0, window.end - self.origin)
-        rounds = 0
-        if self.term_before is not None and self.term_after is not None:
-            rounds = max(0, self.term_after - self.term_before)
+        rounds = self._terms_passed
         until = self.origin + first if first is not None else serving.at if serving is not None else self.lost.at
         reads_ok, reads_failed = _reads_between(reads, self.origin, until)
         return Election(

@@ -170,9 +170,7 @@ class RunTotals:
         # seconds on the grid end a moment late; half a millisecond past the warm-up still belongs to it
         return at < self._opening_ends - 0.0005
 
-    def add(self, second: SecondCounts) -> SecondSample:
-        """Add the next second and return its sample. A second that begins in the warm-up belongs to the warm-up."""
-        opening = self._is_in_opening(second.start)
+    def _add_to_totals(self, second: SecondCounts, *, opening: bool) -> None:
         (self._opening_sums if opening else self._after_opening).add(second)
         if opening:
             self._opening_counted_until = second.end
@@ -180,6 +178,11 @@ class RunTotals:
         self._not_started = second.not_started
         if not (opening and self._warmup_s):
             self._record_stalled_users(second)
+
+    def add(self, second: SecondCounts) -> SecondSample:
+        """Add the next second and return its sample. A second that begins in the warm-up belongs to the warm-up."""
+        opening = self._is_in_opening(second.start)
+        self._add_to_totals(second, opening=opening)
         sent = second.by_operation()
         latencies = merged_latencies(counts.latencies for counts in sent.values())
         p50, p95, p99, greatest = histogram_percentiles(latencies, (50, 95, 99, 100)) if latencies else [None] * 4

@@ -107,17 +107,21 @@ def _suite(run: RunData) -> TestSuite:
     return suite
 
 
+def _watch_cases(run: RunData) -> list[TestCase]:
+    case = TestCase("elections within their thresholds")
+    alarms = [one.text for one in blocking_alarms(run.run_timeline.watched.health)]
+    reasons = {short_reason(reason) for reason in run.verdict.reasons}
+    only_alarms = alarms and run.verdict.exit_code == EXIT_UNHEALTHY and THRESHOLD_FAILED not in reasons
+    if run.verdict.exit_code != EXIT_OK and not only_alarms:
+        case.result = [Failure(f"{run.verdict}: {run.monitoring_headline}", run.verdict.main_reason)]
+    writable = TestCase("no alarm blocked writes")
+    writable.result = [Failure(_xml_safe(text), "alarm") for text in alarms]
+    return [case, writable] if alarms else [case]
+
+
 def _cases_by_scenario(run: RunData) -> list[tuple[str, list[TestCase]]]:
     if run.monitoring_headline:
-        case = TestCase("elections within their thresholds")
-        alarms = [one.text for one in blocking_alarms(run.run_timeline.watched.health)]
-        reasons = {short_reason(reason) for reason in run.verdict.reasons}
-        only_alarms = alarms and run.verdict.exit_code == EXIT_UNHEALTHY and THRESHOLD_FAILED not in reasons
-        if run.verdict.exit_code != EXIT_OK and not only_alarms:
-            case.result = [Failure(f"{run.verdict}: {run.monitoring_headline}", run.verdict.main_reason)]
-        writable = TestCase("no alarm blocked writes")
-        writable.result = [Failure(_xml_safe(text), "alarm") for text in alarms]
-        return [(run.kind, [case, writable] if alarms else [case])]
+        return [(run.kind, _watch_cases(run))]
     if run.drill is not None:
         duration = run.result.duration_s if run.result is not None else 0.0
         thresholds = run.drill.thresholds or (run.result.thresholds if run.result is not None else ())

@@ -75,6 +75,9 @@ class CapacityObjective:
             return Trial(rate, TrialOutcome.ELECTION, "election")
         if result.outcome.invalid or (result.outcome.stopped_early and not result.aborted):
             return Trial(rate, TrialOutcome.VOID, result.note)
+        return self._classify_valid_trial(result, rate, step_s, idle_s)
+
+    def _classify_valid_trial(self, result: ScenarioResult, rate: int, step_s: float, idle_s: float) -> Trial:
         behind = fell_behind(result, step_s, idle_s)
         failed = [
             f"{parse(one.expression).aggregate_name} {current_value_text(one)}"

@@ -265,13 +265,17 @@ class _RoundRunner:
             votes_s = max(return_s, cycle.recovered_at - cycle.ended_at) if cycle.was_voter else None
             result = replace(result, return_s=return_s, votes_s=votes_s)
         if self._plan.members and writes_resumed:
-            # An outage between two rounds counts for the later one, so that the total misses none.
-            since = self._downtime_counted_until or cycle.fault.at
-            windows = [window for window in host.writes.windows if (window.end or 0.0) > since]
-            self._downtime_counted_until = max([since, *(window.end or 0.0 for window in windows)])
-            downtime_s = sum((window.seconds or 0.0 for window in windows), 0.0)
-            result = replace(result, downtime=(downtime_s, sum((one.uncertainty_s for one in windows), 0.0)))
+            result = replace(result, downtime=self._downtime_since_last_round(cycle))
         return result
+
+    def _downtime_since_last_round(self, cycle: FaultCycle) -> tuple[float, float]:
+        """Return a rolling restart's new write downtime and its uncertainty, in seconds. An outage between two rounds
+        counts for the later one, so that the total misses none."""
+        since = self._downtime_counted_until or cycle.fault.at
+        windows = [window for window in self._host.writes.windows if (window.end or 0.0) > since]
+        self._downtime_counted_until = max([since, *(window.end or 0.0 for window in windows)])
+        downtime_s = sum((window.seconds or 0.0 for window in windows), 0.0)
+        return downtime_s, sum((one.uncertainty_s for one in windows), 0.0)
 
     def _why_inconclusive(self, cycle: FaultCycle, election: Election | None, writes_resumed: bool) -> str:
         plan = self._plan

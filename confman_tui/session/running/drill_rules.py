@@ -90,6 +90,17 @@ def is_downtime_too_uncertain(election: Election) -> bool:
     return 2 * election.write_uncertainty_s > min(MAX_UNCERTAINTY_S, allowed)
 
 
+def _unchecked_round_reasons(rounds: list[DrillRound], *, stopped: bool) -> list[ExitReason]:
+    unchecked = sum(not round_.judged for round_ in rounds)
+    if unchecked == len(rounds):
+        return [
+            ExitReason(EXIT_INCONCLUSIVE if stopped else EXIT_NO_SUCCESS, "no round could be checked", NO_ROUND_CHECKED)
+        ]
+    if unchecked and not stopped:
+        return [ExitReason(EXIT_OK, f"{unchecked} of {len(rounds)} rounds could not be checked", "rounds not checked")]
+    return []
+
+
 def drill_verdict(
     rounds: list[DrillRound],
     verification: Verification | None,
@@ -102,10 +113,7 @@ def drill_verdict(
     """Return (the verdict as one sentence, its exit reasons). ``lost_node_text`` describes a node that failed without
     an injected fault and stayed down; ``unrecovered_rounds`` counts the rounds in which writes did not resume."""
     progress, *parts = (metric.text for metric in drill_headline_metrics(rounds))
-    limit, unchecked = (
-        downtime_limit_finding(rounds, plan, unrecovered_rounds),
-        sum(not round_.judged for round_ in rounds),
-    )
+    limit = downtime_limit_finding(rounds, plan, unrecovered_rounds)
     reasons = [
         finding.exit_reason
         for finding in (faults_finding, limit)
@@ -116,13 +124,7 @@ def drill_verdict(
     if limit is not None and limit.exit_reason is None:
         parts.append(limit.summary)
     parts += [reason.text for reason in reasons]
-    if unchecked == len(rounds):
-        reasons.append(
-            ExitReason(EXIT_INCONCLUSIVE if stopped else EXIT_NO_SUCCESS, "no round could be checked", NO_ROUND_CHECKED)
-        )
-    elif unchecked and not stopped:
-        text = f"{unchecked} of {len(rounds)} rounds could not be checked"
-        reasons.append(ExitReason(EXIT_OK, text, "rounds not checked"))
+    reasons += _unchecked_round_reasons(rounds, stopped=stopped)
     if len(rounds) < plan.rounds and not stopped and not any(reason.code for reason in reasons):
         reasons.append(ExitReason(EXIT_INCONCLUSIVE, f"halted after {len(rounds)} of {plan.rounds} rounds", "halted"))
     if verification is not None and (durability := durability_finding(verification).exit_reason):

@@ -152,37 +152,53 @@ def _check_slices(counts: SecondCounts) -> None:
         raise Implausible("requests that do not add up")
 
 
-def check_plan(plan: RunPlan, share: WorkerShare) -> None:
-    """Check a plan before a worker carries it out. Raises Implausible if no real master would send it."""
-    min_wait, max_wait = plan.wait_s
-    length = 0.0 if plan.duration_s is None else plan.duration_s
-    keys = plan.key_space
-    is_valid = (
+def _has_plausible_limits(plan: RunPlan) -> bool:
+    return (
         1 <= plan.users <= MAX_USERS
-        and 0 <= length <= _MAX_RUN_S
+        and 0 <= (plan.duration_s or 0.0) <= _MAX_RUN_S
         and 0 <= plan.warmup_s <= _MAX_RUN_S
-        and bool(plan.workload.mix)
-        and all(0 < weight < inf for weight in plan.workload.mix.values())
-        and 0 <= min_wait <= max_wait <= _MAX_RUN_S
-        and all(1 <= size <= plan.payload_bytes and 0 < weight < inf for size, weight in plan.workload.value_sizes)
-        and (keys is not None or plan.workload.mix.keys() <= {OperationKind.GET, OperationKind.PUT})
-        and (keys is None or (1 <= keys.count <= MAX_KEYS and 0 <= keys.listed_count <= MAX_LIST_SIZE))
-        and (
-            keys is None
-            or (all(map(is_benchmark_namespace, keys.namespaces)) and re.fullmatch("[0-9a-f]{6}", keys.token))
-        )
         and 1 <= plan.payload_bytes <= MAX_PAYLOAD
         and (plan.rate is None or 0 <= plan.rate <= MAX_RATE)
         and 0 < plan.request_timeout_s <= _MAX_RUN_S
         and 0 < plan.keepalive_s <= _MAX_RUN_S
         and plan.csv_prefix is None
-        and not plan.workload.locustfile
         and len(plan.keys) <= _MAX_SEEDED_KEYS
         and len(plan.namespaces) <= _MAX_NAMESPACES
-        and 0 <= share.index < share.count <= _MAX_WORKERS
+    )
+
+
+def _has_plausible_workload(plan: RunPlan) -> bool:
+    workload, keys = plan.workload, plan.key_space
+    min_wait, max_wait = plan.wait_s
+    if keys is None:
+        has_its_keys = workload.mix.keys() <= {OperationKind.GET, OperationKind.PUT}
+    else:
+        has_its_keys = (
+            1 <= keys.count <= MAX_KEYS
+            and 0 <= keys.listed_count <= MAX_LIST_SIZE
+            and all(map(is_benchmark_namespace, keys.namespaces))
+            and re.fullmatch("[0-9a-f]{6}", keys.token) is not None
+        )
+    return (
+        has_its_keys
+        and bool(workload.mix)
+        and all(0 < weight < inf for weight in workload.mix.values())
+        and 0 <= min_wait <= max_wait <= _MAX_RUN_S
+        and all(1 <= size <= plan.payload_bytes and 0 < weight < inf for size, weight in workload.value_sizes)
+        and not workload.locustfile
+    )
+
+
+def _is_plausible_share(share: WorkerShare) -> bool:
+    return (
+        0 <= share.index < share.count <= _MAX_WORKERS
         and 0 <= share.first_user <= MAX_USERS
         and re.fullmatch("[0-9a-f]{5}", share.token) is not None
         and len(share.name) <= MAX_TEXT_LENGTH
     )
-    if not is_valid:
+
+
+def check_plan(plan: RunPlan, share: WorkerShare) -> None:
+    """Check a plan before a worker carries it out. Raises Implausible if no real master would send it."""
+    if not (_has_plausible_limits(plan) and _has_plausible_workload(plan) and _is_plausible_share(share)):
         raise Implausible("a plan that no master makes")
