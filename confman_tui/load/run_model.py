@@ -12,8 +12,8 @@ from typing import NamedTuple
 
 from confman_tui.clients.tls import DEFAULT_TLS_OPTIONS, TlsOptions
 from confman_tui.core.local_limits import LocalLimit
-from confman_tui.settings.payload_kinds import PayloadKind
-from confman_tui.settings.scenarios import KEEPALIVE_S, REQUEST_TIMEOUT_S, ReadRouting, Routing, Target
+from confman_tui.settings.options.run_parameters import RunParameters
+from confman_tui.settings.scenarios import REQUEST_TIMEOUT_S, ReadRouting, Routing, Target
 from confman_tui.settings.workload import OperationKind, Workload
 from confman_tui.systems import CONFMANS_ACCESS, SYSTEMS
 from confman_tui.systems.interface import Access
@@ -81,47 +81,34 @@ LOCUST_ROWS = {kind: (kind.upper(), f"/config/[key] {kind.upper()}") for kind in
 """Type and name of each operation in Locust's events and statistics, the same on every system."""
 
 
-@dataclass(frozen=True, slots=True)
-class RunPlan:
-    """Everything the engine needs to know about one run. ``keys`` are the seeded (namespace, key) pairs to read."""
+@dataclass(frozen=True, kw_only=True)
+class RunPlan(RunParameters):
+    """Everything the engine needs to know about one run. ``keys`` are the seeded (namespace, key) pairs to read.
+    A ``duration_s`` of None means until stopped. The warm-up counts in the samples, but not in the outcome."""
 
     scenario: str
     users: int
-    duration_s: float | None
-    """None: run until stopped."""
     target: Target
     """Whether the scenario's requests are meant for the leader or for any node."""
     workload: Workload
-    payload_bytes: int
     namespaces: tuple[str, ...]
     keys: tuple[tuple[str, str], ...]
     api_key: str = field(repr=False)
     csv_prefix: Path | None = None
     """Prefix of Locust's four CSV files, or None to write none."""
-    rate: float | None = None
-    """Requests per second of all users together (open loop). None: closed loop, with the think time ``wait_s``."""
-    warmup_s: float = 0.0
-    """The length of the warm-up before ``duration_s``. Its requests count in the samples, but not in the outcome."""
     workers: int = 0
     """The number of worker processes; 0: the engine's thread generates the load."""
-    reads: ReadRouting = ReadRouting.ALL
-    """How requests are spread over the nodes when the plan's target is `Target.ANY`."""
     request_timeout_s: float = REQUEST_TIMEOUT_S
     seeded_bytes: int = 0
     """The size of the seeded values under ``keys``; 0 if it is unknown, in which case a read accepts any value."""
     tls: TlsOptions = DEFAULT_TLS_OPTIONS
-    payload_kind: PayloadKind = PayloadKind.RANDOM
     access: Access = CONFMANS_ACCESS
     """The system, protocol, read consistency and account that requests use."""
-    writes: ReadRouting | None = None
-    """Which nodes get the writes (`ReadRouting` names a set of nodes); None: the default of `writes_to`."""
     full_history: bool = False
     """Whether Locust's ``_stats_history.csv`` has rows for each kind of request (`CsvFiles`)."""
     key_space: KeySpace | None = None
     """The keys that overwrites, deletes, lists and compare-and-swaps work on; None until they are seeded."""
     routing: Routing = Routing.HEALTHY
-    keepalive_s: float = KEEPALIVE_S
-    """How long a node that does not respond stays in use; ignored with `Routing.HEALTHY`."""
 
     @property
     def write_share(self) -> float:

@@ -109,7 +109,16 @@ def engine_runs(pairs: int, seconds: float) -> bool:
     from confman_tui.settings.scenarios import Target
     from tests.support.confman_server import Server
 
-    plan = RunPlan("booking", 10, seconds, Target.LEADER, Workload.put_get(1.0), 1024, NAMESPACES[:5], (), ADMIN)
+    plan = RunPlan(
+        scenario="booking",
+        users=10,
+        duration_s=seconds,
+        target=Target.LEADER,
+        workload=Workload.put_get(1.0),
+        namespaces=NAMESPACES[:5],
+        keys=(),
+        api_key=ADMIN,
+    )
 
     def run(engine: Engine, book: HistoryRecorder | None) -> tuple[float, float]:
         cpu = time.process_time()

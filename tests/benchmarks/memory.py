@@ -214,15 +214,15 @@ def run_plan(kind: str, seconds: int) -> Any:
 
     keys = tuple((namespace, f"key-{number:012x}") for namespace in NAMESPACES for number in range(20))
     return RunPlan(
-        f"memory-{kind}",
-        50,
-        float(seconds),
-        Target.ANY,
-        Workload.put_get(SHARES[kind]),
-        1024,
-        NAMESPACES,
-        keys,
-        "key",
+        scenario=f"memory-{kind}",
+        users=50,
+        duration_s=float(seconds),
+        target=Target.ANY,
+        workload=Workload.put_get(SHARES[kind]),
+        payload_bytes=1024,
+        namespaces=NAMESPACES,
+        keys=keys,
+        api_key="key",
         payload_kind=PayloadKind.SAME,
     )
 

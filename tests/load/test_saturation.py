@@ -22,7 +22,15 @@ from confman_tui.settings.scenarios import Target
 from confman_tui.settings.workload import Workload
 
 PLAN = RunPlan(
-    "read-10u", 10, 15.0, Target.ANY, Workload.put_get(0.0), 1024, ("bench-a",), (("bench-a", "k"),), "secret"
+    scenario="read-10u",
+    users=10,
+    duration_s=15.0,
+    target=Target.ANY,
+    workload=Workload.put_get(0.0),
+    payload_bytes=1024,
+    namespaces=("bench-a",),
+    keys=(("bench-a", "k"),),
+    api_key="secret",
 )
 IDLE = SecondSample(0.0, 1.0, 10, 100, 0, {}, 1000, 2000, 3000, 4000, 3, 0.01, {}, engine_cpu=0.2, hub_lag_s=0.001)
 BUSY = replace(IDLE, engine_cpu=0.97)

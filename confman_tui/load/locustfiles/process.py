@@ -134,7 +134,17 @@ def check_locustfiles(settings: Settings) -> None:
         registry = Path(folder) / "key-registry.json"
         write_registry(registry, ((name, f"key-{n:012x}") for name in namespaces for n in range(100)))
         for one in settings.locustfile_scenarios:
-            load = (one.name, one.users, one.duration_s, one.target, one.workload, settings.payload_bytes)
-            plan = RunPlan(*load, namespaces, (), settings.api_key, workers=max(1, settings.workers))
+            plan = RunPlan(
+                scenario=one.name,
+                users=one.users,
+                duration_s=one.duration_s,
+                target=one.target,
+                workload=one.workload,
+                payload_bytes=settings.payload_bytes,
+                namespaces=namespaces,
+                keys=(),
+                api_key=settings.api_key,
+                workers=max(1, settings.workers),
+            )
             with contextlib.closing(WorkerProcess(plan, 0, str(registry), settings.locust_arguments or ())) as worker:
                 worker.wait_until_loaded()

@@ -32,7 +32,6 @@ from confman_tui.session.saving.run_recorder import MAX_STOP_DELAY_S, ScenarioRu
 from confman_tui.session.session import Session
 from confman_tui.settings import Settings
 from confman_tui.settings.fault_schedule import Schedule
-from confman_tui.settings.payload_kinds import PayloadKind
 from confman_tui.settings.scenarios import ReadRouting, Routing, Scenario, Target, name_with_users
 from confman_tui.settings.workload import WRITE_KINDS, OperationKind
 from confman_tui.workloads.data.space import QuotaSpace
@@ -115,25 +114,24 @@ def plan_for(session: Session, scenario: Scenario, step: SeriesStep | None = Non
             own_users,
             limit.safe_users(timeout_s, stream_connections(scenario.workload.watchers, scenario.workload.leases)),
         )
+    resolved = {
+        "users": (step.users if step is not None else settings.users) or own_users,
+        "duration_s": step.duration_s if step is not None else settings.duration_s or scenario.duration_s,
+        "payload_bytes": payload_bytes,
+        "rate": rate,
+        "warmup_s": (step.warmup_s if step is not None else None) or settings.warmup_s,
+        "routing": _routing(settings, scenario),
+    }
     return RunPlan(
+        **(settings.run_parameters() | resolved),
         scenario=scenario.name,
-        users=(step.users if step is not None else settings.users) or own_users,
-        duration_s=step.duration_s if step is not None else settings.duration_s or scenario.duration_s,
         target=scenario.target,
         workload=scenario.workload,
-        payload_bytes=payload_bytes,
-        payload_kind=PayloadKind(settings.payload_kind),
         namespaces=dataset.namespaces,
         keys=dataset.keys,
         api_key=session.cluster.api_key,
         access=replace(session.cluster.found.access_for(scenario.workload), account=session.cluster.client.account),
-        rate=rate,
-        warmup_s=(step.warmup_s if step is not None else None) or settings.warmup_s,
         workers=max(settings.workers + settings.expect_workers, 1 if scenario.workload.locustfile else 0),
-        reads=_read_routing(session),
-        writes=ReadRouting(settings.writes) if settings.writes is not None else None,
-        routing=_routing(settings, scenario),
-        keepalive_s=settings.keepalive_s,
         request_timeout_s=timeout_s,
         full_history=settings.full_history,
         seeded_bytes=dataset.seeded_value_bytes,
