@@ -7,7 +7,7 @@ with api.demo() as cluster:
     assert result.passed, result.summary
 """
 
-from confman_tui.api.cluster import Cluster, connect, demo, launch
+from confman_tui.api.cluster import Cluster, ab, connect, demo, launch
 from confman_tui.api.result import CheckResult, LeaderChange, Percentiles, Result, RunMetrics
 from confman_tui.core.errors import ClusterError, ConfmanTuiError, UsageError
 
@@ -21,6 +21,7 @@ __all__ = [
     "Result",
     "RunMetrics",
     "UsageError",
+    "ab",
     "connect",
     "demo",
     "launch",

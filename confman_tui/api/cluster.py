@@ -13,7 +13,7 @@ from collections.abc import Iterable, Mapping
 from datetime import timedelta
 from typing import Self
 
-from confman_tui.api.pipe_messages import CONNECT, CommandReply, CommandRequest, FlagValues
+from confman_tui.api.pipe_messages import CONNECT, WITHOUT_CLUSTER, CommandReply, CommandRequest, FlagValues
 from confman_tui.api.result import Result, run_metrics
 from confman_tui.core import errors
 from confman_tui.core.child_process import pipes
@@ -50,6 +50,13 @@ def connect(**flags: FlagValue) -> Cluster:
     """Check that your own cluster responds, such as ``connect(nodes=[...], cacert="ca.pem")``. Writes nothing. Each
     flag also applies to all later commands that take it. Raises UsageError or ClusterError."""
     return Cluster(CONNECT, flags)
+
+
+def ab(*specs: str | os.PathLike[str], **flags: FlagValue) -> Result:
+    """Run an experiment, as ``confman-tui ab`` does: ``ab(old, new)``, or ``ab(spec, vary="NAME=V1,V2")``. With
+    ``fail_on="worse"``, the result passes only if B is not worse. Raises UsageError or ClusterError."""
+    with Cluster(WITHOUT_CLUSTER, {}) as commands:
+        return commands._run("ab", flags, tuple(map(os.fspath, specs)))
 
 
 class Cluster:
@@ -107,8 +114,8 @@ class Cluster:
     def __exit__(self, *exception: object) -> None:
         self.close()
 
-    def _run(self, command: str, flags: Mapping[str, FlagValue]) -> Result:
-        reply = self._send_and_receive(_build_request(command, flags))
+    def _run(self, command: str, flags: Mapping[str, FlagValue], words: tuple[str, ...] = ()) -> Result:
+        reply = self._send_and_receive(_build_request(command, flags, words))
         runs = tuple(map(run_metrics, reply.runs))
         return Result(reply.exit_code, reply.summary, reply.document, runs, tuple(reply.log))
 
@@ -149,7 +156,7 @@ def _stop_command_process(process: ChildProcess, owner_pid: int) -> None:
         process.end(_INTERRUPT_TIMEOUT_S)
 
 
-def _build_request(command: str, flags: Mapping[str, FlagValue]) -> CommandRequest:
+def _build_request(command: str, flags: Mapping[str, FlagValue], words: tuple[str, ...] = ()) -> CommandRequest:
     values: FlagValues = {}
     for keyword, value in flags.items():
         name = keyword.replace("_", "-")
@@ -162,7 +169,7 @@ def _build_request(command: str, flags: Mapping[str, FlagValue]) -> CommandReque
         elif value is not None:
             values[name] = _flag_value_text(value)
     variables = {name: value for name, value in os.environ.items() if name.startswith(_FORWARDED_VARIABLES)}
-    return CommandRequest(command, values, variables, os.getcwd())  # noqa: PTH109
+    return CommandRequest(command, values, variables, os.getcwd(), words)  # noqa: PTH109
 
 
 def _flag_value_text(value: _Scalar) -> str:

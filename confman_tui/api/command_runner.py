@@ -11,7 +11,7 @@ from typing import Any, cast
 from msgspec import structs
 
 from confman_tui import cli, headless
-from confman_tui.api.pipe_messages import CONNECT, CommandReply, CommandRequest, FlagValues
+from confman_tui.api.pipe_messages import CONNECT, WITHOUT_CLUSTER, CommandReply, CommandRequest, FlagValues
 from confman_tui.core import errors
 from confman_tui.demo.processes.node_processes import ProcessCluster
 from confman_tui.faults.control import DemoControl
@@ -24,7 +24,7 @@ from confman_tui.settings.command_line import parse
 from confman_tui.settings.fault_injection import can_relay_etcd
 from confman_tui.settings.options import SETTINGS
 from confman_tui.settings.resolution import Flags
-from confman_tui.settings.setting import BENCH, CAPACITY, DEMO, DRILL, STATUS
+from confman_tui.settings.setting import AB, BENCH, CAPACITY, DEMO, DRILL, STATUS
 
 _FRONT_ENDS = {
     STATUS: headless.run_status,
@@ -50,6 +50,10 @@ class CommandRunner:
     def run(self, request: CommandRequest) -> CommandReply:
         """Run one command. Raises ConfmanTuiError for bad flags, or if the demo cluster does not start."""
         os.chdir(request.working_directory)
+        if request.command == WITHOUT_CLUSTER:
+            return CommandReply()
+        if request.command == AB:
+            return _run_experiment(request)
         if request.command in (CONNECT, DEMO):
             return self._open_cluster(request)
         if fixed := [name for name in request.flags if _is_cluster_defining_flag(name)]:
@@ -104,6 +108,15 @@ class CommandRunner:
         collector = _ReplyCollector()
         _FRONT_ENDS[settings.command](settings, lambda _: cast(DemoControl, _PersistentDemo(self._demo)), collector)
         return collector.reply
+
+
+def _run_experiment(request: CommandRequest) -> CommandReply:
+    variables: dict[str, str] = {}  # the caller's credentials are for its own cluster
+    flags, collector = _parse_flags(AB, request.flags, variables), _ReplyCollector()
+    plan = cli.checked_experiment_plan(resolve(AB, flags, variables, arguments=request.words), flags, variables)
+    headless.run_experiment(plan, cli.make_demo, collector)
+    # whatever ended the experiment, its finished pairs are a result
+    return structs.replace(collector.reply, error="")
 
 
 def _is_cluster_defining_flag(flag: str) -> bool:

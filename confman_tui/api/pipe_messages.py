@@ -10,6 +10,8 @@ from confman_tui.core.errors import EXIT_OK
 
 CONNECT = "connect"
 """The name of the command that opens the user's own cluster. A demo cluster is opened with ``demo`` instead."""
+WITHOUT_CLUSTER = "none"
+"""Takes the place of `CONNECT` for an experiment, which starts its own clusters."""
 
 FlagValues = dict[str, bool | str | list[str]]
 """Values by the flag's name without its leading dashes."""
@@ -21,6 +23,8 @@ class CommandRequest(msgspec.Struct):
     environment: dict[str, str]
     """The caller's variables that hold credentials or that ``--from-env`` reads."""
     working_directory: str
+    words: tuple[str, ...] = ()
+    """The positional arguments."""
 
 
 class CommandReply(msgspec.Struct):

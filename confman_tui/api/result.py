@@ -98,6 +98,11 @@ class Result:
         return self.json.get("capacity_rps")
 
     @property
+    def verdict(self) -> str | None:
+        """An experiment's answer on B against A, such as ``worse`` or ``no difference shown``; None for other runs."""
+        return self.json["verdict"] if "planned_pairs" in self.json else None
+
+    @property
     def elections(self) -> tuple[LeaderChange, ...]:
         """The elections of all runs, in order."""
         return tuple(election for run in self.runs for election in run.elections)

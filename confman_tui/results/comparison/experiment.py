@@ -100,7 +100,8 @@ class ExperimentResult:
         load, main = found
         where = f"{main.metric.label} of {load}" if len(self.experiment.loads) > 1 else main.metric.label
         percent, pairs = 100 * (main.detectable or 0.0), len(main.old_values)
-        text = f"smallest detectable change: {percent:,.{1 if percent < 10 else 0}f} % in {where}"
+        size = f"{percent:.{1 if percent < 10 else 0}f} %" if percent < 100 else f"a factor of {1 + percent / 100:,.1f}"
+        text = f"smallest detectable change: {size} in {where}"
         needed = main.pairs_needed or 0
         needed = min(needed, pairs) if percent <= 100 * SMALL_CHANGE else max(needed, pairs + 1)
         return f"{text}; about {needed:,} pairs would detect {100 * SMALL_CHANGE:g} %"

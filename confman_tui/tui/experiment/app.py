@@ -43,7 +43,6 @@ class ExperimentEnded(Message):
 
 
 class LiveExperiment(ExperimentDialog):
-    DEFAULT_CSS = "LiveExperiment > #experiment-text { width: 100%; max-width: 100%; height: 100%; }"
     BINDINGS: ClassVar[list[BindingType]] = [Binding("s,q", "app.stop", "Stop", show=False)]
 
     def __init__(self, plan: ExperimentPlan) -> None:
@@ -70,6 +69,7 @@ class LiveExperiment(ExperimentDialog):
 class ExperimentApp(CrashRecordingApp):
     TITLE = PROGRAM
     CSS_PATH = STYLESHEET_DIR / "dialogs.tcss"
+    CSS = "#experiment-text { width: 100%; max-width: 100%; height: 100%; padding: 0 1; }"
     ENABLE_COMMAND_PALETTE = ALLOW_SELECT = False
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("ctrl+c", "interrupt", show=False, priority=True),

@@ -18,6 +18,7 @@ from confman_tui.tui.text import clean, fit
 
 _LABEL_WIDTH, _VALUE_WIDTH, _INTERVAL_WIDTH = 4, 10, 20
 _MIN_WIDTH_FOR_INTERVAL_TEXT = 66
+_AXIS_FACTORS = (1.1, 1.25, 2.0, 4.0, 10.0)
 _MIN_SPAN = 0.1
 """The dots' axis covers at least this share of their value, so that a tiny difference does not look large."""
 
@@ -79,23 +80,32 @@ def narrowing_intervals(steps: Sequence[MetricComparison], width: int, look: The
     if not known:
         return [heading, Content.assemble((f"an interval needs {MIN_PAIRS} pairs", look.dim))]
     latest, low, high = known[-1]
-    limit = log_ceil(max(-1.5 * low, 1.5 * high, 5 * latest.metric.min_change))
-    axis, columns = Axis(-limit, limit), _strip_width(width)
+    axis, columns = _change_axis(latest.metric, low, high), _strip_width(width)
     lines, tones = [heading], {ComparisonVerdict.BETTER: look.good, ComparisonVerdict.WORSE: look.alarm}
     for one, low, high in known:
         style = tones.get(one.verdict, look.text) if one is latest else look.dim
         text = change_text(one).rjust(_VALUE_WIDTH)
         text += interval_text(one).rjust(_INTERVAL_WIDTH) if width >= _MIN_WIDTH_FOR_INTERVAL_TEXT else ""
-        bar = _interval_bar(axis, (low, one.change or 0.0, high), columns)
+        bar = _interval_bar(axis, (1 + low, 1 + (one.change or 0.0), 1 + high), columns)
         lines.append(Content.assemble((str(len(one.old_values)).ljust(_LABEL_WIDTH), look.dim), (bar + text, style)))
     unit = "%" if latest.metric.is_relative else "points"
     ends = ("worse", "better") if latest.metric.more_is_better else ("better", "worse")
-    labels = f"-{100 * limit:g} {unit} {ends[0]}", "0", f"{ends[1]} +{100 * limit:g} {unit}"
+    labels = f"{100 * (axis.low - 1):+.3g} {unit} {ends[0]}", "0", f"{ends[1]} {100 * (axis.high - 1):+.3g} {unit}"
     return [*lines, _axis_line(labels, columns, look)]
 
 
+def _change_axis(metric: ComparedMetric, low: float, high: float) -> Axis:
+    """Return an axis of 1 + change with room around this interval. Halving and doubling lie equally far from 1."""
+    if not metric.is_relative:
+        limit = log_ceil(max(-1.5 * low, 1.5 * high, 5 * metric.min_change))
+        return Axis(1 - limit, 1 + limit)
+    needed = max(1 + high, 1 / max(1 + low, 0.01)) ** 1.5
+    factor = next((one for one in _AXIS_FACTORS if one >= needed), _AXIS_FACTORS[-1])
+    return Axis(1 / factor, factor, log=True)
+
+
 def _interval_bar(axis: Axis, interval: tuple[float, float, float], columns: int) -> str:
-    """Draw (low, change, high); an arrow marks an end beyond the axis."""
+    """Draw an interval's (low, middle, high); an arrow marks an end beyond the axis."""
     first, middle, last = (_column(axis, value, columns) for value in interval)
     cells = ["─" if first <= at <= last else " " for at in range(columns)]
     cells[first], cells[last] = "◀" if interval[0] < axis.low else "├", "▶" if interval[2] > axis.high else "┤"

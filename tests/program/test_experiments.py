@@ -1,0 +1,105 @@
+"""``confman-tui ab`` as a whole, on the demo cluster and on launch files."""
+
+import json
+import signal
+
+import pytest
+
+from confman_tui import api
+from confman_tui.results.store.run_store import RunStore
+from tests.support.program import StartedProgram, run
+from tests.support.terminal import TerminalProgram
+from tests.support.waiting import wait_for
+
+pytestmark = pytest.mark.heavy
+
+DEMO = ["ab", "--demo", "--demo-election-timeout", "150-300", "--warmup", "0"]
+LONG_S = 240.0
+
+
+def saved(home):
+    """The only experiment's file; empty before its first sample."""
+    return next((json.loads(path.read_text()) for path in home.glob("results/runs/*/experiment.json")), {})
+
+
+def test_an_experiment_from_python_is_one_saved_run_with_a_new_cluster_for_each_sample(tmp_path):
+    flags = {"demo_election_timeout": "150-300", "demo_nodes": 1, "warmup": 1, "duration": "0.5s", "pairs": 3}
+    result = api.ab(demo=True, vary="demo-fsync=no,yes", output_dir=tmp_path, label="fsync", report="junit", **flags)
+    assert result.passed, result.summary
+    assert result.verdict in ("no difference shown", "worse")
+    assert result.log[0].startswith("3 pairs of write-stress-10u, with 1 s of warm-up on each new cluster: about ")
+    assert result.summary.startswith(result.json["answer"])
+    store = RunStore(tmp_path)
+    experiment = store.find("latest")
+    assert (experiment.id, experiment.manifest.label, experiment.manifest.figures.lost) == (
+        result.json["run_id"],
+        "fsync",
+        0,
+    )
+    samples = [run.manifest for run in store.steps(experiment)]
+    assert sorted(one.sample for one in samples) == ["A1", "A2", "A3", "B1", "B2", "B3"]
+    assert all(one.cluster.fsync == one.sample.startswith("B") and one.warmup_s == 1 for one in samples)
+    assert len({one.cluster.nodes for one in samples}) > 1
+    assert (experiment.folder / "report.xml").exists()
+    assert not list(tmp_path.glob("*_summary.json")), "samples don't replace the latest results"
+
+
+def test_the_live_view_stops_by_key_and_keeps_the_finished_pairs(tmp_path):
+    program = TerminalProgram([*DEMO, "--demo-nodes", "1", "--duration", "0.5"], tmp_path)
+    try:
+        wait_for(lambda: saved(tmp_path).get("pairs"), program.said, LONG_S)
+        program.wait_shows("●")
+        program.press("s")
+        assert program.wait_end() == 0
+        program.wait_restored()
+        program.wait_shows("saved as ")
+        assert 1 <= saved(tmp_path)["pairs"] < 8
+        assert RunStore(tmp_path / "results").find("latest").manifest.stopped_early
+        program.assert_nothing_left()
+    finally:
+        program.end()
+
+
+def test_a_side_that_does_not_start_is_named_and_nothing_is_saved(tmp_path):
+    (tmp_path / "broken.toml").write_text('system = "etcd"\nnodes = 1\ncommand = "false {port}"\n')
+    done = run(["ab", "broken.toml", "--vary", "X=1,2"], tmp_path)
+    assert done.returncode == 3, done.stderr
+    assert "pair 1, " in done.stderr
+    assert "(broken.toml with X=" in done.stderr
+    assert RunStore(tmp_path / "results").runs() == ()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("number", "code"), [(signal.SIGINT, 130), (signal.SIGKILL, -9)])
+def test_a_signal_leaves_the_finished_pairs_and_nothing_else(tmp_path, number, code):
+    program = StartedProgram([*DEMO, "--duration", "1"], tmp_path)
+    try:
+        program.wait_said("pair 2 of 8", LONG_S)
+        wait_for(lambda: len(program.family()) > 3, "the next cluster")
+        program.process.send_signal(number)
+        assert program.wait_end() == code
+        wait_for(lambda: not program.family(), lambda: f"processes left: {program.family()}")
+        assert "after 1 of 8 pairs" in run(["runs", "show", "latest"], tmp_path).stdout
+    finally:
+        program.end()
+
+
+@pytest.mark.slow
+def test_drill_rounds_find_a_longer_election_timeout(tmp_path):
+    words = ["ab", "--demo", "--vary", "demo-election-timeout=150-300,1500-1600", "--fault", "kill", "--pairs", "6"]
+    done = run([*words, "--warmup", "1", "--fail-on", "worse", "--json"], tmp_path, timeout_s=290.0)
+    assert done.returncode == 8, done.stderr
+    assert "without_writes_s" in json.loads(done.stdout)["comparisons"][0]["worse"]
+
+
+@pytest.mark.slow
+def test_a_locustfile_and_a_scenario_in_each_sample(tmp_path):
+    (tmp_path / "own.py").write_text(
+        "from locust import HttpUser, task\n"
+        "class Health(HttpUser):\n    @task\n    def health(self):\n        self.client.get('/health')\n"
+    )
+    words = [*DEMO, "-f", "own.py", "--scenario", "read-1u", "--duration", "1", "--pairs", "3", "--json"]
+    done = run(words, tmp_path, timeout_s=290.0)
+    assert done.returncode == 0, done.stderr
+    compared = json.loads(done.stdout)["comparisons"]
+    assert [(one["name"], len(one["metrics"][0]["new_values"])) for one in compared] == [("read-1u", 3), ("own", 3)]
