@@ -133,6 +133,8 @@ class Plugin(ABC):
     """Whether followers refuse `get` instead of serving, forwarding or redirecting it. Only the leader is then read."""
     reads_need_leader = True
     """Whether `get` fails on a node that has no working leader, so that a served `get` proves that the node works."""
+    advice: Mapping[str, str] = {}
+    """What the user can do about an error, by a text within the first 100 characters of the response's body."""
     metrics_path = ""
     """The URL path of the nodes' Prometheus metrics; empty if there are none."""
     metrics: Mapping[str, str] = {}

@@ -298,9 +298,9 @@ class LeaderTracker:
 
     def _infer_leader_from_followers(self, polled_node: NodeRecord, poll: Poll) -> bool:
         known = (self._leader_id if self.leader is not None else None, self.leader_term)
-        follower = follower_of_unlisted_leader(self.nodes.values(), self.proven_term, known) or serving_follower(
-            self.nodes, self.proven_term
-        )
+        incomplete = bool(self.membership.counted and self.membership.unlisted)
+        follower = follower_of_unlisted_leader(self.nodes.values(), self.proven_term, known, incomplete=incomplete)
+        follower = follower or serving_follower(self.nodes, self.proven_term)
         if follower is None:
             changed, self.leader = self.leader is not None, None
             return changed
@@ -370,17 +370,22 @@ class LeaderTracker:
 
 
 def follower_of_unlisted_leader(
-    nodes: Collection[NodeRecord], min_term: int, current_leader: tuple[str | None, int]
+    nodes: Collection[NodeRecord], min_term: int, current_leader: tuple[str | None, int], *, incomplete: bool = False
 ) -> NodeRecord | None:
     """Return the follower with the newest information about a leader that has no endpoint, if any. ``current_leader``
-    is (Raft ID, term). This works only on systems whose nodes report their own IDs."""
+    is (Raft ID, term). Without IDs, an unknown name may be any endpoint's: it counts only if the endpoints are known to
+    be ``incomplete`` and the follower has served under that leader."""
     if current_leader[0] is None and any(node.poll is None for node in nodes):
         return None
     endpoints = {node.url for node in nodes}
     servers = [node for node in nodes if node.responding and not node.proxy]
     current = [node for node in servers if node.term >= min_term] if servers else nodes
+
+    def is_credible(node: NodeRecord) -> bool:
+        return bool(node.raft_id) or (incomplete and (node.leader_id == current_leader[0] or _has_served(node)))
+
     followers = [
-        node for node in current if node.raft_id and node.ready and node.named_leader not in (None, *endpoints)
+        one for one in current if one.ready and one.named_leader not in (None, *endpoints) and is_credible(one)
     ]
     # For one poll, etcd may pair the new leader with the old term: a new pair must be seen twice.
     confirmed = [
@@ -389,6 +394,12 @@ def follower_of_unlisted_leader(
         if node.polled_after(node.named_since) or (node.leader_id, node.term) == current_leader
     ]
     return max(confirmed, key=lambda node: (node.term, node.named_since), default=None)
+
+
+def _has_served(node: NodeRecord) -> bool:
+    """Return whether the node's latest read succeeded, and was sent after it began to name its leader."""
+    check = node.poll.check if node.poll is not None else None
+    return check is not None and bool(check.serves) and check.at >= node.named_since
 
 
 def serving_follower(nodes: Mapping[str, NodeRecord], min_term: int) -> NodeRecord | None:

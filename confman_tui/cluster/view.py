@@ -72,6 +72,13 @@ class ViewMachine:
         """The term of the present leader. `ClusterView.term` may be higher, if a node starts elections alone."""
         return self._record.leader_term if self._record.leader is not None and self._has_terms else None
 
+    @property
+    def reported_ids(self) -> tuple[dict[str, str], dict[str, str]]:
+        """(each responding node's own ID, its leader's ID), as the nodes gave them."""
+        polls = [node.poll for node in self._record.nodes.values() if node.poll is not None]
+        own = {poll.node: poll.own_name for poll in polls if poll.own_name}
+        return own, {poll.node: poll.leader for poll in polls if poll.leader}
+
     def view(self, at: float) -> ClusterView:
         known = self._record
         since = known.leader_since if known.leader is not None else None

@@ -18,7 +18,7 @@ FOREIGN_PREFIXES = (
 """Name prefixes of variables that were set for other programs, but that our libraries would obey."""
 SINGLE_LINE_PREFIXES = (
     *("HOME", "XDG_", "TMPDIR", "SSL_CERT_", "GITHUB_STEP_SUMMARY"),
-    *("TERM", "NO_COLOR", "ETCDCTL_", "CONSUL_"),
+    *("TERM", "NO_COLOR", "ETCDCTL_", "CONSUL_", "VAULT_"),
 )
 """Name prefixes of variables whose trailing carriage return, from a file with Windows line endings, is dropped."""
 _MIN_SECRET_LENGTH = 4

@@ -97,7 +97,7 @@ class PluginSystem:
         self._account = Account("", "")
         credentials = "CONFMAN_BENCH_API_KEY" if not guard.supports("login") else "--user and CONFMAN_BENCH_PASSWORD"
         advice = f"check {credentials}, and the permissions for keys that begin with bench-"
-        advice += "".join(f", {key}={value}" for key, value in plugin.options.items())
+        advice += "".join(f", {key}={value}" for key, value in plugin.options.items() if value)
         self.facts = Facts(
             name=name,
             title=line(plugin.name or type(plugin).__name__, 30),
@@ -111,6 +111,7 @@ class PluginSystem:
             ignores_case=False,
             longest_election_timeout_s=float(plugin.election_timeout_s),
             advice=dict.fromkeys(UNKNOWN_CLIENT, advice),
+            advice_by_reason=dict(plugin.advice),
             is_plugin=True,
             lists_keys=guard.supports("keys"),
             leader_only=plugin.leader_only or leader_only,

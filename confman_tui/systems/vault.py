@@ -12,6 +12,7 @@ from collections.abc import Mapping, Sequence
 from confman_tui.plugin import Member, NodeStatus, Outcome, Plugin, PluginError, Request, Response, Steps
 
 _AUTO = "auto"
+_PATH = re.compile(r"(?a)[\w-][\w.-]*(/[\w-][\w.-]*)*")
 
 
 class Vault(Plugin):
@@ -19,15 +20,24 @@ class Vault(Plugin):
 
     name = "Vault"
     ports = (8200,)
-    options: Mapping[str, str] = {"mount": "secret", "version": _AUTO}
+    options: Mapping[str, str] = {"mount": "secret", "version": _AUTO, "namespace": ""}
     election_timeout_s = 10.0
     max_value_bytes = 1_024_000  # a Raft entry holds 1 MiB
     forwards_requests = True
+    advice: Mapping[str, str] = {
+        "check-and-set parameter required": "the mount has cas_required, which rules out plain writes: name another "
+        "KV mount with --system-option mount=PATH"
+    }
 
     def __init__(self) -> None:
         self._mount = self.options["mount"].strip("/")
         self._version = self.options["version"]
-        if not re.fullmatch(r"(?a)[\w-][\w.-]*(/[\w-][\w.-]*)*", self._mount):
+        namespace = self.options["namespace"].strip("/")
+        # Only secrets are in a namespace: the leader and the members belong to the root.
+        self._in_namespace = {"X-Vault-Namespace": namespace} if namespace else {}
+        if namespace and not _PATH.fullmatch(namespace):
+            raise PluginError("namespace must be a path such as admin or admin/team")
+        if not _PATH.fullmatch(self._mount):
             raise PluginError("mount must be the path of a KV secrets engine, such as secret or team/kv")
         if self._version not in (_AUTO, "1", "2"):
             raise PluginError("version must be 1, 2 or auto")
@@ -37,7 +47,8 @@ class Vault(Plugin):
 
     def setup(self, writing: bool) -> Steps[Mapping[str, str]]:
         """Detect the mount's KV version, and refuse other engines, in which a write could mean anything."""
-        found = (yield Request("GET", f"/v1/sys/internal/ui/mounts/{self._mount}")).json()["data"]
+        response = yield Request("GET", f"/v1/sys/internal/ui/mounts/{self._mount}", headers=self._in_namespace)
+        found = response.json()["data"]
         if found["type"] not in ("kv", "generic") or found["path"] != f"{self._mount}/":
             raise PluginError(f"{self._mount} is no KV secrets engine: name one with --system-option mount=PATH")
         version = (found["options"] or {}).get("version") or "1"
@@ -67,18 +78,18 @@ class Vault(Plugin):
 
     def put(self, key: str, value: str) -> Request:
         secret = {"value": value}
-        return Request("POST", self._path("data", key), json={"data": secret} if self._version == "2" else secret)
+        return self._request("POST", "data", key, json={"data": secret} if self._version == "2" else secret)
 
     def get(self, key: str) -> Steps[str]:
-        secret = (yield Request("GET", self._path("data", key))).json()["data"]
+        secret = (yield self._request("GET", "data", key)).json()["data"]
         return str((secret["data"] if self._version == "2" else secret)["value"])
 
     def delete(self, key: str) -> Request:
         # Deleting a version 2 secret under data/ would only hide its latest version.
-        return Request("DELETE", self._path("metadata", key))
+        return self._request("DELETE", "metadata", key)
 
     def keys(self, prefix: str) -> Steps[Sequence[str]]:
-        response = yield Request("GET", self._path("metadata", prefix) + "?list=true")
+        response = yield self._request("GET", "metadata", f"{prefix}?list=true")
         return [] if response.status == 404 else list(response.json()["data"]["keys"])
 
     def supports(self, method: str) -> bool:
@@ -87,7 +98,7 @@ class Vault(Plugin):
 
     def swap(self, key: str, revision: int, value: str) -> Request:
         """Return a compare-and-swap request: write ``value`` only if the secret's version is ``revision``."""
-        return Request("POST", self._path("data", key), json={"options": {"cas": revision}, "data": {"value": value}})
+        return self._request("POST", "data", key, json={"options": {"cas": revision}, "data": {"value": value}})
 
     def revision(self, response: Response) -> int:
         data = response.json()["data"]
@@ -101,6 +112,7 @@ class Vault(Plugin):
             return Outcome.REJECTED if self._version == _AUTO else Outcome.UNAVAILABLE
         return super().outcome(response)
 
-    def _path(self, version_2_folder: str, key: str) -> str:
-        """Return a secret's URL path. KV version 2 puts ``data`` or ``metadata`` between the mount and the key."""
-        return f"/v1/{self._mount}/{version_2_folder}/{key}" if self._version == "2" else f"/v1/{self._mount}/{key}"
+    def _request(self, method: str, version_2_folder: str, key: str, json: object = None) -> Request:
+        """Return a request for a secret. KV version 2 puts ``data`` or ``metadata`` between the mount and the key."""
+        folder = f"{self._mount}/{version_2_folder}" if self._version == "2" else self._mount
+        return Request(method, f"/v1/{folder}/{key}", json=json, headers=self._in_namespace)

@@ -90,6 +90,18 @@ def test_consuls_tls_switch_holds_for_every_address(address, ssl, flags, nodes):
     assert settings(f"--from-env {flags}", CONSUL_HTTP_ADDR=address, CONSUL_HTTP_SSL=ssl).nodes == nodes
 
 
+def test_variables_of_vault():
+    environ = {"VAULT_ADDR": "https://v.test:8200", "VAULT_TOKEN": "hvs.x", "VAULT_CACERT": "ca.pem"}
+    asked = resolved("--from-env --system-option mount=kv", VAULT_NAMESPACE="admin/", VAULT_SKIP_VERIFY="f", **environ)
+    got = asked.settings
+    assert (got.system, got.nodes, got.api_key, got.insecure) == ("vault", "https://v.test:8200", "hvs.x", False)
+    assert (got.ca_file.name, dict(got.system_options)) == ("ca.pem", {"namespace": "admin/", "mount": "kv"})
+    assert "hvs.x" not in asked.explain() + str(got.to_redacted_dict())
+    assert settings("--from-env", VAULT_TOKEN="t").nodes == "https://127.0.0.1:8200"
+    assert settings("--from-env --nodes a.test:8200", VAULT_ADDR="https://v.test").nodes == "https://a.test:8200"
+    assert settings("--from-env", CONSUL_HTTP_ADDR="c.test:8500", **environ).system == "consul"
+
+
 def test_etcdctls_switches_take_single_letters_and_hold_for_flags():
     got = settings("--from-env --host a.test:2379", ETCDCTL_INSECURE_TRANSPORT="f", ETCDCTL_USER="a:b")
     assert (got.host, got.insecure) == ("https://a.test:2379", False)

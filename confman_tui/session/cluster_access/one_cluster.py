@@ -7,6 +7,7 @@ from confman_tui.cluster.discovery import MixedClustersError
 from confman_tui.cluster.health.model import ClusterHealth
 from confman_tui.cluster.states import OTHER_CLUSTER, UNREACHABLE_STATES, ClusterView, NodeState, NodeView
 from confman_tui.core.errors import UsageError
+from confman_tui.session.cluster_access.plugin_ids import require_matching_ids
 from confman_tui.session.monitors.cluster_monitor import Monitor
 
 MAX_ELECTION_TIMEOUTS_TO_AGREE = 3
@@ -22,6 +23,8 @@ async def require_one_cluster(monitor: Monitor, *, writing: bool) -> None:
             raise MixedClustersError(f"{node.node} {OTHER_CLUSTER}: list members of one cluster")
     if writing and all(node.state is NodeState.LEARNER for node in monitor.view.nodes):
         raise UsageError(f"{membership.endpoints[0]} is a learner, which takes no requests: add a voter to --nodes")
+    if writing and monitor.facts.is_plugin and not membership.serving:
+        require_matching_ids(monitor.view, *monitor.view_machine.reported_ids)
     if membership.reported:
         return
     within_s = MAX_ELECTION_TIMEOUTS_TO_AGREE * monitor.facts.longest_election_timeout_s

@@ -16,6 +16,7 @@ from confman_tui.results.tables.health_tables import health_findings_table, heal
 from confman_tui.session.cluster_access.connect_errors import ignored_variables_hint, why_no_leader
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.cluster_access.data_hashes import with_data_compared
+from confman_tui.session.cluster_access.plugin_ids import require_matching_ids
 from confman_tui.session.session import Session
 from confman_tui.session.watch.unlisted_members import UnlistedMembers
 
@@ -26,13 +27,16 @@ SLOW_MEMBER_WAIT_S = 2.0
 
 
 async def print_status(session: Session, print_output: Callable[[CommandOutput], None]) -> None:
-    """Print the health and set the exit code. Raises ClusterError if no endpoint responds."""
+    """Print the health and set the exit code. Raises ClusterError if no endpoint responds, and UsageError if a
+    plug-in's IDs don't match."""
     settings = session.settings
     cluster = await session.connect(demo=settings.demo)
     health = await _poll_until_health_known(session, cluster)
     if session.interrupted:
         return
     view = cluster.monitor.view
+    if cluster.system.facts.is_plugin:
+        require_matching_ids(view, *cluster.monitor.view_machine.reported_ids)
     responds = any(member.evidence.responds for member in health.members)
     about = {"system": cluster.found.title if responds else None, "cluster_id": view.membership.cluster_id or None}
     width = get_terminal_size().columns if sys.stdout.isatty() else sys.maxsize

@@ -48,8 +48,9 @@ def origins_of(flags: Flags, environ: Mapping[str, str], file: FileSettings, pat
         in_file.pop("context", None)
     if flags.get("from-env"):
         inherited = _without_cluster_settings(in_file) | _without_cluster_settings(variables)
-        system = (inherited | typed).get("system")
-        return inherited | client_variables.read(environ, (system.text or "").strip().lower() if system else "", typed)
+        system, options = ((inherited | typed).get(name) for name in ("system", "system-option"))
+        requested = (system.text or "").strip().lower() if system else ""
+        return inherited | client_variables.read(environ, requested, typed, options)
     if (name := (in_file | variables | typed).get("context")) is None:
         return in_file | variables | typed
     context = _settings_of_context(name, file, path)

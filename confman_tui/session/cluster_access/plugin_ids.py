@@ -1,0 +1,28 @@
+"""Checks that a plug-in gives the leader, the nodes and the members their IDs in one form. No I/O."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from confman_tui.cluster.states import ClusterView
+from confman_tui.core.errors import UsageError
+
+
+def require_matching_ids(view: ClusterView, own_ids: Mapping[str, str], leader_ids: Mapping[str, str]) -> None:
+    """Raise UsageError with what was expected and what came back. ``own_ids`` and ``leader_ids`` have what each
+    endpoint's status gave as ``id`` and ``leader``."""
+    membership = view.membership
+    unmatched = [url for url in view.ready if url in membership.unidentified]
+    if unmatched and membership.unlisted:
+        listed, given = ", ".join(member.raft_id for member in membership.members), own_ids.get(unmatched[0], "none")
+        raise UsageError(
+            f"the plug-in's IDs don't match: expected the id in the status of {unmatched[0]} to be one of members() "
+            f"({listed}), got {given}"
+        )
+    # A node that is not ready may be the leader, or an election may be under way.
+    if view.unidentified_leader and view.ready == membership.endpoints and len(own_ids) == len(view.nodes):
+        raise UsageError(
+            f"the plug-in's IDs don't match: expected the leader in a status to be a node's id "
+            f"({', '.join(own_ids.values())}), got {', '.join(dict.fromkeys(leader_ids.values()))}; "
+            "give both in the same form, and list every member in --nodes"
+        )
