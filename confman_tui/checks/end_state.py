@@ -37,6 +37,7 @@ def member_problems(
     ``disturbed`` says that injected faults may have kept other members from serving; such members then count only if
     they are down, or have been failing since before the load."""
     yield from (("members contradict each other", finding.text) for finding in health.contradictions)
+    yield from (("leader unknown", one.text) for one in health.findings if one.kind is Problem.LEADER_UNKNOWN)
     nodes = {node.node: node for node in view.nodes}
     for member in filter(_is_known_to_fail, health.members):
         down = member.role is Role.DOWN or member.evidence.responds is False

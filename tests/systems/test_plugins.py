@@ -110,6 +110,20 @@ def test_vault_refuses_a_mount_that_is_no_path(mount):
         SYSTEMS[reference("vault", {"mount": mount})]
 
 
+def test_only_vaults_secrets_are_requested_in_its_namespace():
+    system = SYSTEMS[reference("vault", {"namespace": "admin/team/", "version": "2"})]
+    for request in (
+        system.read("bench-a", "k").request,
+        system.delete("bench-a", "k"),
+        system.swap("bench-a", "k", 1, "v"),
+    ):
+        assert request.headers["X-Vault-Namespace"] == "admin/team"
+    assert not system.status_request.headers
+    assert not system.members_request.headers
+    with pytest.raises(UsageError, match="namespace must be"):
+        SYSTEMS[reference("vault", {"namespace": "a\r\nb"})]
+
+
 def test_members_without_ids_are_counted():
     listed = member_list([Member(id="a"), Member(), Member(voter=False)])
     assert (listed.members, listed.count.members, listed.count.voters) == ((), 3, 2)

@@ -4,8 +4,10 @@ import json
 
 import pytest
 
-from tests.support.program import SUITE, run
+from tests.support.health import events_of
+from tests.support.program import SUITE, StartedProgram, run
 from tests.support.vault import vault_cluster
+from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.vault
 
@@ -73,6 +75,52 @@ def test_another_engine_is_refused(vault, tmp_path):
     done = program(vault, tmp_path, "--headless --system-option mount=cubbyhole")
     assert done.returncode == 2
     assert "cubbyhole is no KV secrets engine" in done.stderr
+
+
+def test_the_variables_of_vaults_client_are_enough_even_for_one_standby(vault, tmp_path):
+    standby = next(server for server in vault.servers if server is not vault.leader())
+    done = run(["status", "--json", "--from-env"], tmp_path, VAULT_ADDR=standby.url, VAULT_TOKEN=vault.token)
+    assert done.returncode == 0, done.stdout + done.stderr
+    status = json.loads(done.stdout)
+    assert (status["failure_tolerance"], status["max_failure_tolerance"], len(status["members"])) == (0, 1, 3)
+
+
+def test_a_mount_that_requires_compare_and_swap_is_refused_with_advice(vault, tmp_path):
+    vault.call(vault.leader(), "POST", "secret/config", {"cas_required": True})
+    try:
+        done = program(vault, tmp_path, "--headless --scenario write-1u --duration 1")
+    finally:
+        vault.call(vault.leader(), "POST", "secret/config", {"cas_required": False})
+    assert done.returncode == 2, done.stderr
+    assert "has cas_required" in " ".join(done.stderr.split())
+
+
+def test_a_requested_step_down_is_not_spurious(vault, tmp_path):
+    watch = StartedProgram(["watch", "--json", *vault.flags], tmp_path, CONFMAN_BENCH_API_KEY=vault.token)
+    try:
+        wait_for(lambda: events_of(watch, "health"), watch.said)
+        vault.call(vault.leader(), "PUT", "sys/step-down")
+        elections = wait_for(lambda: events_of(watch, "election"), watch.said)
+    finally:
+        watch.process.terminate()
+        watch.wait_end()
+    assert elections[-1]["cause"] == "unknown"
+
+
+@pytest.mark.slow
+def test_writes_that_standbys_forwarded_to_a_dying_leader_are_no_phantoms(tmp_path):
+    with vault_cluster() as cluster:
+        arguments = ["--headless", "--json", "--scenario", "write-stress-10u", "--users", "60", "--duration", "14"]
+        load = StartedProgram([*arguments, *cluster.flags], tmp_path, CONFMAN_BENCH_API_KEY=cluster.token)
+        try:
+            load.wait_said("req/s", 120)
+            cluster.leader().process.kill()
+            code = load.wait_end(300)
+        finally:
+            load.process.kill()
+    (row,) = json.loads(load.output.read_text())["scenarios"]
+    assert (code, row["verification"]["phantom"], row["verification"]["lost"]) == (0, 0, 0)
+    assert row["failures"] > 0
 
 
 def test_a_pause_drill_sees_the_election_without_a_term(vault, tmp_path):
