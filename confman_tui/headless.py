@@ -1,5 +1,5 @@
-"""The headless front end: prints the session's events on stderr and the results on stdout. Progress is a bar on a
-terminal and plain lines otherwise, so that a CI log stays readable."""
+"""The headless front end: prints the session's events on stderr and the results on stdout. A terminal gets one
+progress bar and colour; a pipe gets plain lines, so that a CI log stays readable."""
 
 from __future__ import annotations
 
@@ -23,7 +23,9 @@ from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.files.drill_files import drill_document
 from confman_tui.results.files.series_files import series_document
 from confman_tui.results.files.summary import json_document
+from confman_tui.results.overview.terminal_summary import drill_on_terminal, runs_on_terminal
 from confman_tui.results.printed_summary import CommandOutput, drill_summary, runs_summary
+from confman_tui.results.tables.terminal import PLAIN, Tone, terminal_of
 from confman_tui.session.cluster_access.connection import MakeDemo
 from confman_tui.session.event_text import EventLine, Topic, log_line_of
 from confman_tui.session.events import (
@@ -44,6 +46,7 @@ from confman_tui.session.events import (
 from confman_tui.session.exit_reasons import ExitReasons
 from confman_tui.session.experiment.plan import ExperimentPlan, time_text
 from confman_tui.session.experiment.runner import ExperimentProgress, ExperimentRunner
+from confman_tui.session.progress_bar import ProgressBar, is_left_to_summary
 from confman_tui.session.running import changes
 from confman_tui.session.running.capacity_search import run_capacity_search as search_capacity
 from confman_tui.session.running.drill import run_drill as run_session_drill
@@ -56,6 +59,7 @@ from confman_tui.session.watch.watch_lines import json_lines_of as watch_lines_o
 from confman_tui.session.watch.watch_lines import summary_json_line
 from confman_tui.session.watch.watching import WatchSession, session_for
 from confman_tui.settings import Settings
+from confman_tui.settings.setting import DRILL
 from confman_tui.workloads.data.removal import nothing_to_remove_text, tiers_in_use_lines
 
 PLAIN_PROGRESS_INTERVAL_S = 5.0
@@ -74,18 +78,28 @@ PROGRESS_UNITS = {
 """The unit shown after a phase's progress count. Cleaning has none: it counts steps."""
 
 WARMUP_LABEL = "warming up"
+_ERASE_LINE = "\r\x1b[K"
+_LEVEL_TONES: dict[Level, Tone] = {Level.INFO: "plain", Level.WARNING: "warn", Level.ERROR: "bad"}
 
 
 def _format_mm_ss(seconds: float) -> str:
     return f"{int(seconds) // 60:02d}:{int(seconds) % 60:02d}"
 
 
+def _count_text(event: ProgressMade) -> str:
+    text = f"{event.done}/{event.total}{PROGRESS_UNITS.get(event.activity, '')}"
+    text += f", {event.rate:.0f}/s" if event.rate else ""
+    return text + (f", {event.left_s:.0f} s left" if event.left_s is not None else "")
+
+
 class Printer:
     """Turns events into lines on a stream that may be closed at any time."""
 
-    def __init__(self, stream: TextIO) -> None:
+    def __init__(self, stream: TextIO, bar: ProgressBar | None = None, *, with_log: bool = True) -> None:
+        """On a terminal, ``with_log`` keeps the lines that the progress bar and the summary otherwise stand in for."""
         self._stream = stream
-        self._uses_progress_bar = stream.isatty()
+        self._bar = (bar or ProgressBar()) if terminal_of(stream) else None
+        self._with_log = with_log or self._bar is None
         self._bar_shown = False
         self._printed_at: dict[str, float] = {}
         self._current_scenario: ScenarioStarted | None = None
@@ -93,17 +107,24 @@ class Printer:
 
     def print_line(self, text: str) -> None:
         """Print one line. A closed stream (terminal closed, pipe without a reader) is ignored."""
-        self._write(("\r\x1b[K" if self._bar_shown else "") + text + "\n")
-        self._bar_shown = False
+        self.end_progress_bar()
+        self._write(text + "\n")
 
     def end_progress_bar(self) -> None:
-        """End the line of a progress bar, so that the shell's prompt gets its own line."""
+        """Erase the progress bar, so that the next output takes its line."""
         if self._bar_shown:
-            self._write("\n")
+            self._write(_ERASE_LINE)
             self._bar_shown = False
 
     def print_result(self, output: CommandOutput, *, as_json: bool) -> None:
-        if text := json.dumps(output.document(), indent=2) if as_json else output.summary():
+        self.end_progress_bar()
+        if as_json:
+            text = json.dumps(output.document(), indent=2)
+        elif output.on_terminal is not None and (terminal := terminal_of(sys.stdout)) is not None:
+            text = output.on_terminal(terminal)
+        else:
+            text = output.summary()
+        if text:
             write_result(text)
 
     def print_exit_reasons(self, reasons: ExitReasons) -> None:
@@ -116,29 +137,44 @@ class Printer:
             self._stream.flush()
 
     def __call__(self, event: Event) -> None:
+        line = self._log_line_for(event)
         match event:
             case PhaseChanged(phase=phase, detail=detail):
-                if phase not in QUIET_PHASES:
+                if phase not in QUIET_PHASES and self._with_log:
                     self._printed_at.pop(str(phase), None)
                     self.print_line(f"{phase}{': ' + detail if detail else ''}")
-                return
-            case ProgressMade():
-                self._print_phase_progress(event)
-                return
-            case SampleRecorded() if self._current_scenario is not None:
+                line = None
+            case ProgressMade() if self._bar is None:
+                now_s = asyncio.get_running_loop().time()
+                self._print_progress(str(event.activity), event.done, event.total, _count_text(event), now_s)
+            case SampleRecorded() if self._bar is None and self._current_scenario is not None:
                 self._print_sample(event, self._current_scenario)
-                return
             case ScenarioStarted():
                 self._current_scenario = event
                 self._printed_at.pop(event.name, None)
                 self._printed_at.pop(WARMUP_LABEL, None)
             case ScenarioEnded():
                 self._current_scenario = None
-        line = self._log_line_for(event)
-        if line is not None:
-            is_problem = isinstance(event, NoticeGiven) or line.topic is Topic.PROBLEMS
-            before = f"{line.level}: " if is_problem else TOPIC_PREFIXES[line.topic]
-            self.print_line(before + line.text)
+        if line is not None and (self._with_log or not is_left_to_summary(event, line)):
+            self._print_log_line(event, line)
+        if self._bar is not None:
+            self._update_bar(self._bar, event, line)
+
+    def _print_log_line(self, event: Event, line: EventLine) -> None:
+        is_problem = isinstance(event, NoticeGiven) or line.topic is Topic.PROBLEMS
+        text = (f"{line.level}: " if is_problem else TOPIC_PREFIXES[line.topic]) + line.text
+        self.print_line((terminal_of(self._stream) or PLAIN).paint(text, _LEVEL_TONES[line.level]))
+
+    def _update_bar(self, bar: ProgressBar, event: Event, line: EventLine | None) -> None:
+        bar.follow(event, line, _count_text(event) if isinstance(event, ProgressMade) else "")
+        moves = isinstance(event, ProgressMade | SampleRecorded)
+        # without the log, the bar is the only sign of life
+        moves |= not self._with_log and (line is not None or isinstance(event, PhaseChanged))
+        if isinstance(event, PhaseChanged) and event.phase is Phase.CLOSED:
+            self.end_progress_bar()
+        elif moves and (terminal := terminal_of(self._stream)) is not None:
+            self._write(_ERASE_LINE + terminal.render([bar.line(terminal.width)]))
+            self._bar_shown = True
 
     def _log_line_for(self, event: Event) -> EventLine | None:
         match event:
@@ -153,13 +189,7 @@ class Printer:
             return EventLine(line.at, line.glyph, f"{line.text}; `confman-tui clean` removes them", line.topic)
         return line
 
-    # -- progress
-
-    def _print_phase_progress(self, event: ProgressMade) -> None:
-        tail = f"{event.done}/{event.total}{PROGRESS_UNITS.get(event.activity, '')}"
-        tail += f", {event.rate:.0f}/s" if event.rate else ""
-        tail += f", {event.left_s:.0f} s left" if event.left_s is not None else ""
-        self._print_progress(str(event.activity), event.done, event.total, tail, asyncio.get_running_loop().time())
+    # -- progress in a log
 
     def _print_sample(self, event: SampleRecorded, scenario: ScenarioStarted) -> None:
         sample, warmup_s = event.sample, scenario.warmup_s
@@ -178,13 +208,16 @@ class Printer:
 
     def _print_progress(self, label: str, done: float, total: float, suffix: str, now_s: float) -> None:
         share = min(1.0, done / total) if total > 0 else 1.0
-        if self._uses_progress_bar:
-            filled = round(share * 24)
-            self._write(f"\r\x1b[K{label:<18} {'━' * filled}{'─' * (24 - filled)} {share:4.0%}  {suffix}")
-            self._bar_shown = True
-        elif now_s - self._printed_at.get(label, -PLAIN_PROGRESS_INTERVAL_S) >= PLAIN_PROGRESS_INTERVAL_S:
+        if now_s - self._printed_at.get(label, -PLAIN_PROGRESS_INTERVAL_S) >= PLAIN_PROGRESS_INTERVAL_S:
             self._printed_at[label] = now_s
             self.print_line(f"{label}: {share:.0%}, {suffix}")
+
+
+def _measurement_printer(settings: Settings) -> Printer:
+    """Return the printer of a run, series or drill. With ``--json`` no summary is read, so the log stays."""
+    rounds = (settings.rounds or 0) if settings.command == DRILL else 0
+    bar = ProgressBar(len(settings.scenario_names), rounds)
+    return Printer(sys.stderr, bar, with_log=settings.verbose or settings.json)
 
 
 @contextmanager
@@ -255,7 +288,7 @@ def _write_reports(settings: Settings, started_at: float, reasons: ExitReasons, 
 def _run_measurement(
     settings: Settings, make_demo: MakeDemo, measure: Callable[[Session], Awaitable[object]], printer: Printer | None
 ) -> int:
-    output = printer or Printer(sys.stderr)
+    output = printer or _measurement_printer(settings)
     return _run_task(
         settings, make_demo, lambda session: _measure_and_print(session, settings, measure, output), output
     )
@@ -285,6 +318,7 @@ async def _measure_and_print(
             ),
             lambda: runs_summary(results, series, others, verbose=settings.verbose) if results or series else "",
             [*results, *(run for one in series for point in one.points for run in point.results)],
+            lambda terminal: runs_on_terminal(results, series, others, terminal, verbose=settings.verbose),
         )
         printer.print_result(output, as_json=settings.json)
     if not (session.results or session.series):
@@ -308,7 +342,7 @@ def run_capacity(settings: Settings, make_demo: MakeDemo, printer: Printer | Non
 
 
 def run_drill(settings: Settings, make_demo: MakeDemo, printer: Printer | None = None) -> int:
-    output = printer or Printer(sys.stderr)
+    output = printer or _measurement_printer(settings)
 
     async def work(session: Session) -> None:
         await session.open()
@@ -322,6 +356,7 @@ def run_drill(settings: Settings, make_demo: MakeDemo, printer: Printer | None =
             lambda: drill_document(ended, session.cluster_summary(), settings.tier),
             lambda: drill_summary(ended, load, verbose=settings.verbose),
             [load] if load is not None else [],
+            lambda terminal: drill_on_terminal(ended, load, terminal, verbose=settings.verbose),
         )
         output.print_result(result, as_json=settings.json)
 

@@ -15,7 +15,12 @@ from confman_tui.session.events import (
     NoticeGiven,
     Phase,
     ProgressMade,
+    SampleRecorded,
+    ScenarioEnded,
+    ScenarioStarted,
 )
+from confman_tui.session.progress_bar import ProgressBar
+from tests.support.result_samples import START, result, sample
 
 
 class Stream(io.StringIO):
@@ -27,7 +32,9 @@ class Stream(io.StringIO):
         return self._terminal
 
 
-async def test_a_log_gets_lines_and_a_terminal_a_bar_on_a_line_of_its_own():
+async def test_a_log_gets_lines_and_a_terminal_a_bar_on_a_line_of_its_own(monkeypatch):
+    monkeypatch.setenv("NO_COLOR", "1")
+    monkeypatch.setenv("TERM", "xterm")
     made = ProgressMade(Phase.SEEDING, 50, 100, 25.0, 2.0)
     log, terminal = Stream(False), Stream(True)
     for stream in (log, terminal):
@@ -37,8 +44,27 @@ async def test_a_log_gets_lines_and_a_terminal_a_bar_on_a_line_of_its_own():
         printer(made)
         printer.end_progress_bar()
     assert log.getvalue() == "seeding: 50%, 50/100 keys, 25/s, 2 s left\na line\n", "the second within five seconds"
-    bar = f"\r\x1b[Kseeding            {'━' * 12}{'─' * 12}  50%  50/100 keys, 25/s, 2 s left"
-    assert terminal.getvalue() == f"{bar}\r\x1b[Ka line\n{bar}\n"
+    bar = f"\r\x1b[K{'━' * 10}{'─' * 10}  50%  seeding  50/100 keys, 25/s, 2 s left"
+    assert terminal.getvalue() == f"{bar}\r\x1b[Ka line\n{bar}\r\x1b[K"
+
+
+def test_on_a_terminal_one_bar_fills_over_all_scenarios_and_only_notices_get_a_line(monkeypatch):
+    monkeypatch.setenv("NO_COLOR", "1")
+    monkeypatch.setenv("TERM", "xterm")
+    stream = Stream(True)
+    printer = Printer(stream, ProgressBar(scenarios=2), with_log=False)
+    for number, name in enumerate(("read-1u", "write-10u")):
+        printer(ScenarioStarted(name, START + 10 * number, 10, 10.0, 100, 1024))
+        printer(SampleRecorded(name, sample(10 * number + 4), None, None))
+        printer(FaultCaused(Fault(FaultKind.KILL, "http://127.0.0.1:6100", START + 10 * number + 5, "drill")))
+        printer(ScenarioEnded(result(name)))
+    printer(NoticeGiven(Level.WARNING, "the quota is nearly used", 1.0))
+    text = stream.getvalue()
+    assert " 25%  read-1u  88.0 req/s" in text
+    assert " 75%  write-10u  88.0 req/s" in text
+    assert "⚑ kill" in text
+    assert [line.rpartition("\x1b[K")[2] for line in text.split("\n")[:-1]] == ["warning: the quota is nearly used"]
+    assert max(map(len, text.replace("\n", "").split("\r\x1b[K"))) < 100
 
 
 def test_lines_about_events_have_a_word_for_their_topic_and_whole_addresses():

@@ -447,7 +447,8 @@ results.tables.sentences > results.tables.result_notes: reads_words>read_routing
   rate_note>target_rate_note unsent_note>unsent_requests_note unverified_note>unverified_writes_note
   payload_note>payload_kind_note
 results.tables.series_table: value_words>step_value_text verdict_of>series_headline_texts stop_words>stopped_early_text
-  slope_words>slope_text noise_lines>insignificant_change_lines
+  slope_words>slope_text noise_lines>insignificant_change_lines series_table>series_summary_text
+  steps_table>metrics_by_step_table trials_table>capacity_trials_table
 results.thresholds.asked > results.thresholds.selection: asked_of>configured_thresholds for_watch>thresholds_for_watch
   chosen_of>planned_scenarios for_run>thresholds_for_run every_run>runnable_scenario_names check>validate_thresholds
 results.thresholds.evaluation: stands>threshold_result judged>check_value final>check_against_result
@@ -695,7 +696,8 @@ tui.text: line>fit_line
 tui.textual_hacks: OwnCells>DirectCellsWidget PatientParser>PasteTimeoutParser EnduringDriver>HangupSafeDriver
   TOO_LATE>SHUTDOWN_ERRORS CrashKeepingApp>CrashRecordingApp
 tui.updates > tui.state.updates: asked>queue_scenarios MOST_ELECTIONS>MAX_ELECTIONS note_ended>store_result
-tui.verdict: STOPPED>STOPPED_GLYPH mark>verdict_glyph style>verdict_style parts>verdict_parts sentence>verdict_sentence
+tui.verdict: STOPPED>results.headline.STOPPED_GLYPH STOPPED_GLYPH>results.headline.STOPPED_GLYPH mark>verdict_glyph
+  style>verdict_style parts>verdict_parts sentence>verdict_sentence
 tui.widgets.card_metrics > tui.widgets.cards: LATELY_S>DURATIONS_WINDOW_S NEWS_S>EVENT_COUNTS_WINDOW_S
   STALE_S>MAX_SCRAPE_AGE_S
 tui.widgets.cards: LEAST_SPARK>MIN_SPARKLINE_WIDTH KEEP_UNDONE_S>UNDONE_FAULT_DISPLAY_S HEAD_WIDTH>HEADING_WIDTH

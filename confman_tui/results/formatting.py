@@ -79,6 +79,11 @@ def count(number: int | None) -> str:
     return UNKNOWN_TEXT if number is None else f"{number:,}"
 
 
+def counted(number: int, noun: str) -> str:
+    """Return the number with its noun in singular or plural, such as ``1 node`` or ``3 nodes``."""
+    return f"{number:,} {noun}{'' if number == 1 else 's'}"
+
+
 def rate(per_second: float | None) -> str:
     """Format requests per second, with one decimal below a thousand."""
     if per_second is None:

@@ -21,7 +21,15 @@ from confman_tui.results.statistics.drill_rounds import drill_headline_metrics
 from confman_tui.results.statistics.repeats import median_of, merge_verifications, repetitions_of
 from confman_tui.results.tables.model import Tone
 from confman_tui.results.tables.series_table import series_headline_metrics
-from confman_tui.results.verdict import State, Verdict, label_of, verdict_from_reasons, verdict_of
+from confman_tui.results.verdict import (
+    STOPPED_EARLY,
+    STOPPED_IN_WARMUP,
+    State,
+    Verdict,
+    label_of,
+    verdict_from_reasons,
+    verdict_of,
+)
 from confman_tui.settings.fault_kinds import PAST_TENSE
 
 TONE_BY_STATE: dict[State, Tone] = {
@@ -30,6 +38,14 @@ TONE_BY_STATE: dict[State, Tone] = {
     State.PASSED_WITH_WARNINGS: "warn",
     State.INCONCLUSIVE: "warn",
     State.OVER_LIMIT: "warn",
+}
+STOPPED_GLYPH = "■"
+_GLYPH_BY_STATE = {
+    State.PASSED: "✓",
+    State.FAILED: "✗",
+    State.PASSED_WITH_WARNINGS: "▲",
+    State.INCONCLUSIVE: "▲",
+    State.OVER_LIMIT: "↑",
 }
 _TOPIC_BY_CHECK_NAME = {DOWNTIME: HeadlineTopic.DOWNTIME, COUNTERS: HeadlineTopic.LOST_WRITES}
 _PROMISE_SUFFIXES = {True: " (although the system promises it)", False: " (the system does not promise it)", None: ""}
@@ -40,6 +56,13 @@ _COUNT_LABELS_BY_CHECK = {
     "leases": {"renewals": "lease renewals"},
 }
 _FAULT_SOURCE_TEXTS = {"you": "by you", "drill": "by the drill", "schedule": "as scheduled"}
+
+
+def verdict_glyph(verdict: Verdict) -> str:
+    """Return the glyph: ``✓`` passed, ``✗`` failed, ``▲`` warnings or inconclusive, ``■`` stopped, ``↑`` over limit."""
+    return (
+        STOPPED_GLYPH if verdict.main_reason in (STOPPED_EARLY, STOPPED_IN_WARMUP) else _GLYPH_BY_STATE[verdict.state]
+    )
 
 
 def headline(result: AnyResult, name: str = "") -> str:

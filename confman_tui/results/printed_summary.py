@@ -1,4 +1,4 @@
-"""Builds the summary that a headless run prints at its end: verdict, table, checks, warnings and output folder."""
+"""Builds the summary that a headless run prints to a pipe: verdict, table, checks, warnings and output folder."""
 
 from __future__ import annotations
 
@@ -13,7 +13,8 @@ from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.tables.drill_table import drill_table
 from confman_tui.results.tables.result_notes import etcd_protocol_notes, system_caveat_lines
 from confman_tui.results.tables.results_table import results_table
-from confman_tui.results.tables.series_table import series_table
+from confman_tui.results.tables.series_table import series_summary_text
+from confman_tui.results.tables.terminal import Terminal
 from confman_tui.results.verdict import verdict_from_reasons, verdict_of
 
 
@@ -23,6 +24,8 @@ class CommandOutput(NamedTuple):
     document: Callable[[], dict[str, Any]]
     summary: Callable[[], str]
     runs: Sequence[ScenarioResult] = ()
+    on_terminal: Callable[[Terminal], str] | None = None
+    """Builds the text for a terminal, if that differs from ``summary``."""
 
 
 def runs_summary(
@@ -35,7 +38,7 @@ def runs_summary(
     if verbose and len(results) > 1:
         verdicts += [headline(one, one.name) for one in results]
     tables = [results_table(results, verbose=verbose)] if results else []
-    tables += [series_table(one, verbose=verbose) for one in series]
+    tables += [series_summary_text(one, verbose=verbose) for one in series]
     runs = [*results, *(run for one in series for run in one.results)]
     blocks = ["\n".join(map(wrap_for_terminal, verdicts)), *tables]
     # a capacity search ends with its result
@@ -62,6 +65,10 @@ def _outside_failure_lines(series: Sequence[RunSeries], other_reasons: Sequence[
 
 
 def _footer(runs: Sequence[ScenarioResult], *, verbose: bool) -> str:
+    return f"\n{line}" if (line := footer_line(runs, verbose=verbose)) else ""
+
+
+def footer_line(runs: Sequence[ScenarioResult], *, verbose: bool) -> str:
     """Return the summary's last line, with the output folder. It is never wrapped, so that the path can be copied."""
     if not runs:
         return ""
@@ -73,4 +80,4 @@ def _footer(runs: Sequence[ScenarioResult], *, verbose: bool) -> str:
         parts += etcd_protocol_notes(runs)
         parts += [] if last.fsync is None else [f"demo cluster {'with' if last.fsync else 'without'} fsync"]
         parts.append("details: --verbose")
-    return f"\n{' · '.join(parts)}" if parts else ""
+    return " · ".join(parts)

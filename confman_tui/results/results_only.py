@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import json
+import sys
 from dataclasses import dataclass
+from itertools import groupby
 from pathlib import Path
 from typing import Any
 
@@ -13,8 +15,10 @@ from confman_tui.results.files.series_files import SERIES_SUFFIXES, read_series,
 from confman_tui.results.files.summary import json_document, read_summary
 from confman_tui.results.formatting import one_line
 from confman_tui.results.model import RunSeries, ScenarioResult
+from confman_tui.results.overview.terminal_summary import runs_on_terminal
 from confman_tui.results.tables.results_table import results_table
-from confman_tui.results.tables.series_table import series_table
+from confman_tui.results.tables.series_table import series_summary_text
+from confman_tui.results.tables.terminal import terminal_of
 from confman_tui.settings import scenarios
 from confman_tui.settings.tiers import TIERS, split_tier_prefix
 
@@ -101,6 +105,12 @@ def results_only(directory: Path, *, as_json: bool = False) -> str:
         series = [series_document(one) for one in loaded.series]
         document = json_document(loaded.cluster, tier, loaded.results, loaded.problems, series)
         return json.dumps(document, indent=2)
-    tables = [results_table(loaded.results)] if loaded.results else []
-    text = "\n\n".join([*tables, *(series_table(one) for one in loaded.series)])
+    if (terminal := terminal_of(sys.stdout)) is not None:
+        tiers_of = [list(group) for _, group in groupby(loaded.results, key=lambda result: result.tier)]
+        parts = [runs_on_terminal(group, (), (), terminal, verbose=True) for group in tiers_of]
+        parts += [runs_on_terminal((), [one], (), terminal, verbose=True) for one in loaded.series]
+    else:
+        parts = [results_table(loaded.results)] if loaded.results else []
+        parts += map(series_summary_text, loaded.series)
+    text = "\n\n".join(parts)
     return "\n".join([text, *(one_line(problem, 300) for problem in loaded.problems)])

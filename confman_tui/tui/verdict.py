@@ -3,28 +3,13 @@
 from __future__ import annotations
 
 from confman_tui.results.headline import TONE_BY_STATE, headline, headline_metrics, verdict_prefix
+from confman_tui.results.headline import verdict_glyph as verdict_glyph
 from confman_tui.results.headline_metric import HeadlineTopic
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.tables.model import Tone
-from confman_tui.results.verdict import STOPPED_EARLY, STOPPED_IN_WARMUP, State, Verdict, verdict_of
+from confman_tui.results.verdict import State, Verdict, verdict_of
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.text import Part, clean
-
-STOPPED_GLYPH = "■"
-_GLYPH_BY_STATE = {
-    State.PASSED: "✓",
-    State.FAILED: "✗",
-    State.PASSED_WITH_WARNINGS: "▲",
-    State.INCONCLUSIVE: "▲",
-    State.OVER_LIMIT: "↑",
-}
-
-
-def verdict_glyph(verdict: Verdict) -> str:
-    """Return the glyph: ``✓`` passed, ``✗`` failed, ``▲`` warnings or inconclusive, ``■`` stopped, ``↑`` over limit."""
-    return (
-        STOPPED_GLYPH if verdict.main_reason in (STOPPED_EARLY, STOPPED_IN_WARMUP) else _GLYPH_BY_STATE[verdict.state]
-    )
 
 
 def verdict_style(verdict: Verdict, look: ThemeStyles) -> str:

@@ -24,12 +24,12 @@ TABLES = """
 from confman_tui.core.streams import open_missing_streams, write_result
 from confman_tui.results.tables.drill_table import drill_table
 from confman_tui.results.tables.results_table import results_table
-from confman_tui.results.tables.series_table import series_table
+from confman_tui.results.tables.series_table import series_summary_text
 from tests.support import result_samples as samples
 open_missing_streams()
 write_result(results_table([samples.result(), samples.result("mixed-10u")]))
-write_result(series_table(samples.user_series({1: 1500, 10: 3000, 50: 3100})))
-write_result(series_table(samples.sweep()))
+write_result(series_summary_text(samples.user_series({1: 1500, 10: 3000, 50: 3100})))
+write_result(series_summary_text(samples.sweep()))
 write_result("━━── ±0.5 µs … \\udc80 ä 語")
 """
 

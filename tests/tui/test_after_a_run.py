@@ -209,8 +209,9 @@ def farewell(tmp_path, capsys, monkeypatch):
 
 def test_leaving_prints_the_summary_table(farewell):
     text = farewell(ran=True)
-    assert text.startswith("passed: 2 scenarios, 12 of 6,200 requests failed, 1 election")
-    assert [line.split()[0] for line in text.split("\n\n")[1].splitlines()[:3]] == ["scenario", "read-1u", "write-10u"]
+    assert text.startswith("✓ passed · 2 scenarios, 1 election\n\n┃ max req/s")
+    assert "┃ of 6,200" in text
+    assert [line.split()[0] for line in text.split("\n\n")[3].splitlines()[:3]] == ["scenario", "read-1u", "write-10u"]
 
 
 def test_leaving_names_the_data_that_could_not_be_removed(farewell):

@@ -3,18 +3,21 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 
 from confman_tui.cluster.elections import Election
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import Verification
 from confman_tui.results.findings import findings_of
-from confman_tui.results.formatting import clock_time, milliseconds, one_line, per_cent, rate, seconds, three_digits
+from confman_tui.results.formatting import clock_time, one_line
 from confman_tui.results.headline import TONE_BY_STATE, headline, verdict_prefix
-from confman_tui.results.model import Outage, RunSeries, ScenarioResult, ThresholdResult
+from confman_tui.results.model import Outage, ScenarioResult, ThresholdResult
+from confman_tui.results.overview import tiles
+from confman_tui.results.overview.tiles import SummaryTile
 from confman_tui.results.reports.chart_data import time_chart_data
 from confman_tui.results.reports.conditions import caveats_of, cluster_text, run_setup_tables, warnings_of
-from confman_tui.results.reports.model import RunData, RunReport, SummaryTile
-from confman_tui.results.statistics.repeats import median_of, merge_verifications, spread_by_metric
+from confman_tui.results.reports.model import RunData, RunReport
+from confman_tui.results.statistics.repeats import merge_verifications
 from confman_tui.results.tables import run_tables as tables
 from confman_tui.results.tables.drill_table import recovery_table, rounds_table
 from confman_tui.results.tables.election_text import elections_table, incidents_table
@@ -23,9 +26,9 @@ from confman_tui.results.tables.model import NO_TABLE, Table
 from confman_tui.results.tables.run_tables import operations_table
 from confman_tui.results.tables.series_table import (
     insignificant_change_lines,
+    metrics_by_step_table,
     series_headline_texts,
     step_value_text,
-    steps_table,
 )
 from confman_tui.results.timeline.run_timeline import (
     Incident,
@@ -104,7 +107,10 @@ def _health_tables(data: RunData) -> list[Table]:
 def _series_and_drill_tables(data: RunData) -> list[Table]:
     if (series := data.series) is not None:
         shape = Table("Analysis", (), (), (*series_headline_texts(series), *insignificant_change_lines(series)))
-        return [*(steps_table(series, name) for name in series.scenarios), *[shape] * (series.capacity is None)]
+        return [
+            *(metrics_by_step_table(series, name) for name in series.scenarios),
+            *[shape] * (series.capacity is None),
+        ]
     return [
         table(data.drill.rounds, data.run_timeline.member_name)
         for table in (rounds_table, recovery_table)
@@ -178,7 +184,11 @@ def _incidents(data: RunData) -> Sequence[Incident]:
 def _summary_tiles(
     data: RunData, elections: tuple[Election, ...], verification: Verification | None
 ) -> tuple[SummaryTile, ...]:
-    speed = _throughput_and_latency_tiles(data.result) if data.result is not None else _capacity_tile(data.series)
+    speed: tuple[SummaryTile, ...] = ()
+    if data.result is not None:
+        speed = (tiles.throughput_tile(data.result), tiles.latency_tile(data.result))
+    elif data.series is not None and data.series.capacity is not None:
+        speed = (tiles.capacity_tile(data.series.capacity),)
     gap = max(_outages(data), key=lambda one: one.seconds, default=None)
     many = sum(not election.stalled for election in elections)
     word = f"{many} election{'s' * (many != 1)}" if many else "no election"
@@ -188,67 +198,14 @@ def _summary_tiles(
         cause = outage_cause(gap, data.run_timeline.member_name) or word
         about = f"± {gap.uncertainty_s:.2f} s{', the longest' if several else ''}; {cause}"
         writes = (SummaryTile("Write downtime", f"{gap.seconds:.2f}", "s", about, "warn"),)
-    elif data.drill is not None or (data.result is not None and data.result.outcome.writes_ok):
+    elif data.drill is not None:
+        writes = (replace(tiles.drill_downtime_tile(data.drill), about=word),)
+    elif data.result is not None and data.result.outcome.writes_ok:
         writes = (SummaryTile("Write downtime", "none", "", word, "good"),)
     if stall := max(filter(None, (run.stall for run in (data.drill, *data.results) if run)), default=None):
-        about = f"{stall.users:,} user{'s' * (stall.users != 1)} hit"
-        writes += (SummaryTile("Client stall", f"{stall.seconds:.2f}", "s", about, "warn" if stall.users else "good"),)
-    writes += _lost_writes_tile(verification)
+        writes += (tiles.stall_tile(stall),)
+    if verification is not None:
+        writes += (tiles.lost_writes_tile(verification),)
     # a drill is about its elections, any other run about its speed
     facts = (*writes, *speed) if data.drill is not None else (*speed, *writes)
-    return facts if data.result is None else (*facts, _failed_requests_tile(data.result))
-
-
-def _throughput_and_latency_tiles(result: ScenarioResult) -> tuple[SummaryTile, ...]:
-    outcome = result.outcome
-    succeeded = outcome.reads_ok + outcome.writes_ok
-    about = f"{succeeded:,} succeeded in {seconds(result.duration_s)}"
-    if result.users:
-        about += f", {result.users:,} user{'s' * (result.users != 1)}"
-    rps, p99 = outcome.rps, outcome.p99_us
-    if len(result.repeats) > 1:
-        spread = spread_by_metric(result).get("rps")
-        rps, typical_p99 = median_of(result, "rps") or 0.0, median_of(result, "p99_us")
-        p99 = p99 if typical_p99 is None else round(typical_p99)
-        about = f"median of {len(result.repeats)} runs"
-        if spread is not None and spread.ci95_low is not None:
-            about += f"; mean {three_digits(spread.ci95_low)} … {three_digits(spread.ci95_high)} (95 %)"
-    kinds = [word for word, count in (("reads", outcome.reads_ok), ("writes", outcome.writes_ok)) if count]
-    name = " and ".join(kinds).capitalize() or "Requests"
-    late = f"median {milliseconds(outcome.p50_us)}, max {milliseconds(outcome.max_us)} ms"
-    return (
-        SummaryTile(name, rate(rps), "req/s", about, "plain" if succeeded else "bad"),
-        SummaryTile(
-            "Latency p99", milliseconds(p99), "ms" if p99 is not None else "", late if p99 is not None else "", "plain"
-        ),
-    )
-
-
-def _capacity_tile(series: RunSeries | None) -> tuple[SummaryTile, ...]:
-    if series is None or (found := series.capacity) is None:
-        return ()
-    if found.rps is None:
-        return (SummaryTile("Capacity", "none", "", f"no rate was sustained at {found.objective}", "bad"),)
-    about = f"at {found.objective}" + ", not confirmed" * (not found.confirmed)
-    return (SummaryTile("Capacity", f"{'≥ ' * found.is_lower_bound}{found.rps:,}", found.unit, about),)
-
-
-def _lost_writes_tile(verification: Verification | None) -> tuple[SummaryTile, ...]:
-    v = verification
-    if v is None:
-        return ()
-    read = f"of {v.acknowledged:,} acknowledged" + (f", read from {v.nodes_read} of {v.nodes} nodes" if v.nodes else "")
-    if v.failed:
-        text = [f"{count:,} {word}" for word, count in (("diverged", v.diverged), ("phantom", v.phantom)) if count]
-        return (SummaryTile("Writes lost", f"{v.lost:,}", "", "; ".join([read, *text]), "bad"),)
-    if not v.conclusive:
-        return (SummaryTile("Writes lost", "inconclusive", "", read, "warn" if v.inconclusive else "plain"),)
-    return (SummaryTile("Writes lost", "0", "", read, "good"),)
-
-
-def _failed_requests_tile(result: ScenarioResult) -> SummaryTile:
-    outcome = result.outcome
-    if not outcome.failures:
-        return SummaryTile("Failed requests", "0", "", f"of {outcome.requests:,}", "good")
-    share = per_cent(outcome.failures, outcome.requests)
-    return SummaryTile("Failed requests", f"{outcome.failures:,}", "", f"{share} of {outcome.requests:,}", "warn")
+    return facts if data.result is None else (*facts, tiles.failed_requests_tile([data.result]))

@@ -10,6 +10,7 @@ from confman_tui.cluster.elections import Election
 from confman_tui.history.finding import Finding
 from confman_tui.results.files.timeline_rows import Timeline
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
+from confman_tui.results.overview.tiles import SummaryTile as SummaryTile
 from confman_tui.results.reports.chart_data import TimeChartData
 from confman_tui.results.tables.model import Table, Tone
 from confman_tui.results.timeline.run_timeline import RunTimeline
@@ -59,17 +60,6 @@ class RunData:
     @property
     def verdict(self) -> Verdict:
         return self.saved_verdict if self.final_result is None else verdict_of(self.final_result)
-
-
-@dataclass(frozen=True, slots=True)
-class SummaryTile:
-    """A key metric at the top of a report, with a short explanation (``about``) and a colour (``tone``)."""
-
-    name: str
-    value: str
-    unit: str
-    about: str
-    tone: Tone = "plain"
 
 
 @dataclass(frozen=True, slots=True)

@@ -13,7 +13,9 @@ from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.files.scenario_json import scenario_document
 from confman_tui.results.files.series_files import series_document
 from confman_tui.results.formatting import count, iso, milliseconds, one_line, rate, seconds, wrap_for_terminal
+from confman_tui.results.headline import TONE_BY_STATE
 from confman_tui.results.monitoring_text import polling_text
+from confman_tui.results.overview.terminal_summary import drill_on_terminal, runs_on_terminal
 from confman_tui.results.store.loader import OpenedRun, open_run
 from confman_tui.results.store.manifest import Manifest
 from confman_tui.results.store.related_runs import (
@@ -27,7 +29,8 @@ from confman_tui.results.store.run_store import RunStore, StoredRun, is_in_progr
 from confman_tui.results.tables.drill_table import drill_table
 from confman_tui.results.tables.model import Table
 from confman_tui.results.tables.results_table import results_table
-from confman_tui.results.tables.series_table import series_table
+from confman_tui.results.tables.series_table import series_summary_text
+from confman_tui.results.tables.terminal import PLAIN, terminal_of
 from confman_tui.results.verdict import State, label_of
 from confman_tui.settings import Settings
 from confman_tui.settings.options.demo import timing_text
@@ -42,6 +45,7 @@ METRIC_COLUMNS: dict[str, tuple[str, Callable[[Any], str]]] = {
     "lost": ("lost", count),
 }
 """The `ManifestMetrics` field and its formatter, by column title."""
+_TONES = {state.value: tone for state, tone in TONE_BY_STATE.items()}
 
 
 def list_runs(store: RunStore, settings: Settings) -> str:
@@ -74,7 +78,11 @@ def _table_lines(
     """Format a table of runs without shortening their IDs. ``notes`` maps a run ID to text added after its verdict."""
     lines = Table("", (*text_headings, *METRIC_COLUMNS), list(rows), texts=len(text_headings)).lines(sys.maxsize)
     verdicts = ("verdict", *(one_line(run_state_text(run), 60) + notes.get(run.id, "") for run in runs))
-    return [f"{line}  {verdict}" for line, verdict in zip(lines, verdicts, strict=True)]
+    heading, *others = zip(lines, verdicts, strict=True)
+    paint = (terminal_of(sys.stdout) or PLAIN).paint
+    tones = (_TONES.get(run.figures.state, "plain") if run.complete else "warn" for run in runs)
+    painted = (f"{line}  {paint(verdict, tone)}" for (line, verdict), tone in zip(others, tones, strict=True))
+    return [paint("  ".join(heading), "dim"), *painted]
 
 
 def steps_list_text(series: Manifest, steps: Sequence[Manifest]) -> str:
@@ -105,10 +113,15 @@ def run_details_text(run: StoredRun) -> str:
 
 
 def _results_text(run: OpenedRun) -> str:
+    if (terminal := terminal_of(sys.stdout)) is not None and not run.problems:
+        if run.drill is not None:
+            return drill_on_terminal(run.drill, run.result, terminal, verbose=True)
+        series = [run.series] if run.series is not None else []
+        return runs_on_terminal([run.result] if run.result and not series else [], series, (), terminal, verbose=True)
     if run.drill is not None:
         return drill_table(run.drill)
     if run.series is not None:
-        return series_table(run.series)
+        return series_summary_text(run.series)
     return "\n".join(map(wrap_for_terminal, run.problems)) or (results_table([run.result]) if run.result else "")
 
 

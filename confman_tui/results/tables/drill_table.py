@@ -55,13 +55,20 @@ def drill_table(drill: DrillEnded) -> str:
     for reason in verdict_of(drill).reasons:
         if (text := text_without_drill_prefix(reason)) not in summaries and reason.code != EXIT_THRESHOLD:
             lines.append(f"{'✗' if reason.code else '▲'} {one_line(text, 600)}")
-    # A node that the drill shut down is expected to serve no reads.
-    ended_by_us = {one.fault.node for one in drill.rounds if one.fault and one.fault.kind.ends_process}
-    others = [one for one in drill.availability if one.node not in ended_by_us]
-    lines += [f"{node_display_name(one.node)} {words}" for one in others if (words := read_outage_text(one))]
+    lines += drill_read_outage_lines(drill)
     if drill.thresholds:
         lines += ["thresholds:", *(f"  {threshold_line(threshold)}" for threshold in drill.thresholds)]
     return "\n\n".join([*(tables or ["no round was run"]), "\n".join(map(wrap_for_terminal, lines))]).rstrip()
+
+
+def drill_read_outage_lines(drill: DrillEnded) -> list[str]:
+    """Describe the nodes that were out of service, except those that the drill shut down."""
+    ended_by_us = {one.fault.node for one in drill.rounds if one.fault and one.fault.kind.ends_process}
+    return [
+        f"{node_display_name(one.node)} {words}"
+        for one in drill.availability
+        if one.node not in ended_by_us and (words := read_outage_text(one, load_reads=False))
+    ]
 
 
 def rounds_table(rounds: Sequence[DrillRound], name_of: NodeNamer = node_display_name) -> Table:

@@ -35,9 +35,13 @@ def finding_lines(results: Sequence[AnyResult]) -> list[str]:
         for finding, name in [pair for pair in bad if pair[0].check == whole.check] or [(whole, "")]:
             lines.append(f"{STATUS_GLYPHS[finding.status]} {finding_line(finding, name)}")
             if finding.status is FindingStatus.FAILED:
-                shown = _TRACEBACK_LINES if finding.check == LOCUSTFILE else _MAX_EVIDENCE_LINES
-                lines += [f"  {one_line(note, 600)}" for note in finding.evidence.notes[:shown]]
+                lines += [f"  {one_line(note, 600)}" for note in shown_evidence_notes(finding)]
     return lines
+
+
+def shown_evidence_notes(finding: Finding) -> Sequence[str]:
+    """Return the part of a failed check's evidence that a printed summary has room for."""
+    return finding.evidence.notes[: _TRACEBACK_LINES if finding.check == LOCUSTFILE else _MAX_EVIDENCE_LINES]
 
 
 def findings_table(findings: Sequence[Finding]) -> Table:

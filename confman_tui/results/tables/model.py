@@ -4,14 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
-from typing import Literal
+from itertools import chain, repeat
 
 from confman_tui.results.formatting import one_line, wrap_for_terminal
+from confman_tui.results.tables.terminal import MAX_TABLE_WIDTH as MAX_TABLE_WIDTH
+from confman_tui.results.tables.terminal import PLAIN, Style, StyledLine, Terminal
+from confman_tui.results.tables.terminal import Tone as Tone
 
-MAX_TABLE_WIDTH = 100
-"""In terminal columns."""
-
-Tone = Literal["good", "bad", "warn", "plain"]
 NameValueRow = tuple[str, object] | tuple[str, object, Tone]
 """A row of a two-column table: (name, value) or (name, value, colour tone)."""
 _SAFE_CHARACTERS = frozenset(" ,.;:/%()=+'\"?±µ·→–…✓✔✖◀-")
@@ -71,8 +70,15 @@ class Table:
         forms = {place: f"{'<' if place < self.texts else '>'}{size}" for place, size in widths.items()}
         return ["  ".join(f"{one_line(row[at], widths[at]):{forms[at]}}" for at in widths).rstrip() for row in rows]
 
-    def text(self, width: int = MAX_TABLE_WIDTH) -> str:
-        return "\n".join([*self.lines(width), *map(wrap_for_terminal, self.notes)])
+    def styled_lines(self, width: int = MAX_TABLE_WIDTH) -> list[StyledLine]:
+        """Return `lines` with the heading dimmed and each row in its tone."""
+        heading: list[Style] = ["dim"] if self.heading else []
+        plain: Style = "plain"
+        return [[pair] for pair in zip(self.lines(width), chain(heading, self.tones, repeat(plain)), strict=False)]
+
+    def text(self, width: int = MAX_TABLE_WIDTH, terminal: Terminal = PLAIN) -> str:
+        notes: list[StyledLine] = [[(wrap_for_terminal(note), "dim")] for note in self.notes]
+        return terminal.render([*self.styled_lines(width), *notes])
 
 
 NO_TABLE = Table("", (), ())

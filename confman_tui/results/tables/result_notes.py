@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from datetime import datetime
 
-from confman_tui.checks.reads.availability import NodeAvailability
+from confman_tui.checks.reads.availability import Basis, NodeAvailability
 from confman_tui.core.protocol_names import ETCD_PROTOCOLS, protocol_line
 from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.load.run_model import CAUSE_TEXT, Cause, NodeOutcome
@@ -123,6 +123,12 @@ def generator_bound_line(scenario: str, bound: GeneratorBound) -> str:
     return f"{line}; try {bound.advice}" if bound.advice else line
 
 
+def generator_limit_note(result: ScenarioResult) -> str:
+    """Say what limited the load generator, for a view whose warning is only that it was the limit."""
+    bound = result.generator_bound
+    return "" if bound is None else f"the generator was at its limit for {bound.seconds} s: {bound.reason}"
+
+
 def first_seconds_line(result: ScenarioResult) -> str:
     """Compare a run's first seconds with the rest; empty unless they were a warm-up or `first_seconds_differ`."""
     first = result.outcome.opening
@@ -203,6 +209,12 @@ def unverified_writes_note(result: ScenarioResult) -> str:
     return "writes not verified" * (result.verification is None and result.outcome.writes_ok > 0)
 
 
+def run_warnings(result: ScenarioResult) -> list[str]:
+    """Return the warnings that are neither a check's finding nor a reason of the verdict. Every summary shows them."""
+    notes = (unverified_writes_note, timeout_note, unfollowed_redirects_note, unsent_requests_note)
+    return [text for text in (result.note, *(note(result) for note in notes)) if text]
+
+
 def read_back_note(result: ScenarioResult) -> str:
     """Explain why the durability check counts more writes than the results table: probe and warm-up writes."""
     v, counted = result.verification, result.outcome.writes_ok
@@ -213,12 +225,14 @@ def read_back_note(result: ScenarioResult) -> str:
     return f"the acknowledged writes include {' and '.join(more)}" * bool(more)
 
 
-def read_outage_text(availability: NodeAvailability) -> str:
-    """Return a text such as ``served no reads for 5.2 s while others did``; empty if the node always served."""
+def read_outage_text(availability: NodeAvailability, *, load_reads: bool = True) -> str:
+    """Return a text such as ``served no reads for 5.2 s while others did``; empty if the node always served. If
+    neither the load nor the read check sent reads, only the polls are known."""
     if not round(availability.unserved_s or 0.0, 1):
         return ""
     times = f"{availability.times:,} times; " if availability.times > 1 else ""
-    return f"served no reads for {availability.unserved_s:.1f} s while others did ({times}by {availability.basis})"
+    what = "served no reads" if load_reads or availability.basis is Basis.READS else "did not respond"
+    return f"{what} for {availability.unserved_s:.1f} s while others did ({times}by {availability.basis})"
 
 
 def read_outage_lines(results: Sequence[ScenarioResult]) -> list[str]:
@@ -226,7 +240,7 @@ def read_outage_lines(results: Sequence[ScenarioResult]) -> list[str]:
         f"{result.name}: {node_display_name(one.node)} {text}"
         for result in results
         for one in result.availability
-        if (text := read_outage_text(one))
+        if (text := read_outage_text(one, load_reads=result.outcome.reads_ok > 0))
     ]
 
 

@@ -9,6 +9,7 @@ from confman_tui.load.metrics.failure_rows import failure_rows
 from confman_tui.results.formatting import milliseconds, one_line, per_cent, rate, three_digits, wrap_for_terminal
 from confman_tui.results.metrics import further_metric_texts
 from confman_tui.results.model import ScenarioResult
+from confman_tui.results.statistics.repeats import median_of, repetitions_of
 from confman_tui.results.tables.election_text import election_lines
 from confman_tui.results.tables.findings import finding_lines
 from confman_tui.results.tables.model import MAX_TABLE_WIDTH, Table
@@ -22,12 +23,9 @@ from confman_tui.results.tables.result_notes import (
     read_distribution_notes,
     read_outage_lines,
     redirect_notes,
+    run_warnings,
     system_caveat_lines,
     target_rate_note,
-    timeout_note,
-    unfollowed_redirects_note,
-    unsent_requests_note,
-    unverified_writes_note,
     users_note,
 )
 from confman_tui.results.tables.run_tables import operations_table, repeat_statistics_table
@@ -37,6 +35,7 @@ from confman_tui.settings.scenarios import builtin_names, by_name
 _COLUMN_TITLES = ("scenario", "requests", "failed", "req/s", "p50 ms", "p95 ms", "p99 ms", "max ms", "keys")
 _COLUMN_LEGEND = "req/s and latency: successful requests only; keys: in the cluster when the scenario started"
 _OPEN_LOOP_LEGEND = "at a fixed rate, latency counts from the scheduled time; uncorrected: from the time of sending"
+_REPEATS_LEGEND = "req/s and latency: medians of the runs; requests, failed: their sum; indented rows: the last run"
 
 
 def results_table(results: Sequence[ScenarioResult], *, verbose: bool = True) -> str:
@@ -52,42 +51,59 @@ def results_table(results: Sequence[ScenarioResult], *, verbose: bool = True) ->
             *_warning_lines(of_tier),
             *_generator_bound_lines(of_tier, line_per_scenario=verbose or len(of_tier) == 1),
             *system_caveat_lines(of_tier, verbose=verbose),
-            *(_measurement_notes(of_tier) if verbose else ()),
+            *(measurement_notes(of_tier) if verbose else ()),
         ]
         title = [f"tier {one_line(tier, 20)}"] * verbose
-        table = [Table("", _COLUMN_TITLES, _table_rows(of_tier)).text(), *_repeat_statistics_lines(of_tier)]
+        table = [scenarios_table(of_tier).text(), *_repeat_statistics_lines(of_tier)]
         blocks.append(
             "\n".join(
                 [*title, *table, *[""] * bool(lines), *(wrap_for_terminal(line, MAX_TABLE_WIDTH) for line in lines)]
             )
         )
-    legends = [_COLUMN_LEGEND] * verbose
+    return "\n".join(["\n\n".join(blocks), *_legends(results, verbose=verbose)])
+
+
+def _legends(results: Sequence[ScenarioResult], *, verbose: bool) -> list[str]:
+    legends = [_COLUMN_LEGEND] if verbose else []
     if any(result.outcome.uncorrected is not None for result in results):
         legends.append(_OPEN_LOOP_LEGEND)
-    return "\n".join(["\n\n".join(blocks), *legends])
+    return legends
 
 
-def _table_rows(results: Sequence[ScenarioResult]) -> list[tuple[str, ...]]:
-    rows = []
-    for result in results:
-        outcome = result.outcome
-        rows.append(
-            (
-                one_line(result.name, 40),
-                f"{outcome.requests:,}",
-                _failure_count_text(outcome.failures, outcome.requests),
-                rate(outcome.rps),
-                *(milliseconds(us) for us in (outcome.p50_us, outcome.p95_us, outcome.p99_us, outcome.max_us)),
-                "-" if result.entries_before < 0 else f"{result.entries_before:,}",
-            )
-        )
-        rows += [(f"  {kind}", *cells, "") for kind, *cells in operations_table(result).rows]
-        if outcome.uncorrected is not None:
-            actual = outcome.uncorrected
-            latencies = (actual.p50_us, actual.p95_us, actual.p99_us, actual.max_us)
-            rows.append(("  uncorrected", "", "", "", *(milliseconds(us) for us in latencies), ""))
-        for met, count in failure_rows(outcome.failures_by_cause, outcome.error_texts):
-            rows.append((f"  {one_line(met, 40)}", "", _failure_count_text(count, outcome.requests), *[""] * 6))
+def table_legends(results: Sequence[ScenarioResult], *, verbose: bool) -> list[str]:
+    """Return the notes that explain `scenarios_table`."""
+    repeated = [_REPEATS_LEGEND] if any(len(result.repeats) > 1 for result in results) else []
+    return [*repeated, *_legends(results, verbose=verbose)]
+
+
+def scenarios_table(results: Sequence[ScenarioResult]) -> Table:
+    """Tabulate each scenario, with the medians of a repeated one, and below it its operations and causes of failure."""
+    rows = [row for result in results for row in (_scenario_row(result), *_breakdown_rows(result))]
+    return Table("", _COLUMN_TITLES, rows)
+
+
+def _scenario_row(result: ScenarioResult) -> tuple[str, ...]:
+    runs = repetitions_of(result)
+    # summed, because a median would hide the failures of a single run
+    requests, failures = sum(run.requests for run in runs), sum(run.failures for run in runs)
+    return (
+        one_line(result.name, 40),
+        f"{requests:,}",
+        _failure_count_text(failures, requests),
+        rate(median_of(result, "rps")),
+        *(milliseconds(median_of(result, metric)) for metric in ("p50_us", "p95_us", "p99_us", "max_us")),
+        "-" if result.entries_before < 0 else f"{result.entries_before:,}",
+    )
+
+
+def _breakdown_rows(result: ScenarioResult) -> list[tuple[str, ...]]:
+    outcome = result.outcome
+    rows = [(f"  {kind}", *cells, "") for kind, *cells in operations_table(result).rows]
+    if (actual := outcome.uncorrected) is not None:
+        latencies = (actual.p50_us, actual.p95_us, actual.p99_us, actual.max_us)
+        rows.append(("  uncorrected", "", "", "", *(milliseconds(us) for us in latencies), ""))
+    for met, count in failure_rows(outcome.failures_by_cause, outcome.error_texts):
+        rows.append((f"  {one_line(met, 40)}", "", _failure_count_text(count, outcome.requests), *[""] * 6))
     return rows
 
 
@@ -96,18 +112,7 @@ def _failure_count_text(count: int, requests: int) -> str:
 
 
 def _warning_lines(results: Sequence[ScenarioResult]) -> list[str]:
-    return [
-        f"▲ {one_line(result.name, 40)}: {text}"
-        for result in results
-        for text in (
-            result.note,
-            unverified_writes_note(result),
-            timeout_note(result),
-            unfollowed_redirects_note(result),
-            unsent_requests_note(result),
-        )
-        if text
-    ]
+    return [f"▲ {one_line(result.name, 40)}: {text}" for result in results for text in run_warnings(result)]
 
 
 def _generator_bound_lines(results: Sequence[ScenarioResult], *, line_per_scenario: bool) -> list[str]:
@@ -120,7 +125,7 @@ def _generator_bound_lines(results: Sequence[ScenarioResult], *, line_per_scenar
     return [f"▲ {names}: generator-bound, not the cluster's limit" + f"; try {advice}" * bool(advice)]
 
 
-def _measurement_notes(results: Sequence[ScenarioResult]) -> list[str]:
+def measurement_notes(results: Sequence[ScenarioResult]) -> list[str]:
     notes = peak_throughput_lines(results)
     for result in results:
         texts = [users_note(result), payload_kind_note(result), read_back_note(result), target_rate_note(result)]
@@ -133,8 +138,8 @@ def _measurement_notes(results: Sequence[ScenarioResult]) -> list[str]:
 
 def _repeat_statistics_lines(results: Sequence[ScenarioResult]) -> list[str]:
     tables = [table.text() for result in results if (table := repeat_statistics_table(result))]
-    about = "95 % confidence: of the mean, by Student's t over the runs; the rows above are of the last run"
-    return ["", *tables, about] if tables else []
+    about = "95 % confidence: of the mean, by Student's t over the runs"
+    return [_REPEATS_LEGEND, "", *tables, about] if tables else []
 
 
 def peak_throughput_lines(results: Sequence[ScenarioResult]) -> list[str]:

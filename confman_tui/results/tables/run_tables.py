@@ -62,7 +62,7 @@ def run_overview_table(result: ScenarioResult) -> Table:
     )
     redirects = f"{milliseconds(outcome.redirect_p50_us)} ms median, max {milliseconds(outcome.redirect_max_us)}"
     return Table.of_pairs(
-        "Run",
+        "Last run" if len(result.repeats) > 1 else "Run",
         ("scenario", users_note(result)),
         ("users", result.users),
         ("seconds", f"{result.duration_s:.1f}"),
@@ -100,7 +100,8 @@ def latency_table(result: ScenarioResult) -> Table:
     if vague := [one.label for one in PERCENTILES if one.is_hidden_by_max(succeeded)]:
         notes.append(f"Of {succeeded:,} requests {' and '.join(vague)} can only be the slowest one.")
     rows = [(one.label, *map(milliseconds, found)) for one, *found in zip(PERCENTILES, *columns.values(), strict=True)]
-    return Table("Latency in ms", ("", *columns), rows, notes)
+    title = "Latency in ms, last run" if len(result.repeats) > 1 else "Latency in ms"
+    return Table(title, ("", *columns), rows, notes)
 
 
 def warmup_comparison_table(result: ScenarioResult) -> Table:
@@ -168,7 +169,11 @@ def node_requests_table(result: ScenarioResult, name_of: NodeNamer = node_displa
     outcome = result.outcome
     if not outcome.by_node:
         return requests_per_node_table(outcome.per_node, name_of)
-    notes = [f"{name_of(one.node)} {label}" for one in result.availability if (label := read_outage_text(one))]
+    notes = [
+        f"{name_of(one.node)} {label}"
+        for one in result.availability
+        if (label := read_outage_text(one, load_reads=outcome.reads_ok > 0))
+    ]
     notes += ["A request that was redirected counts for the node that it was sent to first."] * bool(outcome.redirected)
     return _request_metrics_table("node", [(name_of(one.node), one) for one in outcome.by_node], outcome, notes)
 

@@ -135,12 +135,12 @@ def text_bar(filled_fraction: float, width: int = _BAR_WIDTH) -> str:
     return ("█" * full + (_PARTIAL_BLOCK_CHARS[rest] if rest else "")).ljust(width)
 
 
-def series_table(series: RunSeries, *, verbose: bool = True) -> str:
+def series_summary_text(series: RunSeries, *, verbose: bool = True) -> str:
     blocks = [f"{series.title} · {series.step_s:g} s each · tier {series.tier}"]
     for name in series.scenarios:
         if len(series.scenarios) > 1:
             blocks.append(name)
-        blocks.append(steps_table(series, name).text() or "nothing was measured")
+        blocks.append(metrics_by_step_table(series, name).text() or "nothing was measured")
     if series.capacity is not None:
         last = (*finding_lines(series.results), *series.capacity.unmet, *series_headline_texts(series))
         return "\n".join([*blocks, *map(wrap_for_terminal, last)])
@@ -169,9 +169,9 @@ def _threshold_lines(series: RunSeries) -> list[str]:
     return ["thresholds:", *lines] if lines else []
 
 
-def steps_table(series: RunSeries, scenario: str) -> Table:
+def metrics_by_step_table(series: RunSeries, scenario: str) -> Table:
     if series.capacity is not None:
-        return trials_table(series, series.capacity)
+        return capacity_trials_table(series, series.capacity)
     of_entries = series.kind is SeriesKind.ENTRIES
     drawn = "p50_us" if of_entries else "rps"
     pairs = [(point, result) for point in series.points for result in point.results if result.name == scenario]
@@ -200,7 +200,7 @@ def steps_table(series: RunSeries, scenario: str) -> Table:
     return Table(f"Steps of {scenario}", heading, rows, optional_columns=(head[-1], "max ms", "p95 ms", "p50 ms"))
 
 
-def trials_table(series: RunSeries, capacity: Capacity) -> Table:
+def capacity_trials_table(series: RunSeries, capacity: Capacity) -> Table:
     rows = []
     for number, (point, trial) in enumerate(zip(series.points, capacity.trials, strict=False), start=1):
         outcome = point.results[0].outcome

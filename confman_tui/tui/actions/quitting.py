@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import sys
+
 from confman_tui.core.errors import EXIT_NO_CLUSTER
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.monitoring_text import monitoring_headline_text
-from confman_tui.results.printed_summary import drill_summary, runs_summary
+from confman_tui.results.overview.terminal_summary import drill_on_terminal, runs_on_terminal
+from confman_tui.results.tables.terminal import PLAIN, terminal_of
 from confman_tui.session.commands import SessionCommands
 from confman_tui.session.events import Phase, ProgressMade
 from confman_tui.tui.base_app import BaseApp
@@ -37,9 +40,10 @@ class QuitActions(BaseApp):
         results = [one for one in ended if isinstance(one, ScenarioResult)]
         series = [one for one in ended if isinstance(one, RunSeries)]
         drills = [one for one in ended if isinstance(one, DrillEnded)]
-        blocks = [drill_summary(one, self.state.drill_row.result, verbose=False) for one in drills]
+        terminal = terminal_of(sys.stdout) or PLAIN
+        blocks = [drill_on_terminal(one, self.state.drill_row.result, terminal, verbose=False) for one in drills]
         if results or series:
-            blocks.insert(0, runs_summary(results, series, list(self.state.exit_reasons), verbose=False))
+            blocks.insert(0, runs_on_terminal(results, series, list(self.state.exit_reasons), terminal, verbose=False))
         return "\n\n".join(blocks)
 
     def exit_message(self) -> str:

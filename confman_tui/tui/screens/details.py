@@ -10,25 +10,27 @@ from textual.app import ComposeResult
 from textual.containers import Container
 from textual.widgets import Static
 
+from confman_tui.checks.durability.finding import CHECK as DURABILITY
 from confman_tui.load.metrics.generator_use import GeneratorUseTotals
 from confman_tui.results.findings import findings_of
 from confman_tui.results.formatting import count, format_target_rate, milliseconds
 from confman_tui.results.graphs.of_latency import histogram_graph
 from confman_tui.results.latencies import Latencies
+from confman_tui.results.overview.building import scenarios_overview
+from confman_tui.results.overview.warning_lines import checks_table
 from confman_tui.results.tables import run_tables as tables
 from confman_tui.results.tables.election_text import incidents_table
 from confman_tui.results.tables.model import Table
-from confman_tui.results.tables.result_notes import comparison_line, generator_bound_line
+from confman_tui.results.tables.result_notes import comparison_line, generator_bound_line, generator_limit_note
 from confman_tui.results.tables.run_tables import live_operations_table, operations_table
 from confman_tui.results.timeline.run_timeline import incidents_of
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.election_card import card_lines
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.screens.dialog import Box
-from confman_tui.tui.screens.findings import finding_blocks
-from confman_tui.tui.screens.result_dialog import Block, ResultDialog, text_block
+from confman_tui.tui.screens.findings import evidence_blocks
+from confman_tui.tui.screens.result_dialog import Block, ResultDialog, overview_block, text_block
 from confman_tui.tui.state.rows import Row
-from confman_tui.tui.verdict import verdict_sentence
 
 
 class DetailsDialog(ResultDialog):
@@ -57,13 +59,12 @@ class DetailsDialog(ResultDialog):
 
     def update_content(self) -> None:
         result, bound = self._row.result, self._row.generator_bound
-        limit = generator_bound_line(self._row.scenario.name, bound) if bound is not None else ""
-        findings = findings_of(result) if result else ()
-        self.write(
-            "verdict",
-            text_block(*([verdict_sentence(result)] if result else []), (limit, "warn")),
-            *finding_blocks(findings),
-        )
+        if result is not None:
+            overview = scenarios_overview([result])
+            self.write("verdict", overview_block(overview), *evidence_blocks(overview.findings))
+        else:
+            limit = generator_bound_line(self._row.scenario.name, bound) if bound is not None else ""
+            self.write("verdict", text_block((limit, "warn")))
         left, right = self.columns()
         self.write("figures", *left)
         self.write("rest", *right)
@@ -89,20 +90,23 @@ class DetailsDialog(ResultDialog):
                 tables.requests_per_member_table(row.requests_per_member),
             ]
         outcome = result.outcome
-        left: list[Block] = [operations_table(result), tables.run_overview_table(result), thresholds]
+        left: list[Block] = [tables.repeat_statistics_table(result), operations_table(result), thresholds]
         left += [
             tables.latency_table(result),
+            tables.run_overview_table(result),
             tables.warmup_comparison_table(result),
-            tables.repeat_statistics_table(result),
         ]
         left += [text_block((comparison_line(result), "plain")), tables.verification_table(result.verification, name)]
         return left, [
+            # the durability check has a table of its own
+            checks_table([one for one in findings_of(result) if one.check != DURABILITY]),
             tables.failures_table(outcome.failures_by_cause, outcome.error_texts, outcome.requests),
             tables.node_requests_table(result, name),
             tables.member_requests_table(result),
             incidents_table(incidents_of(result, name), outcome.started),
             *(partial(card_lines, election, self._names) for election in result.elections),
             tables.resource_usage_table(result.generator, name),
+            text_block((generator_limit_note(result), "plain")),
             Table.of_pairs("Files", *(("", file) for file in result.files), notes=result.remarks),
         ]
 

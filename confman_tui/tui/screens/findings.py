@@ -20,7 +20,11 @@ from confman_tui.tui.screens.result_dialog import Block, ResultDialog, table_lin
 
 def finding_blocks(findings: Sequence[Finding], title: str = "Checks") -> list[Block]:
     """Return the findings as dialog content: a table of all findings, then each finding's evidence."""
-    return [replace(findings_table(findings), title=title), *(partial(_evidence_lines, one) for one in findings)]
+    return [replace(findings_table(findings), title=title), *evidence_blocks(findings)]
+
+
+def evidence_blocks(findings: Sequence[Finding]) -> list[Block]:
+    return [partial(_evidence_lines, one) for one in findings]
 
 
 def _evidence_lines(finding: Finding, width: int, look: ThemeStyles) -> list[Content]:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 from itertools import chain, repeat
-from typing import ClassVar
+from typing import ClassVar, get_args
 
 from textual.binding import Binding, BindingType
 from textual.content import Content
@@ -12,6 +12,8 @@ from textual.events import Resize
 from textual.widgets import Static
 
 from confman_tui.results.graphs.model import Graph
+from confman_tui.results.overview.building import Overview
+from confman_tui.results.overview.layout import overview_lines
 from confman_tui.results.tables.model import Table, Tone
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.colours import ThemeStyles
@@ -78,6 +80,20 @@ class ResultDialog(Dialog[None]):
 def text_block(*sentences: tuple[str, Tone], title: str = "") -> Table:
     """Return (sentence, tone) pairs as a table without headings."""
     return Table.of_pairs(title, *(("", text, tone) for text, tone in sentences))
+
+
+def overview_block(overview: Overview) -> Block:
+    """Return the verdict, tiles and warnings that every result starts with."""
+
+    def lines(width: int, look: ThemeStyles) -> list[Content]:
+        styles = {"dim": look.dim, "strong": look.strong, "title": f"bold {look.accent}"}
+        styles |= {tone: look.tone(tone) for tone in get_args(Tone)}
+        return [
+            Content.assemble(*((text, styles[style]) for text, style in line))
+            for line in overview_lines(overview, width)
+        ]
+
+    return lines
 
 
 def table_lines(table: Table, width: int, look: ThemeStyles) -> Iterator[Content]:

@@ -10,18 +10,19 @@ from textual.binding import Binding, BindingType
 from textual.containers import Container
 from textual.widgets import Static
 
-from confman_tui.results.findings import findings_of
+from confman_tui.checks.durability.finding import CHECK as DURABILITY
 from confman_tui.results.graphs.of_rounds import round_graphs
+from confman_tui.results.overview.building import drill_overview
+from confman_tui.results.overview.warning_lines import checks_table
 from confman_tui.results.tables.drill_table import recovery_table, rounds_table
-from confman_tui.results.tables.run_tables import verification_table
+from confman_tui.results.tables.run_tables import thresholds_table, verification_table
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.election_card import bars_on_common_scale
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.screens.dialog import Box
-from confman_tui.tui.screens.findings import finding_blocks
-from confman_tui.tui.screens.result_dialog import ResultDialog, text_block
+from confman_tui.tui.screens.findings import evidence_blocks
+from confman_tui.tui.screens.result_dialog import ResultDialog, overview_block, text_block
 from confman_tui.tui.state.ui_state import UiState
-from confman_tui.tui.verdict import verdict_sentence
 
 MAX_ROUND_GRAPHS = 10
 """Only the latest rounds get a graph: more would be too small to read."""
@@ -52,12 +53,16 @@ class RoundsDialog(ResultDialog):
         if ended is None:
             self.write("verdict", text_block((f"{len(done)} of {done[-1].total if done else 0} rounds done", "plain")))
         else:
-            self.write("verdict", text_block(verdict_sentence(ended), *((one.text, "warn") for one in ended.reasons)))
+            overview = drill_overview(ended, self._state.drill_row.result)
+            self.write("verdict", overview_block(overview))
+            # the durability check has a table of its own
+            others = [one for one in overview.findings if one.check != DURABILITY]
             self.write(
                 "rest",
-                *finding_blocks(findings_of(ended)),
+                thresholds_table([("", one) for one in ended.thresholds if not one.failed]),
+                checks_table(others),
+                *evidence_blocks(overview.findings),
                 verification_table(ended.verification, name),
-                text_block((ended.verdict, "plain")),
             )
         conclusive = [(str(one.number), one.election) for one in done if one.judged and one.election is not None]
         self.write(

@@ -12,21 +12,20 @@ from textual.widgets import Static
 
 from confman_tui.results.formatting import milliseconds
 from confman_tui.results.graphs.of_series import series_graphs
+from confman_tui.results.overview.building import series_overview
 from confman_tui.results.tables.model import Table
 from confman_tui.results.tables.series_table import (
     insignificant_change_lines,
+    metrics_by_step_table,
     series_headline_texts,
-    steps_table,
-    stopped_early_text,
 )
 from confman_tui.session.events import Phase
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.keys.table import shown_key
 from confman_tui.tui.screens.dialog import Box
-from confman_tui.tui.screens.result_dialog import ResultDialog, text_block
+from confman_tui.tui.screens.result_dialog import ResultDialog, overview_block, text_block
 from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.text import clean
-from confman_tui.tui.verdict import verdict_sentence
 
 
 class SeriesDialog(ResultDialog):
@@ -77,16 +76,13 @@ class SeriesDialog(ResultDialog):
                 "verdict",
                 text_block((f"{so_far} at {found.objective}", "plain"), (self._capacity_trial_status(), "warn")),
             )
-        elif found is not None:
-            self.write("verdict", text_block(verdict_sentence(series) if series.points else (found.cut_short, "warn")))
-        elif done < wanted and not series.stopped_early:
+        elif found is None and done < wanted and not series.stopped_early:
             so_far = "; ".join(series_headline_texts(series))
             self.write("verdict", text_block((so_far, "plain"), (f"{done} of {wanted} steps done", "warn")))
+        elif found is not None and not series.points:
+            self.write("verdict", text_block((found.cut_short, "warn")))
         else:
-            self.write(
-                "verdict",
-                text_block(verdict_sentence(series), (stopped_early_text(series) * series.stopped_early, "warn")),
-            )
+            self.write("verdict", overview_block(series_overview(series)))
         self.draw(series_graphs(series))
         notes = Table("", (), (), (*insignificant_change_lines(series), *series.files))
-        self.write("rest", *(steps_table(series, name) for name in series.scenarios), notes)
+        self.write("rest", *(metrics_by_step_table(series, name) for name in series.scenarios), notes)

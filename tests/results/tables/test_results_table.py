@@ -240,7 +240,7 @@ def test_returns_and_nodes_without_reads_are_named_where_there_were_any():
     lines = " ".join(results_table([found]).split())
     steps = "responds after 0.02 s, follows after 0.05 s, caught up after 0.11 s; writes at 62 % for 1.4 s"
     assert f"127.0.0.1:6100 back: {steps}" in lines
-    assert "write-10u: 127.0.0.1:6100 served no reads for 5.2 s while others did (by polls)" in lines
+    assert "write-10u: 127.0.0.1:6100 did not respond for 5.2 s while others did (by polls)" in lines
     assert "127.0.0.1:6200 served" not in lines
     early = result_samples.result(returns=(result_samples.node_return(over=False, dip_s=None),))
     assert "caught up after 0.11 s; the run ended before the recovery was measured in full" in " ".join(

@@ -19,7 +19,7 @@ from confman_tui.results.model import DrillEnded, ThresholdState
 from confman_tui.results.statistics.repeats import merge_repeats
 from confman_tui.results.tables.drill_table import drill_table
 from confman_tui.results.tables.results_table import results_table
-from confman_tui.results.tables.series_table import series_table
+from confman_tui.results.tables.series_table import series_summary_text
 from confman_tui.results.thresholds import evaluation
 from confman_tui.results.thresholds.evaluation import check_against_result
 from confman_tui.results.thresholds.grammar import parse
@@ -274,7 +274,7 @@ def test_a_series_shows_the_thresholds_of_each_step(tmp_path):
         for point in series.points
     )
     saved = save_series(replace(series, points=points), result_samples.settings_for(tmp_path), result_samples.CLUSTER)
-    table = series_table(saved)
+    table = series_summary_text(saved)
     assert "thresholds:\n  read-10u, 1 user: ✖ read.rps>500: failed at 100/s\n" in table
     assert "  read-10u, 10 users: ✔ read.rps>500: 900/s" in table
     back = read_series(Path(saved.files[-1]))

@@ -128,7 +128,8 @@ async def test_a_drill_and_a_series_open_as_they_end(tmp_path):
     screen_runs.keep_drill(tmp_path / "drill", drill)
     async with open_screen(tmp_path / "drill") as board:
         assert isinstance(await open_first(board), SavedDrillDialog)
-        assert "rounds checked, write downtime" in board.text()
+        assert "rounds checked" in board.text()
+        assert "┃ downtime" in board.text()
         assert "p replay · o report" in board.text()
     screen_runs.keep_series(tmp_path / "series", result_samples.user_series({1: 1500.0, 10: 3000.0, 50: 3100.0}))
     async with open_screen(tmp_path / "series") as board:
