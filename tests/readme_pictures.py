@@ -51,12 +51,12 @@ def drill(screen: TerminalProgram, target: Path) -> None:
 
 
 def runs_to_compare(home: Path) -> None:
-    """Four runs of ten writers, and four more beside three processes that spin."""
+    """Four runs of ten writers, in turn with four more beside three processes that spin."""
     arguments = ["--demo", "--demo-ports", "auto", "--headless", "--scenario", "write-10u", "--duration", "8"]
-    for label, spinners in (("quiet machine", 0), ("busy machine", 3)):
+    for label, spinners in (("quiet machine", 0), ("busy machine", 3)) * 4:
         spinning = [subprocess.Popen([sys.executable, "-c", "while True: pass"]) for _ in range(spinners)]
         try:
-            done = run([*arguments, "--repeat", "4", "--label", label], home, timeout_s=300.0)
+            done = run([*arguments, "--label", label], home, timeout_s=300.0)
         finally:
             for process in spinning:
                 process.kill()
@@ -70,7 +70,7 @@ def comparison(screen: TerminalProgram, target: Path) -> None:
     screen.wait_idle()
     screen.press("h")
     screen.wait_shows("busy machine")
-    for key in (" ", "\x1b[B", "\x1b[B", "\x1b[B", "\x1b[B", " "):
+    for key in (" ", " "):
         screen.press(key)
         time.sleep(0.7)
     screen.press("c")

@@ -23,7 +23,7 @@ def experiment_report(result: ExperimentResult, runs_folder: Path) -> Comparison
     experiment, comparisons = result.experiment, [_with_histograms(one, runs_folder) for one in result.comparisons]
     sentences = [result.answer, result.sensitivity, *result.side_lines(), *map(summary_line, comparisons)]
     return ComparisonReport(
-        title=one_line(f"{experiment.a} → {experiment.b}", 200),
+        title=one_line(f"Experiment: {', '.join(load.name for load in experiment.loads)}", 200),
         verdict=result.short_answer,
         tone=result.tone,
         summaries=tuple(filter(None, sentences)),

@@ -9,7 +9,7 @@ from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.files.experiment_file import FILE_NAME
 from confman_tui.results.files.formats import write_json
 from confman_tui.results.files.output_folder import ResultsError
-from confman_tui.results.store.manifest import Manifest, ManifestMetrics, read_manifest, verdict_fields
+from confman_tui.results.store.manifest import ClusterInfo, Manifest, ManifestMetrics, read_manifest, verdict_fields
 from confman_tui.results.store.process_info import collect_environment
 from confman_tui.results.store.run_folder import RunFolder, id_for
 from confman_tui.results.store.run_store import RunStore, StoredRun, remove_runs
@@ -56,7 +56,7 @@ class ExperimentFolder:
             duration_s=ended - self._folder.manifest.started,
             stopped_early=len(experiment.pairs) < experiment.planned_pairs,
             figures=_listed_metrics(result, [run.figures for run in runs]),
-            **({"cluster": runs[0].cluster} if runs else {}),
+            cluster=_common_cluster([run.cluster for run in runs]),
         )
 
     def discard(self) -> None:
@@ -70,6 +70,12 @@ class ExperimentFolder:
             with contextlib.suppress(ResultsError):
                 found.append(read_manifest(self._store.folder / run_id))
         return found
+
+
+def _common_cluster(clusters: list[ClusterInfo]) -> ClusterInfo:
+    """Describe the clusters of both sides; ports and settings are in the manifests of the samples."""
+    systems, launches = ({getattr(one, name) for one in clusters} for name in ("system", "launch"))
+    return ClusterInfo(demo=True, system=" and ".join(sorted(systems)), launch=" and ".join(sorted(launches)))
 
 
 def _listed_metrics(result: ExperimentResult, runs: list[ManifestMetrics]) -> ManifestMetrics:
