@@ -9,7 +9,6 @@ from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from typing import TYPE_CHECKING, Literal
 
-from confman_tui import docs
 from confman_tui.core import errors
 from confman_tui.core.local_limits import check_can_start_threads, exit_reason_of
 from confman_tui.core.paths import config_file, ensure_home
@@ -70,7 +69,7 @@ def main(argv: Sequence[str] | None = None) -> int:
             write_result(thresholds_listing())
             return errors.EXIT_OK
         if parsed.command == DOCS:
-            return _show_manual(docs.topic_of(parsed.words))
+            return _show_manual(parsed.words)
         resolved = resolve(
             parsed.command, parsed.flags, os.environ, config_file(), themes.last_chosen_theme(), parsed.words
         )
@@ -225,14 +224,17 @@ def _terminal_supports_tui() -> bool:
     return False
 
 
-def _show_manual(topic: str) -> int:
+def _show_manual(words: Sequence[str]) -> int:
+    from confman_tui.docs.search import look_up, plain_result
+
+    found = look_up(words)
     if all(stream.isatty() for stream in (sys.stdin, sys.stdout, sys.stderr)):
         with contextlib.suppress(errors.UsageError):
             check_terminal_supports_tui(os.environ)
             from confman_tui.tui.screens.manual import ManualApp
 
-            return ManualApp(topic, themes.last_chosen_theme()).run_until_exit()
-    write_result(docs.plain_text(topic))
+            return ManualApp(found[0].topic, themes.last_chosen_theme(), found[0].number).run_until_exit()
+    write_result(plain_result(found))
     return errors.EXIT_OK
 
 

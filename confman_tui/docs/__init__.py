@@ -25,7 +25,7 @@ def topics() -> list[str]:
 
 
 def topic_of(words: Sequence[str]) -> str:
-    """Return the topic named by the arguments of ``confman-tui docs``; raises UsageError."""
+    """Return the topic that the words name; raises UsageError. `search.look_up` also finds sections."""
     topic = "-".join(words).lower().removesuffix(".md") or INDEX
     if topic not in topics():
         raise UsageError(f"the manual has no such topic; the topics are {', '.join(topics())}")
@@ -33,9 +33,18 @@ def topic_of(words: Sequence[str]) -> str:
 
 
 def plain_text(topic: str) -> str:
-    """Return a page for output that is not a terminal: a link to another page becomes its text and its topic."""
+    """Return a page for output that is not a terminal."""
+    return plain_links(read_page(topic))
+
+
+def plain_links(markdown: str) -> str:
+    """Replace each link to another page by its text and its topic."""
 
     def without_target(link: re.Match[str]) -> str:
         return link[1] if link[2] in (None, link[1].lower()) else f"{link[1]} (docs {link[2]})"
 
-    return _LINK.sub(without_target, read_page(topic)).replace("&lt;", "<").rstrip()
+    return _LINK.sub(without_target, markdown).replace("&lt;", "<").rstrip()
+
+
+def without_links(markdown: str) -> str:
+    return _LINK.sub(r"\1", markdown).replace("&lt;", "<")

@@ -15,7 +15,7 @@ from confman_tui.core.errors import UsageError
 from confman_tui.core.streams import write_result
 from confman_tui.settings.options import BY_NAME, SETTINGS
 from confman_tui.settings.resolution import Flags
-from confman_tui.settings.setting import ARGUMENT_USAGE, BENCH, PROGRAM, SUBCOMMANDS, Setting
+from confman_tui.settings.setting import ARGUMENT_USAGE, BENCH, DOCS, PROGRAM, SUBCOMMANDS, Setting
 from confman_tui.settings.values import boolean, closest
 from confman_tui.settings.values.input_text import with_suggestion
 
@@ -65,6 +65,8 @@ def parse(argv: Sequence[str]) -> ParsedCommandLine:
     """Parse the command line, or raise UsageError, whose message never quotes a flag's value (it may be a secret).
     ``--help``, ``--help-all`` and ``--version`` print to stdout and raise SystemExit(0)."""
     argv, locust_words = _split_off_locust_words(argv)
+    if len(argv) > 1 and argv[0].lower() == DOCS and not {"-h", "--help", "--"} & set(argv):
+        return ParsedCommandLine(DOCS, {}, words=tuple(argv[1:]))  # a flag is a word to look up
     argv, off = _expand_switch_values(argv)
     try:
         context = _COMMAND_LINE.make_context(PROGRAM, list(argv))

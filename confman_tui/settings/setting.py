@@ -30,7 +30,7 @@ SUBCOMMANDS = {
     REPLAY: "replay a saved run in the TUI",
     EXPORT: "export a run's terminal recording or operation history",
     CHECK: "check a saved run again, or a history file for linearizability",
-    DOCS: "show the manual; as plain text in a pipe",
+    DOCS: "show the manual, or its section on a command, flag or word",
 }
 ARGUMENT_USAGE = {
     AB: "A B | SPEC --vary NAME=V1,V2",
@@ -40,7 +40,7 @@ ARGUMENT_USAGE = {
     REPLAY: "ID",
     EXPORT: "ID",
     CHECK: "ID | FILE",
-    DOCS: "[TOPIC]",
+    DOCS: "[WORD ...]",
 }
 
 BENCH_ONLY = frozenset({BENCH})

@@ -4,7 +4,10 @@ import signal
 
 import pytest
 
-from confman_tui import cli
+from confman_tui import cli, docs
+from confman_tui.docs.search import search, sections_of
+from confman_tui.settings.options import SETTINGS
+from confman_tui.settings.setting import SUBCOMMANDS
 from tests.support.terminal import TerminalProgram
 
 
@@ -25,8 +28,41 @@ def test_an_unknown_topic_gets_the_topics(small_manual, capsys, words):
     assert cli.main(["docs", *words]) == 2
     assert capsys.readouterr() == (
         "",
-        "confman-tui: the manual has no such topic; the topics are index, faults, flags\n",
+        "confman-tui: the manual has nothing on that; the topics are index, faults, flags\n",
     )
+
+
+@pytest.mark.parametrize(
+    ("words", "first_line"),
+    [
+        (["drill"], "## Drills"),
+        (["watch"], "## Watch"),
+        (["check"], "# Checks and histories"),
+        (["Exit", "codes"], "## Exit codes"),
+        (["--rate"], "### Runs"),
+        (["max-unavailable"], "### Faults"),
+    ],
+)
+def test_a_command_a_heading_or_a_flag_gets_its_section(capsys, words, first_line):
+    assert cli.main(["docs", *words]) == 0
+    assert capsys.readouterr().out.splitlines()[0] == first_line
+
+
+def test_a_misspelled_heading_gets_a_suggestion(capsys):
+    assert cli.main(["docs", "durabilty"]) == 2
+    assert "did you mean durability?" in capsys.readouterr().err
+
+
+@pytest.mark.heavy
+def test_every_command_flag_and_heading_is_found():
+    for command in SUBCOMMANDS:
+        best = search(command)[0]
+        assert command in docs.read_page(best.topic), command
+    for setting in SETTINGS:
+        if not setting.env_only:
+            assert any(line.startswith("| `") and setting.flag in line for line in search(setting.flag)[0].lines)
+    for section in (one for topic in docs.topics() for one in sections_of(topic)):
+        assert section.title in [one.title for one in search(section.heading)], section.title
 
 
 @pytest.mark.heavy

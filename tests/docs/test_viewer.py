@@ -87,3 +87,23 @@ async def test_the_viewer_shows_every_page_and_finds_every_linked_section():
             await shown(app, docs.read_page(topic).partition("\n")[0].removeprefix("# "))
             assert [anchor for anchor in wanted if not viewer.document.goto_anchor(anchor)] == [], topic
     assert app.crash is None
+
+
+async def test_slash_searches_all_pages_and_opens_the_section(small_manual):
+    app = ManualApp("index")
+    async with app.run_test(size=(80, 24)) as pilot:
+        await shown(app, "Manual")
+        await pilot.press("slash", *"quux")
+        await shown(app, "nothing found")
+        await pilot.press("enter", "down", *["backspace"] * 4, *"drill")
+        await shown(app, "faults: Drills")
+        await pilot.press("enter")
+        await shown(app, "the top")
+        await pilot.press("backspace")
+        await shown(app, "Manual")
+
+
+async def test_the_viewer_opens_at_a_section(small_manual):
+    app = ManualApp("faults", heading_number=1)
+    async with app.run_test(size=(80, 24)):
+        await shown(app, "the top")

@@ -14,7 +14,9 @@ from textual.widgets import Footer, MarkdownViewer
 from confman_tui import docs
 from confman_tui.core import signals
 from confman_tui.core.errors import EXIT_INTERRUPTED, EXIT_OK
+from confman_tui.docs.search import Section
 from confman_tui.tui.screens.choice import ChoiceDialog
+from confman_tui.tui.screens.manual_search import SearchDialog
 from confman_tui.tui.textual_hacks import CrashRecordingApp, ScreenUnderDialogs
 
 MIN_WIDTH_FOR_CONTENTS = 140
@@ -51,6 +53,16 @@ class PageViewer(MarkdownViewer):
         await self._open_page(topic, 0)
         self.call_after_refresh(self.document.goto_anchor, anchor)
 
+    async def go_to_heading(self, topic: str, number: int) -> None:
+        """Open a page at the heading with this number, from 0."""
+        await self.go(topic)
+        if number:
+            self.call_after_refresh(self._scroll_to_heading, number)
+
+    def _scroll_to_heading(self, number: int) -> None:
+        for *_, block_id in self.document.table_of_contents[number : number + 1]:
+            self.scroll_to_widget(self.document.query_one(f"#{block_id}"), top=True, animate=False)
+
     async def back(self) -> None:
         if self._back_stack:
             await self._open_page(*self._back_stack.pop())
@@ -66,15 +78,16 @@ class ManualScreen(ScreenUnderDialogs[None], ModalScreen[None]):
     AUTO_FOCUS = "Markdown"
     DEFAULT_CSS = "ManualScreen { background: $surface; MarkdownTableOfContents { max-width: 44; } }"
     BINDINGS: ClassVar[list[BindingType]] = [
+        Binding("slash", "search", "search"),
         Binding("t", "topics", "topics"),
         Binding("s", "sections", "sections"),
         Binding("backspace", "back", "back"),
         Binding("escape,q", "close", "close"),
     ]
 
-    def __init__(self, topic: str = docs.INDEX) -> None:
+    def __init__(self, topic: str = docs.INDEX, heading_number: int = 0) -> None:
         super().__init__()
-        self._first_topic = topic
+        self._first_heading = topic, heading_number
         self.viewer = PageViewer()
 
     def compose(self) -> ComposeResult:
@@ -83,7 +96,14 @@ class ManualScreen(ScreenUnderDialogs[None], ModalScreen[None]):
 
     async def on_mount(self) -> None:
         self.viewer.show_table_of_contents = self.app.size.width >= MIN_WIDTH_FOR_CONTENTS
-        await self.viewer.go(self._first_topic)
+        await self.viewer.go_to_heading(*self._first_heading)
+
+    def action_search(self) -> None:
+        async def on_chosen(section: Section | None) -> None:
+            if section is not None:
+                await self.viewer.go_to_heading(section.topic, section.number)
+
+        self.app.push_screen(SearchDialog(), on_chosen)
 
     def action_topics(self) -> None:
         """Let the user choose a page of the manual."""
@@ -118,13 +138,13 @@ class ManualApp(CrashRecordingApp):
     ENABLE_COMMAND_PALETTE = False
     BINDINGS: ClassVar[list[BindingType]] = [Binding("ctrl+c", "quit", show=False, priority=True)]
 
-    def __init__(self, topic: str, theme: str | None = None) -> None:
+    def __init__(self, topic: str, theme: str | None = None, heading_number: int = 0) -> None:
         super().__init__()
-        self._topic = topic
+        self._first_heading = topic, heading_number
         self.theme = theme or self.theme
 
     def get_default_screen(self) -> ManualScreen:
-        return ManualScreen(self._topic)
+        return ManualScreen(*self._first_heading)
 
     def copy(self, text: str, label: str) -> None:
         """Copy ``text`` to the clipboard; ``label`` is unused."""

@@ -1,0 +1,148 @@
+"""Finds the sections of the manual for a command, a flag, a heading or any other words."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
+from difflib import get_close_matches
+from functools import cache
+
+from confman_tui import docs
+from confman_tui.core.errors import UsageError
+
+_HEADING = re.compile(r"(#+) (.+)")
+_FIRST_LINK = re.compile(r"\]\(([a-z-]+\.md)?(?:#([\w-]+))?\)")
+_COMMANDS_PAGE, _FLAGS_PAGE = "commands", "settings"
+_MAX_OTHER_SECTIONS = 5
+
+
+@dataclass(frozen=True, slots=True)
+class Section:
+    """A heading with the text up to the next heading."""
+
+    topic: str
+    number: int
+    """The heading's place among those of its page, from 0."""
+    level: int
+    heading: str
+    lines: tuple[str, ...]
+    matching_line: str = ""
+    """In a search's result, the first line that has the words."""
+
+    @property
+    def anchor(self) -> str:
+        return re.sub(r"[^\w -]", "", self.heading.lower()).replace(" ", "-")
+
+    @property
+    def title(self) -> str:
+        return f"{self.topic}: {self.heading}" if self.number else self.topic
+
+
+def sections_of(topic: str) -> Sequence[Section]:
+    return _split_page(topic, docs.read_page(topic))
+
+
+@cache
+def _split_page(topic: str, page: str) -> Sequence[Section]:
+    found: list[tuple[int, str, list[str]]] = []
+    in_code = False
+    for line in page.splitlines():
+        in_code ^= line.lstrip().startswith("```")
+        if not in_code and (heading := _HEADING.fullmatch(line)):
+            found.append((len(heading[1]), heading[2], []))
+        elif found:
+            found[-1][2].append(line)
+        else:
+            found.append((1, topic, [line]))
+    return [Section(topic, at, level, heading, tuple(lines)) for at, (level, heading, lines) in enumerate(found)]
+
+
+def search(query: str) -> list[Section]:
+    """Return the sections for ``query``, best first: a page of that name, the section of a command, a heading, the
+    row of a flag, a part of a heading, and then the sections that mention it most often."""
+    words = " ".join(query.lower().split())
+    if not words.strip("-"):
+        return []
+    sections = [section for topic in docs.topics() for section in sections_of(topic)]
+    plain = _plain(words)
+    mentions = {section: _mentions(section, words) for section in sections}
+    headings = [] if words.startswith("-") else [(_plain(section.heading), section) for section in sections]
+    ranked = [
+        *(one for one in sections if not one.number and one.topic == words.replace(" ", "-").removesuffix(".md")),
+        *_command_sections(words, sections),
+        *(section for heading, section in headings if heading == plain),
+        *(section for heading, section in headings if heading in (f"{plain}s", f"{plain}es")),
+        *(section for section in sections if section.topic == _FLAGS_PAGE and _defines_flag(section, words)),
+        *(section for heading, section in headings if plain and f" {plain}" in f" {heading}"),
+        *sorted((one for one in sections if mentions[one]), key=lambda one: -len(mentions[one])),
+    ]
+    return [replace(one, matching_line=next(iter(mentions[one]), "")) for one in dict.fromkeys(ranked)]
+
+
+def _plain(text: str) -> str:
+    return " ".join(re.findall(r"\w+", text.lower()))
+
+
+def _mentions(section: Section, words: str) -> list[str]:
+    """Return the text around each place where the words start, also across the end of a line."""
+    text = _running_text(section.lines)
+    if words not in text.lower():
+        return []
+    pattern = r"(?<![\w-])" + re.escape(words) + (r"(?![\w-])" if words.startswith("-") else "")
+    return [text[max(0, found.start() - 20) : found.end() + 80] for found in re.finditer(pattern, text, re.IGNORECASE)]
+
+
+@cache
+def _running_text(lines: tuple[str, ...]) -> str:
+    return " ".join(docs.without_links(" ".join(lines)).replace("`", "").replace("*", "").split())
+
+
+def _rows(section: Section) -> Iterator[tuple[str, str]]:
+    """Yield the first cell and the rest of each row of the section's tables."""
+    for line in section.lines:
+        if line.startswith("| "):
+            first, _, rest = line[2:].partition(" | ")
+            yield first, rest
+
+
+def _defines_flag(section: Section, words: str) -> bool:
+    flag = words if words.startswith("-") else f"--{words.replace(' ', '-')}"
+    return any(re.search(rf"(?<![\w-]){re.escape(flag)}(?![\w-])", first) for first, _ in _rows(section))
+
+
+def _command_sections(command: str, sections: Sequence[Section]) -> Iterator[Section]:
+    """Yield the section that the command's row in the table of commands links to first, or else that table."""
+    for table in (one for one in sections if one.topic == _COMMANDS_PAGE and not one.number):
+        for rest in (rest for first, rest in _rows(table) if f"`{command}`" in first):
+            if (link := _FIRST_LINK.search(rest)) is not None:
+                topic = (link[1] or _COMMANDS_PAGE).removesuffix(".md")
+                yield from (
+                    one for one in sections if one.topic == topic and link[2] == (one.anchor if one.number else None)
+                )
+            yield table
+
+
+def look_up(words: Sequence[str]) -> list[Section]:
+    """Search for the arguments of ``confman-tui docs``; raises UsageError if nothing is found."""
+    query = " ".join(words) or docs.INDEX
+    if found := search(query):
+        return found
+    known = {*docs.topics(), *(one.heading.lower() for topic in docs.topics() for one in sections_of(topic))}
+    hint = "".join(f" did you mean {close}?" for close in get_close_matches(query.lower(), known, 1, 0.8))
+    raise UsageError(f"the manual has nothing on that;{hint} the topics are {', '.join(docs.topics())}")
+
+
+def plain_result(found: Sequence[Section]) -> str:
+    """Return the best section with its subsections for a pipe, and name the next best ones. A page is printed whole."""
+    best = found[0]
+    if not best.number:
+        return docs.plain_text(best.topic)
+    lines: list[str] = []
+    for section in sections_of(best.topic)[best.number :]:
+        if lines and section.level <= best.level:
+            break
+        lines += [f"{'#' * section.level} {section.heading}", *section.lines]
+    others = "; ".join(one.title for one in found[1 : 1 + _MAX_OTHER_SECTIONS])
+    source = f"From docs {best.topic}." + (f" See also {others}." if others else "")
+    return docs.plain_links("\n".join(lines)) + f"\n\n{source}"
