@@ -107,7 +107,7 @@ def test_slow_writes_on_a_plugins_store_are_called_slow(tmp_path):
 
 
 def test_an_ordinary_election_raises_none_of_these_alarms(tmp_path):
-    faults = ["--faults", "1s kill leader; 3s restart", "--duration", "5s"]
+    faults = ["--faults", "kill leader @1s for 2s", "--duration", "5s"]
     done = run([*HEADLESS_DEMO, "--json", "--scenario", "write-10u", *faults], tmp_path)
     (row,) = json.loads(done.stdout)["scenarios"]
     assert (done.returncode, row["verification"]["read_errors"]) == (0, 0), done.stderr
