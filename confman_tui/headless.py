@@ -469,6 +469,7 @@ def run_clean(settings: Settings, make_demo: MakeDemo) -> int:
         cluster = await session.connect()
         survey = await unless_stopped(cluster.dataset.find_benchmark_data(), session.stop_requested)
         namespaces = survey.unclaimed_namespaces
+        cluster.dataset.permanent_space.report_what_clean_leaves()
         for line in tiers_in_use_lines(survey):
             write_result(line)
         if not namespaces:

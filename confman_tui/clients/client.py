@@ -262,16 +262,14 @@ class ClusterClient:
         response = await self._request(node, self.system.delete(namespace, key), missing_ok=True)
         return response.outcome.meaning is not Meaning.MISSING
 
-    async def count_entries(self, node: str, namespace_prefix: str = "") -> int:
-        """Count the keys in the namespaces that start with ``namespace_prefix``, without `OWNER_LOCK_NAMESPACES`."""
+    async def count_entries(self, node: str, namespaces: Sequence[str]) -> int:
+        """Count the keys of these namespaces, one after another, because a node builds each listing in memory."""
         count = 0
-        async with aclosing(
-            self._stream_list(
-                node, self.system.count(namespace_prefix, OWNER_LOCK_NAMESPACES), bounds.MAX_STREAMED_LIST_BYTES
-            )
-        ) as numbers:
-            async for number in numbers:
-                count += number
+        for namespace in namespaces:
+            listing = self.system.count(f"{namespace}/", ())
+            async with aclosing(self._stream_list(node, listing, bounds.MAX_STREAMED_LIST_BYTES)) as numbers:
+                async for number in numbers:
+                    count += number
         return count
 
     async def status(self, node: str) -> Status:

@@ -9,7 +9,7 @@ from collections.abc import AsyncGenerator, Callable, Iterable, Sequence
 from typing import Any
 
 from confman_tui.clients import bounds
-from confman_tui.clients.client import BENCHMARK_NAMESPACES, OWNER_LOCK_NAMESPACES, ClusterClient
+from confman_tui.clients.client import BENCHMARK_NAMESPACES, ClusterClient
 from confman_tui.clients.errors import WriteAttempt
 from confman_tui.clients.http_failures import printable_line
 from confman_tui.clients.light_transport import MAX_BODY_BYTES
@@ -76,14 +76,8 @@ class KeyByKeyClient(ClusterClient):
             Namespace(name) for name, count in (await self._key_counts(node, BENCHMARK_NAMESPACES)).items() if count
         ]
 
-    async def count_entries(self, node: str, namespace_prefix: str = "") -> int:
-        """Count only the keys in the namespaces that this session has written to."""
-        used = [
-            name
-            for name, keys in list(self._written_keys.by_namespace.items())
-            if keys and name not in OWNER_LOCK_NAMESPACES
-        ]
-        return sum((await self._key_counts(node, used)).values()) if used else 0
+    async def count_entries(self, node: str, namespaces: Sequence[str]) -> int:
+        return sum((await self._key_counts(node, namespaces)).values()) if namespaces else 0
 
     async def list_entries(self, node: str, namespace: str, *, first: int | None = None) -> list[Entry]:
         return [entry async for entry in self.each_entry(node, namespace, values=first is None)][:first]

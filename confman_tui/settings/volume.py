@@ -1,8 +1,8 @@
-"""Limits how much data seeding puts into each node, which stores all of it in memory and on disk."""
+"""Limits how much data seeding puts into each node, and how much of a run's writes stays there for good."""
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from confman_tui.core.errors import UsageError
 from confman_tui.settings.options import Settings
@@ -20,22 +20,30 @@ class SeedVolume:
 
     entries: int
     value_bytes: int
+    permanent_bytes: int = 0
+    """What the runs may write besides that no cleanup removes."""
 
     @property
     def total_bytes(self) -> int:
-        return self.entries * self.value_bytes
+        return self.entries * self.value_bytes + self.permanent_bytes
 
     def __str__(self) -> str:
-        return f"{self.entries:,} keys of {format_size(self.value_bytes)}, {format_size(self.total_bytes)} on each node"
+        seeded = f"{self.entries:,} keys of {format_size(self.value_bytes)}"
+        if self.permanent_bytes:
+            seeded += f" and up to {format_size(self.permanent_bytes)} that can never be deleted"
+        return f"{seeded}, {format_size(self.total_bytes)} on each node"
 
 
 class UnconfirmedVolumeError(UsageError):
     """Seeding would write more than `MAX_UNCONFIRMED_BYTES`, and nobody has confirmed that."""
 
     def __init__(self, volume: SeedVolume) -> None:
+        what, instead = "seeding", "--tier, --payload or --entries"
+        if volume.permanent_bytes:
+            what, instead = "this", "--payload or --duration, or --payload-kind same"
         super().__init__(
-            f"seeding would write {volume}, and more than {format_size(MAX_UNCONFIRMED_BYTES)} needs --yes; "
-            "or choose a smaller --tier, --payload or --entries"
+            f"{what} would write {volume}, and more than {format_size(MAX_UNCONFIRMED_BYTES)} needs --yes; "
+            f"or choose a smaller {instead}"
         )
         self.volume = volume
 
@@ -52,9 +60,9 @@ def peak_volume(settings: Settings) -> SeedVolume:
     )
 
 
-def check(settings: Settings, confirmed_bytes: int = 0) -> None:
-    """Raise UnconfirmedVolumeError if seeding would write more than both `MAX_UNCONFIRMED_BYTES` and
-    ``confirmed_bytes``, unless ``--yes`` or ``--read-only`` is set."""
-    volume = peak_volume(settings)
+def check(settings: Settings, confirmed_bytes: int = 0, permanent_bytes: int = 0) -> None:
+    """Raise UnconfirmedVolumeError if the seeded data and ``permanent_bytes`` are more than both
+    `MAX_UNCONFIRMED_BYTES` and ``confirmed_bytes``, unless ``--yes`` or ``--read-only`` is set."""
+    volume = replace(peak_volume(settings), permanent_bytes=permanent_bytes)
     if volume.total_bytes > max(MAX_UNCONFIRMED_BYTES, confirmed_bytes) and not (settings.yes or settings.read_only):
         raise UnconfirmedVolumeError(volume)

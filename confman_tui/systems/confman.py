@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import re
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, Final
 from urllib.parse import quote
@@ -40,6 +39,7 @@ _CONTROL_BYTES: Final = bytes(range(32))
 _JSON_ESCAPED_PLUS: Final = b"\\u002B"
 _MAX_TERM: Final = 2**63 - 1
 """Terms are signed 64-bit integers."""
+_BLOB_BYTES: Final = 64 * 1024
 _MAX_ERROR_BYTES: Final = 64 * 1024
 
 _SUCCESS: Final = Outcome(Meaning.DONE, False)
@@ -71,12 +71,16 @@ class Confman:
         request_timeout_s=2.0,
         takes_key=True,
         consistencies=(),
-        stale_reads={"": "a node serves its local data while it knows no leader, and the demo cluster imitates that"},
+        stale_reads={"": "a node serves its local data while it knows no leader"},
+        stale_reads_advice="ReadBarrier:FailureMode=reject on the nodes prevents that",
+        keeps_values_from=_BLOB_BYTES,
+        never_deleted="a blob (a value of 64 KiB or more), nor an audit event",
+        stores_equal_values_once=True,
         has_namespaces=True,
         ignores_case=True,
         longest_election_timeout_s=3.0,
         compresses=True,
-        remarks={64 * 1024: "values of 64 KiB and more, which Confman keeps as blobs: much slower"},
+        remarks={_BLOB_BYTES: "values of 64 KiB and more, which Confman keeps as blobs: much slower"},
         advice={
             Meaning.LOGIN: "the API key was refused; --api-key or CONFMAN_BENCH_API_KEY",
             Meaning.FORBIDDEN: "this key may read but not write",
@@ -269,35 +273,36 @@ class _Read:
 
 
 class _KeyCount:
-    """A `Listing` of partial key counts, from one response with all keys. Confman has no count request, and listing
-    each namespace would take many requests (each with a read barrier) and miss keys outside any namespace."""
+    """A `Listing` of a 1 for each key. Confman has no request that counts, or leaves out the values, so this lists one
+    namespace after another. ``/api/v1/configs`` would take one request, but makes a node load every value it has."""
 
-    _OVERLAP_BYTES = 64
-    """Bytes carried over between chunks: more than any match, so that a match across two chunks is found."""
+    def __init__(self, beginning: str, without: Sequence[str]) -> None:
+        self._beginning, self._without = beginning, without
+        self._namespaces_left: list[str] = []
+        self._listing: JsonListing[int] = (
+            _entry_counts(beginning[:-1])
+            if beginning.endswith("/")
+            else JsonListing("/api/v1/namespaces", self._note_namespace)
+        )
+        self.request = self._listing.request
 
-    def __init__(self, namespace_prefix: str, excluded_namespaces: Sequence[str]) -> None:
-        self.request: Request | None = Request("GET", "/api/v1/configs")
-        # In JSON, a quote inside a string is escaped, so these bytes occur only where an entry names its namespace.
-        exclusion = f'(?!(?:{"|".join(map(re.escape, excluded_namespaces))})")' if excluded_namespaces else ""
-        self._entry_pattern = re.compile(rf'"ns"\s*:\s*"{exclusion}{re.escape(namespace_prefix)}'.encode())
-        self._overlap = b""
-        self._list_started = False
+    def _note_namespace(self, item: Any) -> None:
+        if (name := _string_field(item, "path")).startswith(self._beginning) and name not in self._without:
+            self._namespaces_left.append(name)
 
     def feed(self, data: bytes) -> Iterator[int]:
-        if not self._list_started and (data := data.lstrip()):
-            self._list_started = True
-            if not data.startswith(b"["):
-                raise ValueError("no list")
-        data = self._overlap + data
-        whole = max(0, len(data) - self._OVERLAP_BYTES)
-        self._overlap = data[whole:]
-        yield sum(1 for match in self._entry_pattern.finditer(data) if match.start() < whole)
+        return self._listing.feed(data)
 
-    def end(self) -> Iterator[int]:
-        self.request = None
-        if not self._list_started:
-            raise ValueError("no list")
-        yield sum(1 for _ in self._entry_pattern.finditer(self._overlap))
+    def end(self) -> Sequence[int]:
+        self._listing.end()
+        if self._namespaces_left:
+            self._listing = _entry_counts(self._namespaces_left.pop())
+        self.request = self._listing.request
+        return ()
+
+
+def _entry_counts(namespace: str) -> JsonListing[int]:
+    return JsonListing(f"{namespace_path(namespace)}/config", lambda item: int(bool(_string_field(item, "key"))))
 
 
 def _string_field(item: Any, name: str) -> str:

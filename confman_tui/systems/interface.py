@@ -276,6 +276,13 @@ class Facts:
     """Whether a leader can hand over to a follower, on request or when it shuts down."""
     lists_keys: bool = True
     """Whether the system can list the keys of a namespace."""
+    keeps_values_from: int = field(default=0, kw_only=True)
+    """The size in bytes from which a value stays on disk for good, even after its key is deleted; 0 if none does."""
+    never_deleted: str = field(default="", kw_only=True)
+    """What the system calls such values, and anything else that stays, worded to follow "never deletes"."""
+    stores_equal_values_once: bool = field(default=False, kw_only=True)
+    stale_reads_advice: str = field(default="", kw_only=True)
+    """The server setting that prevents stale reads, as a clause."""
     advice_on_empty_500: str = field(default="", kw_only=True)
     """The likely cause of a 500 without a body, worded to follow a semicolon."""
     leader_only: bool = field(default=False, kw_only=True)
@@ -377,7 +384,8 @@ class System(Protocol):
         """List all namespaces; on a system without namespaces, those of ``among`` that have keys."""
 
     def count(self, beginning: str, without: Sequence[str]) -> Listing[int]:
-        """Count the keys of namespaces that start with ``beginning``, except ``without``, as numbers to be summed."""
+        """Count the keys of namespaces that start with ``beginning``, except ``without``, as numbers to be summed.
+        A ``beginning`` that ends with a slash names one namespace, and the cost then depends only on its size."""
 
 
 @runtime_checkable

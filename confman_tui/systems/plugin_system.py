@@ -113,6 +113,7 @@ class PluginSystem:
             advice=dict.fromkeys(UNKNOWN_CLIENT, advice),
             advice_by_reason=dict(plugin.advice),
             is_plugin=True,
+            keeps_values_from=int(plugin.keeps_values_from),
             lists_keys=guard.supports("keys"),
             leader_only=plugin.leader_only or leader_only,
         )

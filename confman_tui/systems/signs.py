@@ -11,7 +11,7 @@ from confman_tui.systems.interface import Meaning, Request, System
 from confman_tui.systems.members import MemberList
 from confman_tui.systems.refusals import outcome_of
 
-_UNUSED_KEY = "bench-health-check", "key-none"
+UNUSED_KEY = "bench-health-check", "key-none"
 """In a namespace of its own, because on Confman a read costs more the more keys its namespace has."""
 
 
@@ -72,7 +72,7 @@ def signs_of(system: object) -> Signs | None:
 
 def local_read_sign(system: System) -> Sign:
     """Return the `Signs.serves` check for a system without linearizable reads: a read of a key that doesn't exist."""
-    read = system.read(*_UNUSED_KEY)
+    read = system.read(*UNUSED_KEY)
 
     def is_answered(code: int, body: bytes) -> bool | None:
         outcome = outcome_of(system, code, body)

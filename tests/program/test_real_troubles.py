@@ -1,6 +1,7 @@
 """The whole program against the troubles that a real Confman has, on a stand-in for it and on a plug-in's store."""
 
 import json
+import re
 import time
 
 import pytest
@@ -115,3 +116,35 @@ def test_an_ordinary_election_raises_none_of_these_alarms(tmp_path):
     assert "reads fail" not in done.stderr
     assert {one["reason"]["kind"] for one in row["outages"] if one["fault"] and one["reason"]} <= {"no_leader"}
     assert "--request-timeout" not in done.stdout + done.stderr
+
+
+def test_a_read_only_run_lists_its_namespace_once_and_nothing_else(tmp_path):
+    trio = TroubledConfman()
+    for number in range(10):
+        trio.store("tiny", f"k{number}", "v")
+        trio.store("huge", f"k{number}", "v")
+    read = ["--headless", "--json", "--scenario", "read-1u", "--duration", "0.5s", "--read-only", "--namespace", "tiny"]
+    assert json.loads(run_on(trio, read, tmp_path).stdout)["scenarios"][0]["entries_before"] == 10
+    listings = [path for _, path in trio.requests if path.startswith("/api/") and "/config/" not in path]
+    assert listings == ["/api/v1/namespaces/tiny/config"]
+
+
+def test_disk_space_that_stays_is_announced_confirmed_and_reported(tmp_path):
+    trio, large = TroubledConfman(), [*WRITE, "--payload", "100KB"]
+    trio.store("huge", "k", "v")
+    with LyingCluster(trio.rule, trio) as cluster:
+        refused = run([*large, "--duration", "1h", "--nodes", cluster.nodes], tmp_path)
+        assert not trio.accepted
+        done = run([*large, "--json", "--nodes", cluster.nodes], tmp_path)
+        cleaned = run(["clean", "--nodes", cluster.nodes], tmp_path)
+    assert refused.returncode == 2
+    assert re.search(r"GB that can never be deleted.*needs --yes.*--payload-kind same", refused.stderr)
+    before, _, after = done.stderr.partition("seeding:")
+    assert re.search(r"up to \S+ MB on each node's disk may stay used for good.*--payload-kind same", before)
+    (row,) = json.loads(done.stdout)["scenarios"]
+    stayed_mb = float(re.search(r"about (\S+) MB stay on each node's disk", after)[1])
+    assert stayed_mb == pytest.approx((100 + row["requests"]) / 10.24, abs=0.3)
+    assert "nothing to remove" in cleaned.stdout
+    assert "Confman never deletes a blob" in cleaned.stderr
+    assert row["entries_before"] == 100
+    assert not [path for _, path in trio.requests if "configs" in path or "huge" in path]

@@ -21,12 +21,14 @@ MAX_CHECKED_READS = 250_000
 """Reads beyond this number are not checked. It is enough for a run of some hours."""
 
 
-def read_promise(facts: Facts, consistency: str) -> tuple[bool | None, str]:
+def read_promise(facts: Facts, consistency: str, *, demo: bool = False) -> tuple[bool | None, str]:
     """Return whether the system promises that reads of this consistency are linearizable, and a sentence on that."""
     consistency = consistency or next(iter(facts.consistencies), "")
     if consistency not in facts.stale_reads:
         return UNKNOWN_PROMISE
     if why := facts.stale_reads[consistency]:
+        if advice := facts.stale_reads_advice:
+            why += ", and the demo cluster imitates that" if demo else f"; {advice}"
         return False, f"{facts.title} does not promise linearizable reads here: {why}"
     return True, f"{facts.title} promises that these reads are linearizable"
 

@@ -9,9 +9,12 @@ from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 
+import httpx
+
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.discovery.detection import PROBE_TIMEOUT_S
 from confman_tui.clients.errors import UnreachableError
+from confman_tui.clients.grpc.transport import GrpcTransport
 from confman_tui.clients.poll_kind import PollKind
 from confman_tui.core.errors import ClusterError
 from confman_tui.core.event_loop import cancel_and_wait
@@ -85,6 +88,21 @@ async def _request_etcd_version(client: ClusterClient, node: str) -> str:
         if isinstance(error, UnreachableError) and error.kind is not PollKind.RESET:
             raise
     raise _NotServedError
+
+
+async def gateway_stream_limit(node: str, tls: ssl.SSLContext | None) -> int | None:
+    """Return how many requests at once a member's JSON gateway serves for all its clients together; None if unknown.
+    The gateway passes them over a single gRPC connection, so this is the limit that the member tells gRPC clients."""
+    method, path, body, headers = ETCD.status_request
+    transport = GrpcTransport(tls or ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT))
+    try:
+        async with asyncio.timeout(PROBE_TIMEOUT_S):
+            await transport.handle_async_request(httpx.Request(method, node + path, content=body, headers=headers))
+    except (httpx.HTTPError, TimeoutError):
+        return None
+    finally:
+        await transport.aclose()
+    return transport.max_streams
 
 
 async def _is_peer_port(client: ClusterClient, node: str) -> bool:

@@ -31,6 +31,7 @@ _DATA, _HEADERS, _PRIORITY, _RST_STREAM, _SETTINGS, _PUSH_PROMISE, _PING, _GOAWA
 _END_STREAM, _ACK, _END_HEADERS, _PADDED, _HAS_PRIORITY = 0x1, 0x1, 0x4, 0x8, 0x20
 _HEADER_TABLE_SIZE, _ENABLE_PUSH, _INITIAL_WINDOW_SIZE, _MAX_FRAME_SIZE = 1, 2, 4, 5
 _REFUSED_STREAM: Final = 7
+_MAX_CONCURRENT_STREAMS: Final = 3
 _DEFAULT_WINDOW, _DEFAULT_FRAME_BYTES, _UINT31_MAX = 65_535, 16_384, 2**31 - 1
 _FIXED_LENGTHS: Final = {_PRIORITY: 5, _RST_STREAM: 4, _PING: 8, _WINDOW_UPDATE: 4}
 _FRAME: Final = Struct(">IBI")
@@ -126,6 +127,8 @@ class Channel:
     def __init__(self, max_body_bytes: int) -> None:
         self.ready = False
         """Whether the server's SETTINGS frame has arrived. No request is sent before that."""
+        self.max_streams: int | None = None
+        """How many calls at once the server allows on one connection; None if it names no limit."""
         self.status: GrpcStatus | None = _OK
         """The latest call's status; None while the call is in progress."""
         self.headers: Mapping[bytes, bytes] = {}
@@ -346,6 +349,8 @@ class Channel:
             if name == _INITIAL_WINDOW_SIZE:
                 self._stream_window += value - self._initial_window
                 self._initial_window = value
+            elif name == _MAX_CONCURRENT_STREAMS:
+                self.max_streams = value
             elif name == _MAX_FRAME_SIZE:
                 if not _DEFAULT_FRAME_BYTES <= value < 2**24:
                     raise MalformedError("an impossible frame size")

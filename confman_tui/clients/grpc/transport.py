@@ -110,6 +110,8 @@ class GrpcTransport(LightTransport):
         super().__init__(tls)
         self._http2_tls = http2_context(tls)
         self._idle_grpc_connections: dict[Origin, list[_Connection]] = {}
+        self.max_streams: int | None = None
+        """The limit of calls per connection of the server that was called last; None if it names none."""
         self._cached_route = lru_cache(maxsize=128)(Route)
 
     async def handle_async_request(self, request: httpx.Request) -> httpx.Response:
@@ -131,6 +133,7 @@ class GrpcTransport(LightTransport):
         channel = connection.channel
         while not channel.ready:
             await connection.wait_for_data()
+        self.max_streams = channel.max_streams
         connection.send(channel.start(route.headers, message, keep_open=route.streaming))
         while channel.status is None:
             if route.one_reply:

@@ -44,9 +44,11 @@ from confman_tui.settings import Settings
 from confman_tui.settings.fault_injection import FaultInjectionMethods
 from confman_tui.settings.fault_kinds import ALL_FAULTS, FaultKind
 from confman_tui.settings.setting import MONITORING_COMMANDS
+from confman_tui.settings.workload import Workload
 from confman_tui.systems import CONFMAN, SYSTEMS
 from confman_tui.systems.interface import System
 from confman_tui.systems.members import NamesResponder
+from confman_tui.systems.signs import UNUSED_KEY
 from confman_tui.workloads.compatibility import unsupported_scenarios
 
 MakeDemo = Callable[[Settings], DemoControl]
@@ -169,6 +171,7 @@ class ClusterConnection:
         self.dataset = (ExistingData if settings.read_only else Dataset)(
             settings, self.data_client, self.monitor, emit, stop, clock, exiting
         )
+        self.dataset.permanent_space.matters = demo is None
 
     @property
     def nodes(self) -> tuple[str, ...]:
@@ -269,8 +272,10 @@ class ClusterConnection:
         leader = await self.wait_for_leader(Phase.FINDING)
         if leader is not None:
             # a reader may have no access to the benchmark's keys
-            if not self._settings.read_only or self.system is CONFMAN:
+            if not self._settings.read_only:
                 await self.client.list_namespaces(leader)
+            elif self.system is CONFMAN:
+                await self.client.get_entry(leader, *UNUSED_KEY)
             given = self._settings.max_connections
             self.connection_limit = await ConnectionLimit.read(self.client, self.monitor.view.responding, given)
 
@@ -324,9 +329,9 @@ class ClusterConnection:
             )
         return monitor.view.write_endpoint
 
-    async def count_keys(self) -> int | None:
-        """Count the cluster's keys, retrying if the leader changes; None after a stop. Raises ClusterError if the
-        cluster is unavailable."""
+    async def count_keys(self, workload: Workload | None = None) -> int | None:
+        """Count the keys that a workload uses (`Dataset.count_keys`), retrying if the leader changes; None after a
+        stop. Raises ClusterError if the cluster is unavailable."""
         if await self.wait_for_leader() is None:
             return None
         requests = LeaderRequests(lambda: self.monitor.view.write_endpoint, self._stop)
@@ -335,12 +340,17 @@ class ClusterConnection:
             # The view may be some polls old, and name a leader that has just been restarted.
             if not self.monitor.view.leader_has_no_endpoint:
                 await self.client.require_leader(node)
-            return await self.dataset.count_keys(node)
+            return await self.dataset.count_keys(node, workload)
 
         try:
             return await requests.run_on_leader(count)
         except StoppedError:
             return None
+
+    @property
+    def is_imitation(self) -> bool:
+        """Whether the nodes are this program's own imitation of Confman."""
+        return self.demo is not None and self.system is CONFMAN and getattr(self._settings, "launch", None) is None
 
     @property
     def data_is_temporary(self) -> bool:

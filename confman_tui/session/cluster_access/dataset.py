@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import secrets
 import time
 from collections.abc import Awaitable, Callable, Sequence
@@ -11,19 +10,18 @@ from dataclasses import replace
 from pathlib import Path
 
 from confman_tui.clients.client import ClusterClient
-from confman_tui.clients.errors import KeyReadOnlyError
 from confman_tui.clients.key_by_key import KeyByKeyClient
 from confman_tui.clients.leader_requests import StoppedError, unless_stopped
 from confman_tui.core import paths
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import EXIT_SAVE_FAILED, ClusterError, UsageError
 from confman_tui.results.files.output_folder import os_error_text
+from confman_tui.session.cluster_access.permanent_space import PermanentSpace
 from confman_tui.session.events import LeftoversFound, Level, NoticeGiven, Phase, ProgressMade, Sink
 from confman_tui.session.monitors.cluster_monitor import Monitor
 from confman_tui.settings import Settings
 from confman_tui.settings.setting import CLEAN
 from confman_tui.settings.tiers import (
-    NAMESPACE_PREFIX,
     PROBE_NAMESPACE,
     SHARED_NAMESPACES,
     TIERS,
@@ -104,8 +102,7 @@ class Dataset:
         self._leftover_namespaces: tuple[str, ...] = ()
         self._last_known_quota = QuotaSpace()
         self._members_with_unknown_quota: list[str] = []
-        self._other_programs_key_count: int | None = None
-        """Counted once, because that is expensive for a large cluster."""
+        self.permanent_space = PermanentSpace(client.system.facts, self._notice)
         self.registry_files: tuple[str, ...] = ()
         """The path of the JSON file that lists the seeded keys; empty until it is written."""
         self.before_removing: Callable[[], Awaitable[None]] | None = None
@@ -156,14 +153,11 @@ class Dataset:
         sizes = [member.db_bytes for member in health.members if member.db_bytes] if health is not None else []
         return self._last_known_quota.with_db_size(max(sizes)) if sizes else self._last_known_quota
 
-    async def count_keys(self, node: str) -> int:
-        """Count all keys on the cluster through ``node``, including other programs' keys, whose count may be cached."""
-        if self._client.system.facts.has_namespaces:
-            with contextlib.suppress(KeyReadOnlyError):
-                return await self._client.count_entries(node)
-        if self._other_programs_key_count is None:
-            self._other_programs_key_count = await removal.count_other_keys(self._client, node)
-        return self._other_programs_key_count + await self._client.count_entries(node, NAMESPACE_PREFIX)
+    async def count_keys(self, node: str, workload: Workload | None = None) -> int:
+        """Count, through ``node``, the keys in the namespaces that a workload uses; by default in the tier's."""
+        own = self._key_space.namespaces if workload is not None and self._key_space is not None else ()
+        uses_tier = not own or (workload is not None and OperationKind.PUT in workload.mix)
+        return await self._client.count_entries(node, (*own, *(self.namespaces if uses_tier else ())))
 
     @property
     def claimed(self) -> bool:
@@ -189,10 +183,7 @@ class Dataset:
         """Find the benchmark's data, for the tier given to the ``clean`` command or else for all tiers. With
         ``claimed_elsewhere``, include tiers reserved from other machines, whose programs may or may not still run."""
         node = self._leader() or self._monitor.responding_or_all_nodes()[0]
-        seen = await removal.take_inventory(
-            self._client, node, ignore_remote_claims=claimed_elsewhere, other_keys=self._other_programs_key_count
-        )
-        self._other_programs_key_count = seen.other_keys
+        seen = await removal.take_inventory(self._client, node, ignore_remote_claims=claimed_elsewhere)
         if (tier := self.settings.clean_tier) is not None:
             free = tuple(name for name in seen.unclaimed_namespaces if is_of_tier(name, tier))
             seen = replace(
@@ -202,7 +193,7 @@ class Dataset:
         return seen
 
     async def announce_leftovers(self) -> None:
-        """Report, once before seeding, the keys of other programs and the data left by earlier runs."""
+        """Report, once before seeding, the namespaces of other programs and the data left by earlier runs."""
         mine = self._lease.namespace if self._lease is not None else ""
         if not (facts := self._client.system.facts).lists_keys:
             self._notice(f"{facts.title} can't list keys: leftovers and benchmarks on other machines are not checked")
@@ -248,6 +239,7 @@ class Dataset:
         (await self.fetch_free_quota()).check("seeding", self.tier.key_count, size)
         await check_value_size(self._client, self._leader(), size)
         self.dirty = True
+        self.permanent_space.add_seeded(self.tier.key_count, {size: 1.0})
         self._keys_before_fill = ()
         self.seeded_value_bytes = size
         progress = ProgressReporter(Phase.SEEDING, self._emit)
@@ -295,6 +287,7 @@ class Dataset:
         """Write ``count`` additional keys, which are then read like the seeded ones; fewer after a stop."""
         (await self.fetch_free_quota()).check("seeding", count, self.seeded_value_bytes)
         self._keys_before_fill = self._keys_before_fill or self.keys
+        self.permanent_space.add_seeded(count, {self.seeded_value_bytes: 1.0})
         progress = ProgressReporter(Phase.SEEDING, self._emit)
         more = await seeding.seed_more_keys(
             self._client, self._leader, self.namespaces, count, self.seeded_value_bytes, progress, self._stop
@@ -321,6 +314,7 @@ class Dataset:
             )
         if workload.seeded_key_count:
             sizes, progress = workload.size_weights(payload_bytes), ProgressReporter(Phase.SEEDING, self._emit)
+            self.permanent_space.add_seeded(workload.seeded_key_count, sizes)
             await seeding.seed_key_space(self._client, self._leader, keys, sizes, progress, self._stop)
         return keys
 
@@ -390,6 +384,7 @@ class Dataset:
         if note := self._client.system.facts.after_cleaning:
             removed = await self.removal_text((*self.namespaces, *workload_namespaces(self.tier.name)))
             self._notice(f"the benchmark's keys are {removed}; {note}")
+        self.permanent_space.report_what_stays()
 
     async def release_tier(self) -> None:
         lease, self._lease = self._lease, None

@@ -5,12 +5,12 @@ from __future__ import annotations
 import contextlib
 from collections.abc import Sequence
 
-from confman_tui.clients.errors import KeyReadOnlyError
 from confman_tui.clients.leader_requests import StoppedError, unless_stopped
 from confman_tui.core.errors import ClusterError, UsageError
 from confman_tui.session.cluster_access.dataset import Dataset, ProgressReporter
 from confman_tui.session.events import Phase
 from confman_tui.settings.scenarios import CATALOGUE
+from confman_tui.settings.workload import Workload
 from confman_tui.systems import ETCD
 from confman_tui.workloads.data.removal import DataInventory
 
@@ -27,10 +27,8 @@ class ExistingData(Dataset):
         names = self.settings.namespaces
         return names if self._client.system is ETCD else tuple(name.lstrip("/") or "/" for name in names)
 
-    async def count_keys(self, node: str) -> int:
-        """Count the cluster's keys; without the permission for that, count only the keys that the benchmark reads."""
-        with contextlib.suppress(KeyReadOnlyError):
-            return await super().count_keys(node)
+    async def count_keys(self, node: str, workload: Workload | None = None) -> int:
+        """Return the number of keys that were listed for reading, without a request."""
         return len(self.keys)
 
     async def claim(self) -> None:

@@ -6,10 +6,13 @@ import asyncio
 import math
 import secrets
 import time
+from collections.abc import Sequence
 from contextlib import suppress
 
 from confman_tui.clients.client import ClusterClient
+from confman_tui.clients.discovery.protocols import gateway_stream_limit
 from confman_tui.clients.leader_requests import LeaderRequests, StoppedError, unless_stopped
+from confman_tui.clients.tls import context_for
 from confman_tui.core.child_process.pipes import MessagePipe
 from confman_tui.core.child_process.start import ChildProcess, start
 from confman_tui.core.clock import Clock
@@ -23,7 +26,8 @@ from confman_tui.results.timeline.cluster_events import StreamsSampled
 from confman_tui.session.events import Level, NoticeGiven, Sink
 from confman_tui.session.monitors.cluster_monitor import Monitor
 from confman_tui.settings.scenarios import WATCHER_OR_LEASE_PER_USER
-from confman_tui.systems import SYSTEMS
+from confman_tui.systems import ETCD, SYSTEMS
+from confman_tui.systems.interface import HTTP
 from confman_tui.systems.streams import STREAMS
 from confman_tui.workloads.compatibility import streams_for
 from confman_tui.workloads.streams.lease_registry import revoke_registered
@@ -31,6 +35,9 @@ from confman_tui.workloads.streams.leases import MAX_RENEWALS_PER_S, MIN_RENEWAL
 
 _MIN_FINISH_TIMEOUT_S = 10.0
 """The minimum time allowed for the last watch events and lease renewals, even with a short ``--wait``."""
+_SPARE_GATEWAY_STREAMS = 2
+"""Streams that the watchers must leave to the polls and the writes."""
+_GATEWAY_ADVICE = "over the JSON gateway they may use up etcd's --max-concurrent-streams, which gRPC avoids"
 _LEASE_REMOVAL_TIMEOUT_S = 2.0
 """How long the removal of leases goes on after a stop, or without progress. The final cleanup tries again."""
 
@@ -58,6 +65,25 @@ def planned_watchers_and_leases(plan: RunPlan) -> tuple[int, int, int]:
     return watchers, leases, int(ttl_s)
 
 
+def _watches_through_gateway(plan: RunPlan) -> bool:
+    return bool(plan.workload.watchers) and SYSTEMS[plan.access.system] is ETCD and plan.access.protocol == HTTP
+
+
+async def check_gateway_streams(plan: RunPlan, nodes: Sequence[str], *, has_faults: bool) -> None:
+    """Raise UsageError if the run's watchers would take all streams of an etcd member's JSON gateway, which would then
+    hang for every client. During a fault, the watchers of one member move to the others."""
+    if not _watches_through_gateway(plan):
+        return
+    tls, watchers = context_for(nodes, plan.tls), planned_watchers_and_leases(plan)[0]
+    limit = min(filter(None, await asyncio.gather(*(gateway_stream_limit(node, tls) for node in nodes))), default=0)
+    members = max(1, len(nodes) - has_faults)
+    if limit and watchers > (allowed := max(0, limit - _SPARE_GATEWAY_STREAMS) * members):
+        raise UsageError(
+            f"{plan.scenario}: {watchers:,} watchers would use up the {limit:,} streams of a member's JSON gateway "
+            f"(etcd's --max-concurrent-streams); use --protocol grpc, or at most {allowed:,} watchers"
+        )
+
+
 class StreamMonitor:
     """Runs a workload's watchers and leases, if any. Call `start` before the load, `finish` after, `close` always."""
 
@@ -83,9 +109,8 @@ class StreamMonitor:
             self._spawn_process()
             await unless_stopped(self._ready.wait(), stop, 0.0)
             if self._ended.is_set():
-                raise ClusterError(
-                    f"{self._plan.scenario}: {self.kinds_text} could not be started: {self._exit_reason()}"
-                )
+                text = f"{self._plan.scenario}: {self.kinds_text} could not be started: {self._exit_reason()}"
+                raise ClusterError(f"{text}; {_GATEWAY_ADVICE}" if _watches_through_gateway(self._plan) else text)
             started = not stop.is_set()
         except StoppedError:
             pass

@@ -135,7 +135,7 @@ class ActivityRunner:
 
     def confirm_seeding(self, volume: SeedVolume) -> None:
         """Accept this amount of data to seed, and restart the activity that needed the confirmation."""
-        self._session.confirmed_bytes = volume.total_bytes
+        self._session.confirmed_bytes = max(self._session.confirmed_bytes, volume.total_bytes)
         self.begin(self._latest_activity)
 
     async def shut_down(self, within_s: float) -> None:

@@ -86,7 +86,8 @@ class _CapacitySearch:
         first, last = (
             plan_for(session, self._scenario, self._trial_step(rate)) for rate in (self._start_rate, self._max_rate)
         )
-        await preflight(session, [replace(first, users=last.users)] * ceil(2 / MAX_FREE_QUOTA_SHARE), scheduled=False)
+        trials = [replace(first, users=last.users)] * ceil(2 / MAX_FREE_QUOTA_SHARE)
+        await preflight(session, trials, scheduled=False, heaviest=last)
         await session.seed_if_needed()
         if not session.stopping():
             self._quota_left_to_others_bytes = (1 - MAX_FREE_QUOTA_SHARE) * (

@@ -25,6 +25,7 @@ from confman_tui.session.running.write_check import verify_run
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.session.watch.unlisted_members import UnlistedMembers
+from confman_tui.settings.tiers import PROBE_NAMESPACE
 from confman_tui.settings.workload import OperationKind
 
 
@@ -42,6 +43,8 @@ async def verify_and_build_result(session: Session, run: ScenarioRun, *, open_en
         await run.streams.finish(session.stop_verifying, session.settings.wait_s)
     cluster.monitor.drain_writes()
     log, started = cluster.monitor.stop_recording(), outcome.started - run.plan.warmup_s
+    writes = log.read_back_write_count() - log.read_back_write_count(PROBE_NAMESPACE)
+    cluster.dataset.permanent_space.add_run(run.plan, writes)
     await wait_for_recovery(session)
     lost = [(one.origin, one.old_leader or "") for one in run.timeline.elections]
     history = RunHistory(log, tuple(cluster.incidents.faults), started, outcome.ended, run.plan.access.system, lost)
@@ -66,7 +69,7 @@ async def verify_and_build_result(session: Session, run: ScenarioRun, *, open_en
     findings += [finding_on_locustfile(run, outcome)] if run.plan.workload.locustfile else []
     reads = None
     if has_registers:
-        promise = read_promise(cluster.system.facts, cluster.found.access.consistency)
+        promise = read_promise(cluster.system.facts, cluster.found.access.consistency, demo=cluster.is_imitation)
         strict = session.settings.check_reads == "strict"
         reads, finding = await asyncio.to_thread(check_reads, history, strict=strict, promise=promise)
         findings.append(finding)

@@ -13,13 +13,15 @@ from confman_tui.faults.quorum import why_never_safe
 from confman_tui.load.open_files import raise_open_file_limit
 from confman_tui.load.run_model import RunPlan
 from confman_tui.session.events import Level
-from confman_tui.session.monitors.streams import planned_watchers_and_leases
+from confman_tui.session.monitors.streams import check_gateway_streams, planned_watchers_and_leases
 from confman_tui.session.running.fault_scheduler import peer_of_step, target_nodes_of_step
 from confman_tui.session.running.locustfiles import reject_unsupported_locustfile_options
-from confman_tui.session.running.runs import planned_writes, schedule_of
+from confman_tui.session.running.runs import max_write_rate, planned_writes, schedule_of
 from confman_tui.session.session import Session
+from confman_tui.settings import volume
 from confman_tui.settings.fault_kinds import ALL_FAULTS, FaultKind
 from confman_tui.settings.fault_schedule import MAJORITY, FaultStep, Schedule
+from confman_tui.settings.payload_kinds import PayloadKind
 from confman_tui.settings.scenarios import DRILL_NAME
 from confman_tui.settings.workload import OperationKind
 from confman_tui.workloads.compatibility import check_workload
@@ -28,12 +30,22 @@ from confman_tui.workloads.streams.calls import stream_connections
 
 _FAULTS_THAT_HANG_REQUESTS = frozenset(kind for kind in ALL_FAULTS if not kind.ends_process)
 
+_OPEN_ENDED_RUN_MINUTES = 5
+"""How long a run without a duration is assumed to last, for the disk space that it takes for good."""
+
 
 async def preflight(
-    session: Session, plans: Sequence[RunPlan], *, fault: str | None = None, scheduled: bool = True
+    session: Session,
+    plans: Sequence[RunPlan],
+    *,
+    fault: str | None = None,
+    scheduled: bool = True,
+    extra_keys: int = 0,
+    heaviest: RunPlan | None = None,
 ) -> None:
     """Check the planned runs (one plan per repeat) and raise the open-file limit. Raises UsageError for an unsafe or
-    impossible run. ``fault`` is a drill's kind of fault; ``scheduled`` is whether ``--faults`` applies."""
+    impossible run. ``fault`` is a drill's kind of fault; ``scheduled`` is whether ``--faults`` applies. A sweep seeds
+    ``extra_keys`` besides the tier's, and a search may go on to any number of runs up to the ``heaviest``."""
     settings, cluster = session.settings, session.cluster
     await session.require_consistent_members()
     warnings: dict[str, None] = {}
@@ -49,6 +61,7 @@ async def preflight(
         _check_schedule(cluster.incidents.injector, schedule)
         schedules.append(schedule)
         faults = [fault, *(step.kind for step in schedule)]
+        await check_gateway_streams(plan, cluster.monitor.view.ready, has_faults=any(faults))
         if (limit := cluster.connection_limit) is not None:
             stalls = not _FAULTS_THAT_HANG_REQUESTS.isdisjoint(faults)
             warnings[limit.check(plan, len(cluster.monitor.view.ready), stalls=stalls, stream_connections=beside)] = (
@@ -64,6 +77,7 @@ async def preflight(
         }
         for size, cas in sorted(sizes):
             await check_value_size(cluster.client, cluster.monitor.view.write_endpoint, size, cas=cas)
+        _check_permanent_space(session, [replace(heaviest, duration_s=None)] if heaviest else plans, extra_keys)
     for warning in filter(None, warnings):
         session.notice(warning, Level.WARNING)
 
@@ -120,3 +134,24 @@ async def _check_quota(session: Session, plans: Sequence[RunPlan]) -> None:
     space.check_bytes("seeding", seeding)
     runs = sum(stored_bytes(planned_writes(plan) + plan.workload.seeded_key_count, plan.value_bytes) for plan in plans)
     space.check_bytes(", ".join(dict.fromkeys(plan.scenario for plan in plans)), seeding + runs)
+
+
+def _check_permanent_space(session: Session, plans: Sequence[RunPlan], extra_keys: int) -> None:
+    """Warn of the disk space that no cleanup frees. Raises UnconfirmedVolumeError if it is too much."""
+    dataset = session.cluster.dataset
+    space, tier_keys, usual = dataset.permanent_space, dataset.tier.key_count, {dataset.default_value_bytes: 1.0}
+    seeded, written = space.bytes_of_values(extra_keys, usual), 0
+    for plan in plans:
+        reseeds = bool(session.settings.payload_steps) and plan.write_share < 1
+        keys = plan.workload.seeded_key_count + (tier_keys if reseeds else 0)
+        seeded += space.bytes_of_values(keys, plan.workload.size_weights(plan.payload_bytes))
+        seconds = plan.warmup_s + (plan.duration_s or 60 * _OPEN_ENDED_RUN_MINUTES)
+        written += space.bytes_of_writes(plan, max_write_rate(plan) * seconds)
+    if seeded + written:
+        volume.check(session.settings, session.confirmed_bytes, seeded + written)
+    open_ended = written and any(plan.duration_s is None for plan in plans)
+    space.warn(
+        seeded + written + (0 if dataset.seeded else space.bytes_of_values(tier_keys, usual)),
+        f" for every {_OPEN_ENDED_RUN_MINUTES} minutes of load" if open_ended else "",
+        avoidable=bool(written) and session.settings.payload_kind != PayloadKind.SAME,
+    )

@@ -228,7 +228,7 @@ async def new_run(
     if plan.workload.locustfile:  # on a small machine, its import can delay the polls
         await session.cluster.monitor.wait_for_normal_polling(NORMAL_POLLING_TIMEOUT_S, session.stopping)
     await session.cluster.generator_monitor.prepare_run()
-    entries_before = await session.cluster.count_keys() or 0  # None after a stop: the run will not begin
+    entries_before = await session.cluster.count_keys(plan.workload) or 0  # None after a stop: the run will not begin
     space = await session.cluster.dataset.fetch_free_quota() if plan.write_share else QuotaSpace()
     space.check(plan.scenario, planned_writes(plan), plan.value_bytes)
     thresholds = thresholds_for_run(
@@ -263,21 +263,25 @@ async def _with_workload_keys_seeded(session: Session, plan: RunPlan) -> RunPlan
     return replace(plan, key_space=key_space)
 
 
+def max_write_rate(plan: RunPlan) -> float:
+    """Estimate how many writes per second a run makes at most."""
+    fastest = min(
+        plan.users * _MAX_WRITES_PER_USER_PER_S, _MAX_BYTES_PER_S / plan.workload.mean_value_bytes(plan.payload_bytes)
+    )
+    return plan.write_share * (_paced_rate(plan) or fastest)
+
+
+def _paced_rate(plan: RunPlan) -> float:
+    """Return the requests per second that the run's rate or think time allows; 0 if it has neither."""
+    pause_s = sum(plan.wait_s) / 2
+    return plan.rate or (plan.users / pause_s if pause_s else 0.0)
+
+
 def planned_writes(plan: RunPlan) -> float:
     """Estimate how many writes a run makes at most, from its rate or think time. A run with neither has no known speed,
     so count only the writes that it could make at full speed between being told to stop and stopping."""
-    pause_s = sum(plan.wait_s) / 2
-    rate = plan.rate or (plan.users / pause_s if pause_s else 0.0)
-    if not rate:
-        return (
-            plan.write_share
-            * min(
-                plan.users * _MAX_WRITES_PER_USER_PER_S,
-                _MAX_BYTES_PER_S / plan.workload.mean_value_bytes(plan.payload_bytes),
-            )
-            * MAX_STOP_DELAY_S
-        )
-    return plan.write_share * rate * (plan.warmup_s + (plan.duration_s or MAX_STOP_DELAY_S))
+    seconds = plan.warmup_s + (plan.duration_s or MAX_STOP_DELAY_S) if _paced_rate(plan) else MAX_STOP_DELAY_S
+    return max_write_rate(plan) * seconds
 
 
 def announce_run(session: Session, run: ScenarioRun, *, number: int = 1, runs: int = 1, step: str = "") -> None:

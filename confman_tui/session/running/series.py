@@ -27,7 +27,7 @@ KEY_COUNT_TOLERANCE, KEY_COUNT_TOLERANCE_SHARE = 5, 0.01
 """A sweep step's result gets a note if the actual key count differs from the wanted one by more than both of these: a
 number of keys, and a share of the wanted count. Smaller differences come from leftover probe and run keys."""
 MAX_KEY_COUNT_RATIO = 1.1
-"""A cluster with more than this many times the wanted keys can't be measured at that size."""
+"""A tier with more than this many times the wanted keys can't be measured at that size."""
 
 
 def _step_label(number: int, total: int, value: str = "") -> str:
@@ -35,11 +35,11 @@ def _step_label(number: int, total: int, value: str = "") -> str:
 
 
 class TooManyKeysError(UsageError):
-    """The cluster already has more keys than every key count requested for the sweep."""
+    """The tier already has more keys than every key count requested for the sweep."""
 
     def __init__(self, keys: int, seeded_keys: int) -> None:
         super().__init__(
-            f"--entries: the cluster holds {keys:,} keys already, more than every requested size; name a larger one"
+            f"--entries: the tier has {keys:,} keys already, more than every requested size; name a larger one"
         )
         self.keys = keys
         self.seeded_keys = seeded_keys
@@ -183,17 +183,12 @@ async def run_sweep(session: Session) -> None:
     session.check_volume(command=SWEEP)
     dataset, sizes = session.cluster.dataset, session.settings.entries
     held = await session.cluster.count_keys() or 0
-    if (
-        not dataset.claimed
-        and held > MAX_KEY_COUNT_RATIO * sizes[-1]
-        and (await dataset.find_benchmark_data()).unclaimed_namespaces == ()
-    ):
-        raise TooManyKeysError(held, 0)
     (await dataset.fetch_free_quota()).check("the sweep", sizes[-1] - held, dataset.default_value_bytes)
     await preflight(
         session,
         [plan_for(session, session.settings.scenario(name), step) for name in SWEEP_SCENARIOS] * len(sizes),
         scheduled=False,
+        extra_keys=max(0, sizes[-1] - dataset.tier.key_count),
     )
     await session.seed_if_needed()
     if not session.stopping():
@@ -209,7 +204,7 @@ async def run_sweep(session: Session) -> None:
 
 async def _run_sweep_steps(session: Session) -> None:
     """Measure at each key count, removing a run's writes before the next, then reset the data. Raises UsageError if the
-    cluster has too many keys or a step needs too much memory. Finished steps are saved even after a ClusterError."""
+    tier has too many keys or a step needs too much memory. Finished steps are saved even after a ClusterError."""
     settings = session.settings
     sizes = settings.entries
     length = settings.duration_s or DEFAULT_SWEEP_RUN_S
@@ -227,7 +222,7 @@ async def _run_sweep_steps(session: Session) -> None:
                 if held > MAX_KEY_COUNT_RATIO * size:
                     saver.skip_step(size)
                     left_out.append(f"{size:,}")
-                    too_many = f"keys are skipped: the cluster holds {held:,} already"
+                    too_many = f"keys are skipped: the tier has {held:,} already"
                     continue
                 if left_out:
                     which = " and ".join(filter(None, (", ".join(left_out[:-1]), left_out[-1])))
@@ -255,7 +250,7 @@ async def _remove_sweep_keys(session: Session) -> None:
 
 
 async def _seed_up_to(session: Session, size: int) -> int:
-    """Seed keys until the whole cluster has ``size`` of them; returns the actual number."""
+    """Seed keys until the tier has ``size`` of them; returns the actual number."""
     held = await session.cluster.count_keys()
     if held is None or held >= size or session.stopping():
         return held or 0

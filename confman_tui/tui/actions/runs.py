@@ -93,8 +93,10 @@ class RunActions(BaseApp):
 
     def confirm_seeding(self, volume: SeedVolume) -> None:
         """Ask the user whether to seed this much data, and tell the session if the user agrees."""
-        facts = (f"This writes {volume}.", "Each node keeps all of it in memory and on its disk.")
-        dialog = ConfirmDialog("seed this much data?", facts, "", "seed it")
+        verb, where = "seed", "Each node keeps all of it in memory and on its disk."
+        if volume.permanent_bytes:
+            verb, where = "write", "No cleanup frees that disk space. --payload-kind same may avoid most of it."
+        dialog = ConfirmDialog(f"{verb} this much data?", (f"This writes {volume}.", where), "", f"{verb} it")
         self.push_screen(dialog, lambda sure: self.session.confirm_seeding(volume) if sure else None)
 
     def action_put_back(self) -> None:

@@ -9,12 +9,10 @@ from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass
 
 from confman_tui.clients.client import ClusterClient
-from confman_tui.clients.errors import KeyReadOnlyError
 from confman_tui.clients.leader_requests import LeaderGetter, LeaderRequests, ProgressCallback, StoppedError
 from confman_tui.cluster.states import ClusterView
 from confman_tui.core.errors import ClusterError
 from confman_tui.settings.tiers import (
-    NAMESPACE_PREFIX,
     SHARED_NAMESPACES,
     TIERS,
     is_benchmark_namespace,
@@ -51,24 +49,20 @@ class UsedTier:
 @dataclass(frozen=True, slots=True)
 class DataInventory:
     other_data_text: str
-    """Other programs' data as text, such as ``3 namespaces`` or ``12,345 keys``; empty if none is visible."""
+    """Other programs' data as text, such as ``3 namespaces``. Empty if none is visible, and on a system without
+    namespaces, which would have to scan all its keys."""
     unclaimed_namespaces: tuple[str, ...]
     """The benchmark's namespaces that no other program is known to use, sorted by name."""
     used_tiers: tuple[UsedTier, ...]
     """Tiers that other programs have claimed. Those claimed from other machines may also be listed as unclaimed."""
-    other_keys: int | None = None
-    """The number of other programs' keys; None if they were not counted."""
 
 
-async def take_inventory(
-    client: ClusterClient, node: str, *, ignore_remote_claims: bool = True, other_keys: int | None = None
-) -> DataInventory:
+async def take_inventory(client: ClusterClient, node: str, *, ignore_remote_claims: bool = True) -> DataInventory:
     """Find the benchmark's data on the cluster, and who uses it.
 
     This process's namespaces count as unclaimed. ``bench-probe`` and ``bench-registers`` are included if they have a
     key, because keys can exist without their namespace. With ``ignore_remote_claims``, tiers claimed from another
-    machine count as unclaimed too: only the user knows whether that program still runs. ``other_keys``, the number of
-    other programs' keys, is queried if None."""
+    machine count as unclaimed too: only the user knows whether that program still runs."""
     paths = {namespace.path for namespace in await client.list_namespaces(node)}
     found = {path for path in paths if is_benchmark_namespace(path)}
     namesakes = {path.lower() for path in paths - found} if client.system.facts.ignores_case else set()
@@ -83,21 +77,9 @@ async def take_inventory(
         used.append(UsedTier(tier, owner, tuple(sorted(found & of_tier))))
         if owner.on_this_machine or not ignore_remote_claims:
             free -= {*of_tier, *SHARED_NAMESPACES}
-    if client.system.facts.has_namespaces:
-        count, unit = len(paths - found), "namespace"
-    else:
-        other_keys = await count_other_keys(client, node) if other_keys is None else other_keys
-        count, unit = other_keys, "key"
-    others = f"{count:,} {unit}{'s' if count != 1 else ''}" if count else ""
-    return DataInventory(others, tuple(sorted(free)), tuple(used), other_keys)
-
-
-async def count_other_keys(client: ClusterClient, node: str) -> int:
-    """Count other programs' keys that this user may see. The node scans all its keys for this."""
-    try:
-        return max(0, await client.count_entries(node) - await client.count_entries(node, NAMESPACE_PREFIX))
-    except KeyReadOnlyError:
-        return 0
+    count = len(paths - found) if client.system.facts.has_namespaces else 0
+    others = f"{count:,} namespace{'s' if count != 1 else ''}" if count else ""
+    return DataInventory(others, tuple(sorted(free)), tuple(used))
 
 
 def tiers_in_use_lines(inventory: DataInventory) -> list[str]:
