@@ -220,9 +220,9 @@ def _downtime_line(window: WriteWindow, end: float) -> EventLine | None:
 
 
 def sweep_refusal_text(event: SweepRefused) -> str:
-    """Explain why a sweep (runs at growing key counts) can't start: the cluster already has too many keys."""
+    """Explain why a sweep (runs at growing key counts) can't start: the tier already has too many keys."""
     return (
-        f"no sweep: the cluster holds {formatting.count(event.held)} keys, {formatting.count(event.seeded)} of them "
+        f"no sweep: the tier has {formatting.count(event.held)} keys, {formatting.count(event.seeded)} of them "
         f"seeded, and {formatting.count(event.largest)} is the largest size requested"
     )
 

@@ -15,7 +15,7 @@ from urllib.parse import urlsplit
 
 import psutil
 
-from confman_tui.clients.client import ClusterClient
+from confman_tui.clients.client import BENCHMARK_NAMESPACES, ClusterClient
 from confman_tui.core.errors import ClusterError
 from confman_tui.demo.processes.etcd import EtcdCluster
 from confman_tui.demo.processes.supervisor import DemoCluster
@@ -61,9 +61,9 @@ class ClusterUnderTest:
         return wait_for(lambda: self._run_task(leads), "a leader", 60.0)
 
     def entries(self) -> int:
-        """How many entries the cluster holds, as its leader counts them."""
+        """How many entries the benchmark's namespaces hold, as its leader counts them."""
         leader = self.leader()
-        return self._run_task(lambda client: client.count_entries(leader))
+        return self._run_task(lambda client: client.count_entries(leader, BENCHMARK_NAMESPACES))
 
     def probe_writes(self, connection: http.client.HTTPConnection) -> int:
         """Writes that the namespace of probes has seen and still holds: entries and their versions, as a node that

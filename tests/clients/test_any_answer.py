@@ -123,7 +123,7 @@ ASKS: list[Ask] = [
     lambda client, node: client.delete_entry(node, "n", "k"),
     lambda client, node: client.list_namespaces(node),
     lambda client, node: client.list_entries(node, "n"),
-    lambda client, node: client.count_entries(node),
+    lambda client, node: client.count_entries(node, ["n"]),
     lambda client, node: client.attempt_put(node, "n", "k", "v", LIMIT_S),
     lambda client, node: take_inventory(client, node),
     lambda client, node: tier_owners(client, node, ["small"]),

@@ -46,7 +46,6 @@ async def test_namespaces_and_entries_on_a_real_cluster(demo):
             assert await client.delete_namespace(node, name)
             assert not await client.delete_namespace(node, name)
         await client.put_namespace(leader, "client-a")
-        before = await client.count_entries(leader)
         for key in ("k", "a b", 'q"', "a?b", "a#b", "a%b", "a+b", "a[b]", "a.b:c@d,e;f=g"):
             value = f'value of {key} "\\ \n☃'
             await client.put_entry(follower, "client-a", key, value)
@@ -56,7 +55,7 @@ async def test_namespaces_and_entries_on_a_real_cluster(demo):
             assert value not in repr(entry)
         entries = await client.list_entries(leader, "client-a")
         assert len(entries) == 9
-        assert await client.count_entries(leader) == before + 9
+        assert await client.count_entries(leader, ["client-a"]) == 9
         assert await client.get_entry(leader, "client-a", "absent") is None
         assert await client.delete_entry(follower, "client-a", "a b")
         assert not await client.delete_entry(leader, "client-a", "a b")
@@ -67,15 +66,14 @@ async def test_namespaces_and_entries_on_a_real_cluster(demo):
 async def test_entries_are_counted_whatever_their_values_hold(demo):
     leader, _ = await leader_and_follower(demo)
     async with ClusterClient(ADMIN, nodes=demo.urls) as client:
-        before = await client.count_entries(leader)
         for number, value in enumerate(('{"ns":"x"}', '"ns":"', "ns", '\\"ns":"', "x" * 100_000)):
             await client.put_entry(leader, "count", f"ns{number}", value)
-        await client.put_entry(leader, "bench-small-owner", "claim", "a lease is no data")
-        assert await client.count_entries(leader) == before + 5
+        await client.put_entry(leader, "bench-small-owner", "claim", "in another namespace")
+        assert await client.count_entries(leader, ["count", "nowhere"]) == 5
         for name in ("count", "bench-small-owner"):
             await client.put_namespace(leader, name)
             await client.delete_namespace(leader, name)
-        assert await client.count_entries(leader) == before
+        assert await client.count_entries(leader, ["count"]) == 0
 
 
 async def test_a_node_counts_as_leader_only_by_its_own_status(demo):
@@ -102,7 +100,7 @@ async def test_counting_does_not_depend_on_how_the_body_is_cut(size):
         answering(b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n" + chunks + b"0\r\n\r\n") as server,
         ClusterClient(ADMIN, timeout_s=90, connect_s=90) as client,
     ):
-        assert await client.count_entries(server.url) == 85
+        assert await client.count_entries(server.url, ["n"]) == 100
 
 
 async def test_api_keys_without_permission_are_reported(demo):
@@ -190,7 +188,7 @@ async def test_each_unusual_response_has_its_outcome_and_message(answer, outcome
 async def test_foreign_answers_are_quoted_as_plain_text():
     page = "<title>\x1b[2J[red]Grafana\u202e</title>" + "x" * 10_000
     async with answering(http(200, page)) as server, ClusterClient(ADMIN) as client:
-        for ask in (client.list_namespaces(server.url), client.count_entries(server.url)):
+        for ask in (client.list_namespaces(server.url), client.count_entries(server.url, ["n"])):
             with pytest.raises(UnknownSystemError) as caught:
                 await ask
             text = str(caught.value)
@@ -224,7 +222,7 @@ async def one_silent():
             await client.put_entry(server.url, "n", "k", "v")
         assert caught.value.kind is PollKind.TIMEOUT
         with pytest.raises(UnreachableError):
-            await client.count_entries(server.url)
+            await client.count_entries(server.url, ["n"])
         assert len(server.requests) == 3
 
 

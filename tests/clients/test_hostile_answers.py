@@ -55,7 +55,7 @@ LISTS: dict[str, Ask] = {
     "namespaces": lambda client, node: client.list_namespaces(node),
     "entries": lambda client, node: client.list_entries(node, "n"),
     "each": each,
-    "count": lambda client, node: client.count_entries(node),
+    "count": lambda client, node: client.count_entries(node, ["n"]),
 }
 ASKS = SINGLE | LISTS
 
@@ -155,7 +155,7 @@ def test_a_trickling_response_times_out(ask):
 async def test_a_fast_stream_of_single_bytes_times_out():
     async with hostile(flood(b"[", b" ")) as node, ClusterClient(ADMIN, nodes=(node.url,), timeout_s=0.2) as client:
         with pytest.raises(UnreachableError, match="timed out"):
-            await client.count_entries(node.url)
+            await client.count_entries(node.url, ["n"])
 
 
 def test_a_trickling_leader_is_abandoned_within_the_stall_timeout():

@@ -33,7 +33,7 @@ def test_the_suite_on_the_demo_cluster(home):
     assert [row["name"] for row in document["scenarios"]] == SUITE
     assert [row["failures"] for row in document["scenarios"]] == [0] * 5
     assert all(row["requests"] > 0 for row in document["scenarios"])
-    assert document["scenarios"][0]["entries_before"] == 101, "the seeded keys and the probe's"
+    assert document["scenarios"][0]["entries_before"] == 100, "the seeded keys"
     assert document["scenarios"][1]["verification"]["lost"] == 0
     assert document["cluster"]["leader"] in document["cluster"]["nodes"]
     for row in document["scenarios"]:

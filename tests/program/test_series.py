@@ -24,6 +24,7 @@ from confman_tui.session.events import (
 )
 from confman_tui.session.running.series import run_scenarios_in_turn, run_sweep
 from confman_tui.session.session import Session
+from confman_tui.settings.tiers import PROBE_NAMESPACE, TIERS, namespaces_of
 from tests.support.confman_server import Server
 from tests.support.keys import ADMIN
 from tests.support.program import StartedProgram, run
@@ -52,7 +53,7 @@ async def benchmark(node, home, **changes):
 async def count_entries(node):
     client = ClusterClient(ADMIN, nodes=node.urls)
     try:
-        return await client.count_entries(node.urls[0])
+        return await client.count_entries(node.urls[0], (*namespaces_of(TIERS["small"]), PROBE_NAMESPACE))
     finally:
         await client.aclose()
 
@@ -127,7 +128,7 @@ async def test_a_sweep_measures_at_each_size_and_leaves_the_data_as_it_was(node,
         await run_sweep(session)
         (series,) = session.series
         assert [point.value for point in series.points] == [100, 300]
-        assert "50 keys are skipped: the cluster holds" in recorded.texts()
+        assert "50 keys are skipped: the tier has" in recorded.texts()
         assert not series.stopped_early
         for point in series.points:
             assert [result.name for result in point.results] == ["read-1u", "write-1u"]

@@ -35,10 +35,16 @@ def test_every_recorded_case_on_leader_and_follower(cluster):
     assert sorted(wrong) == sorted(TOLERATED)
 
 
+def media_type_and_parameters(content_type):
+    """The order of the parameters depends on the exporter's version."""
+    media_type, *parameters = (part.strip().lower() for part in content_type.split(";"))
+    return media_type, set(parameters)
+
+
 def test_the_nodes_report_the_metrics_that_are_read(cluster):
     leader = cluster.wait_agreed()
     answer = ask(leader, "GET", names.PATH, headers={})
-    assert answer.headers["content-type"] == names.CONTENT_TYPE
+    assert media_type_and_parameters(answer.headers["content-type"]) == media_type_and_parameters(names.CONTENT_TYPE)
     before = parse(answer.body.encode(), CONFMAN.metrics.series)
     assert before.to_leader >= 1
     assert ask(leader, "PUT", "/api/v1/namespaces/rec-metrics/config/k", {"value": "v"}).status == 200

@@ -27,7 +27,6 @@ from tests.support.stalling_cluster import (
     StallingCluster,
     Stalls,
     all_but_health,
-    counting,
     entries,
     everything,
     listing,
@@ -124,7 +123,7 @@ async def test_while_it_waits_for_workers(cluster, tmp_path):
 
 
 RUNNING: dict[str, tuple[Stalls, Work]] = {
-    "counting": (counting, lambda session: run_scenarios_in_turn(session, ["write-1u"])),
+    "counting": (listing, lambda session: run_scenarios_in_turn(session, ["write-1u"])),
     "requests in flight": (entries, lambda session: run_scenarios_in_turn(session, ["write-1u"])),
     "putting back": (listing, changes.reset_data),
     "removing": (removal, lambda session: changes.choose_tier(session, "large")),

@@ -91,11 +91,6 @@ def listing(method: str, path: str) -> bool:
     return method == "GET" and path.endswith("/config")
 
 
-def counting(method: str, path: str) -> bool:
-    """The listing of all entries."""
-    return path.startswith("/api/v1/configs")
-
-
 def removal(method: str, path: str) -> bool:
     """Deletions."""
     return method == "DELETE"

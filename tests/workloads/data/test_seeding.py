@@ -49,7 +49,6 @@ async def test_seeding_cleaning_and_everything_between(demo, go_on):
     async with watched_client(demo.urls) as (client, watch):
         leader = watch.leader()
         assert leader is not None
-        before = await client.count_entries(leader)
         await client.put_namespace(leader, "bench-mine")
         await client.put_entry(leader, "bench-mine", "k", "v")
 
@@ -65,7 +64,7 @@ async def test_seeding_cleaning_and_everything_between(demo, go_on):
         seeded = await contents(client, leader, names)
         assert set(seeded) == set(keys)
         assert {len(value) for value in seeded.values()} == {512}
-        assert await client.count_entries(leader) == before + 101
+        assert await client.count_entries(leader, names) == 100
 
         # A few entries too many go one by one, many with their namespace; the seeded ones keep their values.
         for number in range(30):
@@ -85,7 +84,7 @@ async def test_seeding_cleaning_and_everything_between(demo, go_on):
         assert (await removal.take_inventory(client, leader)).unclaimed_namespaces == ()
         assert (await client.get_entry(leader, "bench-mine", "k")) is not None
         await client.delete_namespace(leader, "bench-mine")
-        assert await client.count_entries(leader) == before
+        assert await client.count_entries(leader, names) == 0
 
 
 async def test_strays_without_a_namespace_are_removed_too(demo, go_on):
