@@ -20,6 +20,7 @@ from confman_tui.history.stream_records import client_count_marker
 from confman_tui.systems.interface import Access
 from confman_tui.workloads.streams.calls import StreamCaller
 from confman_tui.workloads.streams.watchers import Watchers
+from tests.support.etcd_members import etcd_members
 from tests.support.program import run
 from tests.support.streams import findings, running, workload
 from tests.support.waiting import until, wait_for
@@ -183,3 +184,14 @@ async def test_a_tampered_stream_is_caught(etcd, tampering):
     finding = check_watches(RunHistory(log))
     assert finding.metrics[tampering] > 0
     assert finding.status == ("warning" if tampering == "compacted" else "failed")
+
+
+def test_watchers_that_would_use_up_the_gateways_streams_are_refused(tmp_path, monkeypatch):
+    monkeypatch.setenv("ETCD_MAX_CONCURRENT_STREAMS", "8")
+    flags = ["--headless", "--scenario", "watch-10u", "--duration", "1", "--protocol", "http", "--poll-timeout", "2s"]
+    with etcd_members() as cluster:
+        flags += ["--nodes", ",".join(cluster.urls)]
+        refused, fitting = (run([*flags, "--users", users], tmp_path) for users in ("30", "18"))
+    assert (refused.returncode, fitting.returncode) == (2, 0), fitting.stderr
+    assert "(etcd's --max-concurrent-streams); use --protocol grpc, or at most 18 watchers" in refused.stderr
+    assert "unresponsive" not in refused.stderr + fitting.stderr

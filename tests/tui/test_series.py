@@ -128,10 +128,10 @@ async def test_a_sweep_that_cannot_start_offers_a_key_that_puts_the_data_back(tm
     async with open_screen(tmp_path, keymap={"put_back": "z"}) as board:
         await board.emit(SweepRefused(5812, 100, 5000, board.clock.now), PhaseChanged(Phase.IDLE, board.clock.now))
         assert board.toasts() == [
-            "No sweep: the cluster holds 5,812 keys, 100 of them seeded, and 5,000 is the largest size requested: z "
+            "No sweep: the tier has 5,812 keys, 100 of them seeded, and 5,000 is the largest size requested: z "
             "resets the data, n takes larger sizes."
         ]
-        assert "no sweep: the cluster holds 5,812" in " ".join(line.plain_text for line in board.app.state.log.lines)
+        assert "no sweep: the tier has 5,812" in " ".join(line.plain_text for line in board.app.state.log.lines)
         await board.press("z")
         assert board.asked("put_back") == [("put_back",)]
         await board.emit(SweepRefused(5812, 5812, 5000, board.clock.now))

@@ -350,7 +350,7 @@ class ClusterConnection:
     @property
     def is_imitation(self) -> bool:
         """Whether the nodes are this program's own imitation of Confman."""
-        return self.demo is not None and self.system is CONFMAN and getattr(self._settings, "launch", None) is None
+        return self.demo is not None and self.system is CONFMAN and self._settings.launch_spec is None
 
     @property
     def data_is_temporary(self) -> bool:

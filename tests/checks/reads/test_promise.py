@@ -8,7 +8,7 @@ from confman_tui.systems import SYSTEMS
 @pytest.mark.parametrize(
     ("system", "consistency", "promised", "words"),
     [
-        ("confman", "", False, "while it knows no leader, and the demo cluster imitates that"),
+        ("confman", "", False, "while it knows no leader; ReadBarrier:FailureMode=reject"),
         ("etcd", "", True, "etcd promises"),
         ("etcd", "serializable", False, "local data"),
         ("consul", "", True, "Consul promises"),
@@ -21,6 +21,10 @@ def test_stale_reads_are_a_warning_that_says_what_was_promised(system, consisten
     finding = reads_finding(ReadsVerdict(99, linearizable=False, stale=1, promised=found, promise=promise))
     assert (found, finding.exit_reason.code, finding.exit_reason.word) == (promised, 0, "stale reads")
     assert words in finding.summary
+
+
+def test_on_the_demo_cluster_no_server_setting_is_advised():
+    assert read_promise(SYSTEMS["confman"].facts, "", demo=True)[1].endswith("and the demo cluster imitates that")
 
 
 def test_fresh_reads_are_a_plain_pass():

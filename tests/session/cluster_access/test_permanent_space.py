@@ -17,7 +17,18 @@ KEEPS_ALL = replace(ETCD.facts, keeps_values_from=1)
 
 def plan(size, kind=PayloadKind.RANDOM, mix=None):
     workload = Workload(mix or {OperationKind.PUT: 1.0})
-    return RunPlan("w", 1, 1.0, Target.LEADER, workload, size, (), (), "", payload_kind=kind)
+    return RunPlan(
+        "w",
+        users=1,
+        duration_s=1.0,
+        target=Target.LEADER,
+        workload=workload,
+        payload_bytes=size,
+        payload_kind=kind,
+        namespaces=(),
+        keys=(),
+        api_key="",
+    )
 
 
 @pytest.mark.parametrize(
