@@ -48,7 +48,7 @@ from confman_tui.settings.workload import Workload
 from confman_tui.systems import CONFMAN, SYSTEMS
 from confman_tui.systems.interface import System
 from confman_tui.systems.members import NamesResponder
-from confman_tui.systems.signs import UNUSED_KEY
+from confman_tui.systems.signs import UNUSED_KEY, signs_of
 from confman_tui.workloads.compatibility import unsupported_scenarios
 
 MakeDemo = Callable[[Settings], DemoControl]
@@ -276,6 +276,9 @@ class ClusterConnection:
                 await self.client.list_namespaces(leader)
             elif self.system is CONFMAN:
                 await self.client.get_entry(leader, *UNUSED_KEY)
+            if signs_of(self.system) is None:  # so that a fault's quorum check has the nodes' first reads
+                tracker = self.monitor.health.tracker
+                await self.monitor.wait_for(lambda view: tracker.assess(view).settled, FIRST_POLLS_TIMEOUT_S)
             given = self._settings.max_connections
             self.connection_limit = await ConnectionLimit.read(self.client, self.monitor.view.responding, given)
 

@@ -18,7 +18,7 @@ KEEPS_ALL = replace(ETCD.facts, keeps_values_from=1)
 def plan(size, kind=PayloadKind.RANDOM, mix=None):
     workload = Workload(mix or {OperationKind.PUT: 1.0})
     return RunPlan(
-        "w",
+        scenario="w",
         users=1,
         duration_s=1.0,
         target=Target.LEADER,
