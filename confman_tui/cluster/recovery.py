@@ -1,10 +1,13 @@
-"""Finds when throughput is back at 90 % of the rate before an election. No I/O. A one-second window slides forward from
-the first acknowledged write, in steps of 100 ms, until it holds enough writes. Below 10 writes/s, the window is as long
-as 10 writes take (at most 5 s), because chance would dominate a shorter one."""
+"""Finds when throughput is back at 90 % of the rate before an election. No I/O.
+
+A one-second window slides forward from the first acknowledged write, in steps of 100 ms, until it holds enough writes
+from its start on, and so does the window after it. One window alone would be filled by the burst of writes that waited
+for the new leader. Below 10 writes/s, a window is as long as 10 writes take (at most 5 s), because chance would
+dominate a shorter one."""
 
 from __future__ import annotations
 
-from math import ceil
+from math import ceil, sqrt
 
 from confman_tui.cluster.downtime.ack_history import BINS_PER_SECOND, AckHistory
 
@@ -14,6 +17,8 @@ BASELINE_S = 5.0
 MIN_BASELINE_S = 1.0
 MIN_WRITES_PER_MEASUREMENT = 10
 MAX_MEASURING_SPAN_S = 5.0
+_CHANCE_DEVIATIONS = 2.0
+"""How many standard deviations of a Poisson count are put down to chance."""
 
 
 def rate_before(history: AckHistory, outage_start: float, steady_since: float) -> float | None:
@@ -33,10 +38,22 @@ def measuring_span_s(rate: float) -> float:
 
 def recovered_at(history: AckHistory, first_write_at: float, baseline_rate: float, known_until: float) -> float | None:
     """Return when throughput had recovered from an outage; None if not by ``known_until``."""
-    span = measuring_span_s(baseline_rate)
+    span, wanted_rate = measuring_span_s(baseline_rate), RECOVERED_SHARE * baseline_rate
     step = ceil(first_write_at * BINS_PER_SECOND) - 1
-    while (at := step / BINS_PER_SECOND) + span <= known_until:
-        if history.count_between(at, at + span) >= RECOVERED_SHARE * baseline_rate * span:
+    while (at := step / BINS_PER_SECOND) + 2 * span <= known_until:
+        counts = (history.count_between(start, start + span) for start in (at, at + span))
+        if min(counts) >= wanted_rate * span and _keeps_pace(history, at, span, wanted_rate):
             return max(at, first_write_at)
         step += 1
     return None
+
+
+def _keeps_pace(history: AckHistory, start: float, span_s: float, rate: float) -> bool:
+    """Return whether the writes of a window never fall further behind ``rate`` than chance explains, as they do if the
+    window begins with a lull and ends with a burst. The first bin is left out: the first write may be at its end."""
+    for bins in range(1, round(span_s * BINS_PER_SECOND)):
+        expected, since = rate * bins / BINS_PER_SECOND, start + 1 / BINS_PER_SECOND
+        behind = expected - history.count_between(start, since + bins / BINS_PER_SECOND)
+        if behind > _CHANCE_DEVIATIONS * sqrt(expected):
+            return False
+    return True
