@@ -25,6 +25,7 @@ from confman_tui.results.formatting import one_line
 from confman_tui.results.store.manifest import Manifest
 from confman_tui.results.store.related_runs import SERIES_KINDS, RelatedRuns
 from confman_tui.results.store.run_store import RunStore, StoredRun, related_runs_in
+from confman_tui.results.tables.terminal import PLAIN, terminal_of
 from confman_tui.settings import Settings
 from confman_tui.settings.setting import COMPARE, PROGRAM
 
@@ -53,7 +54,7 @@ def run_compare(settings: Settings) -> tuple[str, int]:
     elif settings.markdown:
         text = comparison_markdown(comparisons, problems)
     else:
-        text = comparison_text(comparisons, problems)
+        text = comparison_text(comparisons, problems, terminal_of(sys.stdout) or PLAIN)
     reasons = [ExitReason(EXIT_USAGE, problem) for problem in problems]
     if settings.fail_on == "worse":
         reasons += regression_reasons(comparisons)

@@ -19,6 +19,7 @@ from confman_tui.results.comparison.model import (
 from confman_tui.results.formatting import one_line, three_digits, wrap_for_terminal
 from confman_tui.results.model import DRIFT_FACTOR
 from confman_tui.results.tables.model import Table, Tone, as_markdown, escape_markdown
+from confman_tui.results.tables.terminal import MAX_TABLE_WIDTH, PLAIN, Style, Terminal
 
 DISPLAY_UNITS = {
     ComparisonUnit.PER_SECOND: "req/s",
@@ -169,15 +170,33 @@ def worse_metrics_text(comparisons: Sequence[RunComparison]) -> str:
     )
 
 
-def comparison_text(comparisons: Sequence[RunComparison], problems: Sequence[str] = ()) -> str:
+def comparison_text(
+    comparisons: Sequence[RunComparison], problems: Sequence[str] = (), terminal: Terminal = PLAIN
+) -> str:
     """Return the overall answer, a table per comparison, the problems and a legend, at most 100 columns wide."""
-    answer = wrap_for_terminal(overall_answer(comparisons, problems)[0])
-    below = ("\n".join(map(wrap_for_terminal, lines)) for lines in (problems, legend_lines(comparisons)) if lines)
-    return "\n\n".join([answer, *map(_text_block, comparisons), *below])
+    answer, tone = overall_answer(comparisons, problems)
+    blocks = [
+        _paragraph([answer], "strong" if tone == "plain" else tone, terminal),
+        *(_text_block(one, terminal) for one in comparisons),
+        _paragraph(problems, "warn", terminal),
+        _paragraph(legend_lines(comparisons), "dim", terminal),
+    ]
+    return "\n\n".join(filter(None, blocks))
 
 
-def _text_block(comparison: RunComparison) -> str:
-    return "\n".join([*map(wrap_for_terminal, intro_lines(comparison)), comparison_table(comparison).text()])
+def _text_block(comparison: RunComparison, terminal: Terminal) -> str:
+    parts = (
+        _paragraph([summary_line(comparison)], "strong", terminal),
+        _paragraph(side_lines(comparison), "dim", terminal),
+        _paragraph(warning_lines(comparison), "warn", terminal),
+        comparison_table(comparison).text(min(terminal.width, MAX_TABLE_WIDTH), terminal),
+    )
+    return "\n".join(filter(None, parts))
+
+
+def _paragraph(lines: Sequence[str], style: Style, terminal: Terminal) -> str:
+    width = min(terminal.width, MAX_TABLE_WIDTH)
+    return terminal.paint("\n".join(wrap_for_terminal(line, width) for line in lines), style)
 
 
 def intro_lines(comparison: RunComparison) -> list[str]:

@@ -77,7 +77,9 @@ class Table:
         return [[pair] for pair in zip(self.lines(width), chain(heading, self.tones, repeat(plain)), strict=False)]
 
     def text(self, width: int = MAX_TABLE_WIDTH, terminal: Terminal = PLAIN) -> str:
-        notes: list[StyledLine] = [[(wrap_for_terminal(note), "dim")] for note in self.notes]
+        notes: list[StyledLine] = [
+            [(wrap_for_terminal(note, min(terminal.width, MAX_TABLE_WIDTH)), "dim")] for note in self.notes
+        ]
         return terminal.render([*self.styled_lines(width), *notes])
 
 

@@ -12,7 +12,8 @@ from confman_tui.core.errors import EXIT_UNHEALTHY, ClusterError
 from confman_tui.results.files.health_json import health_document
 from confman_tui.results.formatting import iso, wrap_for_terminal
 from confman_tui.results.printed_summary import CommandOutput
-from confman_tui.results.tables.health_tables import health_findings_table, health_headline, members_table
+from confman_tui.results.tables.health_tables import HEALTH_TONES, health_findings_table, health_headline, members_table
+from confman_tui.results.tables.terminal import PLAIN, Terminal
 from confman_tui.session.cluster_access.connect_errors import ignored_variables_hint, why_no_leader
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.cluster_access.data_hashes import with_data_compared
@@ -41,7 +42,11 @@ async def print_status(session: Session, print_output: Callable[[CommandOutput],
     about = {"system": cluster.found.title if responds else None, "cluster_id": view.membership.cluster_id or None}
     width = get_terminal_size().columns if sys.stdout.isatty() else sys.maxsize
     document = {"at": iso(health.at), **about, **health_document(health)}
-    print_output(CommandOutput(lambda: document, lambda: status_text(health, width) if responds else ""))
+
+    def text(terminal: Terminal = PLAIN) -> str:
+        return status_text(health, width, terminal) if responds else ""
+
+    print_output(CommandOutput(lambda: document, text, on_terminal=text))
     if not responds:
         more = await why_no_leader(settings, cluster.system, view) + ignored_variables_hint(settings)
         raise ClusterError(f"no endpoint reports its status: {cluster.monitor.describe_cluster_state()}{more}")
@@ -73,9 +78,11 @@ async def _poll_until_health_known(session: Session, cluster: ClusterConnection)
     )
 
 
-def status_text(health: ClusterHealth, width: int) -> str:
+def status_text(health: ClusterHealth, width: int, terminal: Terminal = PLAIN) -> str:
+    table = health_findings_table(health)
     findings = [
-        wrap_for_terminal(f"{severity}: {text}", min(width, 100))
-        for severity, text in health_findings_table(health).rows
+        terminal.paint(wrap_for_terminal(f"{severity}: {text}", min(width, 100)), tone)
+        for (severity, text), tone in zip(table.rows, table.tones, strict=True)
     ]
-    return "\n\n".join(filter(None, (health_headline(health), members_table(health).text(width), "\n".join(findings))))
+    headline = terminal.paint(health_headline(health), HEALTH_TONES.get(health.state, "warn"))
+    return "\n\n".join(filter(None, (headline, members_table(health).text(width, terminal), "\n".join(findings))))
