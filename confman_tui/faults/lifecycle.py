@@ -155,7 +155,7 @@ class FaultCycle:
     def record_crash(self) -> None:
         """Stop waiting for the recovery of a node whose process has ended by itself."""
         if self.open and self.ended_at is not None:
-            self.overdue_reason = "down again, because it crashed"
+            self.overdue_reason = "it crashed"
 
     def observe(self, view: ClusterView, lagging: bool = False) -> Iterator[FaultTransition]:
         """Update from the latest poll's view, and yield transitions. ``lagging``: the node's log is still behind."""

@@ -197,6 +197,7 @@ def test_after_sigkill_of_the_program_no_child_of_a_node_and_no_folder_is_left(t
     wait_for(lambda: not list(temporary.iterdir()), "the folder removed")
 
 
+@pytest.mark.heavy
 def test_files_are_written_and_the_setup_runs_once(tmp_path):
     more = 'setup = ["sh", "-c", "echo $WHO >> {dir}/initialized"]\n[env]\nWHO = "{name}"\n[files]\n"etc/a" = "{port}"'
     with LaunchedCluster(load_launch(launch_file(tmp_path, "./server {port} --needs-setup", more))) as cluster:
@@ -207,6 +208,7 @@ def test_files_are_written_and_the_setup_runs_once(tmp_path):
         assert url.endswith(":" + (folder / "etc" / "a").read_text())
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize(
     ("command", "more", "error", "words"),
     [

@@ -4,10 +4,17 @@ from __future__ import annotations
 
 import os
 import re
+import shutil
 import sys
 from pathlib import Path
 
+import pytest
+
+from confman_tui.cli import make_demo
+from confman_tui.settings import resolve
 from tests.support.plugins import EXAMPLE
+from tests.support.program import runs
+from tests.support.waiting import DEADLINE_S
 
 _PAGE = (Path(__file__).parents[2] / "confman_tui/docs/launch.md").read_text(encoding="utf-8")
 MANUAL_FILES = dict(re.findall(r"as `(\w+\.toml)`.*?```toml\n(.*?)```", _PAGE, flags=re.DOTALL))
@@ -63,3 +70,20 @@ def confman_build(folder: Path) -> tuple[Path, str]:
     (build := folder / "my {build}").mkdir(parents=True)
     (build / "Confman.Api.dll").touch()
     return build, f"{write_program(folder / 'bin' / 'dotnet', _DOTNET).parent}{os.pathsep}{os.environ['PATH']}"
+
+
+def check_manual_file_survives_a_kill(folder: Path, name: str, program: str) -> None:
+    """Start the cluster of one of the manual's files, kill and restart a node, and check that nothing is left."""
+    if shutil.which(program) is None:
+        pytest.skip(f"no {program} on the PATH")
+    write_manual_files(folder)
+    with make_demo(resolve("status", {"launch": str(folder / name)}, {}).settings) as cluster:
+        assert cluster.wait_ready(DEADLINE_S)
+        cluster.kill(cluster.urls[0])
+        cluster.restart(cluster.urls[0])
+        assert cluster.wait_ready(DEADLINE_S)
+        assert cluster.take_ended() == ()
+        pids, data = cluster.pids.values(), cluster.data_folder
+    assert len(pids) == 3
+    assert not any(map(runs, pids))
+    assert not data.exists()

@@ -1,0 +1,35 @@
+"""Launching real etcd: as a program, and by the manual's launch file for a plug-in's store."""
+
+import re
+import shutil
+
+import httpx
+import pytest
+
+from confman_tui.cli import make_demo
+from confman_tui.settings import resolve
+from tests.support.launches import check_manual_file_survives_a_kill
+from tests.support.waiting import DEADLINE_S, wait_for
+
+pytestmark = pytest.mark.etcd
+
+
+def test_the_manuals_file_starts_a_plugins_store_that_comes_back(tmp_path):
+    check_manual_file_survives_a_kill(tmp_path, "store.toml", "etcd")
+
+
+def test_a_variable_replaces_our_flag_and_a_snapshot_is_marked(monkeypatch):
+    if (program := shutil.which("etcd")) is None:
+        pytest.skip("no etcd on the PATH")
+    monkeypatch.setenv("ETCD_NAME", "meant for another etcd")
+    variables = ["ETCD_HEARTBEAT_INTERVAL=77", "ETCD_SNAPSHOT_COUNT=3"]
+    settings = resolve("status", {"launch": program, "launch-env": variables, "demo-nodes": "1"}, {}).settings
+    assert settings.demo_timing == ""
+    with make_demo(settings) as cluster:
+        assert cluster.wait_ready(DEADLINE_S)
+        ((url, folder),) = cluster.node_folders.items()
+        for _ in range(5):
+            httpx.post(f"{url}/v3/kv/put", json={"key": "YQ==", "value": "YQ=="}, trust_env=False).raise_for_status()
+        log = folder / "node.log"
+        assert '"heartbeat-interval":"77ms"' in log.read_text()
+        wait_for(lambda: "saved snapshot" in str(re.findall("|".join(cluster.marks), log.read_text())))
