@@ -11,6 +11,7 @@ import threading
 import weakref
 from collections.abc import Iterable, Mapping
 from datetime import timedelta
+from pathlib import Path
 from typing import Self
 
 from confman_tui.api.pipe_messages import CONNECT, WITHOUT_CLUSTER, CommandReply, CommandRequest, FlagValues
@@ -43,7 +44,7 @@ def demo(**flags: FlagValue) -> Cluster:
 def launch(spec: str | os.PathLike[str], **flags: FlagValue) -> Cluster:
     """Start your own build as a local cluster, as ``--launch`` does, and wait until it has a leader. Variables go in
     ``launch_env={"NAME": "VALUE"}``. Flags and errors are those of `demo`."""
-    return Cluster("demo", {**flags, "launch": spec})
+    return Cluster("demo", {**flags, "launch": Path(spec).absolute() if os.path.lexists(spec) else spec})
 
 
 def connect(**flags: FlagValue) -> Cluster:

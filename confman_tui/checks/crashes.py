@@ -19,4 +19,4 @@ def crashes_finding(reasons: Sequence[str], *, launched: bool) -> Finding | None
     status, code = (FindingStatus.FAILED, EXIT_UNAVAILABLE) if launched else (FindingStatus.WARNING, EXIT_OK)
     summary = reasons[0] + (f"; and {len(reasons) - 1} more" if len(reasons) > 1 else "")
     evidence = Evidence(tuple(reasons[1 : _MAX_LISTED + 1]))
-    return Finding(CHECK, status, summary, code, "node crashed", {"crashes": len(reasons)}, evidence)
+    return Finding(CHECK, status, summary, code, "node crashed", evidence=evidence)

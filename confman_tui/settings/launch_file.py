@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import re
 import shlex
+import shutil
 from collections.abc import Callable, Mapping
 from pathlib import Path, PurePosixPath
 from typing import Any
@@ -40,6 +41,8 @@ def load_launch(source: str, variables: Mapping[str, str] | None = None) -> Laun
         path = values.parse_file_path(source)
     except ValueError:
         raise UsageError(f"--launch: {values.quote_input(source)} must be {_ALLOWED}") from None
+    if source.startswith("etcd") and not os.path.lexists(path) and (on_path := shutil.which(source)):
+        path = Path(on_path)
     spec = _spec_at(path).with_variables(variables or {})
     if spec.kind is LaunchKind.FILE:
         try:

@@ -15,6 +15,8 @@ DEFAULT_START_TIMEOUT_S = 60.0
 _SECRET_NAME = re.compile(r"(?i)token|secret|passw|credential|key(?![a-z])|auth(?![a-z])")
 _MIN_SECRET_CHARS = 6
 """A shorter value, such as ``true``, is a switch, and would be hidden in every line."""
+_OF_OTHER_CLUSTERS = r"ETCD_(?!UNSUPPORTED_ARCH$).*|ETCDCTL_.*|CONSUL_HTTP_.*|VAULT_\w*ADDR"
+"""These would point a node or a setup command at another cluster. etcd needs the one exception on some machines."""
 _ETCD_TIMING_VARIABLES = frozenset(("ETCD_ELECTION_TIMEOUT", "ETCD_HEARTBEAT_INTERVAL"))
 
 
@@ -41,7 +43,7 @@ class LaunchSpec:
     env: Mapping[str, str] = field(default_factory=dict, repr=False)
     variables: Mapping[str, str] = field(default_factory=dict, repr=False)
     """The variables of ``--launch-env``. They are no templates, and replace those of ``env``."""
-    not_inherited: str = "(?!)"
+    not_inherited: str = _OF_OTHER_CLUSTERS
     """A regular expression for the names of this program's variables that the nodes must not get."""
     files: Mapping[str, str] = field(default_factory=dict, repr=False)
     """The content of the files to write before a node's first start, by path within the node's folder."""
@@ -107,7 +109,7 @@ def confman_launch(build: Path) -> LaunchSpec:
             "TMPDIR": "{dir}",
         },
         # The first selects settings with fixed ports; the others would add members, and .NET ignores their case.
-        not_inherited=r"(?i)ASPNETCORE_ENVIRONMENT|members__\d+|publicEndPoint|BlobStore__ClusterToken",
+        not_inherited=rf"(?i)ASPNETCORE_ENVIRONMENT|members__\d+|publicEndPoint|BlobStore__ClusterToken|{_OF_OTHER_CLUSTERS}",
         marks=DEFAULT_MARKS["confman"],
         # .NET compiles for up to 50 s under load, gets eight times faster meanwhile, and has false plateaus.
         warmup_s=60.0,
@@ -121,8 +123,6 @@ def etcd_launch(program: Path) -> LaunchSpec:
         source=program,
         system="etcd",
         command=(str(program),),
-        # They are meant for another etcd. Without the one exception, etcd refuses to start on some machines.
-        not_inherited=r"ETCD_(?!UNSUPPORTED_ARCH$).*",
         marks=DEFAULT_MARKS["etcd"],
         warmup_s=2.0,
     )

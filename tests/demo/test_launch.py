@@ -198,8 +198,9 @@ def test_after_sigkill_of_the_program_no_child_of_a_node_and_no_folder_is_left(t
 
 
 @pytest.mark.heavy
-def test_files_are_written_and_the_setup_runs_once(tmp_path):
-    more = 'setup = ["sh", "-c", "echo $WHO >> {dir}/initialized"]\n[env]\nWHO = "{name}"\n[files]\n"etc/a" = "{port}"'
+def test_files_are_written_and_the_setup_runs_once_without_the_address_of_another_cluster(tmp_path, monkeypatch):
+    monkeypatch.setenv("CONSUL_HTTP_ADDR", "127.0.0.1:1")
+    more = 'setup = ["sh", "-c", "echo $WHO$CONSUL_HTTP_ADDR >> {dir}/initialized"]\n[env]\nWHO = "{name}"\n[files]\n"etc/a" = "{port}"'
     with LaunchedCluster(load_launch(launch_file(tmp_path, "./server {port} --needs-setup", more))) as cluster:
         assert cluster.wait_ready(DEADLINE_S)
         assert cluster.wait_ready(DEADLINE_S)

@@ -16,6 +16,7 @@ _INTRO_PARAGRAPHS = (
     "'lost.count==0', 'write-10u: write.p(99)[10s]<80ms abort'",
     "With -f, one request name is selected as in 'requests{name:login}.p(99)<50ms' or 'failures{name:login}.rate<1%'.",
     f"Operators: {' '.join(OPERATORS)}. Times take us, ms or s (a latency without a unit is in ms, as in k6); "
+    "sizes take kb, mb or gb; "
     "failure rates take % or a fraction below 1.",
     f"[10s] checks a sliding window of ten seconds, once per second (1 to {MAX_WINDOW_S}); checking starts with "
     "the first full window, and the threshold fails if any window fails.",
