@@ -10,6 +10,7 @@ import psutil
 import pytest
 
 from confman_tui.core.errors import ClusterError, UsageError
+from confman_tui.demo.processes.etcd import EtcdCluster
 from confman_tui.demo.processes.launched import LaunchedCluster
 from confman_tui.demo.processes.node_exit import exit_reason
 from confman_tui.faults.control import FaultRefusedError
@@ -85,6 +86,15 @@ def test_confman_without_dotnet(tmp_path, monkeypatch):
     with pytest.raises(UsageError, match="no dotnet on the PATH"):
         cluster.start()
     assert cluster.data_folder is None
+
+
+def test_a_program_that_is_not_etcd_is_pointed_to_launch_files(tmp_path):
+    spec = load_launch(str(write_program(tmp_path / "server", "raise SystemExit('unknown flag')")))
+    with (
+        EtcdCluster(1, spec=spec) as cluster,
+        pytest.raises(ClusterError, match=r"unknown flag .* needs a launch file"),
+    ):
+        cluster.wait_ready(DEADLINE_S)
 
 
 def test_a_crash_at_the_start_is_told_with_its_cause_although_the_exit_code_is_0(tmp_path, monkeypatch):
@@ -200,7 +210,8 @@ def test_after_sigkill_of_the_program_no_child_of_a_node_and_no_folder_is_left(t
 @pytest.mark.heavy
 def test_files_are_written_and_the_setup_runs_once_without_the_address_of_another_cluster(tmp_path, monkeypatch):
     monkeypatch.setenv("CONSUL_HTTP_ADDR", "127.0.0.1:1")
-    more = 'setup = ["sh", "-c", "echo $WHO$CONSUL_HTTP_ADDR >> {dir}/initialized"]\n[env]\nWHO = "{name}"\n[files]\n"etc/a" = "{port}"'
+    more = 'setup = ["sh", "-c", "echo $WHO$CONSUL_HTTP_ADDR >> {dir}/initialized"]\n'
+    more += '[env]\nWHO = "{name}"\n[files]\n"etc/a" = "{port}"'
     with LaunchedCluster(load_launch(launch_file(tmp_path, "./server {port} --needs-setup", more))) as cluster:
         assert cluster.wait_ready(DEADLINE_S)
         assert cluster.wait_ready(DEADLINE_S)

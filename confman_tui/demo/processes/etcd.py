@@ -92,6 +92,12 @@ class EtcdCluster(LaunchedCluster):
             "auto-compaction-retention": COMPACTION_RETENTION,
         }
 
+    def _exit_reason(self, node: NodeProcess, code: int) -> str:
+        reason = super()._exit_reason(node, code)
+        if self._ready_by is None or "etcd" in self.spec.name:
+            return reason
+        return f"{reason}; {self.spec.name} was started as etcd, and any other program needs a launch file"
+
     def _on_nodes_ended(self) -> None:
         if self._links is not None:
             self._links.close()
