@@ -3,16 +3,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from textwrap import wrap
+from types import MappingProxyType
 
 from confman_tui.core.errors import ExitReason
 from confman_tui.history.finding import Finding, FindingStatus
-from confman_tui.results.formatting import one_line
+from confman_tui.results.formatting import node_display_name, one_line
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.overview.building import Overview, drill_overview, scenarios_overview, series_overview
 from confman_tui.results.overview.layout import overview_lines
+from confman_tui.results.overview.member_names import overview_with_member_names, with_member_names
 from confman_tui.results.overview.warning_lines import checks_table
 from confman_tui.results.printed_summary import footer_line
 from confman_tui.results.tables.drill_table import drill_read_outage_lines, recovery_table, rounds_table
@@ -25,6 +27,8 @@ from confman_tui.results.tables.series_table import insignificant_change_lines, 
 from confman_tui.results.tables.terminal import MAX_TABLE_WIDTH, StyledLine, Terminal, Tone
 from confman_tui.results.timeline.run_timeline import incidents_of
 
+_NO_NAMES: Mapping[str, str] = MappingProxyType({})
+
 
 def runs_on_terminal(
     results: Sequence[ScenarioResult],
@@ -33,30 +37,50 @@ def runs_on_terminal(
     terminal: Terminal,
     *,
     verbose: bool,
+    names: Mapping[str, str] = _NO_NAMES,
 ) -> str:
-    """Return the summary of scenarios and series. ``reasons`` are failures and warnings that belong to no run."""
-    parts = [_page(scenarios_overview(results, reasons), _run_tables(results, verbose), terminal)] if results else []
-    parts += [_page(series_overview(one, () if results else reasons), _series_tables(one), terminal) for one in series]
+    """Return the summary of scenarios and series. ``reasons`` are failures and warnings that belong to no run, and
+    ``names`` are the members' names by base URL, to be shown instead of their addresses."""
+    parts = (
+        [_page(scenarios_overview(results, reasons), _run_tables(results, verbose, names), terminal, names)]
+        if results
+        else []
+    )
+    parts += [
+        _page(series_overview(one, () if results else reasons), _series_tables(one), terminal, names) for one in series
+    ]
     runs = [*results, *(run for one in series for run in one.results)]
     notes = [*read_outage_lines(results), *(measurement_notes(results) if verbose else ())]
-    return _with_notes(parts, notes, runs, terminal, verbose)
+    return _with_notes(parts, [with_member_names(note, names) for note in notes], runs, terminal, verbose)
 
 
-def drill_on_terminal(drill: DrillEnded, load: ScenarioResult | None, terminal: Terminal, *, verbose: bool) -> str:
+def drill_on_terminal(
+    drill: DrillEnded,
+    load: ScenarioResult | None,
+    terminal: Terminal,
+    *,
+    verbose: bool,
+    names: Mapping[str, str] = _NO_NAMES,
+) -> str:
+    def name_of(node: str | None) -> str:
+        return with_member_names(node_display_name(node), names)
+
     passed = thresholds_table([("", one) for one in drill.thresholds if not one.failed])
-    page = _page(
-        drill_overview(drill, load), [rounds_table(drill.rounds), recovery_table(drill.rounds), passed], terminal
-    )
-    return _with_notes([page], drill_read_outage_lines(drill), [load] if load else [], terminal, verbose)
+    tables = [rounds_table(drill.rounds, name_of), recovery_table(drill.rounds, name_of), passed]
+    page = _page(drill_overview(drill, load), tables, terminal, names)
+    notes = [with_member_names(note, names) for note in drill_read_outage_lines(drill)]
+    return _with_notes([page], notes, [load] if load else [], terminal, verbose)
 
 
-def _run_tables(results: Sequence[ScenarioResult], verbose: bool) -> list[Table]:
+def _run_tables(results: Sequence[ScenarioResult], verbose: bool, names: Mapping[str, str]) -> list[Table]:
     several = len(results) > 1
     happened = []
     for result in results:
         began = result.repeats[0].started if result.repeats else result.outcome.started
         name = f"{result.name}, " if several else ""
-        happened += [(f"{name}{one.at - began:.2f} s", one.text) for one in incidents_of(result)]
+        happened += [
+            (f"{name}{one.at - began:.2f} s", with_member_names(one.text, names)) for one in incidents_of(result)
+        ]
     # a failed threshold has a warning's line
     passed = [(one.name if several else "", found) for one in results for found in one.thresholds if not found.failed]
     return [
@@ -80,7 +104,8 @@ def _series_tables(series: RunSeries) -> list[Table]:
     return [*steps, Table("", (), (), notes), thresholds_table(passed)]
 
 
-def _page(overview: Overview, tables: Iterable[Table], terminal: Terminal) -> str:
+def _page(overview: Overview, tables: Iterable[Table], terminal: Terminal, names: Mapping[str, str]) -> str:
+    overview = overview_with_member_names(overview, names)
     width = min(terminal.width, MAX_TABLE_WIDTH)
     shown = filter(None, (*tables, checks_table(overview.findings), *map(_evidence_table, overview.findings)))
     blocks = [overview_lines(overview, width), *(_table_lines(table, width) for table in shown)]

@@ -40,10 +40,15 @@ class QuitActions(BaseApp):
         results = [one for one in ended if isinstance(one, ScenarioResult)]
         series = [one for one in ended if isinstance(one, RunSeries)]
         drills = [one for one in ended if isinstance(one, DrillEnded)]
-        terminal = terminal_of(sys.stdout) or PLAIN
-        blocks = [drill_on_terminal(one, self.state.drill_row.result, terminal, verbose=False) for one in drills]
+        terminal, names = terminal_of(sys.stdout) or PLAIN, self.state.names
+        blocks = [
+            drill_on_terminal(one, self.state.drill_row.result, terminal, verbose=False, names=names) for one in drills
+        ]
         if results or series:
-            blocks.insert(0, runs_on_terminal(results, series, list(self.state.exit_reasons), terminal, verbose=False))
+            blocks.insert(
+                0,
+                runs_on_terminal(results, series, list(self.state.exit_reasons), terminal, verbose=False, names=names),
+            )
         return "\n\n".join(blocks)
 
     def exit_message(self) -> str:

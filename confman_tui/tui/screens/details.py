@@ -12,11 +12,12 @@ from textual.widgets import Static
 
 from confman_tui.checks.durability.finding import CHECK as DURABILITY
 from confman_tui.load.metrics.generator_use import GeneratorUseTotals
-from confman_tui.results.findings import findings_of
 from confman_tui.results.formatting import count, format_target_rate, milliseconds
 from confman_tui.results.graphs.of_latency import histogram_graph
 from confman_tui.results.latencies import Latencies
-from confman_tui.results.overview.building import scenarios_overview
+from confman_tui.results.model import ScenarioResult
+from confman_tui.results.overview.building import Overview, scenarios_overview
+from confman_tui.results.overview.member_names import overview_with_member_names
 from confman_tui.results.overview.warning_lines import checks_table
 from confman_tui.results.tables import run_tables as tables
 from confman_tui.results.tables.election_text import incidents_table
@@ -60,7 +61,7 @@ class DetailsDialog(ResultDialog):
     def update_content(self) -> None:
         result, bound = self._row.result, self._row.generator_bound
         if result is not None:
-            overview = scenarios_overview([result])
+            overview = self._overview(result)
             self.write("verdict", overview_block(overview), *evidence_blocks(overview.findings))
         else:
             limit = generator_bound_line(self._row.scenario.name, bound) if bound is not None else ""
@@ -69,6 +70,9 @@ class DetailsDialog(ResultDialog):
         self.write("figures", *left)
         self.write("rest", *right)
         self.draw([histogram_graph([Latencies.decode(result.outcome.histogram, "bar")])] if result else [])
+
+    def _overview(self, result: ScenarioResult) -> Overview:
+        return overview_with_member_names(scenarios_overview([result]), self._names)
 
     def columns(self) -> tuple[list[Block], list[Block]]:
         """Return the tables and text blocks of the dialog's (left, right) columns."""
@@ -99,7 +103,7 @@ class DetailsDialog(ResultDialog):
         left += [text_block((comparison_line(result), "plain")), tables.verification_table(result.verification, name)]
         return left, [
             # the durability check has a table of its own
-            checks_table([one for one in findings_of(result) if one.check != DURABILITY]),
+            checks_table([one for one in self._overview(result).findings if one.check != DURABILITY]),
             tables.failures_table(outcome.failures_by_cause, outcome.error_texts, outcome.requests),
             tables.node_requests_table(result, name),
             tables.member_requests_table(result),

@@ -13,6 +13,7 @@ from textual.widgets import Static
 from confman_tui.checks.durability.finding import CHECK as DURABILITY
 from confman_tui.results.graphs.of_rounds import round_graphs
 from confman_tui.results.overview.building import drill_overview
+from confman_tui.results.overview.member_names import overview_with_member_names
 from confman_tui.results.overview.warning_lines import checks_table
 from confman_tui.results.tables.drill_table import recovery_table, rounds_table
 from confman_tui.results.tables.run_tables import thresholds_table, verification_table
@@ -53,7 +54,9 @@ class RoundsDialog(ResultDialog):
         if ended is None:
             self.write("verdict", text_block((f"{len(done)} of {done[-1].total if done else 0} rounds done", "plain")))
         else:
-            overview = drill_overview(ended, self._state.drill_row.result)
+            overview = overview_with_member_names(
+                drill_overview(ended, self._state.drill_row.result), self._state.names
+            )
             self.write("verdict", overview_block(overview))
             # the durability check has a table of its own
             others = [one for one in overview.findings if one.check != DURABILITY]

@@ -177,3 +177,12 @@ def test_colour_needs_a_terminal_and_honours_no_color(stream, variables, expecte
     for name, value in {"TERM": "xterm", **variables}.items():
         monkeypatch.setenv(name, value)
     assert terminal_of(stream) == expected
+
+
+def test_a_node_that_has_a_name_is_called_by_it_everywhere():
+    names = {node: f"node-{number}" for number, node in enumerate(NODES, 1)}
+    stale = Finding("order", FindingStatus.WARNING, f"1 from :6200, 2 from {NODES[2]}, none from db:6200 or :62001")
+    text = runs_on_terminal([result(findings=(stale,))], (), (), PLAIN, verbose=False, names=names)
+    assert "1 from node-2, 2 from node-3, none from db:6200 or :62001" in text
+    assert "node-2 elected" in text
+    assert "127.0.0.1" not in text + drill_on_terminal(drill(True), None, PLAIN, verbose=False, names=names)
