@@ -397,7 +397,7 @@ def finish_experiment(plan: ExperimentPlan, result: ExperimentResult, printer: P
     for reason in result.verdict.reasons:
         if reason.code:
             reasons.add(reason.code, reason.text)
-    printer.print_result(CommandOutput(result.document, result.text, []), as_json=plan.settings.json)
+    printer.print_result(CommandOutput(result.document, result.text, [], result.text), as_json=plan.settings.json)
     if result.experiment.samples:
         printer.print_line(f"saved as {result.experiment.run_id} in {plan.settings.output_dir}")
         _write_reports(plan.settings, plan.made_at, reasons, printer)

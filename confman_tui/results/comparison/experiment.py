@@ -16,15 +16,17 @@ from confman_tui.results.comparison.text import (
     MIXED_ANSWER,
     comparison_table,
     overall_verdict,
+    paragraph,
     summary_line,
     worse_metrics_text,
 )
 from confman_tui.results.files.experiment_file import SIDES, Experiment, ExperimentSample, MeasuredLoad
 from confman_tui.results.files.formats import to_json
-from confman_tui.results.formatting import one_line, rounded, wrap_for_terminal
+from confman_tui.results.formatting import one_line, rounded
 from confman_tui.results.metrics import BY_NAME
 from confman_tui.results.statistics.paired_test import MIN_PAIRS
 from confman_tui.results.tables.model import Table, Tone
+from confman_tui.results.tables.terminal import PLAIN, Terminal
 from confman_tui.results.verdict import STOPPED_EARLY, Verdict, label_of, short_reason, verdict_from_reasons
 
 LEGEND = (
@@ -161,13 +163,19 @@ class ExperimentResult:
     def tables(self) -> list[Table]:
         return [comparison_table(one) for one in self.comparisons]
 
-    def text(self) -> str:
+    def text(self, terminal: Terminal = PLAIN) -> str:
         """Return the answer, the sides and a table for each load, at most 100 columns wide."""
-        head = [self.answer, self.sensitivity, *(f"▲ {text}" for text in self.warnings)]
-        blocks = ["\n".join(map(wrap_for_terminal, filter(None, lines))) for lines in (head, self.side_lines())]
+        tone = overall_verdict(self.comparisons)[1] if self.comparisons and not self.warnings else "warn"
+        head = (
+            paragraph([self.answer], "strong" if tone == "plain" else tone, terminal),
+            paragraph([self.sensitivity], "plain", terminal),
+            paragraph([f"▲ {text}" for text in self.warnings], "warn", terminal),
+        )
+        blocks = ["\n".join(filter(None, head)), paragraph(self.side_lines(), "dim", terminal)]
         for compared, table in zip(self.comparisons, self.tables(), strict=True):
-            blocks.append(f"{wrap_for_terminal(summary_line(compared))}\n{table.text()}".rstrip())
-        return "\n\n".join([*blocks, wrap_for_terminal(LEGEND)] if self.comparisons else blocks)
+            summary = paragraph([summary_line(compared)], "strong", terminal)
+            blocks.append(f"{summary}\n{table.text(terminal=terminal)}".rstrip())
+        return "\n\n".join([*blocks, paragraph([LEGEND], "dim", terminal)] if self.comparisons else blocks)
 
     def document(self) -> dict[str, Any]:
         """Return the output of ``--json``, which is also the content of ``experiment.json``."""

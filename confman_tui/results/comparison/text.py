@@ -176,25 +176,25 @@ def comparison_text(
     """Return the overall answer, a table per comparison, the problems and a legend, at most 100 columns wide."""
     answer, tone = overall_answer(comparisons, problems)
     blocks = [
-        _paragraph([answer], "strong" if tone == "plain" else tone, terminal),
+        paragraph([answer], "strong" if tone == "plain" else tone, terminal),
         *(_text_block(one, terminal) for one in comparisons),
-        _paragraph(problems, "warn", terminal),
-        _paragraph(legend_lines(comparisons), "dim", terminal),
+        paragraph(problems, "warn", terminal),
+        paragraph(legend_lines(comparisons), "dim", terminal),
     ]
     return "\n\n".join(filter(None, blocks))
 
 
 def _text_block(comparison: RunComparison, terminal: Terminal) -> str:
     parts = (
-        _paragraph([summary_line(comparison)], "strong", terminal),
-        _paragraph(side_lines(comparison), "dim", terminal),
-        _paragraph(warning_lines(comparison), "warn", terminal),
+        paragraph([summary_line(comparison)], "strong", terminal),
+        paragraph(side_lines(comparison), "dim", terminal),
+        paragraph(warning_lines(comparison), "warn", terminal),
         comparison_table(comparison).text(min(terminal.width, MAX_TABLE_WIDTH), terminal),
     )
     return "\n".join(filter(None, parts))
 
 
-def _paragraph(lines: Sequence[str], style: Style, terminal: Terminal) -> str:
+def paragraph(lines: Sequence[str], style: Style, terminal: Terminal) -> str:
     width = min(terminal.width, MAX_TABLE_WIDTH)
     return terminal.paint("\n".join(wrap_for_terminal(line, width) for line in lines), style)
 
