@@ -114,7 +114,8 @@ def plan_for(session: Session, scenario: Scenario, step: SeriesStep | None = Non
             own_users,
             limit.safe_users(timeout_s, stream_connections(scenario.workload.watchers, scenario.workload.leases)),
         )
-    resolved = {
+    parameters = settings.run_parameters()
+    parameters |= {
         "users": (step.users if step is not None else settings.users) or own_users,
         "duration_s": step.duration_s if step is not None else settings.duration_s or scenario.duration_s,
         "payload_bytes": payload_bytes,
@@ -123,7 +124,7 @@ def plan_for(session: Session, scenario: Scenario, step: SeriesStep | None = Non
         "routing": _routing(settings, scenario),
     }
     return RunPlan(
-        **(settings.run_parameters() | resolved),
+        **parameters,
         scenario=scenario.name,
         target=scenario.target,
         workload=scenario.workload,
