@@ -81,7 +81,8 @@ def test_a_signal_leaves_the_finished_pairs_and_nothing_else(tmp_path, number, c
         wait_for(lambda: not program.family(), lambda: f"processes left: {program.family()}")
         assert "after 1 of 8 pairs" in run(["runs", "show", "latest"], tmp_path).stdout
     finally:
-        program.end()
+        program.process.kill()
+        program.process.wait()
 
 
 @pytest.mark.slow
