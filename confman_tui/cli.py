@@ -178,7 +178,7 @@ def _run(resolved: ResolvedSettings) -> int:
         }
         return front_ends.get(settings.command, headless.run_headless)(settings, make_demo)
     if not all(stream.isatty() for stream in (sys.stdin, sys.stdout, sys.stderr)):
-        raise errors.UsageError("the TUI needs a terminal, and this is not one: use --headless")
+        raise errors.UsageError("the dashboard needs a terminal, and this is not one: use --headless")
     check_terminal_supports_tui(os.environ)
     if settings.command == REPLAY:
         from confman_tui.tui.replay.run import run_replay

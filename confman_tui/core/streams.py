@@ -96,7 +96,7 @@ def _replace_with_ascii(error: UnicodeError) -> tuple[str, int]:
 def check_terminal_supports_tui(environ: Mapping[str, str]) -> None:
     """Raise UsageError if the terminal can't move its cursor or has no size: the TUI might redraw endlessly."""
     if environ.get("TERM") == "dumb":
-        raise UsageError("the TUI needs a terminal that can move its cursor, and TERM is dumb: use --headless")
+        raise UsageError("the dashboard needs a terminal that can move its cursor, and TERM is dumb: use --headless")
     try:
         columns, rows = os.get_terminal_size(1)
     except OSError:
@@ -104,7 +104,7 @@ def check_terminal_supports_tui(environ: Mapping[str, str]) -> None:
     given = [environ.get(name, "") for name in ("COLUMNS", "LINES")]
     if (columns == 0 or rows == 0) and not all(size.isdecimal() and int(size) > 0 for size in given):
         raise UsageError(
-            f"the TUI needs a terminal with a size, and this one has {columns} columns and {rows} rows: "
+            f"the dashboard needs a terminal with a size, and this one has {columns} columns and {rows} rows: "
             "use --headless, or set it with stty cols 120 rows 40"
         )
 

@@ -97,7 +97,7 @@ def results_only(directory: Path, *, as_json: bool = False) -> str:
         if loaded.problems:
             raise ResultsError(f"no results can be read: {'; '.join(loaded.problems)}")
         raise ResultsError(
-            f"--output-dir: {directory} holds no results; a run with --headless or in the TUI creates some"
+            f"--output-dir: {directory} holds no results; a run with --headless or in the dashboard creates some"
         )
     if as_json:
         tiers = {result.tier for result in loaded.results} | {one.tier for one in loaded.series}

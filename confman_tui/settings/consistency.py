@@ -351,10 +351,10 @@ def _check_bench_flags(draft: SettingsDraft) -> None:
     if draft.given_as_flag("report") and not headless:
         raise UsageError("--report needs --headless, drill or sweep; `confman-tui report ID` makes one of a saved run")
     if draft.given_as_flag("scenario") and not headless:
-        raise UsageError("--scenario needs --headless; in the TUI a key starts a scenario")
+        raise UsageError("--scenario needs --headless; in the dashboard a key starts a scenario")
     if headless or results_only:
         _refuse_flags(
-            draft, _DRILL_FLAGS, "{flag} is for drills: the drill command, or the TUI, where a key starts one"
+            draft, _DRILL_FLAGS, "{flag} is for drills: the drill command, or the dashboard, where a key starts one"
         )
     if results_only:
         _refuse_flags(
@@ -363,8 +363,10 @@ def _check_bench_flags(draft: SettingsDraft) -> None:
     if headless and not (values["user_steps"] or values["rate_steps"] or values["payload_steps"]):
         _refuse_flags(draft, ["step"], "{flag} is the length of a step: it needs several --users, --rate or --payload")
     if headless:
-        _refuse_flags(draft, ["max-rate"], "{flag} limits a capacity search: it needs the command capacity, or the TUI")
-        _refuse_flags(draft, ["entries"], "{flag} needs the command sweep, or the TUI")
+        _refuse_flags(
+            draft, ["max-rate"], "{flag} limits a capacity search: it needs the command capacity, or the dashboard"
+        )
+        _refuse_flags(draft, ["entries"], "{flag} needs the command sweep, or the dashboard")
 
 
 def _check_flag_dependencies(draft: SettingsDraft) -> None:

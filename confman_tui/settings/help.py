@@ -60,8 +60,8 @@ HELP_OVERRIDES = {
     },
     STATUS: {"poll-timeout": "health check timeout; a slower member counts as down (default: 1.5s)"},
     WATCH: {
-        "json": "print events as JSON Lines instead of opening the TUI",
-        "headless": "print events as text instead of opening the TUI",
+        "json": "print events as JSON Lines instead of opening the dashboard",
+        "headless": "print events as text instead of opening the dashboard",
         "threshold": "pass/fail criterion on elections, such as 'elections.count==0'; exit 9 if it fails (repeatable)",
     },
     WORKER: {"nodes": "endpoints that it may send to; it refuses a master that names others (default: the master's)"},
@@ -144,7 +144,7 @@ def help_text(command: str, *, all_flags: bool = False) -> str:
         formatter.write(
             "\n"
             "Benchmark an etcd, Consul or Confman cluster and watch its elections under load.\n"
-            "Without a command or --headless, it opens the TUI.\n\n"
+            "Without a command or --headless, it opens the dashboard.\n\n"
             f"Try it on a demo cluster:  {PROGRAM} --demo\n"
             f"Check your own, read-only: {PROGRAM} status --nodes HOST:PORT\n"
             f"Read the manual:           {PROGRAM} {DOCS}\n"

@@ -24,7 +24,7 @@ def run_and_report(app: ConfmanApp) -> None:
         reason = clean(f"{type(app.crash).__name__}: {app.crash}", 400)
         for line in traceback.format_exception(app.crash):
             sys.stderr.write("".join(f"{_printable_line_with_indent(part)}\n" for part in line.splitlines()))
-        sys.stderr.write(f"confman-tui: internal error in the TUI: {reason}\n")
+        sys.stderr.write(f"confman-tui: internal error in the dashboard: {reason}\n")
         app.state.exit_reasons.add(EXIT_CRASH, reason, printed=True)
         return
     if not app.state.is_replay and (summary := app.summary()):

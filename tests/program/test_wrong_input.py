@@ -111,7 +111,7 @@ def test_a_terminal_that_can_not_show_a_screen(given, named, tmp_path):
     screen = TerminalProgram(["--demo", "--demo-ports", "auto"], tmp_path, **given)
     try:
         assert screen.wait_end() == 2
-        screen.wait_shows("confman-tui: the TUI needs a terminal")
+        screen.wait_shows("confman-tui: the dashboard needs a terminal")
         assert named in sentence_of(screen.said())
     finally:
         screen.end()

@@ -300,7 +300,7 @@ def test_wrong_values_name_the_flag_or_the_variable():
         ("bench", {"results-only": True, "demo": True}, "leave --demo out"),
         ("bench", {"headless": True, "demo-nodes": "5"}, "--demo-nodes needs --demo"),
         ("bench", {"demo": True, "demo-nodes": "3", "demo-ports": "7001,7002"}, "2 ports, but there are 3"),
-        ("bench", {"headless": True, "rounds": "3"}, "--rounds is for drills: the drill command, or the TUI"),
+        ("bench", {"headless": True, "rounds": "3"}, "--rounds is for drills: the drill command, or the dashboard"),
         ("bench", {"restart-cmd": "x {port}"}, "--restart-cmd needs --allow-faults"),
         ("bench", {"users": "1,10", "payload": "1KB,2KB"}, "--users and --payload both name several values"),
         ("bench", {"users": "1,10", "rate": "50"}, "--users names several values and --rate a rate"),

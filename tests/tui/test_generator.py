@@ -137,7 +137,7 @@ async def test_the_details_say_why_and_the_means(tmp_path):
         words = " ".join(board.text().split())
         for part in (
             "not the cluster's limit", "at its limit for 5 s", "cpu load thread, % 95 97",
-            "event-loop lag, TUI, ms 1.50 12.2",
+            "event-loop lag, dashboard, ms 1.50 12.2",
             "longest in flight, s 0.50 1.25", "cpu worker-1, % 50 75", "cpu :6100, % 25 50", "--workers 1 or more",
         ):  # fmt: skip
             assert part in words, part
@@ -153,7 +153,7 @@ async def test_the_details_of_a_run_that_goes_on_give_the_last_second(tmp_path):
         await until(lambda: "Generator, last second" in board.text(), "the dialog")
         words = " ".join(board.text().split())
         for part in (
-            "cpu load thread, % 44", "cpu all cores, % 60", "event-loop lag, TUI, ms 1.0", "in flight 7.0",
+            "cpu load thread, % 44", "cpu all cores, % 60", "event-loop lag, dashboard, ms 1.0", "in flight 7.0",
             "longest in flight, s 1.25", "cpu worker-1, % 50", "cpu :6200, % 24",
         ):  # fmt: skip
             assert part in words, part
@@ -190,4 +190,4 @@ def slow_screen(monkeypatch):
 async def test_a_slow_screen_is_reported_but_does_not_limit_the_load(tmp_path, slow_screen):
     async with open_screen(tmp_path) as board:
         await board.emit(*started(board.clock.now), second(board.clock.now))
-        assert "generator ● ok, TUI lag 300 ms" in board.lines()[0]
+        assert "generator ● ok, dashboard lag 300 ms" in board.lines()[0]

@@ -224,7 +224,7 @@ def test_a_defect_of_a_widget_is_reported_and_gives_70(tmp_path, monkeypatch, ca
     assert isinstance(app.crash, ZeroDivisionError)
     assert ("quit",) in session.calls
     said = capsys.readouterr().err
-    assert "confman-tui: internal error in the TUI: ZeroDivisionError: a [red]defect[/red] ␛[2J" in said
+    assert "confman-tui: internal error in the dashboard: ZeroDivisionError: a [red]defect[/red] ␛[2J" in said
 
 
 def test_remaining_data_is_reported_after_the_end(tmp_path, monkeypatch, capsys):

@@ -16,7 +16,7 @@ _LOG_TAIL_BYTES = 1024 * 1024
 _MAX_MESSAGE_CHARS = 600
 _SIGNALS_FROM_OUTSIDE = (signal.SIGKILL, signal.SIGTERM, signal.SIGINT, signal.SIGHUP)
 """A node's log does not explain these."""
-_HOW_TO_RESTART = "(r in the TUI, or the next start)"
+_HOW_TO_RESTART = "(r in the dashboard, or the next start)"
 
 
 def exit_reason(folder: Path, code: int, log_offset: int = 0) -> str:

@@ -254,7 +254,7 @@ def _format_advice(
         pass
     elif has_tui and not workers and cores >= 2 and (limit is GeneratorLimit.LAG or not machine_is_full):
         # one interpreter for both: while the TUI is drawn no request moves, however many cores are free
-        remedy = "--workers 1 (a process separate from the TUI)"
+        remedy = "--workers 1 (a process separate from the dashboard)"
     elif machine_is_full or cores < 2:
         remedy = "a dedicated machine for the generator"
     elif not workers:

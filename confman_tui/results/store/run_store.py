@@ -173,7 +173,7 @@ class RunStore:
     def _find_among(self, runs: Sequence[Manifest], reference: str) -> StoredRun:
         if not runs:
             raise UsageError(
-                f"no runs are saved in {self.output_dir}; a run with --headless or in the TUI creates some"
+                f"no runs are saved in {self.output_dir}; a run with --headless or in the dashboard creates some"
             )
         if reference == LATEST:
             return self._to_stored_run(next((one for one in runs if one.id == runs[0].parent), runs[0]))

@@ -39,7 +39,7 @@ _USAGE_LABELS = {
     "machine_cpu": "cpu all cores, %",
     "hub_lag_ms": "event-loop lag, load, ms",
     "conductor_lag_ms": "event-loop lag, session, ms",
-    "screen_lag_ms": "event-loop lag, TUI, ms",
+    "screen_lag_ms": "event-loop lag, dashboard, ms",
     "in_flight": "in flight",
     "oldest_in_flight_s": "longest in flight, s",
 }

@@ -46,15 +46,15 @@ class RunOptions:
         "--workload FILE",
         BENCH_OR_DRILL | {CAPACITY},
         f"your own mix of operations: a TOML file, or a preset ({', '.join(one.name for one in scenarios.PRESETS)}); "
-        f"key {scenarios.WORKLOAD_HOTKEY} starts it in the TUI, and drills use it as their load",
+        f"key {scenarios.WORKLOAD_HOTKEY} starts it in the dashboard, and drills use it as their load",
         values.text,
     )
     workload_scenario: Scenario | None
     locustfiles: tuple[str, ...] = _option(
         "--locustfile FILE",
         BENCH_OR_DRILL,
-        "run your own locustfile as a scenario named after it (repeatable); keys A, B, … start them in the TUI, and "
-        "drills use it as their load",
+        "run your own locustfile as a scenario named after it (repeatable); keys A, B, … start them in the "
+        "dashboard, and drills use it as their load",
         lambda text: str(values.parse_file_path(text)),
         short="-f",
         many=True,

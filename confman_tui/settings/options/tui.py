@@ -9,12 +9,12 @@ from confman_tui.settings import values
 from confman_tui.settings.setting import BENCH_ONLY, EXPORT, REPLAY, WATCH, setting
 from confman_tui.settings.themes import THEMES
 
-_option = partial(setting, "TUI")
+_option = partial(setting, "dashboard")
 
 
 @dataclass(frozen=True, kw_only=True)
 class TuiOptions:
-    headless: bool = _option("--headless", BENCH_ONLY | {WATCH}, "no TUI: progress on stderr, summary on stdout")
+    headless: bool = _option("--headless", BENCH_ONLY | {WATCH}, "no dashboard: progress on stderr, summary on stdout")
     theme: str | None = _option(
         "--theme NAME",
         BENCH_ONLY | {REPLAY, EXPORT, WATCH},

@@ -250,7 +250,7 @@ def generator_status(frame: Frame, look: ThemeStyles) -> list[Part]:
     if sample is not None and exceeded_limit(sample, frame.state.generator_sample) is not None:
         return [Part("generator ● busy", look.warn, 4), Part(_generator_overload_reason(frame), look.warn, 7)]
     if frame.tui_lag_s >= TUI_LAG_LIMIT_S:
-        return [Part(f"generator ● ok, TUI lag {frame.tui_lag_s * 1000:.0f} ms", look.warn, 4)]
+        return [Part(f"generator ● ok, dashboard lag {frame.tui_lag_s * 1000:.0f} ms", look.warn, 4)]
     parts = [Part("load generator ● ok", look.good, 4, "generator ● ok", 7)]
     if sample is not None:
         parts.append(Part(f"cpu {numbers.per_cent(_busiest_cpu(sample))}", look.dim, 8))

@@ -124,7 +124,7 @@ def test_wrong_input_is_named(tmp_path, capsys):
         ("report", run, "--format", "asciicast"): "report writes html, markdown, junit; asciicast is what export",
         ("export", run, "--format", "gif"): "is not known; choose from",
         ("export", run, "--size", "10x10"): "must be columns and rows from 60x20 to 250x100",
-        ("replay", run): "the TUI needs a terminal",
+        ("replay", run): "the dashboard needs a terminal",
         ("replay", run, "--size", "120x40"): "--size can't be used with confman-tui replay",
     }
     for words, sentence in cases.items():
