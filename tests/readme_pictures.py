@@ -1,8 +1,8 @@
 """Renews the manual's screenshots: the real program on a pseudo-terminal of 120×40, on the demo cluster.
 
-``python -m tests.readme_pictures [FOLDER]``, from the repository's folder, takes about three minutes; without a folder
-they go to ``.github``. Look at them before you commit them. Nothing is drawn by hand: keys are pressed, and the
-program's own screenshot key saves what is on its screen.
+``python -m tests.readme_pictures [FOLDER [NAME ...]]``, from the repository's folder, takes about three minutes for all;
+without a folder they go to ``.github``. Look at them before you commit them. Nothing is drawn by hand: keys are
+pressed, and the program's own screenshot key saves what is on its screen.
 """
 
 from __future__ import annotations
@@ -35,8 +35,20 @@ def picture(screen: TerminalProgram, target: Path) -> None:
     print(target)
 
 
+def election(screen: TerminalProgram, target: Path) -> None:
+    """Ten writers whose leader was killed, a few seconds after the others have elected a new one."""
+    screen.wait_idle()
+    screen.press("2")
+    screen.wait_shows("00:06/00:15")
+    screen.press("k")
+    screen.wait_shows("00:12/00:15")
+    picture(screen, target)
+    screen.press("r")
+    wait_for((screen.home / "results" / "small-write-10u_summary.json").exists, screen.said)
+
+
 def drill(screen: TerminalProgram, target: Path) -> None:
-    """Three rounds of the drill with a killed leader; the picture is of its end, when the screen shows all of it."""
+    """Three rounds of the drill with a killed leader; the picture is of its result, which opens by itself."""
     screen.wait_idle()
     screen.press("e")
     screen.wait_shows("start the drill")  # it asks for fault and rounds
@@ -45,9 +57,9 @@ def drill(screen: TerminalProgram, target: Path) -> None:
     wait_for(rounds.exists, screen.said, deadline_s=180.0)
     screen.wait_shows("rounds checked")
     time.sleep(1.0)
-    screen.press(ESCAPE)  # closes the dialog with the rounds, which opens by itself
-    time.sleep(1.0)  # else the next key and this one would be read as one
     picture(screen, target)
+    screen.press(ESCAPE)
+    time.sleep(1.0)  # else the next key and this one would be read as one
 
 
 def runs_to_compare(home: Path) -> None:
@@ -83,26 +95,23 @@ def comparison(screen: TerminalProgram, target: Path) -> None:
     time.sleep(1.0)
 
 
+PICTURES = {"dashboard": election, "drill": drill, "compare": comparison}
+
+
 def main() -> None:
-    """Take all of them."""
+    """Take the named pictures, or all of them."""
     folder = Path(sys.argv[1] if len(sys.argv) > 1 else ".github")
-    with tempfile.TemporaryDirectory() as home:
-        runs_to_compare(Path(home))
-        screen = TerminalProgram(DEMO, Path(home))
-        try:
-            comparison(screen, folder / "compare.svg")
-            screen.press("qq")
-            screen.wait_end()
-        finally:
-            screen.end()
-    with tempfile.TemporaryDirectory() as home:
-        screen = TerminalProgram(DEMO, Path(home))
-        try:
-            drill(screen, folder / "drill.svg")
-            screen.press("qq")
-            screen.wait_end()
-        finally:
-            screen.end()
+    for name in sys.argv[2:] or PICTURES:
+        with tempfile.TemporaryDirectory() as home:
+            if name == "compare":
+                runs_to_compare(Path(home))
+            screen = TerminalProgram(DEMO, Path(home))
+            try:
+                PICTURES[name](screen, folder / f"{name}.svg")
+                screen.press("qq")
+                screen.wait_end()
+            finally:
+                screen.end()
 
 
 if __name__ == "__main__":

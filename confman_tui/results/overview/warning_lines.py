@@ -79,21 +79,23 @@ def worst_first(lines: Iterable[WarningLine]) -> tuple[WarningLine, ...]:
 
 def checks_table(findings: Sequence[Finding]) -> Table:
     """Tabulate what neither a tile nor a warning's line says of each check."""
-    rows = []
-    for finding in findings:
-        if _is_tile(finding):
-            continue
-        said = _needs_line(finding) or finding.check == DURABILITY
-        lead, rest = _lead_and_rest(finding.summary)
-        if text := rest if said else finding.summary:
-            rows.append((f"{STATUS_GLYPHS[finding.status]} {finding.check}", text))
-        elif not _needs_line(finding):
-            rows.append((f"{STATUS_GLYPHS[finding.status]} {finding.check}", lead))
+    rows = [(f"{STATUS_GLYPHS[one.status]} {one.check}", text) for one in findings if (text := _unsaid_text(one))]
     return Table("Checks", (), rows, texts=2)
 
 
+def _unsaid_text(finding: Finding) -> str:
+    if _is_tile(finding):
+        # beyond the longest duration, the finding on downtime may have a total and a cause
+        only_duration = finding.check == STALL or finding.status is FindingStatus.PASSED
+        return "" if only_duration or finding.summary == f"{finding.metrics['max_s']:.2f} s" else finding.summary
+    rest = _lead_and_rest(finding.summary)[1]
+    if _needs_line(finding):
+        return rest
+    return (rest or finding.summary) if finding.check == DURABILITY else finding.summary
+
+
 def _is_tile(finding: Finding) -> bool:
-    """Return whether the finding only states a duration, which its tile shows."""
+    """Return whether a tile stands for the finding, which is a duration that does not affect the verdict."""
     return finding.check in (DOWNTIME, STALL) and "max_s" in finding.metrics and finding.exit_reason is None
 
 

@@ -186,3 +186,10 @@ def test_a_node_that_has_a_name_is_called_by_it_everywhere():
     assert "1 from node-2, 2 from node-3, none from db:6200 or :62001" in text
     assert "node-2 elected" in text
     assert "127.0.0.1" not in text + drill_on_terminal(drill(True), None, PLAIN, verbose=False, names=names)
+
+
+def test_the_checks_have_what_the_downtime_tile_leaves_out():
+    once = result()
+    assert "write downtime" not in shown(once).partition("Checks")[2]
+    twice = replace(once, outages=(once.outages[0], replace(once.outages[0], start=once.outages[0].start + 5)))
+    assert "3.24 s total in 2 outages" in shown(twice).partition("Checks")[2]
