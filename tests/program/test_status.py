@@ -16,7 +16,7 @@ def test_it_prints_only_what_confman_reports_and_saves_nothing(tmp_path):
     assert headline == "healthy: 3 of 3 voters up, tolerates 1 more failure"
     assert heading.split() == ["member", "endpoint", "role", "checks", "term", "latency"]
     assert sorted(row.split()[2] for row in rows) == ["follower", "follower", "leader"]
-    assert unchecked.startswith("info: not checked: progresses; connected; cluster size")
+    assert unchecked.startswith("info: not checked: replication progress; links between members; cluster size")
     assert not (tmp_path / "results").exists()
 
 

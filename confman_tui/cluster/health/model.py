@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from enum import StrEnum
 from typing import Final
@@ -220,14 +220,17 @@ class ClusterHealth:
     @property
     def not_checked(self) -> tuple[str, ...]:
         """Labels of skipped checks and unknown signals, such as "serves (node2)", or "serves" if for all voters."""
+        return self.unknown_labels({})
+
+    def unknown_labels(self, wording: Mapping[str, str]) -> tuple[str, ...]:
+        """Return `not_checked`, with the signals that ``wording`` has in its words."""
         observed = [member for member in self.members if member.endpoint or member.evidence.responds]
         voters = [member for member in observed if member.voter and member.works is not False]
-        unknown = {sign: [one.name for one in voters if getattr(one.evidence, sign) is None] for sign in HEALTH_SIGNALS}
-        signs = [
-            f"{sign} ({', '.join(who)})" if len(who) < len(voters) else sign for sign, who in unknown.items() if who
-        ]
-        size = "cluster size" * self.size_assumed
-        return (*signs, *filter(None, (size, self.data_not_compared)))
+        labels = []
+        for sign in HEALTH_SIGNALS:
+            if who := [one.name for one in voters if getattr(one.evidence, sign) is None]:
+                labels.append(wording.get(sign, sign) + (f" ({', '.join(who)})" if len(who) < len(voters) else ""))
+        return (*labels, *filter(None, ("cluster size" if self.size_assumed else "", self.data_not_compared)))
 
     @property
     def serving_not_checked(self) -> bool:

@@ -24,6 +24,20 @@ SEVERITY_TONES: dict[Severity, Tone] = {
     Severity.WARNING: "warn",
     Severity.INFO: "plain",
 }
+_FAILED_SIGNALS = {
+    "responds": "no response",
+    "serves": "reads fail",
+    "progresses": "log stuck",
+    "connected": "link down",
+    "agrees": "disagrees",
+}
+_UNKNOWN_SIGNALS = {
+    "responds": "whether members respond",
+    "serves": "whether reads succeed",
+    "progresses": "replication progress",
+    "connected": "links between members",
+    "agrees": "whether members agree",
+}
 
 
 def health_headline(health: ClusterHealth) -> str:
@@ -61,12 +75,9 @@ def database_size_text(member: MemberHealth) -> str:
 
 
 def _failed_checks_or_ok_text(member: MemberHealth) -> str:
-    failed = [sign for sign in HEALTH_SIGNALS if getattr(member.evidence, sign) is False]
-    return (
-        f"failed: {', '.join(failed)}"
-        if failed
-        else "ok" * bool(member.works and "serves" not in member.evidence.unobservable)
-    )
+    if failed := [_FAILED_SIGNALS[sign] for sign in HEALTH_SIGNALS if getattr(member.evidence, sign) is False]:
+        return ", ".join(failed)
+    return "ok" if member.works and "serves" not in member.evidence.unobservable else ""
 
 
 def _milliseconds_text(value: float | None) -> str:
@@ -115,7 +126,7 @@ def _member_row_tone(member: MemberHealth, health: ClusterHealth) -> Tone:
 def health_findings_table(health: ClusterHealth) -> Table:
     pairs = [(one.severity, f"{one.text}. {one.advice}", SEVERITY_TONES[one.severity]) for one in health.findings]
     if health.not_checked:
-        pairs.append((Severity.INFO, f"not checked: {'; '.join(health.not_checked)}.", "plain"))
+        pairs.append((Severity.INFO, f"not checked: {'; '.join(health.unknown_labels(_UNKNOWN_SIGNALS))}.", "plain"))
     return Table.of_pairs("", *pairs)
 
 
