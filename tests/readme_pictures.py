@@ -1,6 +1,6 @@
 """Renews the manual's screenshots: the real program on a pseudo-terminal of 120×40, on the demo cluster.
 
-``python -m tests.readme_pictures [FOLDER [NAME ...]]``, from the repository's folder, takes about three minutes for all;
+``python -m tests.readme_pictures [FOLDER [NAME ...]]``, from the repository's folder, takes about three minutes;
 without a folder they go to ``.github``. Look at them before you commit them. Nothing is drawn by hand: keys are
 pressed, and the program's own screenshot key saves what is on its screen.
 """
