@@ -10,6 +10,7 @@ import os
 import sys
 from collections.abc import Awaitable, Callable, Iterator
 from contextlib import contextmanager
+from dataclasses import replace
 from functools import partial
 from typing import Any, TextIO
 
@@ -23,6 +24,7 @@ from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.files.drill_files import drill_document
 from confman_tui.results.files.series_files import series_document
 from confman_tui.results.files.summary import json_document
+from confman_tui.results.overview.member_names import with_member_names
 from confman_tui.results.overview.terminal_summary import drill_on_terminal, runs_on_terminal
 from confman_tui.results.printed_summary import CommandOutput, drill_summary, runs_summary
 from confman_tui.results.tables.terminal import PLAIN, Tone, terminal_of
@@ -33,6 +35,7 @@ from confman_tui.session.events import (
     ElectionMeasured,
     Event,
     FactObserved,
+    HealthChanged,
     LeftoversFound,
     Level,
     NoticeGiven,
@@ -46,7 +49,7 @@ from confman_tui.session.events import (
 from confman_tui.session.exit_reasons import ExitReasons
 from confman_tui.session.experiment.plan import ExperimentPlan, time_text
 from confman_tui.session.experiment.runner import ExperimentProgress, ExperimentRunner
-from confman_tui.session.progress_bar import ProgressBar, is_left_to_summary
+from confman_tui.session.progress_bar import ProgressBar
 from confman_tui.session.running import changes
 from confman_tui.session.running.capacity_search import run_capacity_search as search_capacity
 from confman_tui.session.running.drill import run_drill as run_session_drill
@@ -100,6 +103,8 @@ class Printer:
         self._stream = stream
         self._bar = (bar or ProgressBar()) if terminal_of(stream) else None
         self._with_log = with_log or self._bar is None
+        self.member_names: dict[str, str] = {}
+        """The members' names by base URL, which a terminal shows instead of addresses."""
         self._bar_shown = False
         self._printed_at: dict[str, float] = {}
         self._current_scenario: ScenarioStarted | None = None
@@ -137,7 +142,11 @@ class Printer:
             self._stream.flush()
 
     def __call__(self, event: Event) -> None:
+        if isinstance(event, HealthChanged):
+            self.member_names |= {one.endpoint: one.name for one in event.health.members if one.endpoint}
         line = self._log_line_for(event)
+        if line is not None and self._bar is not None and line.topic in (Topic.CLUSTER, Topic.FAULTS):
+            line = replace(line, text=with_member_names(line.text, self.member_names))
         match event:
             case PhaseChanged(phase=phase, detail=detail):
                 if phase not in QUIET_PHASES and self._with_log:
@@ -155,7 +164,7 @@ class Printer:
                 self._printed_at.pop(WARMUP_LABEL, None)
             case ScenarioEnded():
                 self._current_scenario = None
-        if line is not None and (self._with_log or not is_left_to_summary(event, line)):
+        if line is not None and (self._bar is None or self._with_log or self._bar.is_news(event, line)):
             self._print_log_line(event, line)
         if self._bar is not None:
             self._update_bar(self._bar, event, line)
@@ -318,7 +327,9 @@ async def _measure_and_print(
             ),
             lambda: runs_summary(results, series, others, verbose=settings.verbose) if results or series else "",
             [*results, *(run for one in series for point in one.points for run in point.results)],
-            lambda terminal: runs_on_terminal(results, series, others, terminal, verbose=settings.verbose),
+            lambda terminal: runs_on_terminal(
+                results, series, others, terminal, verbose=settings.verbose, names=printer.member_names
+            ),
         )
         printer.print_result(output, as_json=settings.json)
     if not (session.results or session.series):
@@ -356,7 +367,9 @@ def run_drill(settings: Settings, make_demo: MakeDemo, printer: Printer | None =
             lambda: drill_document(ended, session.cluster_summary(), settings.tier),
             lambda: drill_summary(ended, load, verbose=settings.verbose),
             [load] if load is not None else [],
-            lambda terminal: drill_on_terminal(ended, load, terminal, verbose=settings.verbose),
+            lambda terminal: drill_on_terminal(
+                ended, load, terminal, verbose=settings.verbose, names=output.member_names
+            ),
         )
         output.print_result(result, as_json=settings.json)
 

@@ -3,6 +3,7 @@
 import io
 
 from confman_tui.cluster.elections import Fault, FaultKind
+from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, MemberHealth, Problem, Role, Severity
 from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.headless import Printer
 from confman_tui.load.metrics.saturation import GeneratorBound
@@ -10,6 +11,7 @@ from confman_tui.session.events import (
     FactObserved,
     FaultCaused,
     GeneratorLimitReached,
+    HealthChanged,
     LeftoversFound,
     Level,
     NoticeGiven,
@@ -65,6 +67,20 @@ def test_on_a_terminal_one_bar_fills_over_all_scenarios_and_only_notices_get_a_l
     assert "⚑ kill" in text
     assert [line.rpartition("\x1b[K")[2] for line in text.split("\n")[:-1]] == ["warning: the quota is nearly used"]
     assert max(map(len, text.replace("\n", "").split("\r\x1b[K"))) < 100
+
+
+def test_on_a_terminal_a_recurring_problem_has_one_line_and_members_have_their_names(monkeypatch):
+    monkeypatch.setenv("TERM", "xterm")
+    stream, node = Stream(True), "http://127.0.0.1:6100"
+    printer = Printer(stream, with_log=False)
+    health = ClusterHealth(1.0, (MemberHealth("node-1", node, Role.LEADER, True),))
+    for severity in (Severity.WARNING, Severity.WARNING, Severity.DEGRADED):
+        slow = HealthFinding(Problem.SLOW_FSYNC, severity, "node-1 has a slow disk", "Get another.", "node-1")
+        printer(HealthChanged(health, raised=(slow,)))
+    printer(ScenarioStarted("write-10u", 1.0, 10, 10.0, 100, 1024))
+    printer(FaultCaused(Fault(FaultKind.KILL, node, 1.0, "drill")))
+    assert stream.getvalue().count("slow disk") == 2
+    assert "kill node-1" in stream.getvalue()
 
 
 def test_lines_about_events_have_a_word_for_their_topic_and_whole_addresses():

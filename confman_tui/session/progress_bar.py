@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from confman_tui.cluster.health.model import Problem, Severity
 from confman_tui.results.formatting import milliseconds, one_line, rate
 from confman_tui.results.tables.terminal import StyledLine
 from confman_tui.session import events
@@ -27,7 +28,7 @@ _IN_SUMMARY = (
 """The events that the summary reports, so that their lines would say the same twice."""
 
 
-def is_left_to_summary(event: Event, line: EventLine) -> bool:
+def _is_left_to_summary(event: Event, line: EventLine) -> bool:
     return isinstance(event, _IN_SUMMARY) or line.topic in (Topic.CLUSTER, Topic.FAULTS)
 
 
@@ -43,6 +44,15 @@ class ProgressBar:
         self._share = 0.0
         self._news: EventLine | None = None
         self._now = 0.0
+        self._reported_problems: set[tuple[Problem, Severity, str]] = set()
+
+    def is_news(self, event: Event, line: EventLine) -> bool:
+        """Return whether the event needs a line above the bar. A health problem that comes and goes gets only one."""
+        if isinstance(event, events.HealthChanged) and line.topic is Topic.PROBLEMS:
+            problems = {one.key for one in event.raised}
+            known, self._reported_problems = problems <= self._reported_problems, self._reported_problems | problems
+            return not known
+        return not _is_left_to_summary(event, line)
 
     def follow(self, event: Event, line: EventLine | None = None, count_text: str = "") -> None:
         """Take in an event with its log line and, for `ProgressMade`, its counts as text."""
@@ -60,13 +70,15 @@ class ProgressBar:
                 self._follow_sample(event, self._started)
             case events.ScenarioEnded():
                 self._runs_done += 1
+            case events.FaultCaused() if self._rounds:  # the fault and its undoing are a third of a round each
+                self._share = min(self._share + 1 / 3 / self._rounds, (self._rounds_done + 2 / 3) / self._rounds)
             case events.DrillRoundEnded(ended):
                 self._rounds_done, self._rounds = ended.number, ended.total
                 self._share = ended.number / ended.total
             case events.SeriesStepEnded(series):
                 self._searching = series.capacity is not None
                 self._steps = len(series.wanted) * len(series.scenarios)
-        if line is not None and line.level is not Level.INFO and is_left_to_summary(event, line):
+        if line is not None and line.level is not Level.INFO and _is_left_to_summary(event, line):
             self._news = line
 
     def _follow_sample(self, event: events.SampleRecorded, started: events.ScenarioStarted) -> None:
