@@ -29,7 +29,7 @@ class MemberCheck:
     answers: bool | None = None
     """On a system without linearizable reads, in place of ``serves``: whether the node answered an ordinary read."""
     lacks_credentials: bool = False
-    """Whether the read was denied because we have no credentials for it."""
+    """Whether such an ordinary read was denied. The node's health then follows from its role."""
     error: str = ""
     """How the read failed, such as ``500``."""
     advice: str = ""

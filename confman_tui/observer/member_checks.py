@@ -71,14 +71,11 @@ class MemberChecker:
         clock: Clock,
         poll_timeout_s: float,
         client: ClusterClient | None = None,
-        *,
-        has_credentials: bool = True,
     ) -> None:
         """Each check of a load balancer uses a ``new_transport``, so that it may be routed to another member."""
         self._new_transport = new_transport
         self._client = client
         self._needs_quorum = health_checks.serves.needs_quorum
-        self._has_credentials = has_credentials
         self._health_check_requests = health_checks
         self._transport = new_transport()
         self._clock = clock
@@ -149,7 +146,7 @@ class MemberChecker:
                 serves if self._needs_quorum else None,
                 member_id,
                 answers=None if self._needs_quorum else serves,
-                lacks_credentials=result.denied and not self._has_credentials,
+                lacks_credentials=result.denied and not self._needs_quorum,
                 error=result.error if serves is False else "",
                 advice=result.advice,
             )

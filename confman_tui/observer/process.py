@@ -132,8 +132,6 @@ class ObserverService:
             self._clock,
             self._pace.poll_timeout_s,
             self._client,
-            # Confman always gets a key, but by default only a guess: the development key.
-            has_credentials=signs is not None and bool(options.api_key or options.access.account),
         )
         others = self._view_machine.names.aliases
         self._client.set_aliases(others)

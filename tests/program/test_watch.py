@@ -45,7 +45,8 @@ async def test_an_election_is_told_and_only_polls_are_sent(tmp_path):
     assert (sum(ended["elections"].values()), ended["verdict"]) == (1, "failed")
     assert f'confman_tui_node_leads{{node="{second.url}"}} 1.0' in served
     assert "confman_tui_term 4.0" in served
-    assert {path for node in cluster.nodes for path in node.others} <= {"GET /metrics"}
+    serving_check = "GET /api/v1/namespaces/bench-health-check/config/key-none"
+    assert {path for node in cluster.nodes for path in node.others} <= {"GET /metrics", serving_check}
     assert cluster.writes == 0
     assert 0 < ended["requests"] <= cluster.polls + sum(len(node.others) for node in cluster.nodes)
     (kept,) = (tmp_path / "results/runs").glob("*-watch")

@@ -157,7 +157,11 @@ async def test_while_it_verifies(cluster, tmp_path):
     session, _ = session_on(cluster, tmp_path)
     session.settings = replace(session.settings, duration_s=0.3)
     await open_and_seed(session)
-    cluster.stall(lambda method, path: method == "GET" and "/config" in path and "configs" not in path, drips=True)
+
+    def reads_back(method, path):
+        return method == "GET" and "/bench-small-" in path and session.run is not None
+
+    cluster.stall(reads_back, drips=True)
     await interrupted_in(session, run_scenarios_in_turn(session, ["write-1u"]), lambda: cluster.stalled)
     (result,) = session.results
     assert result.verification is not None

@@ -96,6 +96,14 @@ class HealthFinding:
         return self.kind, self.severity, self.subject
 
 
+ALL_CHECKS_REFUSED_FINDING: Final = HealthFinding(
+    Problem.NOT_OBSERVED,
+    Severity.DEGRADED,
+    "no member was seen to serve: all refused the read that checks it",
+    "Check the credentials, and any --system-option.",
+)
+
+
 @dataclass(frozen=True, slots=True)
 class MemberEvidence:
     """What was observed of one member. None: unknown, which is neither up nor down."""
@@ -234,7 +242,9 @@ class ClusterHealth:
 
     @property
     def serving_not_checked(self) -> bool:
-        """Whether a voter counts as up although no read could be tried on it, for lack of credentials."""
+        """Whether all members refused the read that checks them, or a voter counts as up without that read."""
+        if ALL_CHECKS_REFUSED_FINDING in self.findings:
+            return True
         return any(one.voter and one.works and one.evidence.lacks_credentials for one in self.members)
 
     @property

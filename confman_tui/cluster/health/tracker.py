@@ -17,14 +17,13 @@ from confman_tui.cluster.health.agreement import ContradictionFinder
 from confman_tui.cluster.health.assessment import assess
 from confman_tui.cluster.health.behind_balancers import BalancedMembers, balancer_finding, health_through_balancer
 from confman_tui.cluster.health.model import (
+    ALL_CHECKS_REFUSED_FINDING,
     HEALTH_SIGNALS,
     ClusterHealth,
     HealthFinding,
     MemberEvidence,
     MemberHealth,
-    Problem,
     Role,
-    Severity,
 )
 from confman_tui.cluster.health.reports import FAILURE_GRACE_S, STALE_S, CommitCounter, EndpointReports
 from confman_tui.cluster.membership import Member, Membership
@@ -49,12 +48,6 @@ _ROLE_BY_STATE: Final = {
     NodeState.PROXY: Role.PROXY,
     NodeState.REMOVED: Role.REMOVED,
 }
-_ALL_CHECKS_REFUSED_FINDING: Final = HealthFinding(
-    Problem.NOT_OBSERVED,
-    Severity.DEGRADED,
-    "no member was seen to serve: all refused the read that checks it",
-    "Check the credentials, and any --system-option.",
-)
 
 
 class HealthTracker:
@@ -156,7 +149,7 @@ class HealthTracker:
         self, view: ClusterView, members: Sequence[MemberHealth]
     ) -> Iterator[HealthFinding]:
         if view.leader is not None and self._all_checks_inconclusive(view):
-            yield _ALL_CHECKS_REFUSED_FINDING
+            yield ALL_CHECKS_REFUSED_FINDING
         yield from rules.check_leader_identity(view)
         yield from rules.check_alarms(self._alarms, members, self._limits)
         for member in members:
