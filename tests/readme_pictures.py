@@ -39,9 +39,11 @@ def election(screen: TerminalProgram, target: Path) -> None:
     """Ten writers whose leader was killed, a few seconds after the others have elected a new one."""
     screen.wait_idle()
     screen.press("2")
-    screen.wait_shows("00:06/00:15")
+    screen.wait_shows("10 users")
+    time.sleep(6.0)
     screen.press("k")
-    screen.wait_shows("00:12/00:15")
+    screen.wait_shows("term 2")
+    time.sleep(2.5)
     picture(screen, target)
     screen.press("r")
     wait_for((screen.home / "results" / "small-write-10u_summary.json").exists, screen.said)

@@ -47,14 +47,14 @@ def test_every_exit_code_has_its_row():
     assert ", ".join(map(str, EXIT_ORDER)) in " ".join(exit_codes.split())
 
 
-def test_every_page_is_in_the_readme():
-    listed = re.findall(r"^\| \[[^]]+\]\(([^)]+)\)", README, flags=re.MULTILINE)
-    assert sorted(["README.md", "confman_tui/docs/index.md", *listed]) == sorted(PAGES)
+def test_the_readme_links_to_the_manuals_index_and_to_every_page_outside_it():
+    linked = set(re.findall(r"\]\(([^)#]+)", README))
+    outside = {page for page in PAGES if not page.startswith("confman_tui/")} - {"README.md"}
+    assert {"confman_tui/docs/index.md", *outside} <= linked
 
 
-def test_every_page_is_a_topic_as_the_readme_lists_it():
+def test_every_page_of_the_manual_is_in_its_index():
     assert sorted(docs.topics()) == sorted(MANUAL)
-    assert all(row in README.replace("confman_tui/docs/", "") for row in re.findall(r"^\| \[.*", MANUAL["index"], re.M))
 
 
 @pytest.mark.parametrize("topic", MANUAL)
@@ -81,7 +81,7 @@ def test_every_flag_named_exists(page):
     # of pytest, of Locust and of the benchmarks
     foreign = {"--linters", "--hypothesis-profile", "--snapshot-update", "--host", "--quick", "--warm", "--rounds"}
     foreign |= {"--name", "--grace-period", "--enable-grpc-gateway", "--listen-client-http-urls"}  # etcd, kubectl
-    foreign |= {"--force-new-cluster"}
+    foreign |= {"--force-new-cluster", "--max-concurrent-streams"}
     assert named <= {flag for setting in SETTINGS for flag in (setting.flag, setting.alias)} | others | foreign
 
 
