@@ -66,14 +66,24 @@ class ExperimentResult:
 
     @property
     def answer(self) -> str:
-        """The first line of the result, such as ``B is worse than A, in 8 pairs``."""
+        """The first line of the result, such as ``B is worse than A in throughput, after 8 pairs``."""
         done, planned = len(self.experiment.pairs), self.experiment.planned_pairs
-        than = " than A" if self.short_answer.startswith("B ") else ""
+        worse, better = map(self._metrics_text, (ComparisonVerdict.WORSE, ComparisonVerdict.BETTER))
+        if worse and better:
+            text = f"B is worse than A in {worse}, but better in {better}"
+        else:
+            text = f"{self.short_answer} than A in {worse or better}" if worse or better else self.short_answer
         pairs = f"{done} pairs" if done == planned else f"{done} of {planned} pairs"
         verdict = self.verdict
         failed = verdict.exit_code and verdict.main_reason != self.short_answer
         doubt = f"; {verdict}" if failed else ""
-        return f"{self.short_answer}{than}, after {pairs}{doubt}"
+        return f"{text}, after {pairs}{doubt}"
+
+    def _metrics_text(self, verdict: ComparisonVerdict) -> str:
+        """Name the first metrics with this verdict in any load, so that less memory is not read as more speed."""
+        found = (row.metric.label for one in self.comparisons for row in one.metrics_with_verdict(verdict))
+        labels = list(dict.fromkeys(found))
+        return " and ".join(labels) if len(labels) <= 2 else f"{', '.join(labels[:2])} and {len(labels) - 2} more"
 
     @property
     def tone(self) -> Tone:

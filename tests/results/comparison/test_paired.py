@@ -128,7 +128,7 @@ def test_exit_codes(pairs, factor, fail_on_worse, code):
 def test_a_faster_side_that_loses_writes_fails_and_the_first_line_says_so():
     lost = (ExitReason(EXIT_DATA_LOSS, "2 acknowledged writes lost", "writes lost"),)
     result = ExperimentResult(experiment_of(drifting_pairs(8, 1.6), reasons={"B2": lost, "B5": lost}))
-    assert result.answer == "B is better than A, after 8 pairs; failed: writes lost"
+    assert result.answer == "B is better than A in throughput, p50 and 1 more, after 8 pairs; failed: writes lost"
     assert (result.verdict.exit_code, result.tone) == (EXIT_DATA_LOSS, "bad")
     assert result.warnings == [
         "writes lost in 0 of 8 samples of A and 2 of 8 samples of B (pair 2, B: 2 acknowledged writes lost)"
@@ -140,6 +140,14 @@ def test_a_scenario_that_one_side_never_measured_is_not_called_equal():
     result = ExperimentResult(experiment_of(pairs))
     assert result.short_answer == "too few pairs to say"
     assert "read-10u: nothing to compare" in result.text()
+
+
+def test_the_answer_names_what_is_worse_and_what_is_better():
+    pairs = drifting_pairs(8, 0.6)
+    for a, b in pairs:
+        a["write-stress-10u"]["p99_us"], b["write-stress-10u"]["p99_us"] = 9000.0, 3000.0
+    result = ExperimentResult(experiment_of(pairs))
+    assert result.answer == "B is worse than A in throughput and p50, but better in p99, after 8 pairs"
 
 
 def test_a_stray_election_does_not_become_a_row():

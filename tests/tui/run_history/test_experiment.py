@@ -44,7 +44,7 @@ async def test_it_opens_with_its_answer_and_the_arrows_choose_the_metric(tmp_pat
         await until(lambda: "B is worse" in board.text(), "the row")
         await board.press("enter")
         await until(lambda: isinstance(board.app.screen, ExperimentDialog) and "●" in board.text(), "the dialog")
-        for words in ("B is worse than A, after 8 pairs", "B: [red]new", "throughput req/s of each sample"):
+        for words in ("B is worse than A in throughput", "B: [red]new", "throughput req/s of each sample"):
             assert words in board.text()
         await board.press("right")
         await until(lambda: "p50 ms of each sample" in board.text(), "the next metric")
