@@ -146,6 +146,8 @@ class Engine:
         ended = not thread.is_alive()
         if ended:
             self._logs.remove()
+            # gevent keeps an ended thread's frame, and so this object, for ever. That must not include its callers.
+            self.on_trouble, self._master, self._locustfile_run = lambda message: None, None, None
         return ended
 
     def _submit(self, begin: Callable[[], Callable[[], _T]]) -> Future[_T]:

@@ -1,11 +1,13 @@
 """The engine against a real server: what it says is what happened, and it always ends."""
 
+import gc
 import json
 import logging
 import os
 import subprocess
 import sys
 import threading
+import weakref
 from collections import Counter
 from concurrent.futures import Future
 from dataclasses import replace
@@ -519,3 +521,19 @@ def test_the_full_history_has_a_row_for_each_kind_of_request(engine, server, tmp
     run(engine, replace(mixed, full_history=True))
     names = {row["Name"] for row in rows(tmp_path / "small-mixed_stats_history.csv")}
     assert names == {"Aggregated", "/config/[key] GET", "/config/[key] PUT"}
+
+
+def test_a_closed_engine_does_not_keep_its_caller_alive():
+    """An experiment has hundreds of sessions in one process, each with its history and descriptors."""
+
+    class Caller:
+        def warn(self, message):
+            pass
+
+    caller, engine = Caller(), Engine()
+    engine.on_trouble, alive = caller.warn, weakref.ref(caller)
+    engine.start()
+    assert engine.close(DEADLINE_S)
+    del caller, engine
+    gc.collect()
+    assert alive() is None
