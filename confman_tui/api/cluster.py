@@ -57,7 +57,7 @@ def ab(*specs: str | os.PathLike[str], **flags: FlagValue) -> Result:
     """Run an experiment, as ``confman-tui ab`` does: ``ab(old, new)``, or ``ab(spec, vary="NAME=V1,V2")``. With
     ``fail_on="worse"``, the result passes only if B is not worse. Raises UsageError or ClusterError."""
     with Cluster(WITHOUT_CLUSTER, {}) as commands:
-        return commands._run("ab", flags, tuple(map(os.fspath, specs)))
+        return commands._run("ab", flags, tuple(os.fspath(spec) for spec in specs))
 
 
 class Cluster:
