@@ -24,6 +24,7 @@ from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.files.drill_files import drill_document
 from confman_tui.results.files.series_files import series_document
 from confman_tui.results.files.summary import json_document
+from confman_tui.results.formatting import node_display_name
 from confman_tui.results.overview.member_names import with_member_names
 from confman_tui.results.overview.terminal_summary import drill_on_terminal, runs_on_terminal
 from confman_tui.results.printed_summary import CommandOutput, drill_summary, runs_summary
@@ -191,7 +192,8 @@ class Printer:
                 return None  # the table or JSON on stdout shows it
             case FactObserved(fact=fact) if fact.kind is FactKind.ALL_AGREE:
                 return None  # the lines around it already say the same
-        line = log_line_of(event, lambda node: node or "?", self._printed_election_start_times, now())
+        name_of = (lambda node: node or "?") if self._with_log else node_display_name
+        line = log_line_of(event, name_of, self._printed_election_start_times, now())
         if isinstance(event, ElectionMeasured):
             self._printed_election_start_times.add(event.election.origin)
         if line is not None and isinstance(event, LeftoversFound):

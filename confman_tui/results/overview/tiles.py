@@ -47,12 +47,19 @@ def scenario_tiles(results: Sequence[ScenarioResult]) -> list[SummaryTile]:
 
 def impact_tiles(results: Sequence[ScenarioResult]) -> list[SummaryTile]:
     """Return the tiles of write downtime, client stall, failed requests and lost writes over all ``results``."""
+    verification = merge_verifications(one.verification for one in results)
+    lost = lost_writes_tile(verification)
     return [
         downtime_tile(results),
         stall_tile(max(filter(None, (one.stall for one in results)), default=None)),
         failed_requests_tile(results),
-        lost_writes_tile(merge_verifications(one.verification for one in results)),
+        lost if verification is not None or _sent_writes(results) else replace(lost, short_about="no writes"),
     ]
+
+
+def _sent_writes(results: Sequence[ScenarioResult]) -> bool:
+    outcomes = [result.outcome for result in results]
+    return any(one.writes_ok or one.named or any(node.writes for node in one.by_node) for one in outcomes)
 
 
 def drill_tiles(drill: DrillEnded, load: ScenarioResult | None) -> list[SummaryTile]:
@@ -107,9 +114,7 @@ def downtime_tile(results: Sequence[ScenarioResult]) -> SummaryTile:
         return _downtime_tile(f"{'≥ ' if longest.lasting else ''}{longest.seconds:.2f}", "s", about, "warn")
     finding = next((one for one in findings_of(*results) if one.check == DOWNTIME), None)
     if finding is None:
-        outcomes = [result.outcome for result in results]
-        wrote = any(one.writes_ok or one.named or any(node.writes for node in one.by_node) for one in outcomes)
-        return _downtime_tile(UNKNOWN_TEXT, "", "unknown" if wrote else "no writes", "plain")
+        return _downtime_tile(UNKNOWN_TEXT, "", "unknown" if _sent_writes(results) else "no writes", "plain")
     if finding.status is FindingStatus.PASSED:
         return _downtime_tile("none", "", "", "good")
     return _downtime_tile("unknown", "", "", "warn")

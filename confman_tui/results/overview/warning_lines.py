@@ -85,9 +85,9 @@ def checks_table(findings: Sequence[Finding]) -> Table:
 
 def _unsaid_text(finding: Finding) -> str:
     if _is_tile(finding):
-        # beyond the longest duration, the finding on downtime may have a total and a cause
-        only_duration = finding.check == STALL or finding.status is FindingStatus.PASSED
-        return "" if only_duration or finding.summary == f"{finding.metrics['max_s']:.2f} s" else finding.summary
+        # a single outage's cause is in the list of what happened, but neither a total nor advice is
+        has_more = finding.metrics.get("outages") not in (None, 0, 1) or "; " in finding.summary
+        return finding.summary if has_more else ""
     rest = _lead_and_rest(finding.summary)[1]
     if _needs_line(finding):
         return rest
