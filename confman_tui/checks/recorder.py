@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Callable
 from dataclasses import replace
+from math import inf
 from threading import RLock
 
 import msgspec
@@ -68,6 +69,10 @@ class HistoryRecorder:
         """The load's latest writes that took longer than `STALL_THRESHOLD_S`."""
         self.on_writes: Callable[[list[Operation]], None] = lambda writes: None
         """Called on any thread with each batch of writes, whatever their outcome."""
+        self.max_logged_refusals: float = inf
+        """How many throttled, denied or invalid writes of new keys a log takes, if they certainly had no effect. Where
+        each is read back on its own, all of them would take hours under the rate limit that refused them."""
+        self._logged_refusals = 0
         self._times = times
         self._log = _DeferredLog()
         self._queue: deque[Operation] = deque()
@@ -88,6 +93,7 @@ class HistoryRecorder:
         """Return the log and start a new one, which gets the operations that are still in flight."""
         with self._lock:
             finished, self._log = self.log, _DeferredLog()
+            self._logged_refusals = 0
         return finished
 
     def log_only(self, operation: Operation) -> None:
@@ -112,9 +118,17 @@ class HistoryRecorder:
                 writes = [one for one in operations if one.kind in WRITES]
                 self.on_writes(writes)
                 self._feed_write_stream(writes)
-                self._log.extend([one for one in operations if one.kind is not probe])
+                self._log.extend(
+                    [one for one in operations if one.kind is not probe and not (one.rejected and self._omits(one))]
+                )
             finally:
                 self._lock.release()
+
+    def _omits(self, refused: Operation) -> bool:
+        if refused.kind is not Kind.PUT or not refused.never_applied:
+            return False
+        self._logged_refusals += 1
+        return self._logged_refusals > self.max_logged_refusals
 
     def _feed_write_stream(self, writes: list[Operation]) -> None:
         acks = [(one.end, one.start, one.due or one.start, one.node) for one in writes if one.outcome in _SERVED]

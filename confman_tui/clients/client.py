@@ -208,8 +208,18 @@ class ClusterClient:
         if local and isinstance(self.system, ForwardsReads):
             listing = self.system.local_entries(namespace)
         async with aclosing(self._stream_list(node, listing, bounds.MAX_STREAMED_LIST_BYTES)) as all_:
+            is_empty = True
             async for entry in all_:
+                is_empty = False
                 yield entry
+        if is_empty:
+            await self.require_visible(node, namespace, local=local)
+
+    async def require_visible(self, node: str, namespace: str, *, local: bool = False) -> None:
+        """Raise DeniedError if an empty listing of this namespace proves nothing, because ACLs may have filtered it.
+        The read of a single key is denied instead of filtered."""
+        if self.system.facts.filters_listings:
+            await self.get_entry(node, namespace, "key-none", local=local)
 
     async def get_entry(
         self, node: str, namespace: str, key: str, value_bytes: int = MAX_PAYLOAD, *, local: bool = False

@@ -30,8 +30,10 @@ class WrittenKeys:
         """A callback that passes the load's writes that are still queued to `add_all`."""
 
     def add_all(self, writes: Iterable[Operation | Entry]) -> None:
+        """Add the keys, except of throttled, denied or invalid writes: deleting those could take hours."""
         for write in writes:
-            self.by_namespace[write.namespace].add(write.key)
+            if isinstance(write, Entry) or not (write.rejected and write.never_applied):
+                self.by_namespace[write.namespace].add(write.key)
 
 
 class KeyByKeyClient(ClusterClient):

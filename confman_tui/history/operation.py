@@ -71,6 +71,10 @@ class Operation(Struct, frozen=True, array_like=True, gc=False):
     def ok(self) -> bool:
         return self.outcome is WriteOutcome.ACKNOWLEDGED
 
+    @property
+    def never_applied(self) -> bool:
+        return self.outcome in (WriteOutcome.REFUSED, WriteOutcome.NOT_SENT)
+
 
 class OperationSink(Protocol):
     """Receives operations from any thread. A call must not take more than a microsecond or two."""

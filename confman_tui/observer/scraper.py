@@ -18,6 +18,7 @@ from confman_tui.clients.metrics.activity import NodeScrape
 from confman_tui.clients.metrics.exposition import ExpositionError, parse
 from confman_tui.clients.metrics.health import HealthReader, member_id_in_metrics
 from confman_tui.clients.metrics.totals import NodeTotals
+from confman_tui.clients.throttle import retry_after_s
 from confman_tui.clients.tls import plain_context
 from confman_tui.core.clock import Clock
 from confman_tui.core.event_loop import cancel_and_wait
@@ -39,6 +40,11 @@ class _NoMetricsError(Exception):
     def __init__(self, text: str, hint: str = "") -> None:
         super().__init__(text)
         self.hint = hint
+
+
+class _ThrottledScrapeError(Exception):
+    def __init__(self, wait_s: float) -> None:
+        self.wait_s = wait_s
 
 
 class _NodeScraper:
@@ -74,6 +80,9 @@ class _NodeScraper:
             self.has_metrics, self._previous_totals = False, None
             hint = error.hint if isinstance(error, _NoMetricsError) else ""
             return NodeScrape(self.node, self._clock(), str(error), hint=hint)
+        except _ThrottledScrapeError as error:
+            self._last_scrape_at += max(error.wait_s, SLOW_INTERVAL_S - FAST_INTERVAL_S)
+            return NodeScrape(self.node, self._clock(), "throttled")
         except TimeoutError:
             return NodeScrape(self.node, self._clock(), "timed out")
         except Exception as error:
@@ -99,6 +108,8 @@ class _NodeScraper:
         if response.status_code in (401, 403) and self._identity.keys() - self._headers.keys():
             self._headers = {**self._identity, **self._headers}
             return await self._fetch_metrics()
+        if response.status_code == 429:
+            raise _ThrottledScrapeError(retry_after_s(response.headers.get("retry-after", "")))
         if response.status_code != 200:
             hint = self._metrics.health.hints.get(response.status_code, "")
             raise _NoMetricsError(f"answers {response.status_code} at {self._metrics.path}", hint)

@@ -7,6 +7,7 @@ import json
 import re
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
+from datetime import datetime
 from os.path import commonprefix
 from typing import Any, Final, TypeVar
 from urllib.parse import quote
@@ -102,6 +103,7 @@ class Consul:
             "stale": "a server serves stale reads from its local data",
         },
         has_namespaces=False,
+        filters_listings=True,
         ignores_case=False,
         transfers_leadership=True,
         longest_election_timeout_s=10.0,
@@ -122,6 +124,7 @@ class Consul:
     status_request = Request("GET", "/v1/agent/self")
     progress_request = Request("GET", "/v1/agent/self")
     """Requests the server's commit and applied index."""
+    token_request = Request("GET", "/v1/acl/token/self")
     members_request = _SERVERS_REQUEST
     members_rejoin = True
     """A removed server rejoins the cluster automatically when it restarts."""
@@ -214,6 +217,10 @@ class Consul:
     def token(self, body: bytes) -> str:
         """Raise ValueError: Consul has no login, so there is no login response to take a token from."""
         raise ValueError("Consul has no logins")
+
+    def token_expiry(self, body: bytes) -> float | None:
+        expiry = dict(json.loads(body)).get("ExpirationTime")
+        return datetime.fromisoformat(expiry).timestamp() if expiry else None
 
     def outcome(self, code: int, body: bytes | None) -> Outcome:
         text = line((body or b"")[:200].decode("utf-8", "replace"), 100)

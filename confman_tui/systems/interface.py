@@ -285,6 +285,8 @@ class Facts:
     """The server setting that prevents stale reads, as a clause."""
     advice_on_empty_500: str = field(default="", kw_only=True)
     """The likely cause of a 500 without a body, worded to follow a semicolon."""
+    filters_listings: bool = field(default=False, kw_only=True)
+    """Whether a listing may silently leave out the keys that the credentials may not read."""
     leader_only: bool = field(default=False, kw_only=True)
     """Whether followers neither serve, forward nor redirect requests for keys."""
     is_plugin: bool = False
@@ -386,6 +388,16 @@ class System(Protocol):
     def count(self, beginning: str, without: Sequence[str]) -> Listing[int]:
         """Count the keys of namespaces that start with ``beginning``, except ``without``, as numbers to be summed.
         A ``beginning`` that ends with a slash names one namespace, and the cost then depends only on its size."""
+
+
+@runtime_checkable
+class ExpiresTokens(Protocol):
+    """A system that tells when an API key expires. A plug-in does so by `Plugin.token_ttl`."""
+
+    token_request: Request
+
+    def token_expiry(self, body: bytes) -> float | None:
+        """Parse the expiry, in seconds since the epoch; None if there is none. Raises ValueError or TypeError."""
 
 
 @runtime_checkable

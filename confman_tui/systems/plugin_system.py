@@ -115,6 +115,7 @@ class PluginSystem:
             is_plugin=True,
             keeps_values_from=int(plugin.keeps_values_from),
             lists_keys=guard.supports("keys"),
+            filters_listings=True,
             leader_only=plugin.leader_only or leader_only,
         )
         series = {key: (Series(one, ms=1000.0 if "_seconds" in one else 1.0),) for key, one in plugin.metrics.items()}

@@ -76,6 +76,10 @@ class Vault(Plugin):
         response = yield Request("GET", "/v1/sys/storage/raft/configuration")
         return [Member(voter=server["voter"]) for server in response.json()["data"]["config"]["servers"]]
 
+    def token_ttl(self) -> Steps[float | None]:
+        response = yield Request("GET", "/v1/auth/token/lookup-self", headers=self._in_namespace)
+        return None if response.status == 404 else response.json()["data"]["ttl"] or None
+
     def put(self, key: str, value: str) -> Request:
         secret = {"value": value}
         return self._request("POST", "data", key, json={"data": secret} if self._version == "2" else secret)

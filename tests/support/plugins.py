@@ -6,6 +6,7 @@ import json
 import re
 import threading
 import time
+from collections import Counter
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
@@ -37,6 +38,22 @@ class Odd(Plugin):
         return Outcome.UNAVAILABLE if b'"error"' in response.body else super().outcome(response)
 """
 """For `OddStore`: no term, no IDs, no listing. Indented text can be appended."""
+COMPLETE = (
+    MINIMAL
+    + """
+    def keys(self, prefix):
+        return (yield Request("POST", "/kv", json={"list": prefix})).json()
+
+    def swap(self, key, revision, value):
+        return Request("POST", "/kv", json={"swap": key, "revision": revision, "value": value})
+
+    def revision(self, response):
+        return response.json()["revision"]
+
+    def outcome(self, response):
+        return Outcome.CONFLICT if response.status == 409 else super().outcome(response)
+"""
+)
 
 
 def plugin_flags(folder: Path, source: str, urls: list[str]) -> list[str]:
@@ -55,6 +72,10 @@ class OddStore:
         self.largest_batch = 0
         self.on_load_write = lambda key: "store"
         """Returns ``store``, ``drop`` (acknowledged all the same) or ``error``."""
+        self.keyed = False
+        """Whether a read gets ``{KEY: VALUE}`` instead of ``{"value": VALUE}``."""
+        self.revisions = Counter[str]()
+        self._swapping = threading.Lock()
         self.deletes = True
         self.delete_s = 0.0
         self._deleting = threading.Lock()
@@ -75,7 +96,12 @@ class OddStore:
         if path != f"/{self.table}":
             return 400, {"message": "no such table"}
         if "get" in call:
-            return 200, {"value": self.data.get(call["get"])}
+            key = call["get"]
+            return 200, {key if self.keyed else "value": self.data.get(key), "revision": self.revisions[key]}
+        if "swap" in call:
+            return self._swap(call["swap"], call["revision"], call["value"])
+        if "list" in call:
+            return 200, [key for key in list(self.data) if key.startswith(call["list"])]
         if "delete" in call:
             with self._deleting:
                 time.sleep(self.delete_s)
@@ -90,7 +116,16 @@ class OddStore:
                 return 200, {"error": "not committed"}
             if action == "store":
                 self.data[key] = value
+                self.revisions[key] += 1
         return 201, {}
+
+    def _swap(self, key: str, revision: int, value: str) -> tuple[int, object]:
+        with self._swapping:
+            if revision != (self.revisions[key] if key in self.data else 0):
+                return 409, {}
+            self.data[key] = value
+            self.revisions[key] += 1
+            return 200, {"revision": self.revisions[key]}
 
 
 @contextmanager

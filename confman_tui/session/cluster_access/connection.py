@@ -66,6 +66,8 @@ FIRST_POLLS_TIMEOUT_S = 2.0
 CERTIFICATE_REFRESH_INTERVAL_S = 600.0
 """Certificates are re-read, so that a long ``watch`` notices their renewal."""
 PROGRESS_EVERY_S = 0.5
+MAX_REFUSED_WRITES_READ_BACK = 10
+"""Per run, on a system that is read back key by key."""
 
 
 async def start_demo(make_demo: MakeDemo, settings: Settings, stop: asyncio.Event) -> DemoControl:
@@ -154,6 +156,7 @@ class ClusterConnection:
             longest_s = max(self.monitor.facts.longest_election_timeout_s, settings.demo_election_timeout_ms[1] / 1000)
             self.monitor.facts = replace(self.monitor.facts, longest_election_timeout_s=longest_s)
         if written is not None:
+            self.monitor.recorder.max_logged_refusals = MAX_REFUSED_WRITES_READ_BACK
             self.monitor.recorder.on_writes, written.flush = (
                 written.add_all,
                 partial(self.monitor.recorder.settle, wait=True),

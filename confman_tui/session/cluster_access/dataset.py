@@ -183,6 +183,8 @@ class Dataset:
         """Find the benchmark's data, for the tier given to the ``clean`` command or else for all tiers. With
         ``claimed_elsewhere``, include tiers reserved from other machines, whose programs may or may not still run."""
         node = self._leader() or self._monitor.responding_or_all_nodes()[0]
+        if self.settings.command == CLEAN:
+            await removal.require_visible_data(self._client, node, self.settings.clean_tier)
         seen = await removal.take_inventory(self._client, node, ignore_remote_claims=claimed_elsewhere)
         if (tier := self.settings.clean_tier) is not None:
             free = tuple(name for name in seen.unclaimed_namespaces if is_of_tier(name, tier))

@@ -12,6 +12,7 @@ from confman_tui.faults.injector import FaultInjector
 from confman_tui.faults.quorum import why_never_safe
 from confman_tui.load.open_files import raise_open_file_limit
 from confman_tui.load.run_model import RunPlan
+from confman_tui.session.cluster_access.token_expiry import expiry_warning
 from confman_tui.session.events import Level
 from confman_tui.session.monitors.streams import check_gateway_streams, planned_watchers_and_leases
 from confman_tui.session.running.fault_scheduler import peer_of_step, target_nodes_of_step
@@ -78,6 +79,7 @@ async def preflight(
         for size, cas in sorted(sizes):
             await check_value_size(cluster.client, cluster.monitor.view.write_endpoint, size, cas=cas)
         _check_permanent_space(session, [replace(heaviest, duration_s=None)] if heaviest else plans, extra_keys)
+    warnings[await expiry_warning(cluster, plans)] = None
     for warning in filter(None, warnings):
         session.notice(warning, Level.WARNING)
 

@@ -9,6 +9,7 @@ from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass
 
 from confman_tui.clients.client import ClusterClient
+from confman_tui.clients.errors import DeniedError
 from confman_tui.clients.leader_requests import LeaderGetter, LeaderRequests, ProgressCallback, StoppedError
 from confman_tui.cluster.states import ClusterView
 from confman_tui.core.errors import ClusterError
@@ -80,6 +81,16 @@ async def take_inventory(client: ClusterClient, node: str, *, ignore_remote_clai
     count = len(paths - found) if client.system.facts.has_namespaces else 0
     others = f"{count:,} namespace{'s' if count != 1 else ''}" if count else ""
     return DataInventory(others, tuple(sorted(free)), tuple(used))
+
+
+async def require_visible_data(client: ClusterClient, node: str, tier: str | None) -> None:
+    """Raise DeniedError if the credentials may hide the benchmark's data of this tier, or of any tier for None."""
+    firsts = [namespaces_of(one)[0] for name, one in TIERS.items() if tier in (None, name)]
+    for namespace in (*firsts, *(() if tier else SHARED_NAMESPACES)):
+        try:
+            await client.require_visible(node, namespace)
+        except DeniedError as error:
+            raise DeniedError(f"can't tell whether keys remain in {namespace}, which is hidden: {error}") from None
 
 
 def tiers_in_use_lines(inventory: DataInventory) -> list[str]:
