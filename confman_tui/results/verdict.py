@@ -19,6 +19,7 @@ from confman_tui.core.errors import (
     ExitReason,
     exit_code_of,
 )
+from confman_tui.load.run_model import Cause
 from confman_tui.results.capacity import Capacity
 from confman_tui.results.findings import LOCUSTFILE_CHECK as LOCUSTFILE
 from confman_tui.results.findings import findings_of
@@ -176,6 +177,8 @@ def trial_reasons(result: ScenarioResult) -> list[ExitReason]:
 def capacity_reasons(series: RunSeries, capacity: Capacity) -> Iterator[ExitReason]:
     """Yield a capacity search's own failures and warnings, such as an unmet threshold or no sustained rate."""
     yield from (ExitReason(EXIT_THRESHOLD, text, THRESHOLD_FAILED) for text in capacity.unmet)
+    if any(run.outcome.failures_by_cause.get(Cause.THROTTLED) for run in series.results):
+        yield ExitReason(EXIT_OK, "requests were throttled, so the search measured the rate limit", "throttled")
     if capacity.rps is None:
         measured = capacity.lowest_failed_trial is not None and not (capacity.generator_bound or series.stopped_early)
         yield ExitReason(EXIT_THRESHOLD if measured else EXIT_INCONCLUSIVE, capacity.result_text, "no rate sustained")

@@ -82,4 +82,4 @@ def local_read_sign(system: System) -> Sign:
                 return True
         return None if outcome.refusal else outcome.meaning is Meaning.MISSING
 
-    return Sign(read.request, is_answered, as_client=True, needs_quorum=False)
+    return Sign(read.request, is_answered, as_client=True, needs_quorum=False, leader_only=system.facts.leader_only)

@@ -122,6 +122,7 @@ def plan_for(session: Session, scenario: Scenario, step: SeriesStep | None = Non
         "rate": rate,
         "warmup_s": (step.warmup_s if step is not None else None) or settings.warmup_s,
         "routing": _routing(settings, scenario),
+        "reads": _read_routing(session),
     }
     return RunPlan(
         **parameters,
