@@ -65,19 +65,26 @@ def search(query: str) -> list[Section]:
     if not words.strip("-"):
         return []
     sections = [section for topic in docs.topics() for section in sections_of(topic)]
-    plain = _plain(words)
     mentions = {section: _mentions(section, words) for section in sections}
-    headings = [] if words.startswith("-") else [(_plain(section.heading), section) for section in sections]
+    named, partly_named = _sections_by_heading(words, sections)
     ranked = [
         *(one for one in sections if not one.number and one.topic == words.replace(" ", "-").removesuffix(".md")),
         *_command_sections(words, sections),
-        *(section for heading, section in headings if heading == plain),
-        *(section for heading, section in headings if heading in (f"{plain}s", f"{plain}es")),
+        *named,
         *(section for section in sections if section.topic == _FLAGS_PAGE and _defines_flag(section, words)),
-        *(section for heading, section in headings if plain and f" {plain}" in f" {heading}"),
+        *partly_named,
         *sorted((one for one in sections if mentions[one]), key=lambda one: -len(mentions[one])),
     ]
     return [replace(one, matching_line=next(iter(mentions[one]), "")) for one in dict.fromkeys(ranked)]
+
+
+def _sections_by_heading(words: str, sections: Sequence[Section]) -> tuple[list[Section], list[Section]]:
+    """Return the sections whose heading is the words or their plural, and those whose heading has them."""
+    if words.startswith("-") or not (plain := _plain(words)):
+        return [], []
+    headings = [(_plain(section.heading), section) for section in sections]
+    named = [one for form in (plain, f"{plain}s", f"{plain}es") for heading, one in headings if heading == form]
+    return named, [section for heading, section in headings if f" {plain}" in f" {heading}"]
 
 
 def _plain(text: str) -> str:
