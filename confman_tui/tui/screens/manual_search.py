@@ -22,7 +22,7 @@ class SearchDialog(Dialog[Section]):
     AUTO_FOCUS = "Input"
     DEFAULT_CSS = """
     SearchDialog Input, SearchDialog Input:focus { height: 1; border: none; margin-top: 1; }
-    SearchDialog > .box OptionList { height: 14; text-wrap: nowrap; text-overflow: ellipsis; }
+    SearchDialog > .box OptionList { min-height: 14; text-wrap: nowrap; text-overflow: ellipsis; }
     """
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("down", "move(1)", show=False, priority=True),
