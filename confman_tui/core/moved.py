@@ -335,7 +335,8 @@ results.account > results.timeline.run_timeline: Account>RunTimeline led_at>elec
 results.capacity: BACK_OFF>MAX_SHARE_OF_ELECTION_RATE
 results.cluster_events > results.timeline.cluster_events
 results.comparison.comparability: remarks>minor_differences differences>blocking_differences
-results.comparison.document > results.comparison.commands
+results.comparison.commands: comparison_document>results.comparison.documents.comparison_document
+results.comparison.document > results.comparison.documents
 results.comparison.judging > results.comparison.metrics: judged>compare_metrics
 results.comparison.metrics: LEAST>MIN_CHANGE LEAST_OF_TAIL>MIN_TAIL_CHANGE LEAST_OF_FAILURES>MIN_FAILURE_CHANGE
   LESSER>SECONDARY_WEIGHT FAILED>FAILURE_RATE OF_ALL>OVERALL_LATENCIES OF_READS>READ_LATENCIES OF_WRITES>WRITE_LATENCIES
