@@ -3,12 +3,20 @@
 from confman_tui import api
 
 with api.demo() as cluster:
-    result = cluster.run(scenario="write-10u", duration="8s", faults="kill leader @2s for 3s")
+    result = cluster.run("write-10u", duration="8s", faults="kill leader @2s for 3s")
     assert result.passed, result.summary
 """
 
 from confman_tui.api.cluster import Cluster, ab, connect, demo, launch
-from confman_tui.api.result import CheckResult, LeaderChange, Percentiles, Result, RunMetrics
+from confman_tui.api.result import (
+    CheckResult,
+    LeaderChange,
+    Percentiles,
+    RequestMetrics,
+    Result,
+    RunMetrics,
+    ThresholdResult,
+)
 from confman_tui.core.errors import ClusterError, ConfmanTuiError, UsageError
 
 __all__ = [
@@ -18,8 +26,10 @@ __all__ = [
     "ConfmanTuiError",
     "LeaderChange",
     "Percentiles",
+    "RequestMetrics",
     "Result",
     "RunMetrics",
+    "ThresholdResult",
     "UsageError",
     "ab",
     "connect",

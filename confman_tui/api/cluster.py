@@ -12,50 +12,54 @@ import weakref
 from collections.abc import Iterable, Mapping
 from datetime import timedelta
 from pathlib import Path
-from typing import Self
+from typing import Self, Unpack
 
+from confman_tui.api.keywords import (
+    CapacityKeywords,
+    ClusterKeywords,
+    DrillKeywords,
+    ExperimentKeywords,
+    RunKeywords,
+    StatusKeywords,
+)
+from confman_tui.api.keywords import FlagValue as FlagValue
 from confman_tui.api.pipe_messages import CONNECT, WITHOUT_CLUSTER, CommandReply, CommandRequest, FlagValues
 from confman_tui.api.result import Result, run_metrics
 from confman_tui.core import errors
 from confman_tui.core.child_process import pipes
 from confman_tui.core.child_process.start import ChildProcess, child_environment
+from confman_tui.core.secret import Secret
 
-_Scalar = str | int | float | timedelta | os.PathLike[str]
-FlagValue = _Scalar | Iterable[_Scalar] | Mapping[str, _Scalar] | None
-"""True or False for a switch, a list for several values, a mapping for ``KEY=VALUE`` pairs; None is the default."""
-
-_FORWARDED_VARIABLES = (
-    *("CONFMAN_BENCH_API_KEY", "CONFMAN_BENCH_PASSWORD", "CONFMAN_BENCH_WORKER_TOKEN"),
-    *("ETCDCTL_", "CONSUL_"),
-)
-"""Prefixes of the environment variables that are passed to the command process as settings. Other ``CONFMAN_BENCH_``
-variables would make a test depend on the shell that runs it."""
+_SECRET_KEYWORDS = ("api_key", "password", "worker_token", "locust_args", "launch_env", "_cmd")
+"""The keywords, or their endings, whose values are or may contain credentials."""
 _ERROR_TYPE_BY_EXIT_CODE = {errors.EXIT_USAGE: errors.UsageError, errors.EXIT_NO_CLUSTER: errors.ClusterError}
 _INTERRUPT_TIMEOUT_S = 3.0
 """How long the command process gets after a second ^C before it is killed."""
 
 
-def demo(**flags: FlagValue) -> Cluster:
+def demo(**flags: Unpack[ClusterKeywords]) -> Cluster:
     """Start a demo cluster, such as ``demo(system="etcd", demo_nodes=5)``, and wait until it has a leader. Each flag
     also applies to all later commands that take it. Raises UsageError or ClusterError."""
     return Cluster("demo", flags)
 
 
-def launch(spec: str | os.PathLike[str], **flags: FlagValue) -> Cluster:
+def launch(spec: str | os.PathLike[str], **flags: Unpack[ClusterKeywords]) -> Cluster:
     """Start your own build as a local cluster, as ``--launch`` does, and wait until it has a leader. Variables go in
     ``launch_env={"NAME": "VALUE"}``. Flags and errors are those of `demo`."""
-    return Cluster("demo", {**flags, "launch": Path(spec).absolute() if os.path.lexists(spec) else spec})
+    flags["launch"] = Path(spec).absolute() if os.path.lexists(spec) else spec
+    return Cluster("demo", flags)
 
 
-def connect(**flags: FlagValue) -> Cluster:
+def connect(**flags: Unpack[ClusterKeywords]) -> Cluster:
     """Check that your own cluster responds, such as ``connect(nodes=[...], cacert="ca.pem")``. Writes nothing. Each
     flag also applies to all later commands that take it. Raises UsageError or ClusterError."""
     return Cluster(CONNECT, flags)
 
 
-def ab(*specs: str | os.PathLike[str], **flags: FlagValue) -> Result:
+def ab(*specs: str | os.PathLike[str], **flags: Unpack[ExperimentKeywords]) -> Result:
     """Run an experiment, as ``confman-tui ab`` does: ``ab(old, new)``, or ``ab(spec, vary="NAME=V1,V2")``. With
     ``fail_on="worse"``, the result passes only if B is not worse. Raises UsageError or ClusterError."""
+    _hide_secrets(flags)
     with Cluster(WITHOUT_CLUSTER, {}) as commands:
         return commands._run("ab", flags, tuple(os.fspath(spec) for spec in specs))
 
@@ -67,7 +71,7 @@ class Cluster:
     ClusterError if the cluster could not be used at all. A run that fails is a `Result`.
     """
 
-    def __init__(self, command: str, flags: Mapping[str, FlagValue]) -> None:
+    def __init__(self, command: str, flags: Mapping[str, object]) -> None:
         """Start the command process and open the cluster with ``command``: ``demo`` or ``connect``."""
         first_request = _build_request(command, flags)
         self._lock = threading.Lock()
@@ -89,21 +93,45 @@ class Cluster:
             self.close()
             raise
 
-    def status(self, **flags: FlagValue) -> Result:
+    def status(self, **flags: Unpack[StatusKeywords]) -> Result:
         """Check health and members, as ``confman-tui status`` does. It passes if the cluster is healthy."""
         return self._run("status", flags)
 
-    def run(self, **flags: FlagValue) -> Result:
-        """Run scenarios, as ``confman-tui --headless`` does."""
+    def run(self, *scenarios: str, **flags: Unpack[RunKeywords]) -> Result:
+        """Run scenarios, as ``confman-tui --headless`` does: ``run("write-1u")``, or ``run(scenario="write-1u")``."""
+        _hide_secrets(flags)
+        if scenarios and flags.get("scenario") is not None:
+            raise errors.UsageError("name the scenarios either as arguments or with scenario=, not both")
+        if scenarios:
+            flags["scenario"] = scenarios
         return self._run("bench", flags)
 
-    def drill(self, **flags: FlagValue) -> Result:
+    def drill(self, **flags: Unpack[DrillKeywords]) -> Result:
         """Run an election drill or a rolling restart, as ``confman-tui drill`` does."""
         return self._run("drill", flags)
 
-    def capacity(self, **flags: FlagValue) -> Result:
+    def capacity(self, **flags: Unpack[CapacityKeywords]) -> Result:
         """Search for the highest rate that meets a threshold, as ``confman-tui capacity`` does."""
         return self._run("capacity", flags)
+
+    @property
+    def leader(self) -> str:
+        """The leader's URL, asked for now. During an election this waits; it raises ClusterError if there is none."""
+        return self._step("leader")
+
+    def kill(self, node: str, *, yes: bool | None = None) -> str:
+        """Kill a node, given by its URL or as ``leader`` or ``follower``, and return its URL once it is seen down.
+        Raises UsageError if that could cost the quorum. ``yes`` confirms your own fault commands."""
+        return self._step("kill", node, yes)
+
+    def pause(self, node: str, *, yes: bool | None = None) -> str:
+        """Pause a node until `restart` or `close`, with the arguments, result and quorum check of `kill`."""
+        return self._step("pause", node, yes)
+
+    def restart(self, node: str, *, yes: bool | None = None) -> str:
+        """Bring back a killed or paused node, or stop and start a running one under the quorum check. Return its URL
+        once it has recovered; raises ConfmanTuiError if it does not."""
+        return self._step("restart", node, yes)
 
     def close(self) -> None:
         """Stop a command in progress, wait until its faults are undone and its keys removed, and end a demo cluster."""
@@ -115,10 +143,13 @@ class Cluster:
     def __exit__(self, *exception: object) -> None:
         self.close()
 
-    def _run(self, command: str, flags: Mapping[str, FlagValue], words: tuple[str, ...] = ()) -> Result:
+    def _run(self, command: str, flags: Mapping[str, object], words: tuple[str, ...] = ()) -> Result:
         reply = self._send_and_receive(_build_request(command, flags, words))
         runs = tuple(map(run_metrics, reply.runs))
         return Result(reply.exit_code, reply.summary, reply.document, runs, tuple(reply.log))
+
+    def _step(self, name: str, node: str = "", yes: bool | None = None) -> str:
+        return self._send_and_receive(_build_request(name, {"yes": yes}, (str(node),))).nodes[0]
 
     def _send_and_receive(self, request: CommandRequest) -> CommandReply:
         with self._lock:
@@ -157,23 +188,44 @@ def _stop_command_process(process: ChildProcess, owner_pid: int) -> None:
         process.end(_INTERRUPT_TIMEOUT_S)
 
 
-def _build_request(command: str, flags: Mapping[str, FlagValue], words: tuple[str, ...] = ()) -> CommandRequest:
+def _build_request(command: str, flags: Mapping[str, object], words: tuple[str, ...] = ()) -> CommandRequest:
+    _hide_secrets(flags)
     values: FlagValues = {}
     for keyword, value in flags.items():
         name = keyword.replace("_", "-")
         if isinstance(value, bool):
             values[name] = value
         elif isinstance(value, Mapping):
-            values[name] = [f"{key}={_flag_value_text(item)}" for key, item in value.items()]
+            values[name] = _pair_texts(value)
         elif isinstance(value, Iterable) and not isinstance(value, str):
             values[name] = [_flag_value_text(item) for item in value]
         elif value is not None:
             values[name] = _flag_value_text(value)
-    variables = {name: value for name, value in os.environ.items() if name.startswith(_FORWARDED_VARIABLES)}
+    variables = {name.decode("latin-1"): Secret(value.decode("latin-1")) for name, value in os.environb.items()}
     return CommandRequest(command, values, variables, os.getcwd(), words)  # noqa: PTH109
 
 
-def _flag_value_text(value: _Scalar) -> str:
+def _hide_secrets(flags: Mapping[str, object]) -> None:
+    """Turn credentials into `Secret` in a call's own dictionary of keywords, which a traceback may show."""
+    if not isinstance(flags, dict):
+        return
+    for keyword, value in flags.items():
+        if value is None or isinstance(value, bool) or not keyword.endswith(_SECRET_KEYWORDS):
+            continue
+        if isinstance(value, Iterable) and not isinstance(value, str):
+            texts = _pair_texts(value) if isinstance(value, Mapping) else map(_flag_value_text, value)
+            flags[keyword] = list(map(Secret, texts))
+        else:
+            flags[keyword] = Secret(_flag_value_text(value))
+
+
+def _pair_texts(pairs: Mapping[str, object]) -> list[str]:
+    return [f"{key}={_flag_value_text(item)}" for key, item in pairs.items()]
+
+
+def _flag_value_text(value: object) -> str:
+    if isinstance(value, Secret):
+        return value
     if isinstance(value, timedelta):
         return f"{value.total_seconds():f}s"
     return os.fspath(value) if isinstance(value, os.PathLike) else str(value)

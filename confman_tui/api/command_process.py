@@ -18,7 +18,8 @@ import traceback
 from confman_tui.api.pipe_messages import CommandReply, CommandRequest
 from confman_tui.core import errors, signals
 from confman_tui.core.child_process import inside, pipes
-from confman_tui.core.environment import clean_environment
+from confman_tui.core.child_process.start import EXCLUDED_ENV_PREFIXES
+from confman_tui.core.environment import SECRET_VARIABLES, clean_environment, use_user_environment
 from confman_tui.core.local_limits import exit_reason_of
 from confman_tui.core.paths import ensure_home
 
@@ -39,6 +40,21 @@ def _read_requests(requests: queue.SimpleQueue[CommandRequest | None], reply_fd:
     os.dup2(inside.STDERR, reply_fd)
     requests.put(None)
     os.kill(os.getpid(), signal.SIGTERM)
+
+
+def _adopt_environment(variables: dict[str, str]) -> None:
+    """Take on the caller's present variables, as if this process had been started now."""
+    inherited = {
+        name: value
+        for name, value in variables.items()
+        if name not in SECRET_VARIABLES and not name.startswith(EXCLUDED_ENV_PREFIXES)
+    }
+    for name in os.environ.keys() - inherited.keys():
+        del os.environ[name]
+    os.environ.update(inherited)
+    clean_environment()
+    use_user_environment(variables)
+    ensure_home()
 
 
 def main() -> None:
@@ -62,6 +78,7 @@ def main() -> None:
         signal.signal(number, end)
     while (request := requests.get()) is not None:
         try:
+            _adopt_environment(request.variables)
             reply = runner.run(request)
         except errors.ConfmanTuiError as error:
             reply = CommandReply(error.exit_code, str(error))

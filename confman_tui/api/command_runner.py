@@ -11,6 +11,7 @@ from typing import Any, cast
 from msgspec import structs
 
 from confman_tui import cli, headless
+from confman_tui.api.node_steps import STEPS, NodeSteps
 from confman_tui.api.pipe_messages import CONNECT, WITHOUT_CLUSTER, CommandReply, CommandRequest, FlagValues
 from confman_tui.core import errors
 from confman_tui.demo.processes.node_processes import ProcessCluster
@@ -37,6 +38,12 @@ _FLAGS_THAT_RUN_NOTHING = frozenset(
     ("help", "help-all", "help-keys", "help-thresholds", "version", "print-config", "results-only")
 )
 _CLUSTER_SELECTION_FLAGS = frozenset(("demo", "nodes", "host", "context", "from-env"))
+_VARIABLES_READ_AS_SETTINGS = (
+    *("CONFMAN_BENCH_API_KEY", "CONFMAN_BENCH_PASSWORD", "CONFMAN_BENCH_WORKER_TOKEN"),
+    *("ETCDCTL_", "CONSUL_", "VAULT_"),
+)
+"""Prefixes of the caller's variables that count as settings. Other ``CONFMAN_BENCH_`` variables would make a test
+depend on the shell that runs it."""
 _DEMO_READY_TIMEOUT_S = 60.0
 
 
@@ -46,6 +53,7 @@ class CommandRunner:
     def __init__(self) -> None:
         self._defaults: FlagValues = {}
         self._demo: ProcessCluster | None = None
+        self._steps = NodeSteps(self._running_demo)
 
     def run(self, request: CommandRequest) -> CommandReply:
         """Run one command. Raises ConfmanTuiError for bad flags, or if the demo cluster does not start."""
@@ -56,12 +64,16 @@ class CommandRunner:
             return _run_experiment(request)
         if request.command in (CONNECT, DEMO):
             return self._open_cluster(request)
+        if request.command in STEPS:
+            settings = self._resolve_settings(DRILL, request.flags, request.variables, check=False)
+            return CommandReply(nodes=[self._steps.run(STEPS[request.command], settings, request.words[0])])
         if fixed := [name for name in request.flags if _is_cluster_defining_flag(name)]:
             raise errors.UsageError(f"--{fixed[0]} describes the cluster: give it to api.demo() or api.connect()")
-        settings = self._resolve_settings(request.command, request.flags, request.environment)
+        settings = self._resolve_settings(request.command, request.flags, request.variables)
         return self._execute(settings)
 
     def close(self) -> None:
+        self._steps.close()
         if self._demo is not None:
             self._demo.stop()
 
@@ -73,11 +85,13 @@ class CommandRunner:
             raise errors.UsageError("api.connect() is for a running cluster; api.launch() starts your build")
         if request.command == CONNECT and flags.get("demo"):
             raise errors.UsageError("api.connect() is for your own cluster; api.demo() starts a demo cluster")
+        if request.command == DEMO:
+            flags = {"demo-ports": "auto", **flags}  # tests run side by side
         for name, value in flags.items():
             takers = _SETTING_BY_FLAG[name].commands if name in _SETTING_BY_FLAG else ()
             _parse_flags(next((command for command in _FRONT_ENDS if command in takers), BENCH), {name: value}, {})
         self._defaults = flags
-        settings = self._resolve_settings(STATUS, {}, request.environment)
+        settings = self._resolve_settings(STATUS, {}, request.variables)
         if request.command == CONNECT:
             return structs.replace(self._execute(settings), nodes=list(nodes_of(settings)))
         self._demo = cli.make_demo(settings)
@@ -86,7 +100,9 @@ class CommandRunner:
             raise errors.ClusterError(f"the demo cluster has no leader after {_DEMO_READY_TIMEOUT_S:g} s")
         return CommandReply(nodes=list(self._demo.urls))
 
-    def _resolve_settings(self, command: str, flags: FlagValues, environment: dict[str, str]) -> Settings:
+    def _resolve_settings(
+        self, command: str, flags: FlagValues, environment: dict[str, str], *, check: bool = True
+    ) -> Settings:
         inherited = {
             name: value for name, value in self._defaults.items() if command in _SETTING_BY_FLAG[name].commands
         }
@@ -94,9 +110,14 @@ class CommandRunner:
         given = {name: value for name, value in inherited.items() if _SETTING_BY_FLAG[name] not in overridden} | flags
         if command == BENCH:
             given["headless"] = True
-        variables = {} if self._defaults.get("demo") else dict(environment)
+        variables = (
+            {}
+            if self._defaults.get("demo")
+            else {name: value for name, value in environment.items() if name.startswith(_VARIABLES_READ_AS_SETTINGS)}
+        )
         resolved = resolve(command, _parse_flags(command, given, variables), variables)
-        cli.check_settings(resolved)
+        if check:
+            cli.check_settings(resolved)
         # Any later command may cut a link, so etcd always gets its relay.
         settings = replace(
             resolved.settings, demo_relay=resolved.settings.demo and can_relay_etcd(vars(resolved.settings))
@@ -106,8 +127,11 @@ class CommandRunner:
 
     def _execute(self, settings: Settings) -> CommandReply:
         collector = _ReplyCollector()
-        _FRONT_ENDS[settings.command](settings, lambda _: cast(DemoControl, _PersistentDemo(self._demo)), collector)
+        _FRONT_ENDS[settings.command](settings, self._running_demo, collector)
         return collector.reply
+
+    def _running_demo(self, settings: Settings) -> DemoControl:
+        return cast(DemoControl, _PersistentDemo(self._demo))
 
 
 def _run_experiment(request: CommandRequest) -> CommandReply:

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import os
 from typing import Any
 
 import msgspec
 
 from confman_tui.core.errors import EXIT_OK
+from confman_tui.core.secret import Secret
 
 CONNECT = "connect"
 """The name of the command that opens the user's own cluster. A demo cluster is opened with ``demo`` instead."""
@@ -20,11 +22,20 @@ FlagValues = dict[str, bool | str | list[str]]
 class CommandRequest(msgspec.Struct):
     command: str
     flags: FlagValues
-    environment: dict[str, str]
-    """The caller's variables that hold credentials or that ``--from-env`` reads."""
+    environment: dict[str, Secret]
+    """All of the caller's variables at the time of the call: their bytes as Latin-1, since they need not be UTF-8."""
     working_directory: str
     words: tuple[str, ...] = ()
     """The positional arguments."""
+
+    @property
+    def variables(self) -> dict[str, str]:
+        """The caller's variables, as its ``os.environ`` has them."""
+        return {_decoded(name): _decoded(value) for name, value in self.environment.items()}
+
+
+def _decoded(latin_1: str) -> str:
+    return os.fsdecode(latin_1.encode("latin-1"))
 
 
 class CommandReply(msgspec.Struct):
@@ -39,4 +50,4 @@ class CommandReply(msgspec.Struct):
     log: list[str] = []
     """The lines that the command would print on standard error."""
     nodes: list[str] = []
-    """The endpoints' URLs; set only in the reply to ``demo`` or ``connect``."""
+    """The endpoints' URLs; in the reply to a step such as ``kill``, only that of its node."""

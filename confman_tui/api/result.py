@@ -2,10 +2,38 @@
 
 from __future__ import annotations
 
+import re
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
-from typing import Any
+from typing import Any, TypeVar
 
 from confman_tui.core.errors import EXIT_OK
+
+_T = TypeVar("_T")
+
+
+class _ByName(dict[str, _T]):
+    """Results by their full name. A short name, as `_short_name` gives it, will do if only one result has it."""
+
+    def __missing__(self, name: str) -> _T:
+        wanted = "".join(name.split())
+        found = [one for full, one in self.items() if wanted in ("".join(full.split()), self._short_name(full))]
+        if len(found) != 1:
+            raise KeyError(f"{name!r} names {len(found)} results; there are: {', '.join(self) or 'none'}")
+        return found[0]
+
+    def _short_name(self, full: str) -> str:
+        raise NotImplementedError
+
+
+class _Requests(_ByName["RequestMetrics"]):
+    def _short_name(self, full: str) -> str:
+        return "".join(full.split()[1:])
+
+
+class _Thresholds(_ByName["ThresholdResult"]):
+    def _short_name(self, full: str) -> str:
+        return "".join(re.sub(r"[<>=!]+[^<>=!]*$", "", full).split())
 
 
 @dataclass(frozen=True, slots=True)
@@ -48,6 +76,35 @@ class CheckResult:
 
 
 @dataclass(frozen=True, slots=True)
+class RequestMetrics:
+    """The requests of one operation, such as ``put``, or of one name in a locustfile, such as ``GET browse``."""
+
+    requests: int
+    """Including the failed ones."""
+    failures: int
+    throughput: float
+    """Successful requests per second."""
+    p50_ms: float | None
+    p95_ms: float | None
+    p99_ms: float | None
+    p999_ms: float | None
+    max_ms: float | None
+
+
+@dataclass(frozen=True, slots=True)
+class ThresholdResult:
+    expression: str
+    passed: bool
+    """False also if there was nothing to measure."""
+    value: float | None
+    limit: float
+    unit: str
+    """Of ``value`` and ``limit``, as in the JSON: ``us``, ``s``, ``share``, ``per_s`` or ``count``."""
+    why: str
+    """Why there is no value, or a remark on it."""
+
+
+@dataclass(frozen=True, slots=True)
 class RunMetrics:
     """What one run measured: a scenario, the load of a drill, or a step of a series or capacity search."""
 
@@ -61,6 +118,8 @@ class RunMetrics:
     percentiles: Percentiles
     elections: tuple[LeaderChange, ...]
     findings: tuple[CheckResult, ...]
+    requests_by_name: Mapping[str, RequestMetrics] = field(default_factory=dict, hash=False)
+    thresholds: Mapping[str, ThresholdResult] = field(default_factory=dict, hash=False)
 
 
 @dataclass(frozen=True, slots=True)
@@ -91,6 +150,23 @@ class Result:
     def percentiles(self) -> Percentiles:
         """The run's latencies; raises ValueError unless there was exactly one run."""
         return self._only_run().percentiles
+
+    @property
+    def requests(self) -> Mapping[str, RequestMetrics]:
+        """The run's requests by operation (``put``) or by a locustfile's name (``GET browse``, or just ``browse``);
+        raises ValueError unless there was exactly one run."""
+        return self._only_run().requests_by_name
+
+    @property
+    def thresholds(self) -> Mapping[str, ThresholdResult]:
+        """The thresholds by expression (``write.p(99)<50ms``, or just ``write.p(99)``). Of several runs, each is that
+        of the first run in which it failed, or else of the last."""
+        found = _Thresholds()
+        of_runs = (one for run in self.runs for one in run.thresholds.values())
+        for one in (*of_runs, *_thresholds_of(self.json.get("thresholds")).values()):
+            if found.get(one.expression, one).passed or one.expression not in found:
+                found[one.expression] = one
+        return found
 
     @property
     def capacity(self) -> float | None:
@@ -131,4 +207,28 @@ def run_metrics(scenario: dict[str, Any]) -> RunMetrics:
         Percentiles(*(None if latency is None else latency / 1000 for latency in latencies_us)),
         tuple(LeaderChange(*(election[name] for name in election_fields)) for election in scenario["elections"]),
         tuple(CheckResult(*(finding[name] for name in finding_fields)) for finding in scenario["findings"]),
+        _requests_of(scenario),
+        _thresholds_of(scenario["thresholds"]),
+    )
+
+
+def _requests_of(scenario: dict[str, Any]) -> _Requests:
+    rows = {row["name"]: row for row in scenario["named_requests"]} or scenario["operations"]
+    found = _Requests()
+    for name, row in rows.items():
+        latencies_us = (row[f"{which}_us"] for which in ("p50", "p95", "p99", "p999", "max"))
+        latencies_ms = (None if latency is None else latency / 1000 for latency in latencies_us)
+        found[name] = RequestMetrics(row["requests"], row["failures"], row["rps"], *latencies_ms)
+    return found
+
+
+def _thresholds_of(rows: Iterable[dict[str, Any]] | None) -> _Thresholds:
+    return _Thresholds(
+        (
+            row["expression"],
+            ThresholdResult(
+                row["expression"], row["state"] == "held", row["value"], row["limit"], row["unit"], row["why"] or ""
+            ),
+        )
+        for row in rows or ()
     )

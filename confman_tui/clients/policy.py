@@ -20,6 +20,7 @@ from typing import Final, NamedTuple
 
 from confman_tui.clients.redirects import FOLLOWED_STATUSES, UNSAFE_STATUSES
 from confman_tui.core.clock import now
+from confman_tui.core.secret import Secret
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.systems import SYSTEMS
 from confman_tui.systems.interface import Access, Meaning, Outcome, Request
@@ -69,7 +70,7 @@ class Credentials:
         self.system = SYSTEMS[access.system]
         self.account = access.account
         token = self.account.token if self.account else ""
-        self.headers: Mapping[str, str] = self.system.headers(api_key if self.system.facts.takes_key else token)
+        self.headers: Mapping[str, str] = self._headers_with(api_key if self.system.facts.takes_key else token)
         """The auth headers of every request. Each login replaces the mapping."""
         self.anonymous_headers: Mapping[str, str] = self.system.headers("")
         self._clock = clock
@@ -77,6 +78,10 @@ class Credentials:
         self._refusal: LoginRefusal | None = None
         self._refused_until = -inf
         self._backoff_s = FIRST_BACKOFF_S
+
+    def _headers_with(self, secret: str) -> dict[str, str]:
+        public = self.system.headers("")
+        return {name: text if name in public else Secret(text) for name, text in self.system.headers(secret).items()}
 
     def needs_login(self, sent_headers: Mapping[str, str], meaning: Meaning) -> bool:
         """Return whether a login can help a rejected request. A missing permission counts only if no token was sent."""
@@ -109,7 +114,7 @@ class Credentials:
         except ValueError:
             # without the body, which may hold a secret in an unexpected form
             return self.back_off(502, b"", Outcome(Meaning.REJECTED, True, "the response to a login has no token"))
-        self.headers = self.system.headers(self.account.token)
+        self.headers = self._headers_with(self.account.token)
         return None
 
     def back_off(self, status: int, body: bytes, outcome: Outcome) -> LoginRefusal:

@@ -21,6 +21,7 @@ from confman_tui.clients.redirects import target_of
 from confman_tui.clients.tls import http2_context, make_context
 from confman_tui.core.clock import now
 from confman_tui.core.errors import UsageError
+from confman_tui.core.secret import Secret
 from confman_tui.history.operation import OperationSink
 from confman_tui.load.metrics.stalls import StallMeter
 from confman_tui.load.operations.mix import request_factories, weighted_mix
@@ -229,7 +230,7 @@ def context_from_variables(variables: Mapping[str, str], host: str, *, reads: bo
         payload_bytes=int(size),
         namespaces=namespaces,
         keys=read_registry(Path(variables["BENCH_KEY_REGISTRY_FILE"].strip())) if reads else (),
-        api_key=variables["BENCH_API_KEY"].strip(),
+        api_key=Secret(variables["BENCH_API_KEY"].strip()),
     )
     return RunContext(plan, TargetBoard(Targets(node, (node,), node, (node,))), stock=True)
 

@@ -12,6 +12,7 @@ from typing import NamedTuple
 
 from confman_tui.clients.tls import DEFAULT_TLS_OPTIONS, TlsOptions
 from confman_tui.core.local_limits import LocalLimit
+from confman_tui.core.secret import Secret
 from confman_tui.settings.options.run_parameters import RunParameters
 from confman_tui.settings.scenarios import REQUEST_TIMEOUT_S, ReadRouting, Routing, Target
 from confman_tui.settings.workload import OperationKind, Workload
@@ -93,7 +94,7 @@ class RunPlan(RunParameters):
     workload: Workload
     namespaces: tuple[str, ...]
     keys: tuple[tuple[str, str], ...]
-    api_key: str = field(repr=False)
+    api_key: Secret = field(repr=False)
     csv_prefix: Path | None = None
     """Prefix of Locust's four CSV files, or None to write none."""
     workers: int = 0

@@ -12,6 +12,7 @@ from confman_tui.clients.tls import DEFAULT_TLS_OPTIONS, TlsOptions
 from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.polling_mode import PROBE_TIMEOUT_S, MonitoringIntervals
 from confman_tui.cluster.states import Poll
+from confman_tui.core.secret import Secret
 from confman_tui.history.operation import Operation
 from confman_tui.history.register import DEFAULT_PACE, RegisterPace
 from confman_tui.systems import CONFMANS_ACCESS
@@ -24,7 +25,7 @@ class ObserverOptions:
     ``registers`` the rates of the consistency check's workload; ``metrics`` turns scraping on."""
 
     nodes: tuple[str, ...]
-    api_key: str = field(repr=False)
+    api_key: Secret = field(repr=False)
     pace: MonitoringIntervals
     run_id: str = ""
     """Distinguishes this observer's probe keys from any other's. `Observer` sets this and the next two fields."""

@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 import msgspec
 
 from confman_tui.clients.tls import TlsOptions
+from confman_tui.core.secret import Secret
 from confman_tui.history.operation import Operation
 from confman_tui.history.stream_records import StreamSample
 from confman_tui.systems.interface import Access
@@ -19,7 +20,7 @@ class StreamOptions:
     """The settings of the stream process: the first message to it."""
 
     members: tuple[str, ...]
-    api_key: str = field(repr=False)
+    api_key: Secret = field(repr=False)
     access: Access
     tls: TlsOptions
     namespace: str

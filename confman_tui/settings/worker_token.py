@@ -7,6 +7,8 @@ import functools
 import re
 import secrets
 
+from confman_tui.core.secret import Secret
+
 TOKEN_VARIABLE = "CONFMAN_BENCH_WORKER_TOKEN"
 MIN_BYTES = 16
 _MAX_CHARS = 1024
@@ -18,7 +20,7 @@ _REQUIREMENT_TEXT = (
 )
 
 
-def parse(text: str) -> str:
+def parse(text: str) -> Secret:
     """Convert a hex or base64 (either alphabet) token to lower-case hex. Raise ValueError, without repeating the token,
     if it is malformed, too short or visibly not random."""
     text = text.strip()
@@ -31,7 +33,7 @@ def parse(text: str) -> str:
         raise ValueError(f"has {len(token) * 8} bits; it {_REQUIREMENT_TEXT}")
     if len(set(token)) < _MIN_DISTINCT_BYTES:
         raise ValueError(f"is not random; it {_REQUIREMENT_TEXT}")
-    return token.hex()
+    return Secret(token.hex())
 
 
 def _decode_hex_or_base64(text: str) -> bytes | None:
@@ -45,5 +47,5 @@ def _decode_hex_or_base64(text: str) -> bytes | None:
 
 
 @functools.cache
-def generate_token() -> str:
-    return secrets.token_hex(MIN_BYTES)
+def generate_token() -> Secret:
+    return Secret(secrets.token_hex(MIN_BYTES))

@@ -15,6 +15,8 @@ from typing import TYPE_CHECKING, Any, TypeVar
 
 import msgspec
 
+from confman_tui.core.secret import decode_secret, encode_secret
+
 if TYPE_CHECKING:
     # for type checking only, so that a child without an event loop starts faster
     from asyncio import AbstractEventLoop
@@ -24,7 +26,7 @@ _T = TypeVar("_T")
 READ_CHUNK_BYTES = 1 << 18
 
 log = logging.getLogger(__name__)
-_encoder = msgspec.json.Encoder()
+_encoder = msgspec.json.Encoder(enc_hook=encode_secret)
 
 
 def encode_message(message: object) -> bytes:
@@ -52,7 +54,7 @@ def receive(source: int, message_type: type[_T], within_s: float | None = None) 
         if not byte:
             raise EOFError
         line += byte
-    return msgspec.json.decode(line, type=message_type)
+    return msgspec.json.decode(line, type=message_type, dec_hook=decode_secret)
 
 
 def receive_all(source: int, message_type: Any) -> Iterator[Any]:
@@ -66,7 +68,7 @@ class MessageDecoder:
     """Splits the bytes from a pipe into messages of the type or union ``message_type``."""
 
     def __init__(self, message_type: Any) -> None:
-        self._decode = msgspec.json.Decoder(message_type).decode
+        self._decode = msgspec.json.Decoder(message_type, dec_hook=decode_secret).decode
         self._incomplete_line = b""
 
     def feed(self, data: bytes) -> Iterator[Any]:

@@ -106,6 +106,7 @@ class ProcessCluster:
             )
         self._election_timeout_ms = election_timeout_ms
         self._ports = ports_of.choose_ports(nodes, ports)
+        self._port_reservations = contextlib.ExitStack()
         self._data_dir = data_dir
         self._lock = threading.RLock()
         self._folder: DataFolder | None = None
@@ -148,13 +149,15 @@ class ProcessCluster:
         with self._lock:
             if self._folder is not None:
                 return
-            for port in self._ports:
-                ports_of.check_free(port)
             count, name = len(self._ports), self.system.facts.name
-            if self._data_dir is None:
-                self._folder = DataFolder.temporary(count, name)
-            else:
-                self._folder = DataFolder.persistent(self._data_dir, count, name)
+            with contextlib.ExitStack() as reservations:
+                for port in self._ports:
+                    reservations.enter_context(ports_of.reserve(port))
+                if self._data_dir is None:
+                    self._folder = DataFolder.temporary(count, name)
+                else:
+                    self._folder = DataFolder.persistent(self._data_dir, count, name)
+                self._port_reservations = reservations.pop_all()
             atexit.register(self.stop)
             self._nodes = {
                 url: NodeProcess(folder.name, url, folder)
@@ -281,6 +284,7 @@ class ProcessCluster:
                     process.wait(max(0.0, end - time.monotonic()))
                 process.end(0.0)
             self._nodes = {}
+            self._port_reservations.close()
             if self._folder is not None:
                 self._folder.close()
                 self._folder = None

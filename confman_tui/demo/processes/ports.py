@@ -58,12 +58,22 @@ def free_ports(count: int, besides: Sequence[int] = ()) -> tuple[int, ...]:
 
 
 def check_free(port: int) -> None:
-    with socket.socket() as probe:
-        probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-        try:
+    reserve(port).close()
+
+
+def reserve(port: int) -> socket.socket:
+    """Reserve a free port against other demo clusters until the returned socket is closed; raises UsageError. A node
+    does not listen while it starts or is killed, so the UDP port of the same number stands for it."""
+    reservation = socket.socket(type=socket.SOCK_DGRAM)
+    try:
+        reservation.bind((HOST, port))
+        with socket.socket() as probe:
+            probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
             probe.bind((HOST, port))
-        except OSError as error:
-            raise port_taken_error(port, error.strerror) from None
+    except OSError as error:
+        reservation.close()
+        raise port_taken_error(port, error.strerror) from None
+    return reservation
 
 
 def port_taken_error(port: int | str, why: str | None) -> UsageError:

@@ -8,6 +8,7 @@ from typing import Any
 import msgspec
 from msgspec import Struct
 
+from confman_tui.core.secret import decode_secret, encode_secret
 from confman_tui.load.metrics.second_counts import SecondCounts
 from confman_tui.load.run_model import RunPlan, TaskError
 from confman_tui.load.workers.protocol.messages import EndRun, TroubleSeen, UseTargets
@@ -95,11 +96,11 @@ Message = (
     | UseTargets
     | TroubleSeen
 )
-_decode = msgspec.msgpack.Decoder(Message).decode
+_decode = msgspec.msgpack.Decoder(Message, dec_hook=decode_secret).decode
 
 
 def send(connection: Any, message: Message) -> None:
-    data = msgspec.msgpack.encode(message)
+    data = msgspec.msgpack.encode(message, enc_hook=encode_secret)
     connection.sendall(len(data).to_bytes(4) + data)
 
 

@@ -6,6 +6,7 @@ from dataclasses import dataclass, field
 
 from confman_tui.clients.tls import DEFAULT_TLS_OPTIONS, TlsOptions
 from confman_tui.core.errors import EXIT_INTERRUPTED, EXIT_NO_CLUSTER, EXIT_WORKER_FAILED, ConfmanTuiError
+from confman_tui.core.secret import NO_SECRET, Secret
 from confman_tui.systems.interface import Account
 
 
@@ -37,7 +38,7 @@ class WorkerPlan:
     bind: tuple[str, int] = ("127.0.0.1", 0)
     """Interface and port that workers connect to; port 0 is a free one."""
     wait_s: float = 30.0
-    token: str = field(default="", repr=False)
+    token: Secret = field(default=NO_SECRET, repr=False)
     """The secret with which workers authenticate, in hex digits; empty: a random token."""
 
     @property
@@ -54,7 +55,7 @@ class WorkerConfig:
     name: str
     wait_s: float
     """How long the master may take to respond."""
-    token: str = field(repr=False)
+    token: Secret = field(repr=False)
     anchor: float | None = None
     """For a local worker, the seconds that the master's clock adds to the machine's monotonic clock. None for a remote
     worker, which requests the master's time."""
@@ -62,7 +63,7 @@ class WorkerConfig:
     """A random secret that identifies a local worker to the master that started it."""
     nodes: tuple[str, ...] = ()
     """The only nodes that the worker may send to; empty: any that the master names."""
-    api_key: str = field(default="", repr=False)
+    api_key: Secret = field(default=NO_SECRET, repr=False)
     """A remote worker has its own API key, account and certificates; the master sends them to a local worker."""
     account: Account | None = None
     tls: TlsOptions = DEFAULT_TLS_OPTIONS

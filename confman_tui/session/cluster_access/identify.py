@@ -15,6 +15,7 @@ from confman_tui.cluster.discovery import TIMEOUT_S, read_membership
 from confman_tui.cluster.membership import Membership
 from confman_tui.core import event_loop
 from confman_tui.core.errors import ClusterError, UsageError
+from confman_tui.core.secret import NO_SECRET, Secret
 from confman_tui.session.cluster_access.connect_errors import reject_unusable_endpoints
 from confman_tui.session.cluster_access.plugin_setup import configured_system, run_setup, try_reads
 from confman_tui.settings import Settings
@@ -74,10 +75,10 @@ def nodes_of(settings: Settings) -> tuple[str, ...]:
     return nodes
 
 
-def api_key_for(system: System, settings: Settings) -> str:
+def api_key_for(system: System, settings: Settings) -> Secret:
     """Return the API key, or "" if the system takes none. The default key is sent only to Confman."""
     is_for_it = system is CONFMAN or settings.api_key != BY_NAME["api-key"].default
-    return settings.api_key if system.facts.takes_key and is_for_it else ""
+    return settings.api_key if system.facts.takes_key and is_for_it else NO_SECRET
 
 
 async def _with_members(cluster: IdentifiedCluster, settings: Settings) -> IdentifiedCluster:

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 
+from confman_tui.core.secret import Secret
 from confman_tui.settings import values
 from confman_tui.settings.setting import (
     DEMO,
@@ -65,7 +66,7 @@ class ClusterOptions:
         NEEDS_CLUSTER,
         "etcd and Consul: also use the addresses that the other members advertise; they receive your credentials",
     )
-    api_key: str = _option(
+    api_key: Secret = _option(
         "--api-key KEY",
         NEEDS_CLUSTER | {WORKER},
         "Confman API key, or Consul or Vault token (default: Confman's development key); other users can see command "
@@ -103,7 +104,7 @@ class ClusterOptions:
         "etcd user name; the password comes from CONFMAN_BENCH_PASSWORD or the settings file",
         values.text,
     )
-    password: str | None = _option(
+    password: Secret | None = _option(
         "--password PASSWORD",
         NEEDS_CLUSTER | {WORKER},
         "password of --user",

@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from functools import partial
 
+from confman_tui.core.secret import Secret
 from confman_tui.settings import values, worker_token
 from confman_tui.settings.setting import LOAD_COMMANDS, WORKER, setting
 
@@ -39,7 +40,7 @@ class WorkerOptions:
     master: tuple[str, int] | None = _option(
         "--master HOST:PORT", frozenset({WORKER}), "address of the master, as in its --master-bind", values.address(1)
     )
-    worker_token: str | None = _option(
+    worker_token: Secret | None = _option(  # noqa: RUF009 (it declares a field)
         "--worker-token TOKEN",
         LOAD_COMMANDS | {WORKER},
         "shared secret of master and workers: 128 random bits or more, in hex or base64 (default: generated, and "

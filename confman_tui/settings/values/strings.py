@@ -7,6 +7,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from typing import Literal
 
+from confman_tui.core.secret import Secret
 from confman_tui.settings.values.input_text import describe_character, normalise_input, quote_input, with_suggestion
 from confman_tui.settings.values.numbers import integer_parser
 
@@ -82,24 +83,24 @@ def threshold(text: str) -> str:
     return found
 
 
-def api_key(value: str) -> str:
+def api_key(value: str) -> Secret:
     """Parse an API key, which must fit an HTTP header. Errors never repeat it."""
     key = value.strip()  # a file of variables with Windows' line ends leaves one of their two characters here
     if not key:
         raise ValueError("is empty")
     if not all("!" <= c <= "~" for c in key):
         raise ValueError("must be ASCII letters, digits and signs, without spaces (it is not shown here)")
-    return key
+    return Secret(key)
 
 
-def password(value: str) -> str:
+def password(value: str) -> Secret:
     """Parse a password of one line. Errors never repeat it."""
     found = value.rstrip("\r\n")
     if not found:
         raise ValueError("is empty")
     if not found.isprintable():
         raise ValueError("must be one line without control characters (it is not shown here)")
-    return found
+    return Secret(found)
 
 
 @dataclass(frozen=True, slots=True)

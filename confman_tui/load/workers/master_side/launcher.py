@@ -16,6 +16,7 @@ import gevent
 from confman_tui.core import paths
 from confman_tui.core.child_process.start import ChildProcess, start
 from confman_tui.core.processes import exists
+from confman_tui.core.secret import Secret
 from confman_tui.load.workers.clock_offset import clock_anchor
 from confman_tui.load.workers.plan import WorkerConfig, WorkerError
 
@@ -61,7 +62,7 @@ class LocalWorker:
 class Launcher:
     """Starts and ends the local workers of one program. Used on one thread."""
 
-    def __init__(self, address: tuple[str, int], token: str) -> None:
+    def __init__(self, address: tuple[str, int], token: Secret) -> None:
         self._address = address
         self._token = token
         self._folder: Path | None = None

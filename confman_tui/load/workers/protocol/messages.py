@@ -22,6 +22,7 @@ from msgspec import Meta
 
 from confman_tui import __version__
 from confman_tui.clients.tls import DEFAULT_TLS_OPTIONS
+from confman_tui.core.secret import NO_SECRET, decode_secret, encode_secret
 from confman_tui.history.operation import Operation, OperationSink
 from confman_tui.load.metrics.second_counts import (
     MAX_TEXT_LENGTH,
@@ -179,7 +180,7 @@ class PrepareRun(msgspec.Struct, frozen=True, tag=True):
     ) -> PrepareRun:
         """Build the message without the CSV prefix. A remote worker gets no API key, account or certificates either."""
         if not local:
-            plan = replace(plan, api_key="", access=replace(plan.access, account=None), tls=DEFAULT_TLS_OPTIONS)
+            plan = replace(plan, api_key=NO_SECRET, access=replace(plan.access, account=None), tls=DEFAULT_TLS_OPTIONS)
         return cls(run, replace(plan, csv_prefix=None), share, targets, observed)
 
 
@@ -209,9 +210,9 @@ class EndRun(msgspec.Struct, frozen=True, tag=True):
 FromMaster = ClockResponse | PrepareRun | BeginRun | UseTargets | UseRate | EndRun
 
 
-encode = msgspec.msgpack.Encoder().encode
+encode = msgspec.msgpack.Encoder(enc_hook=encode_secret).encode
 decode_from_worker = msgspec.msgpack.Decoder(FromWorker).decode
-decode_from_master = msgspec.msgpack.Decoder(FromMaster).decode
+decode_from_master = msgspec.msgpack.Decoder(FromMaster, dec_hook=decode_secret).decode
 
 
 class WriteBatch:
