@@ -10,6 +10,7 @@ from enum import StrEnum
 from typing import Any, NamedTuple, Protocol, TypeVar, runtime_checkable
 
 from confman_tui.core.protocol_names import protocol_line
+from confman_tui.core.secret import Secret
 from confman_tui.systems.vitals import HealthLimits, HealthSeries, Vitals
 
 T_co = TypeVar("T_co", covariant=True)
@@ -110,6 +111,10 @@ class Account:
     user: str
     password: str = field(repr=False)
     token: str = field(default="", repr=False)
+
+    def __post_init__(self) -> None:
+        object.__setattr__(self, "password", Secret(self.password))
+        object.__setattr__(self, "token", Secret(self.token))
 
     @classmethod
     def of(cls, user: str | None, password: str | None) -> Account | None:

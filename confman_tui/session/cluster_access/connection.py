@@ -21,6 +21,7 @@ from confman_tui.cluster.states import ClusterView, NodeState
 from confman_tui.core import paths
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import EXIT_UNAVAILABLE, ClusterError, UsageError
+from confman_tui.core.secret import Secret
 from confman_tui.faults.control import DemoControl
 from confman_tui.faults.external_nodes import ExternalNodes
 from confman_tui.faults.fault_log import FaultLog
@@ -195,7 +196,7 @@ class ClusterConnection:
         return self._settings.demo_fsync if is_demo and self.system is CONFMAN else None
 
     @property
-    def api_key(self) -> str:
+    def api_key(self) -> Secret:
         return api_key_for(self.system, self._settings)
 
     def _cpu_meter(self) -> CpuMeter:
