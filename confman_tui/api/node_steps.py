@@ -119,6 +119,7 @@ async def _inject(cluster: ClusterConnection, settings: Settings, kind: FaultKin
     await cluster.monitor.wait_for(lambda view: not cycle.effect_pending, COMMAND_LIMIT_S)
     if cycle.effect_at is None:
         raise ClusterError(report.no_effect_text(cycle))
+    await cluster.monitor.wait_for(lambda view: node not in view.responding, settings.wait_s)
     return cycle
 
 
