@@ -81,8 +81,9 @@ class ExperimentResult:
 
     def _metrics_text(self, verdict: ComparisonVerdict) -> str:
         """Name the first metrics with this verdict in any load, so that less memory is not read as more speed."""
-        found = (row.metric.label for one in self.comparisons for row in one.metrics_with_verdict(verdict))
-        labels = list(dict.fromkeys(found))
+        main = {load.main_metric for load in self.experiment.loads}
+        found = [row.metric for one in self.comparisons for row in one.metrics_with_verdict(verdict)]
+        labels = list(dict.fromkeys(one.label for one in sorted(found, key=lambda one: one.name not in main)))
         return " and ".join(labels) if len(labels) <= 2 else f"{', '.join(labels[:2])} and {len(labels) - 2} more"
 
     @property
@@ -102,6 +103,9 @@ class ExperimentResult:
         """The load whose main metric could hide the largest change, and that metric; None with too few pairs."""
         main = [(load.name, self.main_metric(load)) for load in self.experiment.loads]
         known = [(name, metric) for name, metric in main if metric is not None and metric.detectable is not None]
+        # a change from zero, such as from no downtime, has no size in per cent
+        others = [(one.name, row) for one in self.comparisons for row in one.metrics if row.detectable is not None]
+        known = known or [(name, row) for name, row in others if row.metric.weight == 1][:1]
         return max(known, key=lambda one: one[1].detectable or 0.0, default=None)
 
     @property

@@ -64,7 +64,7 @@ def format_value(value: float | None, unit: ComparisonUnit) -> str:
 def change_text(compared: MetricComparison) -> str:
     change = compared.change
     if change is None:
-        return "-"
+        return "from 0" if compared.shift else "-"
     return _signed_percent(change) + (" %" if compared.metric.is_relative else " points")
 
 

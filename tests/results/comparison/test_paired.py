@@ -4,11 +4,13 @@ import itertools
 import math
 import random
 
+import msgspec
 import pytest
 from scipy import stats
 
 from confman_tui.core.errors import EXIT_DATA_LOSS, ExitReason
 from confman_tui.results.comparison.experiment import ExperimentResult
+from confman_tui.results.files.experiment_file import MeasuredLoad
 from confman_tui.results.statistics.paired_test import PairedDifferences, paired_results
 from tests.support.experiments import DRIFT, drifting_pairs, experiment_of
 
@@ -148,6 +150,18 @@ def test_the_answer_names_what_is_worse_and_what_is_better():
         a["write-stress-10u"]["p99_us"], b["write-stress-10u"]["p99_us"] = 9000.0, 3000.0
     result = ExperimentResult(experiment_of(pairs))
     assert result.answer == "B is worse than A in throughput and p50, but better in p99, after 8 pairs"
+
+
+def test_downtime_where_there_was_none():
+    rounds = [
+        ({"drill": {"without_writes_s": 0.0, "elect_s": 0.2}}, {"drill": {"without_writes_s": took, "elect_s": took}})
+        for took in (1.1, 1.3, 1.0, 1.2, 1.4, 1.1)
+    ]
+    experiment = msgspec.structs.replace(experiment_of(rounds), loads=(MeasuredLoad("drill", "without_writes_s"),))
+    result = ExperimentResult(experiment)
+    assert result.answer == "B is worse than A in write downtime and elected, after 6 pairs"
+    assert " % in elected; " in result.sensitivity
+    assert "write downtime from 0" in result.text()
 
 
 def test_a_stray_election_does_not_become_a_row():
