@@ -72,7 +72,7 @@ def run_overview_table(result: ScenarioResult) -> Table:
         ("payload", format_size(result.payload_bytes) if result.payload_bytes else "not known"),
         ("requests", count(outcome.requests)),
         ("reads, writes ok", f"{outcome.reads_ok:,}, {outcome.writes_ok:,}"),
-        ("throughput", f"{rate(outcome.rps)} req/s"),
+        ("throughput", len(result.repeats) > 1 and f"{rate(outcome.rps)} req/s"),  # otherwise its tile has it
         ("redirected", not outcome.named and count(outcome.redirected)),
         ("redirects took", outcome.redirect_p50_us and redirects),
         ("rate", result.rate and format_target_rate(result.rate) + last),
