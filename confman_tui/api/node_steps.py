@@ -8,7 +8,6 @@ from collections.abc import Callable, Coroutine
 from dataclasses import replace
 from typing import Any, TypeVar
 
-from confman_tui.clients.addresses import parse_node
 from confman_tui.cluster.elections import BY_USER, FaultKind
 from confman_tui.cluster.states import ClusterView, NodeState
 from confman_tui.core.errors import EXIT_UNAVAILABLE, ClusterError, ConfmanTuiError, UsageError
@@ -92,9 +91,9 @@ def _working_leader(view: ClusterView) -> str | None:
 
 
 async def _resolve(cluster: ClusterConnection, settings: Settings, target: str) -> str:
-    """Return the URL of ``leader``, of ``follower``, or of the node with this address."""
+    """Return the URL of ``leader``, of ``follower``, or of the node with this URL."""
     if target not in ("leader", "follower"):
-        return parse_node(target)
+        return target.rstrip("/")
     leader = await _find_leader(cluster, settings)
     if target == "leader":
         return leader
