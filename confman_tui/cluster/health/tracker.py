@@ -172,7 +172,9 @@ class HealthTracker:
     def _awaits_evidence(self, view: ClusterView, health: ClusterHealth) -> bool:
         """Return whether polls, checks or member lists that are still to come may change the health."""
         members = health.members
-        undecided = [one for one in members if one.works is None]
+        # If every node has given its ID and none is the leader's, further polls won't make them followers.
+        hopeless = view.unidentified_leader is not None and view.ready == view.membership.endpoints
+        undecided = [one for one in members if one.works is None and not (hopeless and one.role is Role.UNKNOWN)]
         # Reads that fail through one member are an outage only if they fail through those without a status too.
         may_be_outage = {member.evidence.serves for member in members} == {False, None}
         # Two leaders are an election that is about to end, or a split brain that the next checks will show.

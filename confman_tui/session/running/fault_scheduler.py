@@ -13,6 +13,7 @@ from itertools import product
 from math import inf
 
 from confman_tui.cluster.elections import FaultKind
+from confman_tui.cluster.states import ClusterView
 from confman_tui.core.clock import Clock
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.fault_log import FaultLog
@@ -143,7 +144,7 @@ class FaultScheduler:
             await self._wait_until(self._now() + _CHECK_EVERY_S)
         self._wait_reason, nodes = "", target_nodes_of_step(self._log, step)
         if not nodes:
-            self._report_missed_step(kind, "", step, step.at_s, _target_not_up_text(step))
+            self._report_missed_step(kind, "", step, step.at_s, _target_not_up_text(step, self._log.view))
         for node in nodes:
             if risk := self._unintended_quorum_risk(step, kind, node):
                 self._halted = True
@@ -164,7 +165,11 @@ class FaultScheduler:
         }
         if not nodes:
             can_elect = view.membership.spare_votes(set(view.responding) - unavailable_endpoints(self._log).keys()) >= 0
-            return _target_not_up_text(step) if recovering or (LEADER in (step.target, step.peer) and can_elect) else ""
+            return (
+                _target_not_up_text(step, self._log.view)
+                if recovering or (LEADER in (step.target, step.peer) and can_elect)
+                else ""
+            )
         if step.target == MAJORITY and recovering:
             return "a node is still recovering from an earlier fault"
         if nodes[0] in recovering and (nodes[0] not in view.responding or self._log.awaiting_undo(nodes[0])):
@@ -227,7 +232,9 @@ class FaultScheduler:
                 )
 
 
-def _target_not_up_text(step: FaultStep) -> str:
+def _target_not_up_text(step: FaultStep, view: ClusterView) -> str:
+    if view.unidentified_leader and FOLLOWER in (step.target, step.peer):
+        return "the leader matches no endpoint, so no node is known to be a follower"
     return f"{step.target} and {step.peer} are not two nodes that are up" if step.peer else f"no {step.target} is up"
 
 
