@@ -48,7 +48,7 @@ def _parse_key_equals_value(text: str) -> tuple[str, str]:
 class ClusterOptions:
     """How to reach and poll the cluster. ``wait_s`` limits each wait for a leader, for workers, or for nodes to catch
     up. ``poll_s`` is the health polling interval, and ``poll_alert_s`` the shorter interval during incidents. With
-    ``discover``, addresses that members advertise are used too; ``from_env`` reads ETCDCTL_* or CONSUL_* variables."""
+    ``discover``, addresses that members advertise are used too; ``from_env`` reads other clients' variables."""
 
     host: str = _option("--host URL", NEEDS_CLUSTER, "first endpoint to contact", values.urls, "http://127.0.0.1:6100")
     """The first endpoint, not yet normalised (`confman_tui.clients.addresses`)."""
@@ -86,7 +86,7 @@ class ClusterOptions:
     system_options: tuple[tuple[str, str], ...] = _option(
         "--system-option KEY=VALUE",
         NEEDS_CLUSTER,
-        "an option of Vault (mount, version) or of a plug-in; repeatable",
+        "an option of Vault (mount, version, namespace) or of a plug-in; repeatable",
         _parse_key_equals_value,
         many=True,
     )
@@ -149,7 +149,7 @@ class ClusterOptions:
     from_env: bool = _option(
         "--from-env",
         NEEDS_CLUSTER | {WORKER},
-        "take endpoints and credentials from the ETCDCTL_* or CONSUL_* environment variables",
+        "take endpoints and credentials from the ETCDCTL_*, CONSUL_* or VAULT_* environment variables",
         flag_only=True,
     )
     max_connections: int | None = _option(
