@@ -52,11 +52,14 @@ def member_problems(
 
 
 def gray_failures(record: HealthRecord) -> Iterator[tuple[str, str]]:
-    """Yield (short reason, sentence) for each broken link, and each member that stopped serving but recovered."""
+    """Yield (short reason, sentence) for each broken link, each member that stopped serving but recovered, and each
+    member that refused its polls, so that an election may have been missed."""
     for seen in record.seen:
-        kind = seen.finding.kind
-        if kind is Problem.LINK_DOWN or (not seen.active and kind in (Problem.MEMBER_STALLED, Problem.NOT_SERVING)):
-            yield kind.replace("_", " "), seen.finding.text + ", since cleared" * (not seen.active)
+        kind, text = seen.finding.kind, seen.finding.text + ("" if seen.active else ", since cleared")
+        if kind is Problem.NOT_OBSERVED and seen.finding.subject:
+            yield "polls refused", text
+        elif kind is Problem.LINK_DOWN or (not seen.active and kind in (Problem.MEMBER_STALLED, Problem.NOT_SERVING)):
+            yield kind.replace("_", " "), text
 
 
 def end_state_finding(

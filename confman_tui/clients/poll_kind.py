@@ -20,3 +20,10 @@ class PollKind(StrEnum):
     """Anything else, such as a name that does not resolve."""
     NOT_SENT = "not_sent"
     """A local limit, such as no free port, prevented the request: that says nothing about the node."""
+    THROTTLED = "throttled"
+    DENIED = "denied"
+
+    @property
+    def is_refusal(self) -> bool:
+        """Whether the request was throttled or denied, which says nothing about the node."""
+        return self in (PollKind.THROTTLED, PollKind.DENIED)

@@ -10,6 +10,7 @@ from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.states import (
     HEALTHY_STATES,
     NO_RESPONSE_STATES,
+    REFUSAL_STATES,
     STATE_TEXT,
     ClusterView,
     NodeState,
@@ -23,7 +24,7 @@ GIVE_UP_AFTER_DOWN_S = 5.0
 
 def why_behind(view: ClusterView, node: NodeView) -> str:
     """Return why a node has not caught up, such as ``not ready``; empty if it has caught up."""
-    if node.state in NO_RESPONSE_STATES or node.state is NodeState.NOT_READY:
+    if node.state in NO_RESPONSE_STATES | REFUSAL_STATES or node.state is NodeState.NOT_READY:
         return STATE_TEXT[node.state]
     if not node.ready:
         return STATE_TEXT[NodeState.NOT_READY]
@@ -103,7 +104,9 @@ class CatchUpTracker:
                 self._since[node.node] = (why, since)
             if why:
                 since = max(since, (restored_at or {}).get(node.node, since))
-                found.append(LaggingNode(node.node, why, since, node.state not in NO_RESPONSE_STATES))
+                found.append(
+                    LaggingNode(node.node, why, since, node.state not in (*NO_RESPONSE_STATES, NodeState.DENIED))
+                )
         return tuple(found)
 
 

@@ -6,6 +6,7 @@ A response is dated by its poll's send time. The rules:
 - A partitioned node raises its term alone, so a leader that a majority follows stays valid until a higher term has a
   leader (claimed or reported) or a majority.
 - An unreachable leader still leads while linearizable reads through its followers succeed.
+- A leader that throttles or denies its polls still leads, until the other nodes' responses rule that out.
 - If a majority reports lower terms than a past leader's, the cluster was restored or recreated: old terms are ignored.
 """
 
@@ -287,6 +288,8 @@ class LeaderTracker:
             for node in able:
                 if not node.claim_jumped_term and self.follower_count(node) > self.follower_count(chosen):
                     chosen = node
+        if chosen is None and (hidden := self._leader_that_refuses_polls()) is not None:
+            return self._set_leader(*hidden, poll.sent)
         if chosen is None:
             return self._infer_leader_from_followers(polled_node, poll)
         changed = self._set_leader(chosen.url, chosen.raft_id or chosen.url, chosen.term, poll.sent)
@@ -295,6 +298,21 @@ class LeaderTracker:
         if changed or chosen is polled_node:
             self.last_led_at = chosen.poll.sent if chosen.poll is not None else None
         return changed
+
+    def _leader_that_refuses_polls(self) -> tuple[str, str | None, int] | None:
+        """Return (URL, Raft ID, term) of a leader that refuses its polls: the known one, or one that a node follows."""
+        candidates = [(self.leader, self._leader_id, self.leader_term)] + [
+            (one.named_leader, one.leader_id if one.raft_id else one.named_leader, one.term)
+            for one in self.nodes.values()
+            if one.responding and one.ready and not one.proxy
+        ]
+        for url, raft_id, term in candidates:
+            node = self.nodes.get(url or "")
+            if node is None or node.refusal is None or node.failing_since is not None:
+                continue
+            if term >= self.proven_term and not self.lacks_majority(node):
+                return node.url, raft_id, term
+        return None
 
     def _infer_leader_from_followers(self, polled_node: NodeRecord, poll: Poll) -> bool:
         known = (self._leader_id if self.leader is not None else None, self.leader_term)
@@ -323,10 +341,15 @@ class LeaderTracker:
         poll = node.poll
         if node.url in self.membership.removed and node.url != self.leader:
             return NodeState.REMOVED
+        if node.refusal is not None:
+            return NodeState(node.refusal)
         if poll is None:
             return NodeState.UNKNOWN
         if poll.kind is not PollKind.ANSWER:
             return FAILED_POLL_STATES[poll.kind]
+        return self._state_by_response(node, poll)
+
+    def _state_by_response(self, node: NodeRecord, poll: Poll) -> NodeState:
         if node.url == self.leader:
             return NodeState.LEADER
         if poll.ready and (poll.learner or poll.proxy):

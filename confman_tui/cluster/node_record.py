@@ -41,6 +41,8 @@ class NodeRecord:
     """When the first of its consecutive failed polls ended; None while it responds."""
     last_dropped_poll: Poll | None = None
     consecutive_drops: int = 0
+    refusal: PollKind | None = None
+    """Set while the node has refused its polls for so long that `poll` is out of date."""
 
     @property
     def url(self) -> str:
@@ -48,7 +50,7 @@ class NodeRecord:
 
     @property
     def responding(self) -> bool:
-        return self.poll is not None and self.poll.kind is PollKind.ANSWER
+        return self.poll is not None and self.poll.kind is PollKind.ANSWER and self.refusal is None
 
     @property
     def term(self) -> int:

@@ -1,5 +1,6 @@
 """Polls each node's status over a persistent connection, in one task per node so that no node delays another. Polls
-follow a fixed schedule. A poll that falls due during the previous poll is skipped, so polls never overlap."""
+follow a fixed schedule. A poll that falls due during the previous poll is skipped, so polls never overlap. So is one
+that falls due too soon after the node has throttled or denied a poll."""
 
 from __future__ import annotations
 
@@ -18,6 +19,7 @@ from confman_tui.clients.bounds import MAX_HEALTH_BYTES
 from confman_tui.clients.exchange import compression_of, transport_for
 from confman_tui.clients.http_failures import PROXY_ERROR_STATUSES, classify, printable_line
 from confman_tui.clients.redirects import FOLLOWED_STATUSES, UNSAFE_STATUSES, format_location
+from confman_tui.clients.throttle import Throttle, retry_after_s
 from confman_tui.clients.tls import plain_context
 from confman_tui.cluster.polling_mode import DEFAULT_POLL_S, LATE_POLL_S, POLL_TIMEOUT_S
 from confman_tui.cluster.states import Poll, PollKind
@@ -27,7 +29,16 @@ from confman_tui.core.errors import ClusterError
 from confman_tui.core.event_loop import cancel_and_wait
 from confman_tui.settings.values import format_size
 from confman_tui.systems import CONFMAN
-from confman_tui.systems.interface import HTTP, UNKNOWN_CLIENT, Meaning, Request, StatusError, StatusReader, System
+from confman_tui.systems.interface import (
+    HTTP,
+    Meaning,
+    Request,
+    Status,
+    StatusError,
+    StatusReader,
+    System,
+)
+from confman_tui.systems.refusals import StatusRefusedError, read_status
 
 MAX_HANDSHAKE_ROUND_TRIPS = 3
 """Round trips that a new connection takes at most: one for TCP, two for TLS."""
@@ -47,11 +58,21 @@ def parse_response(
     try:
         said = system.status(status, body)
     except StatusError as error:
-        other = PollKind.RESET if status in PROXY_ERROR_STATUSES else PollKind.NOT_CONFMAN
-        kind = other if error.foreign else PollKind.WRONG
-        return Poll(node, sent, received, kind, detail=str(error))
-    if said is None:
-        return None
+        return _failed_poll(node, sent, received, status, error)
+    return None if said is None else _poll_from_status(node, sent, received, said)
+
+
+def _failed_poll(node: str, sent: float, received: float, status: int, error: StatusError) -> Poll:
+    if isinstance(error, StatusRefusedError):
+        kind = PollKind(error.refusal)
+    elif error.foreign:
+        kind = PollKind.RESET if status in PROXY_ERROR_STATUSES else PollKind.NOT_CONFMAN
+    else:
+        kind = PollKind.WRONG
+    return Poll(node, sent, received, kind, detail=str(error))
+
+
+def _poll_from_status(node: str, sent: float, received: float, said: Status) -> Poll:
     leader = said.leader
     if leader is not None and said.member is None:
         leader = normalise(leader)
@@ -116,6 +137,9 @@ class _NodePoller:
         self._connected = False
         self._slow_to_connect = node.startswith("https:") or not is_loopback(node)
         """Whether connecting plus the request may exceed the deadline, although each step is in time."""
+        self.throttle = Throttle(DEFAULT_POLL_S)
+        """Slows the polls down while the node throttles or denies them."""
+        self._retry_after = ""
         self.reset_status_parser()
 
     def reset_status_parser(self) -> None:
@@ -145,10 +169,19 @@ class _NodePoller:
         body = b"".join(response.iter_raw())
         if body[:1] != b"{" or len(body) > MAX_HEALTH_BYTES:
             _reject_bad_response(response.status_code, response.headers, body)
+        self._retry_after = "" if response.status_code == 200 else response.headers.get("retry-after", "")
         return response.status_code, body
 
     async def poll(self) -> Poll:
-        sent, reader, poll, requests = self._clock(), self._reader, None, 0
+        poll = await self._poll_with_login()
+        if not poll.kind.is_refusal:
+            self.throttle.record_served()
+            return poll
+        self.throttle.record_throttled(poll.sent, poll.answered, retry_after_s(self._retry_after))
+        return replace(poll, pause_s=self.throttle.next_at - poll.answered)
+
+    async def _poll_with_login(self) -> Poll:
+        sent, reader, poll, requests, wants_login = self._clock(), self._reader, None, 0, False
         try:
             while poll is None:
                 asked, requests = self._clock(), requests + 1
@@ -158,7 +191,13 @@ class _NodePoller:
                     sent = received  # a response counts for its time of sending: repeat, now that we are connected
                     continue
                 self._slow_to_connect = (received - asked) * 2 * MAX_HANDSHAKE_ROUND_TRIPS > self._deadline_s
-                poll = parse_response(self._node, sent, received, status, body, reader)
+                try:
+                    said = read_status(self._system, reader, status, body)
+                    poll = None if said is None else _poll_from_status(self._node, sent, received, said)
+                except StatusError as error:
+                    poll = _failed_poll(self._node, sent, received, status, error)
+                    # only a node that is this system, and requires a login, gets the key or a token
+                    wants_login = poll.kind is PollKind.DENIED and not error.foreign
         except Exception as error:
             # The error becomes the node's state: if the poller ended, the node would no longer be watched.
             refused = isinstance(error, _BadResponseError)
@@ -168,17 +207,20 @@ class _NodePoller:
             # If a node has closed the persistent connection (because it was idle, killed or restarted), that says
             # nothing about its present state. The request can be repeated, and a new connection shows the state.
             if isinstance(error, _ProcessStalledError) or (was_connected and requests == 1 and kind is PollKind.RESET):
-                return await self.poll()
+                return await self._poll_with_login()
             return Poll(self._node, sent, self._clock(), kind, detail=detail, requests=requests)
-        # only a node that is this system, and requires a login, gets the key or a token
-        wanted = poll.kind is PollKind.WRONG and self._system.outcome(status, body).meaning in UNKNOWN_CLIENT
-        if wanted and self._log_in is not None and sent >= self._last_login_at + MIN_LOGIN_INTERVAL_S:
-            with contextlib.suppress(httpx.HTTPError, TimeoutError, ClusterError):
-                meaning = self._system.outcome(status, body).meaning
-                self._set_auth_headers(await self._log_in(self._auth_headers, self._node, meaning))
-            self._last_login_at = self._clock()
-            return await self.poll()
+        if wants_login and await self._renew_credentials(sent, self._system.outcome(status, body).meaning):
+            return await self._poll_with_login()
         return poll if requests == 1 else replace(poll, requests=requests)
+
+    async def _renew_credentials(self, denied_at: float, meaning: Meaning) -> bool:
+        """Log in, or take the API key, unless that was tried just now; return whether it was tried."""
+        if self._log_in is None or denied_at < self._last_login_at + MIN_LOGIN_INTERVAL_S:
+            return False
+        with contextlib.suppress(httpx.HTTPError, TimeoutError, ClusterError):
+            self._set_auth_headers(await self._log_in(self._auth_headers, self._node, meaning))
+        self._last_login_at = self._clock()
+        return True
 
     async def aclose(self) -> None:
         self._connected = False
@@ -211,6 +253,7 @@ class Poller:
         )
         self._nodes = tuple(nodes)
         self._on_poll = on_poll
+        self._clock = clock
         self.poll_s = poll_s
         self._on_late = on_late
         self.poll_simultaneously = False
@@ -289,7 +332,7 @@ class Poller:
                 skip = node in self._skipped and grid == present
                 self._skipped.discard(node)
                 grid = present
-                if skip:
+                if skip or not poller.throttle.take_turn(self._clock()):
                     continue
                 self._report(await self._poll_node(poller, node))
         finally:

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, replace
 
-from confman_tui.cluster.states import FAILED_STATES, HEALTHY_STATES, ClusterView, Poll, PollKind
+from confman_tui.cluster.states import FAILED_STATES, HEALTHY_STATES, REFUSAL_STATES, ClusterView, Poll, PollKind
 
 DEFAULT_POLL_S = 0.25
 DEFAULT_FAST_POLL_S = 0.05
@@ -113,6 +113,8 @@ class PollingMode:
 
     def record_poll(self, poll: Poll, changed: bool) -> bool:
         """Record a poll; return whether fast mode began. ``changed``: whether a leader, term or state changed."""
+        if poll.kind.is_refusal:
+            return False
         responded = poll.kind is PollKind.ANSWER
         before, self._last_poll_succeeded[poll.node] = self._last_poll_succeeded.get(poll.node, True), responded
         if changed and not (self._starting and responded):
@@ -147,11 +149,12 @@ class PollingMode:
 
 
 def all_follow_leader(view: ClusterView) -> bool:
-    """Return whether all responding nodes follow one leader. A node that stays down must not prolong fast mode."""
+    """Return whether all responding nodes follow one leader. A node that stays down, or refuses the polls, must not
+    prolong fast mode."""
     if view.leader is None:
-        return False
+        return view.leader_is_hidden
     return all(
-        node.state in FAILED_STATES
+        node.state in FAILED_STATES | REFUSAL_STATES
         or (node.state in HEALTHY_STATES and node.names_leader == view.leader and node.term in (None, view.term))
         for node in view.present
     )

@@ -9,6 +9,7 @@ from enum import StrEnum
 
 from confman_tui.clients.poll_kind import PollKind as PollKind
 from confman_tui.cluster.membership import Membership
+from confman_tui.core.quorum import quorum_of
 from confman_tui.systems.vitals import Vitals
 
 OTHER_CLUSTER = "belongs to a different cluster"
@@ -83,6 +84,8 @@ class Poll:
     """The node's latest list of voters, on systems that list their members."""
     other_cluster: bool = False
     """Whether the poll failed because a node of a different cluster responded."""
+    pause_s: float = 0.0
+    """After a refusal: how long the node will not be polled."""
 
 
 class NodeState(StrEnum):
@@ -114,6 +117,10 @@ class NodeState(StrEnum):
     """Not recognised as a node of the expected system and cluster, or its certificate is not trusted."""
     WRONG = "wrong"
     """Responds in the system's format with impossible values, or fails in any other way."""
+    THROTTLED = "throttled"
+    """Keeps throttling the polls, so nothing is known of it. It is neither down nor healthy."""
+    DENIED = "denied"
+    """Keeps denying the polls, with the same effect."""
 
 
 FAILED_POLL_STATES: dict[PollKind, NodeState] = {
@@ -129,6 +136,8 @@ FAILED_POLL_STATES: dict[PollKind, NodeState] = {
 
 HEALTHY_STATES = frozenset({NodeState.LEADER, NodeState.FOLLOWER, NodeState.LEARNER, NodeState.PROXY})
 """The node takes part in the cluster: it leads, or follows a working leader."""
+REFUSAL_STATES = frozenset({NodeState.THROTTLED, NodeState.DENIED})
+"""The node's state is unknown. Its `NodeView` keeps what it last reported, so that the load goes on as before."""
 FAILED_STATES = frozenset(FAILED_POLL_STATES.values())
 NO_RESPONSE_STATES = FAILED_STATES | {NodeState.UNKNOWN, NodeState.REMOVED}
 """Nothing valid is known of the node: it failed, was removed, or was not polled yet."""
@@ -156,6 +165,8 @@ STATE_TEXT: dict[NodeState, str] = {
     NodeState.SILENT: "unresponsive",
     NodeState.NOT_CONFMAN: "not recognised",
     NodeState.WRONG: "wrong answer",
+    NodeState.THROTTLED: "throttled",
+    NodeState.DENIED: "access denied",
 }
 
 
@@ -178,6 +189,11 @@ class NodeView:
     """The last error, until the node responds again."""
     other_cluster: bool = False
     """Whether the last poll reached a node of a different cluster."""
+
+    @property
+    def only_refused(self) -> bool:
+        """Whether it refuses the polls and has never reported a status, so that it may be any kind of server."""
+        return self.state in REFUSAL_STATES and self.last_answer is None
 
 
 @dataclass(frozen=True, slots=True)
@@ -206,6 +222,12 @@ class ClusterView:
     def leader_is_unreachable(self) -> bool:
         """Whether the leader's endpoint fails, while its followers serve."""
         return any(view.node == self.leader and view.state in FAILED_STATES for view in self.nodes)
+
+    @property
+    def leader_is_hidden(self) -> bool:
+        """Whether no leader is known, but so many nodes refuse the polls that there may be one."""
+        refusing = sum(view.state in REFUSAL_STATES for view in self.nodes)
+        return self.leader is None and refusing >= quorum_of(len(self.present))
 
     @property
     def last_change_at(self) -> float:
@@ -243,6 +265,8 @@ class ClusterView:
 
     @property
     def why_no_leader(self) -> str:
+        if self.leader_is_hidden:
+            return "the leader is unknown, because the nodes refuse the polls"
         return (
             "no node leads"
             if self.unconfigured_leader is None
@@ -252,7 +276,7 @@ class ClusterView:
     @property
     def responding(self) -> tuple[str, ...]:
         """The nodes whose last response came from the expected system."""
-        return tuple(view.node for view in self.nodes if view.state not in SILENT_STATES)
+        return tuple(view.node for view in self.nodes if view.state not in SILENT_STATES and not view.only_refused)
 
     @property
     def ready(self) -> tuple[str, ...]:

@@ -19,6 +19,8 @@ _FAILURE_FACTS: dict[NodeState, FactKind] = {
     NodeState.NOT_CONFMAN: FactKind.NODE_WRONG,
     NodeState.WRONG: FactKind.NODE_WRONG,
 }
+_MAX_AGE_WHILE_REFUSED_S = 2.0
+"""How long a node keeps its state while its polls are throttled or denied."""
 
 
 class ViewMachine:
@@ -79,6 +81,10 @@ class ViewMachine:
         own = {poll.node: poll.own_name for poll in polls if poll.own_name}
         return own, {poll.node: poll.leader for poll in polls if poll.leader}
 
+    def is_refusing(self, node: str) -> bool:
+        """Return whether the node's state is unknown because it throttles or denies the polls."""
+        return node in self._record.nodes and self._record.nodes[node].refusal is not None
+
     def view(self, at: float) -> ClusterView:
         known = self._record
         since = known.leader_since if known.leader is not None else None
@@ -91,10 +97,31 @@ class ViewMachine:
         of order, or reports the next leader with the old term, as etcd does for a moment."""
         known = self._record
         self.changed = False
-        if poll.node not in known.nodes or not known.admit_in_order(poll) or known.is_premature(poll):
+        if (node := known.nodes.get(poll.node)) is None:
             return ()
         self._facts = []
-        node = known.nodes[poll.node]
+        if poll.kind.is_refusal:
+            self._apply_refusal(node, poll)
+        elif known.admit_in_order(poll) and not known.is_premature(poll):
+            self._apply_observation(node, poll)
+        else:
+            return ()
+        before, self._last_visible_state = self._last_visible_state, self._change_detection_key()
+        self.changed = self._last_visible_state != before
+        return tuple(self._facts)
+
+    def _apply_refusal(self, node: NodeRecord, poll: Poll) -> None:
+        """Mark the node's state as unknown once its last real poll is out of date. That changes nothing else."""
+        if node.poll is None or poll.answered + poll.pause_s - node.poll.answered > _MAX_AGE_WHILE_REFUSED_S:
+            node.refusal, state = poll.kind, NodeState(poll.kind)
+            since = node.view.since if node.view.state is state else poll.sent
+            node.view = replace(node.view, state=state, since=since, detail=poll.detail, latency_s=None)
+
+    def _apply_observation(self, node: NodeRecord, poll: Poll) -> None:
+        known = self._record
+        if node.refusal is not None:  # changes are reported against what was last known
+            node.refusal = None
+            node.view = replace(node.view, state=known.state(node), since=poll.sent)
         self._has_terms = self._has_terms or poll.term is not None
         if poll.term is None and poll.kind is PollKind.ANSWER and not poll.proxy:
             poll = replace(poll, term=node.known_term)
@@ -122,9 +149,6 @@ class ViewMachine:
         self._emit_conflicting_claims(node, poll, uncertainty_s)
         self._update_agreed_leader(poll, uncertainty_s)
         self._emit_unconfigured_leader(poll)
-        before, self._last_visible_state = self._last_visible_state, self._change_detection_key()
-        self.changed = self._last_visible_state != before
-        return tuple(self._facts)
 
     def _emit_fact(
         self, kind: FactKind, poll: Poll, uncertainty_s: float, node: str | None, term: int | None, detail: str = ""

@@ -39,8 +39,10 @@ class WatchSummary:
 
     def add(self, update: ClusterView | Fact | Election) -> None:
         match update:
-            case ClusterView(leader=None) if any(node.state is NodeState.UNKNOWN for node in update.nodes):
-                pass  # the leader may not have been polled yet
+            case ClusterView(leader=None) if update.leader_is_hidden or NodeState.UNKNOWN in (
+                node.state for node in update.nodes
+            ):
+                pass  # the leader may refuse its polls, or not have been polled yet
             case ClusterView(leader=None) if not self.leader_ever_seen and _reports_leader_without_endpoint(update):
                 pass  # the next poll confirms it
             case ClusterView(leader=None) if self._leaderless_since is None:

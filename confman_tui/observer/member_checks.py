@@ -21,8 +21,9 @@ from confman_tui.cluster.states import ClusterView, MemberCheck, Poll, PollKind
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import ClusterError
 from confman_tui.core.event_loop import cancel_and_wait
-from confman_tui.systems.interface import UNKNOWN_CLIENT
+from confman_tui.systems.interface import UNKNOWN_CLIENT, Refusal
 from confman_tui.systems.members import NamesResponder
+from confman_tui.systems.refusals import refusal_of
 from confman_tui.systems.signs import Sign, Signs
 
 HEALTHY_INTERVAL_S: Final = 5.0
@@ -164,7 +165,7 @@ class MemberChecker:
             async with asyncio.timeout(self._timeout_s):
                 if check.as_client and self._client is not None:
                     return await _send_as_client(self._client, node, check)
-                return await _send_without_credentials(transport, node, check)
+                return await _send_without_credentials(transport, node, check, self._client)
         except TimeoutError:
             was_paused = self._clock() - began >= self._timeout_s + POLL_TIMEOUT_S
             return _CheckResult(None if was_paused else False, error=f"no response in {self._timeout_s:g} s")
@@ -187,10 +188,13 @@ async def _send_as_client(client: ClusterClient, node: str, check: Sign) -> _Che
     )
 
 
-async def _send_without_credentials(transport: LightTransport, node: str, check: Sign) -> _CheckResult:
+async def _send_without_credentials(
+    transport: LightTransport, node: str, check: Sign, client: ClusterClient | None
+) -> _CheckResult:
     method, path, content, headers = check.request
     response = await transport.handle_async_request(
         httpx.Request(method, node + path, content=content, headers=headers)
     )
     body = await response.aread()
-    return _CheckResult(check.holds(response.status_code, body), body)
+    throttled = client is not None and refusal_of(client.system, response.status_code, body) is Refusal.THROTTLED
+    return _CheckResult(None if throttled else check.holds(response.status_code, body), body)

@@ -264,14 +264,17 @@ class ObserverService:
         self._poller.set_interval(self._pace.poll_interval_s(fast))
         self._probe.set_interval(probe_s)
 
+    def _with_member_evidence(self, poll: Poll) -> Poll:
+        membership = self._view_machine.membership
+        poll = self._checker.attach(self._members.filter_poll(self._balancers.filter_poll(poll, membership)))
+        return self._voter_lists.attach(poll, membership) if self._compares_member_lists else poll
+
     def _on_poll(self, poll: Poll) -> None:
         if poll.kind is PollKind.NOT_SENT:
             self._outbox.put(NodePolled(poll))
             return
-        poll = self._members.filter_poll(self._balancers.filter_poll(poll, self._view_machine.membership))
-        poll = self._checker.attach(poll)
-        if self._compares_member_lists:
-            poll = self._voter_lists.attach(poll, self._view_machine.membership)
+        poll = poll if poll.kind.is_refusal else self._with_member_evidence(poll)
+        was_refusing = self._view_machine.is_refusing(poll.node)
         facts = self._view_machine.apply(poll)
         now = self._clock()
         view = self._view_machine.view(now)
@@ -279,7 +282,7 @@ class ObserverService:
             self._probe_write_reporter.last_started() or 0.0,
             self._probe_write_reporter.last_acknowledged_start(),
         )
-        changed = self._polling_mode.record_poll(poll, self._view_machine.changed)
+        changed = self._polling_mode.record_poll(poll, bool(facts) if was_refusing else self._view_machine.changed)
         if changed or (not self._recovering_nodes and self._polling_mode.tick(now, view, started, acknowledged)):
             self._on_polling_mode_changed()
         for fact in facts:

@@ -61,6 +61,8 @@ STATE_HELP = {
     NodeState.SILENT: "accepts connections but does not respond",
     NodeState.NOT_CONFMAN: "another service responds on its port",
     NodeState.WRONG: "its status has invalid values",
+    NodeState.THROTTLED: "rate-limits the polls: its state is unknown",
+    NodeState.DENIED: "denies the polls: its state is unknown",
 }
 
 

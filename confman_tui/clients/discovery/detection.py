@@ -11,18 +11,21 @@ from itertools import product
 
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.errors import (
+    DeniedError,
     GenericRejectionError,
     RefusalError,
     RejectedError,
+    ThrottledError,
     UnknownSystemError,
     UnreachableError,
 )
 from confman_tui.core.errors import ClusterError
 from confman_tui.systems import SYSTEMS
-from confman_tui.systems.interface import Access, System
+from confman_tui.systems.interface import Access, Request, System
 from confman_tui.systems.signs import signs_of
 
 PROBE_TIMEOUT_S = 1.0
+_Probed = tuple[str, str | None, ClusterError | None]
 
 
 @dataclass(frozen=True, slots=True)
@@ -36,21 +39,17 @@ async def find_system(
 ) -> DetectedSystem | None:
     """Return the system of the first node that is recognised, or None if no node responds in time. Raise ClusterError
     if a node responds but runs no known system. No API key is sent."""
-    foreign: dict[str, list[str]] = {}
+    foreign: dict[str, list[tuple[Request, ClusterError]]] = {}
     systems = tuple(candidates)
     for system in systems:
-        request, access = system.status_request, Access(SYSTEMS.reference_to(system))
+        access = Access(SYSTEMS.reference_to(system))
         async with ClusterClient(
             "", nodes=nodes, tls=tls, timeout_s=PROBE_TIMEOUT_S, light=True, access=access
         ) as client:
             probes = [asyncio.create_task(_probe_version(client, node, named=len(systems) == 1)) for node in nodes]
             try:
-                for probe in asyncio.as_completed(probes):
-                    node, version, why = await probe
-                    if version is not None:
-                        return DetectedSystem(system, version)
-                    if why:
-                        foreign.setdefault(node, []).append(f"{request.method} {request.path} {why}")
+                if (version := await _first_match(probes, system, foreign)) is not None:
+                    return DetectedSystem(system, version)
             finally:
                 for task in probes:
                     task.cancel()
@@ -58,10 +57,37 @@ async def find_system(
     other = next(((node, reasons) for node, reasons in foreign.items() if len(reasons) == len(systems)), None)
     if other is None:
         return await _detect_without_status(list(foreign), tls, systems)
-    node, reasons = other
+    node, errors = other
+    if all(isinstance(error, RefusalError | GenericRejectionError) for _, error in errors) and isinstance(
+        errors[0][1], DeniedError
+    ):
+        raise DeniedError(f"{errors[0][1]}; that does not show which system it runs")
+    reasons = [f"{request.method} {request.path} {error}" for request, error in errors]
     titles = " nor ".join(system.facts.title for system in systems)
     is_none = f"is neither {titles}" if len(systems) > 1 else f"is not {titles}"
     raise ClusterError(f"{node} {is_none}: {'; '.join(reasons)}")
+
+
+async def _first_match(
+    probes: Sequence[asyncio.Task[_Probed]], system: System, foreign: dict[str, list[tuple[Request, ClusterError]]]
+) -> str | None:
+    """Return the version of the first node that is this system, and add other responses to ``foreign``. Throttled
+    probes are waited for until another node has responded. Raises ThrottledError if no probe got through."""
+    throttled: ThrottledError | None = None
+    with suppress(TimeoutError):
+        async with asyncio.timeout(None) as limit:
+            for probe in asyncio.as_completed(probes):
+                node, version, error = await probe
+                if version is not None:
+                    return version
+                if isinstance(error, ThrottledError):
+                    throttled = error
+                elif error is not None:
+                    foreign.setdefault(node, []).append((system.status_request, error))
+                    limit.reschedule(asyncio.get_running_loop().time() + 3 * PROBE_TIMEOUT_S)
+    if throttled is not None and not foreign:
+        raise throttled
+    return None
 
 
 async def _detect_without_status(
@@ -80,15 +106,15 @@ async def _detect_without_status(
     return None
 
 
-async def _probe_version(client: ClusterClient, node: str, *, named: bool) -> tuple[str, str | None, str]:
-    """Return (node, version or None if unrecognised, error text if the response was not the system's). Only a response
+async def _probe_version(client: ClusterClient, node: str, *, named: bool) -> _Probed:
+    """Return (node, version or None if unrecognised, error if the response was not the system's). Only a response
     in the system's own format is a match. If the user has ``named`` the system, any that it may give will do."""
     try:
-        return node, (await client.status(node)).version, ""
+        return node, (await client.status(node)).version, None
     except UnreachableError:
-        return node, None, ""
+        return node, None, None
     except ClusterError as error:
         # it wants a user first, or has impossible values
         own_words = isinstance(error, RejectedError) and not isinstance(error, GenericRejectionError)
         may_be_it = named and not isinstance(error, UnknownSystemError | RefusalError)
-        return (node, "", "") if own_words or may_be_it else (node, None, str(error))
+        return (node, "", None) if own_words or may_be_it else (node, None, error)

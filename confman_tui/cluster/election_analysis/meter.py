@@ -11,7 +11,7 @@ from confman_tui.cluster.election_analysis.cause import ResponseLog
 from confman_tui.cluster.election_analysis.open_election import ElectionStep, OpenElection
 from confman_tui.cluster.elections import Election, Fault
 from confman_tui.cluster.recovery import MAX_MEASURING_SPAN_S, rate_before, recovered_at
-from confman_tui.cluster.states import NO_RESPONSE_STATES, ClusterView, Fact, FactKind, Poll
+from confman_tui.cluster.states import NO_RESPONSE_STATES, REFUSAL_STATES, ClusterView, Fact, FactKind, Poll
 
 RECOVERY_LIMIT_S = 60.0
 """How long to wait for throughput to recover after an election; after that the recovery time stays unknown."""
@@ -113,7 +113,9 @@ class ElectionMeter:
         others = [
             node
             for node in view.nodes
-            if node.node not in isolated and node.last_answer is not None and node.state not in NO_RESPONSE_STATES
+            if node.node not in isolated
+            and node.last_answer is not None
+            and node.state not in NO_RESPONSE_STATES | REFUSAL_STATES
         ]
         named = {(node.names_leader if node.ready else None, node.term) for node in others}
         on = next(iter(named))[0] if len(named) == 1 else None

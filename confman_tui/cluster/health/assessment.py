@@ -135,10 +135,14 @@ def _outage_findings(health: ClusterHealth, has_leader: bool, may_serve: bool) -
         yield HealthFinding(Problem.NO_QUORUM, Severity.CRITICAL, text, advice)
     elif failing and ((leader_or_quorum_fails and none_serves) or (able < quorum and (has_leader or len(voters) == 1))):
         yield _not_serving_finding(failing)
-    elif not has_leader or able < quorum:
+    elif able < quorum or not (has_leader or _may_hide_leader(voters, quorum)):
         text = "no majority follows the leader" if has_leader else "no leader"
         advice = "If no election succeeds within seconds, check that a majority runs and can reach each other."
         yield HealthFinding(Problem.NO_LEADER, Severity.CRITICAL, text, advice)
+
+
+def _may_hide_leader(voters: Sequence[MemberHealth], quorum: int) -> bool:
+    return sum(member.evidence.refuses_polls for member in voters) >= quorum
 
 
 def _not_serving_finding(failing: Sequence[MemberHealth]) -> HealthFinding:
@@ -157,7 +161,12 @@ def _with_read_error(evidence: MemberEvidence, text: str, advice: str) -> tuple[
 
 def _member_findings(member: MemberHealth, has_leader: bool) -> Iterator[HealthFinding]:
     name, evidence = member.name, member.evidence
-    if member.role is Role.DOWN or evidence.responds is False:
+    if evidence.refuses_polls:
+        advice = "That says nothing about the cluster. Check the credentials, or the rate limit for this client."
+        yield HealthFinding(
+            Problem.NOT_OBSERVED, Severity.DEGRADED, f"{name} is not checked: it {member.error}", advice, name
+        )
+    elif member.role is Role.DOWN or evidence.responds is False:
         advice = "Check its process, its log and the network. Restart or replace it before any maintenance."
         state = "still leads, but we can't reach it" if member.role is Role.LEADER else "is down"
         yield HealthFinding(Problem.MEMBER_DOWN, Severity.DEGRADED, f"{name} {state} ({member.error})", advice, name)

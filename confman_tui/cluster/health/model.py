@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Final
 
@@ -117,6 +117,8 @@ class MemberEvidence:
     """Whether it has a link to each other voter that is not down."""
     agrees: bool | None = None
     """Whether it agrees with the others on the members, the leader and the data."""
+    refuses_polls: bool = field(default=False, kw_only=True)
+    """Whether it throttles or denies the status requests, so that nothing else is known."""
     cut_from: tuple[str, ...] = ()
     """The names of the voters to which its link is down."""
     unconfirmed_links: tuple[str, ...] = ()

@@ -30,6 +30,7 @@ from confman_tui.cluster.membership import Member, Membership
 from confman_tui.cluster.states import (
     FAILED_STATES,
     NO_RESPONSE_STATES,
+    REFUSAL_STATES,
     STATE_TEXT,
     ClusterView,
     NodeState,
@@ -48,6 +49,7 @@ _ROLE_BY_STATE: Final = {
     NodeState.PROXY: Role.PROXY,
     NodeState.REMOVED: Role.REMOVED,
 }
+_STATES_WITHOUT_STATUS: Final = NO_RESPONSE_STATES | REFUSAL_STATES
 
 
 class HealthTracker:
@@ -72,6 +74,8 @@ class HealthTracker:
 
     def record_poll(self, poll: Poll) -> bool:
         """Record a poll; return whether the node's alarms or the result of its latest read changed."""
+        if poll.kind.is_refusal:
+            return False
         with self._lock:
             reports = self._reports[poll.node]
             alarms, before = set(reports.vitals.alarms or ()), reports.check
@@ -136,7 +140,7 @@ class HealthTracker:
 
     def _responding_reports(self, view: ClusterView) -> list[EndpointReports]:
         """Return the reports of the members that respond, at their own endpoint or through a load balancer."""
-        own = [self._reports[node.node] for node in view.nodes if node.state not in NO_RESPONSE_STATES]
+        own = [self._reports[node.node] for node in view.nodes if node.state not in _STATES_WITHOUT_STATUS]
         return [*own, *self._balanced_members.recent(view.membership, view.at).values()]
 
     def _leading_commits(self, view: ClusterView, up: Sequence[EndpointReports]) -> CommitCounter:
@@ -210,7 +214,9 @@ class HealthTracker:
             member, reports = view.membership.member(url), self._reports[url]
             reports.name = names[member.id] if member and view.membership.reported else reports.name or name
         conflicts, suspects = self.agreement.compare(
-            [self._reports[node.node] for node in view.nodes], view.membership, view.at
+            [self._reports[node.node] for node in view.nodes if node.state not in REFUSAL_STATES],
+            view.membership,
+            view.at,
         )
         members = []
         for node in view.nodes:
@@ -220,7 +226,7 @@ class HealthTracker:
                 replace(node, state=NodeState.FOLLOWER) if follows_unreachable else node, view, commits
             )
             conflict = conflicts.get(listed.name)
-            follows = node.state not in NO_RESPONSE_STATES and listed.role is not Role.NOT_READY
+            follows = node.state not in _STATES_WITHOUT_STATUS and listed.role is not Role.NOT_READY
             agrees = False if conflict else (follows and listed.name not in suspects) or None
             members.append(replace(listed, evidence=replace(listed.evidence, agrees=agrees, conflict=conflict)))
         members += [self._assess_without_endpoint(one, view, up, members, commits) for one in view.membership.unlisted]
@@ -232,6 +238,11 @@ class HealthTracker:
         reports, member = self._reports[node.node], view.membership.member(node.node)
         role, error, responds = self._role_error_and_responds(node, view)
         voter, member_id = (member.voter, member.id) if member is not None else (False, "")
+        if node.state in REFUSAL_STATES:
+            unknown = MemberEvidence(responds=True, refuses_polls=True)
+            return MemberHealth(
+                reports.name, node.node, Role.UNKNOWN, voter, member_id, error=_error_text(node), evidence=unknown
+            )
         vitals, applied = reports.vitals, reports.vitals.applied_index
         has_status = node.state not in NO_RESPONSE_STATES
         offered = {

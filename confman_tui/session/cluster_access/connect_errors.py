@@ -11,7 +11,7 @@ from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.discovery.diagnosis import Diagnosis, consul_lacks_leader, diagnose, etcd_leadership
 from confman_tui.clients.responses import error_of
 from confman_tui.clients.tls import TlsOptions, context_for
-from confman_tui.cluster.states import NO_RESPONSE_STATES, ClusterView, NodeState
+from confman_tui.cluster.states import NO_RESPONSE_STATES, REFUSAL_STATES, ClusterView, NodeState
 from confman_tui.core.errors import ClusterError
 from confman_tui.settings import Settings
 from confman_tui.settings.sources.client_variables import present_variable_names
@@ -55,7 +55,7 @@ async def reject_unusable_endpoints(
 
 async def check_access(settings: Settings, client: ClusterClient, view: ClusterView) -> None:
     """Raise ClusterError if no node reports its status because the credentials are rejected."""
-    node = next((one.node for one in view.nodes if one.state is NodeState.WRONG), None)
+    node = next((one.node for one in view.nodes if one.state is NodeState.DENIED), None)
     if node is None or _any_node_reports_status(view):
         return
     try:
@@ -77,7 +77,7 @@ async def why_no_leader(settings: Settings, system: System, view: ClusterView) -
     if _any_node_reports_status(view):
         return ""
     for node in view.nodes:
-        if node.state is NodeState.WRONG and (text := await _leadership_hint(settings, system, node.node)):
+        if node.state is NodeState.DENIED and (text := await _leadership_hint(settings, system, node.node)):
             return text
     found = await _diagnose_nodes(
         settings, [node.node for node in view.nodes if node.state is not NodeState.SILENT], None
@@ -101,4 +101,4 @@ async def _leadership_hint(settings: Settings, system: System, node: str) -> str
 
 
 def _any_node_reports_status(view: ClusterView) -> bool:
-    return any(node.state not in NO_RESPONSE_STATES for node in view.nodes)
+    return any(node.state not in NO_RESPONSE_STATES | REFUSAL_STATES for node in view.nodes)

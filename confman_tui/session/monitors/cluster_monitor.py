@@ -88,6 +88,8 @@ class Monitor:
     """(start, end) of the last time that this process's event loop was noticeably blocked."""
     _view_emitted_at = 0.0
     _why_polls_not_sent = ""
+    _refused_at = 0.0
+    """When a poll was last throttled or denied."""
 
     def __init__(
         self, options: ObserverOptions, emit: Sink, on_view: Callable[[ClusterView], None], clock: Clock = now
@@ -244,7 +246,7 @@ class Monitor:
 
         def is_settled(view: ClusterView) -> bool:
             settled = self.health.tracker.assess(view).settled
-            if not settled and view.at - began > UNCHANGED_VIEW_EMIT_INTERVAL_S:
+            if not settled and view.at - began > UNCHANGED_VIEW_EMIT_INTERVAL_S and self._refused_at < began:
                 self.observer.poll_faster("evidence about a member is outstanding")
             return settled or stopped()
 
@@ -300,7 +302,10 @@ class Monitor:
         elif self._certificate_errors_by_node:
             self._certificate_errors_by_node.pop(poll.node, None)
         facts = self.view_machine.apply(poll)
-        self.recorder.stream.evidence.record_poll(poll.sent, poll.answered, poll.node, poll.role == "leader")
+        if poll.kind.is_refusal:
+            self._refused_at = poll.answered
+        else:
+            self.recorder.stream.evidence.record_poll(poll.sent, poll.answered, poll.node, poll.role == "leader")
         view = self.view
         # The engine's targets come first: writers must move before the change is shown.
         self._on_view(view)
@@ -310,7 +315,8 @@ class Monitor:
         for fact in facts:
             self._emit(FactObserved(fact))
             self.listener.on_fact(fact)
-        self.listener.on_poll(poll)
+        if not poll.kind.is_refusal:
+            self.listener.on_poll(poll)
         if self.view_machine.changed or view.at - self._view_emitted_at >= UNCHANGED_VIEW_EMIT_INTERVAL_S:
             self._view_emitted_at = view.at
             self._emit(ClusterChanged(view, self.loop_lag_s, news=self.view_machine.changed))

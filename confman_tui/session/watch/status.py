@@ -7,7 +7,7 @@ from collections.abc import Callable
 from shutil import get_terminal_size
 
 from confman_tui.cluster.health.model import ClusterHealth, Health, Role
-from confman_tui.cluster.states import NO_RESPONSE_STATES, ClusterView, NodeState
+from confman_tui.cluster.states import NO_RESPONSE_STATES, REFUSAL_STATES, ClusterView, NodeState
 from confman_tui.core.errors import EXIT_UNHEALTHY, ClusterError
 from confman_tui.results.files.health_json import health_document
 from confman_tui.results.formatting import iso, wrap_for_terminal
@@ -38,7 +38,7 @@ async def print_status(session: Session, print_output: Callable[[CommandOutput],
     view = cluster.monitor.view
     if cluster.system.facts.is_plugin:
         require_matching_ids(view, *cluster.monitor.view_machine.reported_ids)
-    responds = any(member.evidence.responds for member in health.members)
+    responds = any(member.evidence.responds and not member.evidence.refuses_polls for member in health.members)
     about = {"system": cluster.found.title if responds else None, "cluster_id": view.membership.cluster_id or None}
     width = get_terminal_size().columns if sys.stdout.isatty() else sys.maxsize
     document = {"at": iso(health.at), **about, **health_document(health)}
@@ -60,11 +60,11 @@ async def _poll_until_health_known(session: Session, cluster: ClusterConnection)
     def complete(view: ClusterView) -> bool:
         if session.interrupted:
             return True
-        responding = [node.node for node in view.nodes if node.state not in NO_RESPONSE_STATES]
+        responding = [node.node for node in view.nodes if node.state not in NO_RESPONSE_STATES | REFUSAL_STATES]
         scraped = settings.no_metrics or all(monitor.metrics.latest(url) for url in responding)
         if not scraped or (health := monitor.health.current) is None:
             return False
-        unsure = any(node.state is NodeState.SILENT for node in view.nodes)
+        unsure = any(node.state in (NodeState.SILENT, NodeState.THROTTLED) for node in view.nodes)
         unsure |= any(member.role is Role.NOT_READY for member in health.members)
         return view.at - began >= (SLOW_MEMBER_WAIT_S if unsure else MIN_POLLING_S)
 

@@ -12,7 +12,7 @@ from confman_tui.clients.metrics.activity import Durations
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.cluster.health.model import Problem
 from confman_tui.cluster.metrics.history import SLOW_MS, MetricsHistory
-from confman_tui.cluster.states import FAILED_STATES, STATE_TEXT, NodeState, NodeView
+from confman_tui.cluster.states import FAILED_STATES, REFUSAL_STATES, STATE_TEXT, NodeState, NodeView
 from confman_tui.results.formatting import node_display_name
 from confman_tui.settings.fault_kinds import ALL_FAULTS, PAST_TENSE, format_amount
 from confman_tui.settings.values import format_size
@@ -165,7 +165,7 @@ class NodeCard(Lines):
 
 
 def _failure_text(frame: Frame, view: NodeView) -> str:
-    if view.state not in FAILED_STATES:
+    if view.state not in FAILED_STATES | REFUSAL_STATES:
         return ""
     notice = frame.state.crashed_nodes.get(view.node)
     return clean(notice.word if notice is not None else view.detail, 300)
@@ -179,7 +179,7 @@ def _heading(view: NodeView, frame: Frame) -> str:
 def _status_parts(frame: Frame, view: NodeView, look: ThemeStyles) -> list[Part]:
     parts = []
     term = Part(f"term {view.term}", look.term(view.term), 1) if view.term is not None else Part("")
-    if view.state in FAILED_STATES:
+    if view.state in FAILED_STATES | REFUSAL_STATES:
         start = view.last_answer if view.state is NodeState.SILENT and view.last_answer is not None else view.since
         if start is not None:
             word = "no response for" if view.state is NodeState.SILENT else "for"
