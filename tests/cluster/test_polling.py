@@ -161,7 +161,7 @@ async def test_a_listener_that_hangs_up_is_reset():
 
 
 async def test_garbage_is_not_confman():
-    for garbage in (b"SSH-2.0-OpenSSH_9.6\r\n\r\n", b"\x00\x01\x02\r\n\r\n", http(200, "hello"), http(401)):
+    for garbage in (b"SSH-2.0-OpenSSH_9.6\r\n\r\n", b"\x00\x01\x02\r\n\r\n", http(200, "hello"), http(404)):
         async with answering(garbage) as server:
             assert (await one_poll(server.url)).kind is PollKind.NOT_CONFMAN
 

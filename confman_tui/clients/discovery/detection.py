@@ -58,10 +58,9 @@ async def find_system(
     if other is None:
         return await _detect_without_status(list(foreign), tls, systems)
     node, errors = other
-    if all(isinstance(error, RefusalError | GenericRejectionError) for _, error in errors) and isinstance(
-        errors[0][1], DeniedError
-    ):
-        raise DeniedError(f"{errors[0][1]}; that does not show which system it runs")
+    first = errors[0][1]
+    if isinstance(first, DeniedError) and not any(isinstance(error, UnknownSystemError) for _, error in errors):
+        raise DeniedError(f"{first}; that does not show which system it runs")
     reasons = [f"{request.method} {request.path} {error}" for request, error in errors]
     titles = " nor ".join(system.facts.title for system in systems)
     is_none = f"is neither {titles}" if len(systems) > 1 else f"is not {titles}"
