@@ -83,20 +83,16 @@ def result_without_blame(program):
     return code, {finding["check"]: finding for finding in row["findings"]}
 
 
-def systems(*marks):
-    stores = {
-        "demo": demo_store,
-        "etcd": etcd_store,
-        "consul": consul_store,
-        "vault": vault_store,
-        "plug-in": plugin_store,
-    }
-    own_mark = {name: getattr(pytest.mark, name if name in ("etcd", "consul", "vault") else "heavy") for name in stores}
-    params = [pytest.param(store, id=name, marks=[own_mark[name], *marks]) for name, store in stores.items()]
-    return pytest.mark.parametrize("open_store", params)
+SYSTEMS = [
+    pytest.param(demo_store, id="demo", marks=pytest.mark.heavy),
+    pytest.param(etcd_store, id="etcd", marks=[pytest.mark.etcd, pytest.mark.slow]),
+    pytest.param(consul_store, id="consul", marks=[pytest.mark.consul, pytest.mark.slow]),
+    pytest.param(vault_store, id="vault", marks=[pytest.mark.vault, pytest.mark.slow]),
+    pytest.param(plugin_store, id="plug-in", marks=pytest.mark.slow),
+]
 
 
-@systems()
+@pytest.mark.parametrize("open_store", SYSTEMS)
 def test_refusals_are_not_blamed_on_the_cluster(open_store, tmp_path):
     with open_store(tmp_path) as store, refusing_proxies(store.urls) as proxies:
         with started(store, proxies, tmp_path, "2s") as program:
@@ -116,10 +112,15 @@ def test_refusals_are_not_blamed_on_the_cluster(open_store, tmp_path):
         assert "stay on the cluster" in program.said()
 
         status = run(["status", *proxies.flags, *store.flags], tmp_path, **store.variables)
-        assert (status.returncode, "refused by the proxy" in status.stderr, "down" in status.stdout) == (3, True, False), status.stderr
+        assert (status.returncode, "refused by the proxy" in status.stderr, "down" in status.stdout) == (
+            3,
+            True,
+            False,
+        ), status.stderr
 
 
-@systems(pytest.mark.slow)
+@pytest.mark.slow
+@pytest.mark.parametrize("open_store", SYSTEMS)
 def test_a_whole_session_fits_under_25_requests_a_second(open_store, tmp_path):
     with open_store(tmp_path) as store, refusing_proxies(store.urls) as proxies:
         proxies.limit_per_s, proxies.retry_after = 25, "1"
