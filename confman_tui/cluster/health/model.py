@@ -117,6 +117,8 @@ class MemberEvidence:
     """Whether it has a link to each other voter that is not down."""
     agrees: bool | None = None
     """Whether it agrees with the others on the members, the leader and the data."""
+    reads_elsewhere: bool = field(default=False, kw_only=True)
+    """Whether it is a follower of a store that serves only on the leader, so that no read checks it."""
     refuses_polls: bool = field(default=False, kw_only=True)
     """Whether it throttles or denies the status requests, so that nothing else is known."""
     cut_from: tuple[str, ...] = ()
@@ -247,7 +249,10 @@ class ClusterHealth:
         """Whether all members refused the read that checks them, or a voter counts as up without that read."""
         if ALL_CHECKS_REFUSED_FINDING in self.findings:
             return True
-        return any(one.voter and one.works and one.evidence.lacks_credentials for one in self.members)
+        return any(
+            one.voter and one.works and (one.evidence.lacks_credentials or one.evidence.reads_elsewhere)
+            for one in self.members
+        )
 
     @property
     def size_assumed(self) -> bool:

@@ -255,6 +255,7 @@ class HealthTracker:
             reports.progresses(commits) if has_status else None,
             unobservable=tuple(sign for sign, is_offered in offered.items() if not is_offered),
             lacks_credentials=reports.check.lacks_credentials,
+            reads_elsewhere=not reports.check.offered,
             read_error=reports.check.error,
             read_advice=reports.check.advice,
         )

@@ -26,6 +26,8 @@ STATE_GLYPHS: dict[NodeState, str] = {
     NodeState.SILENT: "…",
     NodeState.NOT_CONFMAN: "≠",
     NodeState.WRONG: "!",
+    NodeState.THROTTLED: "≤",
+    NodeState.DENIED: "⌀",
 }
 
 LANE_GLYPHS: dict[NodeState, str] = {
@@ -44,6 +46,8 @@ LANE_GLYPHS: dict[NodeState, str] = {
     NodeState.SILENT: "…",
     NodeState.NOT_CONFMAN: "≠",
     NodeState.WRONG: "!",
+    NodeState.THROTTLED: "≤",
+    NodeState.DENIED: "⌀",
 }
 """The character that draws each state in a node's row (lane) of the cluster timeline."""
 
