@@ -168,6 +168,7 @@ class ExperimentKeywords(TypedDict, total=False):
     scenario: FlagValue
     workload: FlagValue
     locustfile: FlagValue
+    locust_args: FlagValue
     users: FlagValue
     rate: FlagValue
     duration: FlagValue

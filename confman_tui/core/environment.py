@@ -3,7 +3,10 @@
 import os
 from collections.abc import Mapping
 
+_LOCUST_ARGUMENTS = "CONFMAN_BENCH_LOCUST_ARGS"
+"""May contain credentials, but also ordinary words, which must not be hidden in texts."""
 SECRET_VARIABLES = (
+    _LOCUST_ARGUMENTS,
     *("CONFMAN_BENCH_API_KEY", "CONFMAN_BENCH_PASSWORD", "CONFMAN_BENCH_WORKER_TOKEN", "BENCH_API_KEY"),
     *("ETCDCTL_PASSWORD", "ETCDCTL_USER", "ETCDCTL_AUTH_JWT_TOKEN", "CONSUL_HTTP_TOKEN", "CONSUL_HTTP_AUTH"),
     "VAULT_TOKEN",
@@ -56,6 +59,8 @@ def use_user_environment(variables: Mapping[str, str]) -> None:
 
 def secret_values(variables: Mapping[str, str]) -> list[str]:
     """Return the credentials among the variables: of a value ``name:password``, the password."""
-    values = [value for name, value in variables.items() if name in SECRET_VARIABLES and name not in _LOGIN_VARIABLES]
+    values = [
+        variables.get(name, "") for name in SECRET_VARIABLES if name not in (*_LOGIN_VARIABLES, _LOCUST_ARGUMENTS)
+    ]
     values += [variables.get(name, "").partition(":")[2] for name in _LOGIN_VARIABLES]
     return [value for value in values if len(value) >= _MIN_SECRET_LENGTH]

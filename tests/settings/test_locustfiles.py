@@ -29,11 +29,28 @@ def test_each_file_is_a_scenario_with_a_key(settings):
     assert settings("drill", "--demo", "-f", "a.py").drill_scenario.name == "a"
 
 
+@pytest.mark.parametrize("command", [(), ("drill", "--demo")])
+def test_what_follows_two_dashes_is_for_locust_and_is_not_saved(settings, command):
+    words = ("--users", "3", "--note", "it's a, b", "--", "status")
+    found = settings(*command, "-f", "a.py", "--", *words)
+    assert (found.locust_arguments, found.users) == (words, None)
+    assert "--note" not in f"{found!r} {found.to_redacted_dict()}"
+
+
+def test_two_dashes_still_precede_the_arguments_of_other_commands():
+    assert command_line.parse(["compare", "--", "-a", "b"]).words == ("-a", "b")
+    assert command_line.parse(["--", "status"]).command == "status"
+    parsed = command_line.parse(["ab", "one", "two", "-f", "a.py", "--", "-T", "x"])
+    assert (parsed.words, parsed.flags["locust-args"]) == (("one", "two"), "-T x")
+
+
 @pytest.mark.parametrize(
     ("words", "message"),
     [
         ("-f missing.py", "missing.py is not a Python file"),
         ("-f Read_Heavy.py -f read-heavy.py", "both the scenario read-heavy"),
+        ("--demo -- --tags a", "what follows -- is for Locust, and needs a locustfile"),
+        ("-f a.py --locust-args x", "put Locust's options after --"),
         ("-f a.py --rate 5", "--rate is not supported"),
         ("-f a.py --expect-workers 1", "--expect-workers is not supported"),
         ("-f a.py --read-only --namespace x", "leave --locustfile out"),

@@ -65,7 +65,7 @@ class LocustOptions:
         parse = parser.parse_args
 
         def refuse(message: str) -> None:
-            raise UsageError(f"Locust's options for {self._plan.workload.locustfile}: {message}")
+            raise UsageError(f"Locust's options for {self._plan.workload.locustfile}: {_without_values(message)}")
 
         parser.parse_args = lambda *arguments, **keywords: self._apply(parser, parse(*arguments, **keywords))
         parser.error = refuse
@@ -89,6 +89,13 @@ class LocustOptions:
         vars(options).update({name: parser.get_default(name) for name in _OVERRIDDEN_FLAGS}, **own)
         return options
 
+    def restore(self, options: Any) -> None:
+        """Override the users, spawn rate and duration again, in case a listener has changed them."""
+        own = self._own_values()
+        changed = [flag for name, flag in _OVERRIDDEN_FLAGS.items() if name in own and vars(options)[name] != own[name]]
+        self.overridden += [flag for flag in changed if flag not in self.overridden]
+        vars(options).update(own)
+
     def _own_values(self) -> dict[str, object]:
         plan = self._plan
         return {
@@ -108,6 +115,13 @@ class LocustOptions:
             # the text of any other object may differ from run to run
             if name not in left_out and isinstance(value, str | int | float | list | dict)
         }
+
+
+def _without_values(message: str) -> str:
+    """Leave only the flags in argparse's list of unknown arguments, because their values may be credentials."""
+    before, label, words = message.partition("unrecognized arguments: ")
+    flags = " ".join(word.partition("=")[0] for word in words.split() if word.startswith("-"))
+    return f"{before}{label}{flags}; `locust -f FILE --help` lists them" if label else message
 
 
 def _whole_if_possible(seconds: float) -> float:

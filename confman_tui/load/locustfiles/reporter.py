@@ -8,7 +8,7 @@ from collections.abc import Callable
 from math import ceil
 from typing import Any
 
-from locust.runners import STATE_CLEANUP
+from locust.runners import STATE_CLEANUP, STATE_STOPPED
 
 from confman_tui.core.clock import now
 from confman_tui.load.locustfiles.meter import Meter
@@ -63,12 +63,13 @@ class Reporter:
         if meter.outage_text or meter.oldest_s(at) > STALL_THRESHOLD_S:
             trouble, meter.outage_text = meter.outage_text or "a request is stalled", ""
             self._send(TroubleSeen(0, sanitize_text(trouble)))
-        if self._stopped_at is None and self._runner.state != STATE_CLEANUP:
-            self._users = self._runner.user_count or (0 if self._runner.environment.shape_class else self._users)
+        if self._stopped_at is None and self._runner.state not in (STATE_CLEANUP, STATE_STOPPED):
+            self._users = self._runner.user_count
         if at < self._next_report_at:
             return
         if self._stopped_at is None:
             self._next_report_at = self._started + int(at - self._started) + 1
+            self._users = self._runner.user_count
             self._report(at, int(at - self._started))
         else:
             self._next_report_at = at + 1

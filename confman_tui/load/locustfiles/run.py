@@ -75,10 +75,10 @@ class LocustfileRun:
         try:
             for index in range(plan.workers):
                 self._workers.append(WorkerProcess(plan, index, registry_file, arguments))
-            self._loaded, *_ = [worker.wait_until_loaded() for worker in self._workers]
-            self._broadcast(UseTargets(self._board.current))
             for worker in self._workers:
-                self._loaded.stop_timeout_s = worker.wait_until_loaded().stop_timeout_s  # a listener may have set it
+                worker.wait_until_loaded()
+            self._broadcast(UseTargets(self._board.current))
+            self._loaded, *_ = [worker.wait_until_loaded() for worker in self._workers]  # after the init listeners
         except BaseException:
             self.close()
             raise

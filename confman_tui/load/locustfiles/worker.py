@@ -75,6 +75,10 @@ class LocustfileWorker:
         events: Any = locust.events
         events.init_command_line_parser.add_listener(self._on_parser)
         events.init.add_listener(self._before_init)
+        # Locust's closing table has a line for each name, and would push the file's own output out of the log.
+        table_log = logging.getLogger("locust.stats_logger")
+        events.quitting.add_listener(lambda **_: setattr(table_log, "disabled", True))  # this event fires in reverse
+        events.quit.add_listener(lambda **_: setattr(table_log, "disabled", False))
         logging.getLogger("locust.main").addFilter(self._note_logged_error)
         locust_hacks.run_main(path)
 
@@ -131,14 +135,15 @@ class LocustfileWorker:
             shape=name,
             shape_reads_users=bool(shape and shape.use_common_options),
             overridden=tuple(self._options.overridden),
-            stop_timeout_s=float(environment.stop_timeout),
+            stop_timeout_s=float(environment.stop_timeout or 0),
             secrets=tuple(self._options.secrets),
         )
 
     def _after_init(self, **_: Any) -> None:
         """Wait for the run's beginning; Locust starts the users when this returns."""
         self._placement.record_class_hosts()
-        self._send(LocustfileLoaded(stop_timeout_s=float(self._environment.stop_timeout or 0)))
+        self._options.restore(self._environment.parsed_options)
+        self._send(self._description())
         start: StartUsers = self._receive()
         offset_s = ClockOffset(self._job.clock_anchor).seconds
         self._reporter.begin(start.started - offset_s, offset_s)
@@ -175,7 +180,7 @@ class LocustfileWorker:
             return
         if runner.shape_greenlet is not None:
             runner.shape_greenlet.kill(block=False)  # Locust quits when its shape has ended
-        elif by_request or not self._environment.parsed_options.run_time:
+        elif by_request:  # at the run's end, Locust's own timer does this
             gevent.spawn(runner.quit)
 
     def _on_quitting(self, **_: Any) -> None:

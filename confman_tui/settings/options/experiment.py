@@ -19,7 +19,7 @@ SAMPLE_FLAGS = frozenset(
         *("api-key", "protocol", "consistency", "wait", "request-timeout", "poll", "probe", "no-metrics"),
         *("scenario", "workload", "locustfile", "users", "rate", "reads", "writes", "routing", "keepalive"),
         *("duration", "tier", "payload", "payload-kind", "workers", "fault", "max-unavailable"),
-        *("threshold", "strict", "verify", "late", "check-reads", "output-dir", "yes"),
+        *("threshold", "strict", "verify", "late", "check-reads", "output-dir", "yes", "locust-args"),
     )
 )
 """The flags of a run or drill that ``ab`` takes too, and passes on to each sample."""
