@@ -104,6 +104,9 @@ async def _plan_drill(session: Session) -> DrillPlan:
             monitor.wait_for(lambda view: not nodes_down(view), NODES_UP_TIMEOUT_S), session.stop_requested, 0.0
         )
     leader = await session.cluster.wait_for_leader()
+    if leader is not None and session.cluster.demo is not None:
+        # new nodes are not yet known to serve, so the preview would warn of a lost quorum
+        await monitor.wait_for_conclusive_health(session.stopping)
     if leader is None or session.stopping():
         return plan
     if down := nodes_down(monitor.view):
