@@ -30,8 +30,9 @@ from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.stream_records import client_count_marker
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load.metrics.generator_use import GAUGES, GeneratorUse, MeanAndMax
-from confman_tui.load.run_model import RunOutcome
+from confman_tui.load.run_model import Cause, RunOutcome
 from confman_tui.results.capacity import Capacity, Trial, TrialOutcome
+from confman_tui.results.client_findings import client_findings
 from confman_tui.results.comparison.commands import comparisons_document
 from confman_tui.results.comparison.model import ComparisonVerdict, MetricComparison, RunComparison
 from confman_tui.results.files.drill_files import save_drill
@@ -187,7 +188,8 @@ def _findings() -> Samples:
         stall_finding(ClientStall(1.0, 1)),
         truncation_finding(FindingStatus.WARNING),
     )
-    for finding in (*found, *others, locustfile_finding(full(RunOutcome))):
+    refusals = client_findings([full(RunOutcome, failures_by_cause=dict.fromkeys(Cause, 1))])
+    for finding in (*found, *others, *refusals, locustfile_finding(full(RunOutcome))):
         yield "finding", to_json(finding)
 
 
