@@ -57,7 +57,7 @@ class BoundedLog:
         """Return the lines in order of time; those of the same time in the order in which they were added."""
         return sorted((line for _, line in merge(*self._by_rank[min_rank:])), key=lambda line: line.at)
 
-    def __copy__(self) -> BoundedLog:
+    def copy(self) -> BoundedLog:
         other = BoundedLog(self._free_chars)
         other.dropped, other.added, other._by_rank = self.dropped, self.added, [held.copy() for held in self._by_rank]
         return other

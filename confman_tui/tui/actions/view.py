@@ -7,6 +7,7 @@ from datetime import datetime
 
 from confman_tui.tui.base_app import BaseApp, Panes
 from confman_tui.tui.screens.event_list import EventsDialog
+from confman_tui.tui.screens.node_logs import NodeLogsDialog
 
 SCROLL_WINDOW_FRACTION = 0.25
 
@@ -84,6 +85,24 @@ class ViewActions(BaseApp):
         pane = self.dashboard.log_pane
         pane.next_topic()
         pane.show(self.frozen_frame or self.current_frame())
+
+    def action_logs(self) -> None:
+        """Open the nodes' logs below the timeline."""
+        self.clear_notifications()
+        self.push_screen(NodeLogsDialog(lambda: self.state, self._moment_pointed_at, self.move_in_time))
+
+    def _moment_pointed_at(self) -> float | None:
+        if self.window.live:
+            return None
+        axis = self.window.axis(self.options.clock())
+        return (axis.start + axis.end) / 2
+
+    def move_in_time(self, direction: int) -> None:
+        """Do what the key for earlier (-1) or later (1) does."""
+        if direction < 0:
+            self.action_earlier()
+        else:
+            self.action_later()
 
     def action_copy(self) -> None:
         """Copy the event log's selected line to the clipboard."""

@@ -7,6 +7,8 @@ from dataclasses import dataclass, field, replace
 
 from confman_tui.cluster.elections import Election, Fault, FaultKind, WriteWindow
 from confman_tui.cluster.health.model import ClusterHealth
+from confman_tui.cluster.node_logs import BoundedLog
+from confman_tui.cluster.node_usage import NodeUsage
 from confman_tui.cluster.states import ClusterView
 from confman_tui.cluster.watch_summary import WatchSummary
 from confman_tui.core.errors import EXIT_NO_CLUSTER
@@ -33,6 +35,8 @@ BUSY_PHASES = frozenset(
     }
 )
 """Phases in which quitting by accident would lose something."""
+
+MAX_NODE_LOG_CHARS = 2 * 1024 * 1024
 
 
 @dataclass(frozen=True, slots=True)
@@ -103,6 +107,9 @@ class UiState:
     last_fault_by_node: dict[str, Fault] = field(default_factory=dict)
     crashed_nodes: dict[str, NoticeGiven] = field(default_factory=dict)
     """Nodes whose process ended by itself, each until it responds again."""
+    node_usage: dict[str, NodeUsage] = field(default_factory=dict)
+    """The latest memory and disk space of each demo or launched node."""
+    node_log: BoundedLog = field(default_factory=lambda: BoundedLog(MAX_NODE_LOG_CHARS))
     elections: list[Election] = field(default_factory=list)
     ongoing_election: Election | None = None
     drill_rounds: tuple[DrillRound, ...] = ()
@@ -217,6 +224,7 @@ class UiState:
             last_fault_by_node=dict(self.last_fault_by_node),
             crashed_nodes=dict(self.crashed_nodes),
             log=self.log.copy(),
+            node_log=self.node_log.copy(),
             watch_summary=self.watch_summary and self.watch_summary.copy(),
         )
 

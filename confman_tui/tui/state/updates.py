@@ -110,7 +110,12 @@ def apply(state: UiState, event: Event, now: float) -> bool:
     if isinstance(event, WatchModeChanged):
         state.polling_mode = event
         return False
-    if isinstance(event, StreamsSampled | MetricsScraped | NodesSampled):
+    if isinstance(event, NodesSampled):
+        state.node_usage = {one.node: one for one in event.usage}
+        state.node_log.extend(event.lines)
+        state.node_log.dropped += event.skipped_lines
+        return False
+    if isinstance(event, StreamsSampled | MetricsScraped):
         return False  # the history keeps it
     if isinstance(event, GeneratorWatched):
         state.generator_sample = event.sample

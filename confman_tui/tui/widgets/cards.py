@@ -15,7 +15,7 @@ from confman_tui.cluster.metrics.history import SLOW_MS, MetricsHistory
 from confman_tui.cluster.states import FAILED_STATES, REFUSAL_STATES, STATE_TEXT, NodeState, NodeView
 from confman_tui.results.formatting import node_display_name
 from confman_tui.settings.fault_kinds import ALL_FAULTS, PAST_TENSE, format_amount
-from confman_tui.settings.values import format_size
+from confman_tui.settings.values import MB, format_size
 from confman_tui.tui import numbers
 from confman_tui.tui.charts.palette import STATE_GLYPHS
 from confman_tui.tui.colours import STATE_HELP, ThemeStyles
@@ -31,6 +31,8 @@ HEADING_WIDTH, ALIGNED_WIDTH = 22, 76
 MIN_SPARKLINE_WIDTH = 8
 """The node's CPU use is hidden if it would leave the sparkline fewer cells."""
 UNDONE_FAULT_DISPLAY_S = 30.0
+_BORDER_LABEL_MARGIN = 6
+"""The cells of a border that its label can't use."""
 
 
 _SPARKLINE_GLYPHS = "▁▂▃▄▅▆▇█"
@@ -65,6 +67,7 @@ class NodeCard(Lines):
         self.card_style = CardStyle.FULL
         self._frame: Frame | None = None
         self._title: Content | None = None
+        self._subtitle = ""
         self._border_color = ""
 
     def show(self, frame: Frame, style: CardStyle) -> None:
@@ -96,9 +99,15 @@ class NodeCard(Lines):
         if self._title is None or not title.is_same(self._title):
             self._title = title
             self.border_title = title
-            address = node_display_name(self.node)
-            named = name_of(self.node, frame.state.names) not in address
-            self.border_subtitle = Content.assemble((clean(address, 60) if named else "", look.dim))
+        address = node_display_name(self.node)
+        named = name_of(self.node, frame.state.names) not in address
+        parts = [*_usage_parts(frame, self.node, look, 0), Part(clean(address, 60) if named else "", look.dim, 2)]
+        subtitle = " · ".join(part.text for part in parts if part.text)
+        if len(subtitle) > self.outer_size.width - _BORDER_LABEL_MARGIN and len(parts) > 1:
+            subtitle = " · ".join(part.text for part in parts[:-1])  # the tooltip has the address
+        if subtitle != self._subtitle:
+            self._subtitle = subtitle
+            self.border_subtitle = Content.assemble((subtitle, look.dim))
         edge = color if loud else ""
         if edge != self._border_color:
             self._border_color = edge
@@ -158,7 +167,7 @@ class NodeCard(Lines):
             parts.append(Part(f"⚑ {done}", f"bold {look.warn}", 3, f"⚑ {short}"))
         right = []
         if view.state not in FAILED_STATES:
-            right = [Part(_cpu_text(frame, self.node), look.dim, 5)]
+            right = [*_usage_parts(frame, self.node, look, 3), Part(_cpu_text(frame, self.node), look.dim, 5)]
             right.append(Part(_ping_text(view), look.text, 4))
             right.append(Part(sparkline(frame.history.last_minute_polls(self.node), 10), look.state(view.state), 6))
         return fit_line(width, parts, right)
@@ -236,6 +245,15 @@ def _cpu_text(frame: Frame, node: str) -> str:
     watched = frame.state.generator_sample
     cpu = watched.node_cpu.get(node) if watched is not None else None
     return f"cpu {numbers.per_cent(cpu)}" if cpu is not None else ""
+
+
+def _usage_parts(frame: Frame, node: str, look: ThemeStyles, rank: int) -> list[Part]:
+    """Return the memory and disk space of a demo or launched node, as far as they are known."""
+    usage = frame.state.node_usage.get(node)
+    sizes = () if usage is None else (("mem", usage.memory_bytes), ("disk", usage.disk_bytes))
+    # Decimals would make the card change every second.
+    rounded = ((name, size if size < 10 * MB else round(size / MB) * MB) for name, size in sizes if size is not None)
+    return [Part(f"{name} {format_size(size)}", look.dim, rank) for name, size in rounded]
 
 
 def _last_fault_text(frame: Frame, node: str) -> str:

@@ -1,0 +1,160 @@
+"""The view of the nodes' merged logs. It leaves the timeline above it visible, and follows its cursor."""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from collections.abc import Callable, Mapping, Sequence
+from typing import ClassVar, cast
+
+from textual.app import ComposeResult
+from textual.binding import Binding, BindingType
+from textual.content import Content
+
+from confman_tui.cluster.node_logs import LogLine
+from confman_tui.core.log_lines import LogLevel, message_of
+from confman_tui.tui import numbers
+from confman_tui.tui.charts.node_marks import mark_glyph
+from confman_tui.tui.colours import ThemeStyles
+from confman_tui.tui.node_names import name_of
+from confman_tui.tui.screens.dialog import Dialog, DialogHost
+from confman_tui.tui.state.ui_state import UiState
+from confman_tui.tui.text import clean, fit
+from confman_tui.tui.widgets.lines import Lines
+
+REDRAW_INTERVAL_S = 0.25
+_FILTERS = (("", 0), ("without debug lines", 1), ("warnings, marks and errors", 2), ("marks and errors", 3))
+"""Each filter's name, and the lowest `LogLine.rank` that it shows."""
+_MAX_CHOSEN_ROWS = 3
+
+
+class _LogLines(Lines):
+    """Shows the lines around the chosen one, which is also shown in full in the last rows."""
+
+    def __init__(self) -> None:
+        super().__init__(id="node-logs")
+        self.lines: Sequence[LogLine] = ()
+        self.chosen: int | None = None
+        """An index in ``lines``; None shows the latest lines."""
+        self.names: Mapping[str, str] = {}
+        self.visible_lines: Sequence[LogLine] = ()
+
+    def build_lines(self, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
+        if not self.lines:
+            self.visible_lines = ()
+            return [Content.assemble(("no such lines yet", look.dim))]
+        whole = "" if self.chosen is None else clean(self.lines[self.chosen].text, width * _MAX_CHOSEN_ROWS)
+        full_text = [Content.assemble((whole[at : at + width], look.dim)) for at in range(0, len(whole), width)]
+        rows = max(1, height - (0 if self.chosen is None else _MAX_CHOSEN_ROWS))
+        end = len(self.lines) if self.chosen is None else min(len(self.lines), max(rows, self.chosen + rows // 2 + 1))
+        first = max(0, end - rows)
+        self.visible_lines = self.lines[first:end]
+        shown = [self._row(line, at == self.chosen, width, look) for at, line in enumerate(self.visible_lines, first)]
+        return [*shown, *[Content("")] * (rows - len(shown)), *full_text]
+
+    def _row(self, line: LogLine, chosen: bool, width: int, look: ThemeStyles) -> Content:
+        by_level = {LogLevel.DEBUG: look.dim, LogLevel.INFO: look.text, LogLevel.WARNING: look.warn}
+        style = by_level.get(line.level, look.alarm)
+        start = f"{'›' if chosen else ' '}{numbers.time_of_day(line.at, 2)} {name_of(line.node, self.names)} "
+        text = f"{mark_glyph(line) if line.marked else ' '} {line.level.name.lower():<7} "
+        return Content.assemble(
+            (start, f"bold {look.accent}" if chosen else look.dim),
+            (
+                text + fit(clean(message_of(line.text), width), width - len(start) - len(text)),
+                f"bold {style}" if chosen or line.marked else style,
+            ),
+        )
+
+
+class NodeLogsDialog(Dialog[None]):
+    """``moment`` returns the time that the dashboard points at, or None while that is the present. ``move`` moves the
+    dashboard back (-1) or forward (1) in time."""
+
+    BINDINGS: ClassVar[list[BindingType]] = [
+        Binding("q,enter", "dismiss_dialog", "Close", show=False),
+        Binding("L", "dismiss_dialog", "Close", show=False, id="logs"),
+        Binding("l", "next_filter", "Filter", show=False, id="filter"),
+        Binding("left", "move(-1)", "Earlier", show=False, id="back"),
+        Binding("right", "move(1)", "Later", show=False, id="forward"),
+        *(
+            Binding(key, f"scroll({lines})", "Scroll", show=False)
+            for key, lines in (("up", -1), ("down", 1), ("pageup", -10), ("pagedown", 10), ("home", -(10**9)))
+        ),
+        Binding("end", "scroll(1000000000)", "Latest", show=False),
+    ]
+
+    def __init__(
+        self, state: Callable[[], UiState], moment: Callable[[], float | None], move: Callable[[int], None]
+    ) -> None:
+        super().__init__()
+        self._state, self._moment, self._move = state, moment, move
+        self._pane = _LogLines()
+        self._filter = 0
+        self._listed: tuple[int, int] | None = None
+        self._followed_moment: float | None = None
+        self._chosen_line: LogLine | None = None
+
+    def compose(self) -> ComposeResult:
+        yield self._pane
+
+    def on_mount(self) -> None:
+        key = cast(DialogHost, self.app).shown_key
+        hints = f"← → time · ↑ ↓ line · {key('filter')} filter · {key('copy')} copy · esc close"
+        self._pane.border_subtitle = Content(hints)
+        self.set_interval(REDRAW_INTERVAL_S, self.follow)
+        self.follow()
+
+    def follow(self) -> None:
+        """Take in new lines, and choose the line at the dashboard's moment if that has moved."""
+        state, pane, moment = self._state(), self._pane, self._moment()
+        relisted = self._listed != (state.node_log.added, self._filter)
+        if relisted:
+            self._listed = (state.node_log.added, self._filter)
+            pane.lines, pane.names = state.node_log.lines(_FILTERS[self._filter][1]), state.names
+        if moment != self._followed_moment or (moment is not None and self._chosen_line is None):
+            self._followed_moment = moment
+            self._choose(None if moment is None else self._index_at(moment))
+        elif relisted and (line := self._chosen_line) is not None:
+            last = self._index_at(line.at)
+            self._choose(
+                next((at for at in range(min(last, len(pane.lines) - 1), -1, -1) if pane.lines[at] is line), last)
+            )
+        elif not relisted:
+            return
+        self._draw()
+
+    def _index_at(self, moment: float) -> int:
+        """Return the index of the last line up to this time, or 0."""
+        return max(0, bisect_right(self._pane.lines, moment, key=lambda line: line.at) - 1)
+
+    def _choose(self, index: int | None) -> None:
+        lines = self._pane.lines
+        self._pane.chosen = index if index is not None and index < len(lines) else None
+        self._chosen_line = None if self._pane.chosen is None else lines[self._pane.chosen]
+
+    def _draw(self) -> None:
+        moment, dropped = self._followed_moment, self._state().node_log.dropped
+        where = "" if moment is None else f"at {numbers.time_of_day(moment, 2)}"
+        lacking = f"{dropped:,} less important lines dropped" if dropped else ""
+        title = " · ".join(filter(None, ("node logs", where, _FILTERS[self._filter][0], lacking)))
+        if title != self._pane.border_title:
+            self._pane.border_title = title
+        self._pane.redraw()
+
+    def action_move(self, direction: int) -> None:
+        self._move(direction)
+        self.follow()
+
+    def action_scroll(self, lines: int) -> None:
+        count, chosen = len(self._pane.lines), self._pane.chosen
+        index = max(0, (count if chosen is None else chosen) + lines)
+        self._choose(index if self._followed_moment is None else min(index, max(0, count - 1)))
+        self._draw()
+
+    def action_next_filter(self) -> None:
+        self._filter = (self._filter + 1) % len(_FILTERS)
+        self.follow()
+
+    def action_copy_text(self) -> None:
+        lines, names = self._pane.visible_lines, self._pane.names
+        text = "\n".join(f"{name_of(line.node, names)} {line.text}" for line in lines)
+        cast(DialogHost, self.app).copy(text, "1 line" if len(lines) == 1 else f"{len(lines)} lines")
