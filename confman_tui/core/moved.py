@@ -598,10 +598,10 @@ tui.charts.axis: run_axis>whole_run_axis span_words>format_span clock_words>form
   WHOLE_UP_TO_S>MAX_FIXED_AXIS_RUN_S GROWTH>AXIS_GROWTH_FACTOR SPANS>ZOOM_SPANS_S MARGIN>MARGIN_FRACTION
   OVERTIME_S>AXIS_GRACE_PERIOD_S
 tui.charts.drawing: to_rows>ansi_to_rows
-tui.charts.graphs: MOST_POINTS>MAX_POINTS bucket_seconds>seconds_per_point_for
+tui.charts.graphs: time_ticks>tui.charts.ticks.time_ticks
 tui.charts.grid > tui.charts.lanes: stretches>adjacent_ranges
 tui.charts.heartbeats > tui.charts.health
-tui.charts.lanes: UNPROBED_GLYPH>NO_WRITES_SENT_GLYPH UNPROBED_TEXT>NO_WRITES_SENT_TEXT Number>StyleIndexOf
+tui.charts.lanes: UNPROBED_GLYPH>NO_WRITES_SENT_GLYPH UNPROBED_TEXT>NO_WRITES_SENT_TEXT
 tui.charts.latency_classes > tui.state.latency_buckets: LatencyClasses>LatencyBuckets together>sum_buckets
 tui.charts.marks: keep_apart>resolve_label_overlaps
 tui.charts.palette: MENDED_GLYPH>FAULT_UNDONE_GLYPH
@@ -612,7 +612,7 @@ tui.charts.renderer_client: MODULE>RENDERER_MODULE Answer>OnDrawn RESTART_S>MIN_
 tui.charts.sizing: LEFT>Y_AXIS_WIDTH LABELS_FROM>MIN_WIDTH_FOR_LINE_LABELS columns_of>plot_area_columns
   fit_axis>set_y_axis
 tui.charts.spark > tui.widgets.cards
-tui.charts.spec: Mark>MarkSpec BAND_LABEL>BAND_LABEL_ROLE
+tui.charts.spec: Mark>MarkSpec
 tui.charts.strips: Picture>StripCache
 tui.charts.ticks: linear_top>linear_top_and_step
 tui.charts.vitals > tui.charts.health: Vital>HealthMetric VITALS>HEALTH_METRICS VitalPlot>HealthMetricPlot
@@ -628,7 +628,6 @@ tui.history.health > tui.history.samples: RECENT>MAX_RECENT_ASSESSMENTS OLDER>MA
 tui.history.history: HEALTH_S>POLL_HISTORY_S
 tui.history.moments > tui.history.history
 tui.history.reads: ReadsSeen>ReadCounts MOST_STALE>MAX_STALE_READS
-tui.history.samples: LONG_S>results.seconds_bucket.STALLED_SAMPLE_S
 tui.interactive: JOIN_S>SESSION_JOIN_TIMEOUT_S HASTY_JOIN_S>SHORT_JOIN_TIMEOUT_S ABANDON_S>DEMO_SHUTDOWN_TIMEOUT_S
 tui.kept_runs > tui.run_history
 tui.kept_runs.asks > tui.run_history.prompts: removal>delete_confirmation MOST>MAX_LABEL_LENGTH
@@ -653,10 +652,10 @@ tui.keys.hints: start_keys>scenario_keys_text WhyNot>AvailabilityCheck label>key
 tui.keys.keymap: SHARED>KEY_SHARING_ACTIONS
 tui.keys.listing > tui.keys.table: listing>key_help_text
 tui.keys.table: RUN>RUN_ACTION_PREFIX LIVE>DASHBOARD_KEYS GROUPS>KEY_BAR_GROUPS display>format_key BY_ID>ACTIONS_BY_ID
-tui.layout: LEAST_WIDTH>MIN_WIDTH LEAST_HEIGHT>MIN_HEIGHT ELECTIONS>ELECTION_ROWS LEAST_LOG>MIN_LOG_ROWS
-  LEAST_GRAPH>MIN_GRAPH_ROWS GOOD_GRAPH>PREFERRED_GRAPH_ROWS METRICS_GRAPHS>CARD_METRICS_MIN_GRAPH_ROWS
+tui.layout: LEAST_WIDTH>MIN_WIDTH LEAST_HEIGHT>MIN_HEIGHT LEAST_LOG>MIN_LOG_ROWS
+  LEAST_GRAPH>MIN_GRAPH_ROWS GOOD_GRAPH>PREFERRED_GRAPH_ROWS
   WIDE>SIDE_BY_SIDE_WIDTH CARD_WIDTH>FULL_CARD_WIDTH LINE_WIDTH>LINE_CARD_WIDTH CHIP_WIDTH>CHIP_CARD_WIDTH
-  METRICS_WIDTH>CARD_METRICS_MIN_WIDTH TWO_GRAPHS_WIDTH>TWO_GRAPHS_MIN_WIDTH Plan>LayoutPlan plan>plan_layout
+  METRICS_WIDTH>CARD_METRICS_MIN_WIDTH Plan>LayoutPlan plan>plan_layout
   ROOMY_WIDTH>LARGE_WIDTH ROOMY_HEIGHT>LARGE_HEIGHT
 tui.log > tui.state.event_log: deferred_words>deferred_run_message fault_words>fault_text MOST_LINES>MAX_LINES
   describe>log_line_for
@@ -704,7 +703,7 @@ tui.widgets.card_metrics > tui.widgets.cards: LATELY_S>DURATIONS_WINDOW_S NEWS_S
 tui.widgets.cards: LEAST_SPARK>MIN_SPARKLINE_WIDTH KEEP_UNDONE_S>UNDONE_FAULT_DISPLAY_S HEAD_WIDTH>HEADING_WIDTH
 tui.widgets.change > tui.widgets.row_fields: change_words>format_change MOST>MAX_SHOWN_PERCENT
   change_of>throughput_change_of
-tui.widgets.graph > tui.widgets.graphs.graph: Graph>GraphWidget Build>SpecBuilder VitalGraph>HealthMetricGraph
+tui.widgets.graph > tui.widgets.graphs.graph: Graph>GraphWidget Build>SpecBuilder
 tui.widgets.graph_base > tui.widgets.graphs.base: PictureWidget>ChartWidget
 tui.widgets.keybar: packed>pack_rows
 tui.widgets.live_histogram > tui.widgets.graphs.graph

@@ -58,11 +58,6 @@ class StreamSample:
     revoked: int = 0
     """Leases lost so far: `expired` were not renewed in time, `revoked` were lost despite an acknowledged renewal."""
 
-    @property
-    def covers_stall(self) -> bool:
-        """Whether the load generator stalled during the sample. Always False; graphs need this on every sample type."""
-        return False
-
     def merged(self, later: StreamSample) -> StreamSample:
         """Return a sample that spans both, with the max latencies and the other values of ``later``."""
 

@@ -5,12 +5,23 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
-from typing import Self
+from typing import NamedTuple, Self
 
-from confman_tui.load.run_model import Cause, SecondSample
+from confman_tui.load.run_model import SLICES_PER_S, Cause, SecondSample, Slice
 
-STALLED_SAMPLE_S = 1.5
-"""A sample normally lasts one second. One at least this long means that the load generator stalled."""
+
+class RequestStep(NamedTuple):
+    """The requests that ended in [start, end), which a graph draws as one level: a `Slice` or a `SecondsBucket`."""
+
+    start: float
+    end: float
+    reads_ok: int
+    writes_ok: int
+    failed: Mapping[Cause, int]
+    p50_us: int | None = None
+    p95_us: int | None = None
+    p99_us: int | None = None
+    max_us: int | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -19,61 +30,62 @@ class SecondsBucket:
 
     start: float
     end: float
-    seconds: float
-    """The duration used to compute rates; a normal sample counts as exactly 1 s."""
     ok: int
-    ok_max: int
-    """The highest number of successful requests in any one second."""
+    writes_ok: int
     failed: Mapping[Cause, int]
-    failed_max: int
-    """The highest number of failed requests in any one second."""
     p50_us: int | None
     """The highest per-second value, as for the other percentiles; None if no request succeeded."""
     p95_us: int | None
     p99_us: int | None
     max_us: int | None
     scenario: str = ""
-    covers_stall: bool = False
-    """Whether the load generator stalled, so that it is unknown when in the bucket the requests ended."""
+    slices: tuple[Slice, ...] = ()
+    """When the requests ended; empty if that is unknown, or after merging."""
 
     @property
-    def ok_rate(self) -> float:
-        return self.ok / self.seconds
+    def reads_ok(self) -> int:
+        return self.ok - self.writes_ok
 
     @property
     def failures(self) -> int:
         return sum(self.failed.values())
 
-    def peak_failures_by_cause(self) -> dict[Cause, float]:
-        """Return the failures of the worst second by cause, estimated from each cause's share in the whole bucket."""
-        share = self.failed_max / max(self.failures, 1) or 1 / self.seconds
-        return {cause: count * share for cause, count in self.failed.items()}
+    @property
+    def seconds(self) -> float:
+        return self.end - self.start
 
     @staticmethod
     def from_sample(sample: SecondSample, scenario: str) -> SecondsBucket:
-        lasted = sample.end - sample.start
-        seconds = lasted if lasted >= STALLED_SAMPLE_S else 1.0
-        failed = {cause: count for cause, count in sample.failed.items() if count}
-        counts = sample.ok, round(sample.ok / seconds), failed, round(sample.failures / seconds)
+        counts = sample.ok, sample.writes_ok, {cause: count for cause, count in sample.failed.items() if count}
         latencies = sample.p50_us, sample.p95_us, sample.p99_us, sample.max_us
-        return SecondsBucket(
-            sample.start, sample.end, seconds, *counts, *latencies, scenario, lasted >= STALLED_SAMPLE_S
-        )
+        return SecondsBucket(sample.start, sample.end, *counts, *latencies, scenario, sample.slices)
+
+    def steps(self, *, fine: bool) -> list[RequestStep]:
+        """Return the slices if ``fine`` is set and they are known, else the whole bucket. A slice that the bucket
+        shares with its neighbour is cut to the bucket's part."""
+        if not (fine and self.slices):
+            latencies = self.p50_us, self.p95_us, self.p99_us, self.max_us
+            return [RequestStep(self.start, self.end, self.reads_ok, self.writes_ok, self.failed, *latencies)]
+        steps = []
+        for part in self.slices:
+            start, end = part.number / SLICES_PER_S, (part.number + 1) / SLICES_PER_S
+            if start < self.end and self.start < end:
+                start, end = max(start, self.start), min(end, self.end)
+            steps.append(RequestStep(start, end, *part[1:]))
+        return steps
 
     def merged_with(self, later: Self) -> Self:
         return replace(
             self,
             end=later.end,
-            seconds=self.seconds + later.seconds,
             ok=self.ok + later.ok,
-            ok_max=max(self.ok_max, later.ok_max),
+            writes_ok=self.writes_ok + later.writes_ok,
             failed=Counter(self.failed) + Counter(later.failed) if later.failed else self.failed,
-            failed_max=max(self.failed_max, later.failed_max),
             p50_us=_max_ignoring_none(self.p50_us, later.p50_us),
             p95_us=_max_ignoring_none(self.p95_us, later.p95_us),
             p99_us=_max_ignoring_none(self.p99_us, later.p99_us),
             max_us=_max_ignoring_none(self.max_us, later.max_us),
-            covers_stall=False,
+            slices=(),
         )
 
 

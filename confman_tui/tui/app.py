@@ -25,7 +25,6 @@ from confman_tui.session.events import (
     DeferredRunDropped,
     DrillEnded,
     Event,
-    GeneratorLimitReached,
     LateWritesFound,
     Level,
     NoticeGiven,
@@ -196,9 +195,6 @@ class ConfmanApp(
             self.toast(late_phantoms_text(event.scenario, event.keys), "error")
         elif isinstance(event, VerificationEnded) and event.result.inconclusive:
             self.toast(f"The acknowledged writes of {event.scenario} were not checked: {event.result.note}", "warning")
-        elif isinstance(event, GeneratorLimitReached) and not self.state.searching_capacity:
-            tip = f". Try {event.bound.advice}" if event.bound.advice else ""
-            self.toast(f"The generator is the limit, not the cluster: {event.bound.reason}{tip}", "warning")
         elif isinstance(event, ThresholdsChanged) and not self.state.searching_capacity:
             for threshold in event.broken:
                 self.toast(f"{event.scenario}: {threshold_failure_text(threshold)}", "warning")

@@ -42,7 +42,8 @@ STYLESHEET_DIR = Path(__file__).parent / "styles"
 
 
 class Panes(Flag):
-    """The parts of the dashboard that a redraw covers; `LANES` is the cluster timeline, with a lane per node."""
+    """The parts of the dashboard that a redraw covers; `LANES` is the timeline with its graphs, and `GRAPHS` the
+    histogram, which the renderer draws."""
 
     TEXT = auto()
     LANES = auto()
@@ -178,8 +179,6 @@ class BaseApp(CrashRecordingApp):
             if Panes.LANES in panes:
                 dashboard.show_timeline(shown, axis)
             if Panes.GRAPHS in panes:
-                for graph in dashboard.visible_graphs():
-                    graph.show(graph.spec_builder(axis, shown.history, shown.state.names))
                 dashboard.show_histogram(shown)
 
     @staticmethod

@@ -14,12 +14,11 @@ from confman_tui.results.timeline.run_timeline import stalled_writes_text
 from confman_tui.tui import numbers
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.node_names import name_of
-from confman_tui.tui.text import clean, fit, wrap, wrap_pieces
+from confman_tui.tui.text import Part, clean, fit, wrap, wrap_pieces
 
 STEPS = tuple((word, glyph, field) for (field, word), glyph in zip(election_text.CHARTED_PHASES, "░▒▓█▃", strict=True))
 """For each step: its name, the glyph that fills the bar up to the step, and its field of `Election`."""
 MAX_BAR_WIDTH = 72
-_STEPS_WIDTH = sum(len(f"{glyph} {word} 0.00 s  ") for word, glyph, _ in STEPS)
 _INDENT = "  "
 _MAX_EVIDENCE_LINES = 6
 
@@ -144,7 +143,7 @@ def card_lines(
     if now is not None and election.first_write_s is None:
         gap = f"for {numbers.short_seconds(now - election.origin)}"
     before = prefix or Content("")
-    wording = clean(f"{cause_label(election, names)} {outcome_text(election, names, ongoing=ongoing)}")
+    wording = headline_text(election, names, ongoing=ongoing)
     first, *others = wrap(wording, width - before.cell_length, 2) or [""]
     lines = [before + Content.assemble((first, look.strong))]
     lines += [Content.assemble(" " * before.cell_length, (part, look.strong)) for part in others]
@@ -168,27 +167,41 @@ def card_lines(
     return [*lines, *(Content(_INDENT) + line for line in below)]
 
 
-def one_line_card(
-    election: Election,
-    names: Mapping[str, str],
-    width: int,
-    look: ThemeStyles,
-    *,
-    full_bar_s: float = 0.0,
-    now: float | None = None,
-) -> Content:
-    """Return time, cause, bar and steps in one line. A full-width bar stands for ``full_bar_s`` seconds."""
-    ongoing = now is not None
-    clock = numbers.time_of_day(election.origin, 0)
-    head = clean(f"{cause_label(election, names)} {outcome_text(election, names, ongoing=ongoing)}").ljust(36)
-    room = width - len(clock) - len(head) - 6
-    cells = min(max(room - _STEPS_WIDTH, 8), MAX_BAR_WIDTH)
-    wording = step_lines(election, room - cells, look, ongoing=ongoing)
-    tail = wording[0] if wording else Content("")
-    shown = steps_bar(election, cells, look, full_bar_s=full_bar_s, now=now)
-    shown = shown.pad_right(cells - shown.cell_length)
-    line = Content.assemble((f"{clock}  ", look.dim), (f"{head}  ", look.strong)) + shown + Content("  ") + tail
-    return line.truncate(width) if line.cell_length > width else line
+def headline_text(election: Election, names: Mapping[str, str], *, ongoing: bool = False) -> str:
+    """Return the cause and the outcome, such as ``kill :6100 → :6200, term 7``."""
+    return clean(f"{cause_label(election, names)} {outcome_text(election, names, ongoing=ongoing)}")
+
+
+def headline_parts(election: Election, look: ThemeStyles, now: float | None = None) -> list[Part]:
+    """Return the election's three numbers as far as they were measured: seconds until elected, write downtime and
+    client stall. ``now`` marks an ongoing election."""
+    parts = []
+    if election.serving_s is not None:
+        parts.append(Part(f"elected {numbers.short_seconds(election.serving_s)}", f"bold {look.good}", 1))
+    elif now is not None:
+        parts.append(Part(f"for {numbers.short_seconds(now - election.origin)}", f"bold {look.alarm}"))
+    if election.without_writes_s is not None:
+        length = numbers.short_seconds(election.without_writes_s)
+        parts.append(Part(f"write downtime {length}", f"bold {look.alarm}", 0, f"downtime {length}", 3))
+    elif election.first_write_s is not None:
+        parts.append(Part("no write downtime", look.text))
+    if stall := worst_stall([election]):
+        length = numbers.short_seconds(stall.seconds)
+        style = f"bold {look.warn}" if stall.users else look.text
+        parts.append(Part(f"client stall {length}", style, 0, f"stall {length}", 3))
+    return parts
+
+
+def brief_card_lines(
+    election: Election, names: Mapping[str, str], width: int, look: ThemeStyles, prefix: Content, now: float | None
+) -> list[Content]:
+    """Return the card without its steps: ``prefix``, cause and outcome, then the three numbers and the evidence."""
+    room = width - len(_INDENT)
+    head = fit(headline_text(election, names, ongoing=now is not None), width - prefix.cell_length)
+    below = wrap_pieces([Content.assemble((one.text, look.text)) for one in headline_parts(election, look, now)], room)
+    evidence = wrap(clean(_cause_evidence_and_stall_text(election, names)), room, _MAX_EVIDENCE_LINES)
+    below += [Content.assemble((part, look.dim)) for part in evidence]
+    return [prefix + Content.assemble((head, look.strong)), *(Content(_INDENT) + line for line in below)]
 
 
 def bars_on_common_scale(

@@ -6,28 +6,32 @@ from dataclasses import dataclass, replace
 from enum import StrEnum
 from math import ceil
 
+from confman_tui.tui.charts.stack import MIN_GRAPH_ROWS
+
 MIN_WIDTH, MIN_HEIGHT = 60, 20
 """Below this size only the header, the timeline and the running scenario's row are shown."""
 
 SIDE_BY_SIDE_WIDTH = 110
-"""From this width on, graphs are side by side, and so are table and log."""
+"""From this width on, the event log is beside the scenario table."""
+SIDE_COLUMN_MIN_WIDTH = 160
+"""From this width on, the table and the log are in a column beside the timeline."""
+SIDE_COLUMN_SHARE, TABLE_SHARE = (0.38, 64, 96), (0.57, 76, 124)
+"""The width of that column, and of the table beside the log: (share of the terminal, minimum, maximum in cells)."""
 
 FULL_CARD_WIDTH = 26
 LINE_CARD_WIDTH = 52
 CHIP_CARD_WIDTH = 19
-LARGE_WIDTH, LARGE_HEIGHT = 160, 46
-"""From this terminal size on, the latency histogram and the recent elections get panes of their own."""
-ELECTION_ROWS = 5
-"""Height of the pane of the last elections, border included."""
-MIN_LOG_ROWS = 4
-"""Minimum height of the event log, border included."""
-MIN_GRAPH_ROWS = 6
-TABLE_ROWS, PREFERRED_GRAPH_ROWS = 6, 13
-"""The table scrolls beyond `TABLE_ROWS` scenarios, unless the graphs can keep `PREFERRED_GRAPH_ROWS` rows."""
-TWO_GRAPHS_MIN_WIDTH = 80
+MIN_LOG_ROWS, PREFERRED_LOG_ROWS = 4, 6
+"""Heights of the event log, border included."""
+TABLE_FRAME_ROWS = 4
+"""The table's rows that hold no scenario: its border, the column titles and the line of keys."""
+HISTOGRAM_ROWS = 11
+PREFERRED_GRAPH_ROWS = 13
+"""The rows that the graphs keep together, before the table and the log get any."""
+ROWS_FOR_THIRD_GRAPH = 27
+WATCH_GRAPH_ROWS, MAX_WATCH_GRAPHS = 4, 4
 
 CARD_METRICS_MIN_WIDTH = 120
-CARD_METRICS_MIN_GRAPH_ROWS = 12
 
 
 class CardStyle(StrEnum):
@@ -40,155 +44,155 @@ class CardStyle(StrEnum):
 
 
 @dataclass(frozen=True, slots=True)
+class Contents:
+    """What the dashboard has to show."""
+
+    nodes: int
+    table_rows: int = 0
+    """The scenarios that have run or are queued."""
+    reads_lane: bool = False
+    node_metrics: bool = False
+    thresholds: bool = False
+    last_run: bool = False
+    read_only: bool = False
+    members: int = 0
+    """In read-only monitoring, the rows of the member table; while 0, node cards replace it."""
+
+
+@dataclass(frozen=True, slots=True)
 class LayoutPlan:
     """The dashboard's layout. An int field named after a pane is its height in rows, border included; 0 hides it."""
 
     header: int
-    cards: int
-    card_style: CardStyle
-    card_columns: int
-    card_lines: int
-    """Height of one node card in rows, border included."""
-    timeline: int
-    framed: bool
-    """Whether the timeline and the graphs have borders."""
-    graphs: int
-    graph_count: int
-    """How many graphs are shown at once: 0, 1, 2 or, in `watch`, 4."""
-    graphs_side_by_side: bool
-    table: int
-    """Rows of the scenario table; if 0, only the running scenario is shown, in `running_row` rows."""
-    running_row: int
-    log: int
-    log_beside: bool
-    """Whether the log is next to the scenario table instead of below it."""
-    last_event: int
-    """Rows for the latest log line, which stands in for a hidden log: 0 or 1."""
     key_bar: int
-    elections: int = 0
-    histogram: bool = False
+    timeline: int
+    """The rows of the lanes, the time axis and the border; `graphs` more are between the lanes and the axis."""
+    framed: bool = False
+    """Whether the timeline has a border."""
+    term_lane: bool = True
+    reads_lane: bool = False
+    cards: int = 0
+    card_style: CardStyle = CardStyle.NONE
+    card_columns: int = 1
+    card_lines: int = 0
+    """Height of one node card in rows, border included."""
+    graphs: int = 0
+    graph_count: int = 0
+    """How many graphs are shown at once."""
+    last_run: int = 0
     thresholds: int = 0
+    elections: int = 0
+    table: int = 0
+    """Rows of the scenario table; if 0, only the running scenario is shown, in `running_row` rows."""
+    running_row: int = 0
+    histogram: int = 0
+    log: int = 0
+    last_event: int = 0
+    """Rows for the latest log line, which stands in for a hidden log: 0 or 1."""
+    side_column: int = 0
+    """The width of the column beside the timeline that holds table, histogram and log; 0 if they are below."""
+    table_width: int = 0
+    """The table's width if the log is beside it, else 0."""
 
     @property
     def table_and_log_rows(self) -> int:
-        return max(self.table, self.log) if self.log_beside else self.table + self.log
+        return max(self.table, self.log) if self.table_width else self.table + self.histogram + self.log
+
+    @property
+    def rows(self) -> int:
+        """The rows that all panes take together."""
+        lines = self.last_run + self.thresholds + self.elections + self.running_row + self.last_event
+        below = 0 if self.side_column else self.table_and_log_rows
+        return self.header + self.cards + self.timeline + self.graphs + lines + below + self.key_bar
 
 
-def plan_layout(width: int, height: int, node_count: int, scenario_count: int) -> LayoutPlan:
-    node_count = max(1, node_count)
+def plan_layout(width: int, height: int, contents: Contents) -> LayoutPlan:
+    """Plan the panes of fixed height, then the table and the log if there is room; the graphs get the rest."""
+    nodes = max(1, contents.nodes)
     if width < MIN_WIDTH or height < MIN_HEIGHT:
-        return _tiny_plan(height, node_count)
-    style, columns, card_lines = _card_layout(width, height, node_count)
-    cards = card_lines * ceil(node_count / columns)
+        return _tiny_plan(height, nodes, contents.read_only)
+    plan = _fixed_panes(width, height, nodes, contents)
+    if height - plan.rows < PREFERRED_GRAPH_ROWS + (0 if width >= SIDE_COLUMN_MIN_WIDTH else MIN_LOG_ROWS):
+        plan = _compact(plan, width, height, nodes, contents)
+    else:
+        plan = _with_table_and_log(plan, width, height, contents)
+    left = height - plan.rows
+    if left < MIN_GRAPH_ROWS or not plan.timeline:
+        return plan
+    if contents.read_only:
+        return replace(plan, graphs=left, graph_count=min(max(left // WATCH_GRAPH_ROWS, 1), MAX_WATCH_GRAPHS))
+    if not contents.table_rows and left < PREFERRED_GRAPH_ROWS:
+        return replace(plan, graphs=left, graph_count=1)  # the menu of scenarios needs the rows
+    return replace(plan, graphs=left, graph_count=3 if left >= ROWS_FOR_THIRD_GRAPH else min(left // MIN_GRAPH_ROWS, 2))
+
+
+def _fixed_panes(width: int, height: int, nodes: int, contents: Contents) -> LayoutPlan:
+    style, columns, card_lines = _card_layout(width, height, nodes)
+    if contents.node_metrics and width >= CARD_METRICS_MIN_WIDTH and columns == nodes and height >= 34:
+        card_lines += 1
     framed = height >= 24
-    timeline = node_count + 2 + (2 if framed else 0)
-    beside = width >= SIDE_BY_SIDE_WIDTH
-    keys = 1 if height < 32 or beside else 2
-    header = 2
-    fixed = header + cards + timeline + keys
-    min_graph = MIN_GRAPH_ROWS + (2 if framed else 0)
-    table = min(scenario_count, TABLE_ROWS) + 4
-    min_log = 0 if beside else 5
-    if height - fixed - table - min_log >= min_graph + 1:
-        left = height - fixed - table - min_log
-        roomy = width >= LARGE_WIDTH and height >= LARGE_HEIGHT and left - ELECTION_ROWS >= 2 * MIN_GRAPH_ROWS
-        elections = ELECTION_ROWS if roomy else 0
-        left -= elections
-        grown = max(0, (left - 18) // 3, min(scenario_count - TABLE_ROWS, left - PREFERRED_GRAPH_ROWS))
-        if not beside:
-            extra = max(0, min(grown, scenario_count - TABLE_ROWS))
-            table, left, grown = table + extra, left - extra, grown - extra
-        graphs = left - grown
-        log = table + grown if beside else min_log + grown
-        count = 2 if beside or graphs >= 2 * (min_graph + 2) else 1
-        return LayoutPlan(
-            header, cards, style, columns, card_lines, timeline, framed, graphs, count, beside,
-            table + grown if beside else table, 0, log, beside, 0, keys, elections, roomy,
-        )  # fmt: skip
-    running = 2
-    left = height - fixed - running - 1
-    if left >= min_graph:
-        return LayoutPlan(
-            header, cards, style, columns, card_lines, timeline, framed, left, 2 if beside else 1, beside,
-            0, running, 0, False, 1, keys,
-        )  # fmt: skip
-    log = left + 1 if left >= 4 else 0
-    last_event = 0 if log else 1
+    lanes = nodes + 1 + (not contents.read_only) + contents.reads_lane
     return LayoutPlan(
-        header, cards, style, columns, card_lines, timeline, framed, 0, 0, beside,
-        0, running, log, False, last_event, keys,
-    )  # fmt: skip
-
-
-def watch_plan(width: int, height: int, nodes: int, members: int = 0) -> LayoutPlan:
-    """Return the ``watch`` command's layout. If ``members`` is 0 (unknown), node cards replace the member table."""
-    base = plan_layout(width, height, nodes, 0)
-    if not base.cards:
-        return replace(base, running_row=0, last_event=min(base.running_row, 1))
-    left = height - base.header - base.key_bar - 1
-    cards = min(members + 3, left) if members else base.cards
-    timeline = base.timeline - 1 if cards + base.timeline - 1 <= left else 0
-    left += 1 - cards - timeline
-    graph, columns = MIN_GRAPH_ROWS + 2, 2 if width >= TWO_GRAPHS_MIN_WIDTH else 1
-    rows = 2 if left >= 2 * graph + MIN_LOG_ROWS else 1 if left > graph else 0
-    elections = ELECTION_ROWS if left >= rows * (graph + 1) + ELECTION_ROWS + MIN_LOG_ROWS else 0
-    left -= elections
-    log = max(MIN_LOG_ROWS, left // 4 if rows else left) if left >= rows * graph + MIN_LOG_ROWS else 0
-    return replace(
-        base,
-        cards=cards,
-        timeline=timeline,
-        graphs=left - (log or 1) if rows else 0,
-        graph_count=rows * columns,
-        graphs_side_by_side=columns > 1,
-        table=0,
-        running_row=0,
-        log=log,
-        log_beside=False,
-        last_event=int(not log),
-        elections=elections,
-        histogram=False,
+        header=2,
+        key_bar=1 if height < 32 or width >= SIDE_BY_SIDE_WIDTH else 2,
+        timeline=lanes + 1 + (2 if framed else 0),
+        framed=framed,
+        reads_lane=contents.reads_lane,
+        cards=contents.members + 3 if contents.members else card_lines * ceil(nodes / columns),
+        card_style=style,
+        card_columns=columns,
+        card_lines=card_lines,
+        thresholds=int(contents.thresholds),
+        elections=1,
     )
+
+
+def _with_table_and_log(plan: LayoutPlan, width: int, height: int, contents: Contents) -> LayoutPlan:
+    """Add the table and the log: beside the timeline, below it side by side, or one below the other."""
+    table = 0 if contents.read_only else TABLE_FRAME_ROWS + max(contents.table_rows, 1)
+    plan = replace(plan, last_run=int(contents.last_run))
+    left = height - plan.rows
+    if width >= SIDE_COLUMN_MIN_WIDTH:
+        rows = left + plan.timeline + plan.thresholds + plan.elections
+        table = min(table, rows - PREFERRED_LOG_ROWS)
+        histogram = HISTOGRAM_ROWS if table and rows - table >= 2 * HISTOGRAM_ROWS else 0
+        column = _width_by_share(width, SIDE_COLUMN_SHARE)
+        return replace(plan, table=table, histogram=histogram, log=rows - table - histogram, side_column=column)
+    spare, least = left - PREFERRED_GRAPH_ROWS, TABLE_FRAME_ROWS + 1
+    log = max(MIN_LOG_ROWS, min(max(PREFERRED_LOG_ROWS, left // 4), spare))
+    if not table:
+        return replace(plan, log=log)
+    if width >= SIDE_BY_SIDE_WIDTH:
+        rows = max(log, least, min(table, spare))
+        return replace(plan, table=rows, log=rows, table_width=_width_by_share(width, TABLE_SHARE))
+    table = max(least, min(table, spare - MIN_LOG_ROWS))
+    return replace(plan, table=table, log=max(MIN_LOG_ROWS, min(log, spare - table)))
+
+
+def _width_by_share(width: int, share: tuple[float, int, int]) -> int:
+    return max(share[1], min(share[2], int(width * share[0])))
+
+
+def _compact(plan: LayoutPlan, width: int, height: int, nodes: int, contents: Contents) -> LayoutPlan:
+    """Replace the table and the log by single lines, and give up further rows until two graphs fit, or all panes do."""
+    plan = replace(plan, running_row=0 if contents.read_only else 2, last_event=1)
+    if height - plan.rows < PREFERRED_GRAPH_ROWS - 2 and not contents.members:
+        columns = max(1, _balanced_columns(nodes, width // CHIP_CARD_WIDTH))
+        if (rows := ceil(nodes / columns)) < plan.cards:
+            plan = replace(plan, cards=rows, card_style=CardStyle.CHIP, card_columns=columns, card_lines=1)
+    if height - plan.rows < PREFERRED_GRAPH_ROWS - 2:
+        plan = replace(plan, timeline=plan.timeline - 1, term_lane=False)
+    if contents.members and plan.rows - plan.elections - plan.last_event > height:
+        plan = replace(plan, timeline=0)
+    for pane in ("elections", "last_event", "cards", "timeline"):
+        plan = replace(plan, **{pane: max(getattr(plan, pane) - max(plan.rows - height, 0), 0)})
+    return plan
 
 
 def with_table(base: LayoutPlan) -> LayoutPlan:
     """Return the layout with the scenario table in place of the graphs, for a small terminal."""
     rows = base.graphs + base.running_row + base.last_event
     return replace(base, graphs=0, graph_count=0, table=rows, running_row=0, last_event=0)
-
-
-def with_reads(base: LayoutPlan) -> LayoutPlan:
-    """Return the layout with a timeline row for the stale-read check, if the graphs or the log can spare a row."""
-    if base.graph_count and base.graphs > MIN_GRAPH_ROWS:
-        return replace(base, graphs=base.graphs - 1, timeline=base.timeline + 1)
-    if base.log > MIN_LOG_ROWS:
-        return replace(base, log=base.log - 1, timeline=base.timeline + 1)
-    return base
-
-
-def with_metrics(base: LayoutPlan, width: int) -> LayoutPlan:
-    """Return the layout with a metrics line on the node cards, if ``width`` allows and they are in one row."""
-    if width < CARD_METRICS_MIN_WIDTH or base.cards != base.card_lines or base.graphs < CARD_METRICS_MIN_GRAPH_ROWS:
-        return base
-    return replace(base, cards=base.cards + 1, card_lines=base.card_lines + 1, graphs=base.graphs - 1)
-
-
-def with_thresholds(base: LayoutPlan) -> LayoutPlan:
-    """Return the layout with a row for thresholds, taken from the graphs, the log or the last-event line."""
-    if base.graph_count:
-        return replace(base, graphs=base.graphs - 1, thresholds=1)
-    if base.log > MIN_LOG_ROWS:
-        return replace(base, log=base.log - 1, thresholds=1)
-    if base.log:
-        return replace(base, log=0, last_event=1, thresholds=1)
-    return replace(base, last_event=0, thresholds=1) if base.last_event else base
-
-
-def with_readable_graphs(base: LayoutPlan, taken_rows: int) -> LayoutPlan:
-    """Give spare table rows to graphs that are too short, allowing for ``taken_rows`` that they lose to other panes."""
-    spare = base.table - (TABLE_ROWS + 4) if base.log_beside else 0
-    moved = max(0, min(spare, PREFERRED_GRAPH_ROWS - 1 + taken_rows - base.graphs))
-    return replace(base, graphs=base.graphs + moved, table=base.table - moved, log=base.log - moved)
 
 
 def _card_layout(width: int, height: int, nodes: int) -> tuple[CardStyle, int, int]:
@@ -210,10 +214,10 @@ def _balanced_columns(nodes: int, max_columns: int) -> int:
     return ceil(nodes / ceil(nodes / min(max_columns, nodes)))
 
 
-def _tiny_plan(height: int, nodes: int) -> LayoutPlan:
+def _tiny_plan(height: int, nodes: int, read_only: bool) -> LayoutPlan:
     header = 2 if height >= nodes + 5 else 1
-    timeline = max(0, min(nodes + 2, height - header - 1))
+    timeline = max(0, min(nodes + 2 - read_only, height - header - 1))
     left = height - header - timeline
-    running = min(2, left)
-    keys = 1 if left - running >= 1 else 0
-    return LayoutPlan(header, 0, CardStyle.NONE, 1, 0, timeline, False, 0, 0, False, 0, running, 0, False, 0, keys)
+    lines = min(1 if read_only else 2, left)
+    plan = LayoutPlan(header, int(left > lines), timeline)
+    return replace(plan, last_event=lines) if read_only else replace(plan, running_row=lines)

@@ -44,6 +44,8 @@ class AnyValue:
             return {self.of(args[0]): self.of(args[1]) for _ in range(draw.randrange(1, 4))}
         if isinstance(kind, type) and issubclass(kind, Enum):
             return draw.choice(list(kind))
+        if isinstance(kind, type) and issubclass(kind, tuple):
+            return kind(*map(self.of, typing.get_type_hints(kind).values()))
         if dataclasses.is_dataclass(kind) and isinstance(kind, type):
             hints = typing.get_type_hints(kind)
             return kind(**{field.name: self.of(hints[field.name]) for field in dataclasses.fields(kind) if field.init})

@@ -130,9 +130,3 @@ async def open_screen(
             clock.now = screen_story.START + 3
             await made.emit(*screen_story.found())
         yield made
-
-
-def total_rows(plan):
-    """Return the rows that all panes of a layout plan take together."""
-    above = plan.header + plan.cards + plan.timeline + plan.thresholds + plan.graphs + plan.elections
-    return above + plan.table_and_log_rows + plan.running_row + plan.last_event + plan.key_bar

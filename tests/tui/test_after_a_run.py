@@ -106,7 +106,7 @@ async def test_changes_of_the_cluster_are_shown_at_once_on_timeline_and_graphs(t
         await board.emit(FaultCaused(Fault(FaultKind.KILL, screen_story.NODES[1], board.clock.now)))
         await board.drawn()
         assert board.app.window.live, "the lanes"
-        assert not board.app.dashboard.throughput.legend, "the run is outside the graphs' window too"
+        assert "■ writes" not in board.text(), "the run is outside the graphs' window too"
 
 
 @pytest.mark.heavy

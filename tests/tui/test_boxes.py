@@ -17,7 +17,7 @@ def panes(board):
     """The panes that show something now, by id."""
     dashboard = board.app.dashboard
     every = (
-        dashboard.header, *dashboard.cards.children, dashboard.timeline, dashboard.throughput, dashboard.latency,
+        dashboard.header, *dashboard.cards.children, dashboard.timeline,
         dashboard.table, dashboard.log_pane, dashboard.running_row, dashboard.last_event, dashboard.key_bar,
         dashboard.offline, dashboard.histogram, dashboard.elections,
     )  # fmt: skip
@@ -47,13 +47,16 @@ def check_boxes(board, width, height, nodes):
     wanted = {"header", "timeline", "keys"}
     wanted |= {"table"} if made.table else {"running"}
     wanted |= {"log"} if made.log else {"last-event"}
-    wanted |= {"throughput", "latency"} if made.graph_count == 2 else {"throughput"} if made.graph_count else set()
+    for title in ("throughput · ", "latency · ms, log")[: made.graph_count]:
+        assert title in board.text()
     assert wanted <= set(boxes)
     assert len([name for name in boxes if name.startswith("card")]) == nodes
     lines = board.lines()
     for name, box in boxes.items():
         if box.height == 1:
-            assert not set(lines[box.y]) & set("╭╰"), f"{name} shows its frame instead of its line at {width}×{height}"
+            assert not set(lines[box.y][box.x : box.right]) & set("╭╰"), (
+                f"{name} shows its frame instead of its line at {width}×{height}"
+            )
 
 
 _WORD = re.compile(r"[A-Za-z][A-Za-z-]{2,}")
@@ -64,7 +67,7 @@ def words(board):
     found: set[str] = set()
     lines = board.lines()
     for name, pane in panes(board).items():
-        if name in ("throughput", "latency", "histogram", "timeline"):
+        if name in ("histogram", "timeline"):
             continue
         box = pane.region
         for row in lines[box.y : box.bottom]:
@@ -72,7 +75,20 @@ def words(board):
     return found
 
 
-SHORT_FORMS = {"other", "graph", "table", "start", "entries", "before", "theme", "picture"}
+SHORT_FORMS = {
+    "max",
+    "stall",
+    "leader",
+    "requests",
+    "other",
+    "graph",
+    "table",
+    "start",
+    "entries",
+    "before",
+    "theme",
+    "picture",
+}
 """Words that other sizes show than the largest."""
 
 

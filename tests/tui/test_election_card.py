@@ -3,6 +3,7 @@
 from dataclasses import replace
 
 import pytest
+from textual.content import Content
 
 from confman_tui.cluster.elections import ElectionCause, Fault, FaultKind
 from confman_tui.cluster.states import Fact, FactKind
@@ -94,7 +95,8 @@ def test_no_line_of_a_card_is_wider_than_its_place():
     for width in range(24, 130):
         for line in election_card.card_lines(measured(), NAMES, width, LOOK):
             assert line.cell_length <= width
-        assert election_card.one_line_card(measured(), NAMES, width, LOOK).cell_length <= width
+        for line in election_card.brief_card_lines(measured(), NAMES, width, LOOK, Content("12:00 "), None):
+            assert line.cell_length <= width
 
 
 def test_the_steps_are_distinct_without_colour():
@@ -158,15 +160,18 @@ async def test_the_screen_shows_the_card_while_the_election_goes_on_and_afterwar
         board.clock.now = T + 51.3
         await board.emit(ElectionAdvanced(lost))
         assert "◔ kill :6100 → electing" in board.text()
-        assert "▒ leader named …" in board.text()
+        assert "kill :6100 → electing · for 1.00 s" in board.text()
         await board.play(story for story in screen_story.election_run(T) if story[0] > T + 50.9)
         await board.drawn()
         text = board.text()
         assert "electing" not in text
         assert "◔ kill :6100 → :6200, term 7" in text
-        assert "▓ elected 1.50 s" in text
-        assert "▃ 90 % rate 2.40 s" in text
+        assert "elected 1.50 s · write downtime 1.62 s" in text
+        assert "90 % rate" not in text
         assert "all agree" not in text
+        board.app.dashboard.log_pane.focus()
+        await board.drawn()
+        assert "░ leader lost 0.10 s" in board.text(), "the selected entry has all steps"
 
 
 @pytest.mark.heavy
@@ -181,26 +186,22 @@ async def test_a_drill_has_a_bar_for_each_round_to_one_scale(tmp_path):
 
 
 @pytest.mark.heavy
-async def test_a_large_screen_has_the_last_elections_and_a_histogram(tmp_path):
+async def test_a_large_screen_has_the_last_election_and_a_histogram(tmp_path):
     async with open_screen(tmp_path, (200, 50)) as board:
-        assert "none yet: k kills the leader, e measures several in a row" in board.text()
+        assert "no election yet" in board.text()
         await board.play(screen_story.election_run(T))
         await board.drawn()
         text = board.text()
-        assert "last elections" in text
-        assert any("kill :6100 → :6200, term 7" in line and "write ok 1.62 s" in line for line in board.lines())
         assert "█ last 15 s" in text
-        assert "p99.9" in text
-        assert "requests" in text
         stall = replace(measured(), fault=None, origin=T + 70, new_leader=NODES[1], old_leader=NODES[1], term_before=7)
         await board.emit(ElectionMeasured(stall))
-        pane = board.text().partition("last elections")[2].partition("scenarios")[0]
+        pane = board.lines()[board.app.dashboard.elections.region.y]
         assert "kill :6100" in pane
         assert ":6200 lost" not in pane, "nobody was elected"
         await board.pilot.resize_terminal(120, 40)
         await board.pilot.pause()
         await board.drawn()
-        assert "last elections" not in board.text()
+        assert "█ last 15 s" not in board.text()
 
 
 @pytest.mark.heavy
@@ -230,13 +231,3 @@ async def test_the_panes_of_a_large_screen_are_only_drawn_after_a_change(tmp_pat
         await board.drawn()
         assert histogram._key not in asked
         assert built == 0
-
-
-async def test_the_last_elections_share_one_scale(tmp_path):
-    short = measured()
-    long = replace(short, origin=short.origin + 20, first_write_s=4.0, recover90_s=2 * short.recover90_s)
-    async with open_screen(tmp_path, (200, 50)) as board:
-        await board.emit(ElectionMeasured(short), ElectionMeasured(long))
-        rows = [line for line in board.lines() if "→ :6200" in line and "leader lost" in line]
-        newer, older = (sum(map(row.partition("leader lost")[0].count, "░▒▓█▃")) - 1 for row in rows)
-        assert abs(newer - 2 * older) <= 1

@@ -1,5 +1,7 @@
 """The run fills the graphs, and the table fits a small screen."""
 
+import re
+
 import pytest
 from textual.widgets import Input
 
@@ -38,13 +40,14 @@ async def test_zooming_leaves_the_fitted_axis_and_escape_returns(tmp_path):
         for expected in (["p50", "p95", "p99", "max"], ["p50", "p99"]):
             await board.press("j")
             await board.drawn()
-            assert [word for _, word, _ in board.app.dashboard.latency.plot.legend] == [*expected, "downtime"]
+            (title,) = [line for line in board.lines() if "latency · ms, log" in line]
+            assert re.findall(r"[■⠒] (\w+)", title) == expected
 
 
 @pytest.mark.heavy
 async def test_every_scenario_and_placeholder_can_be_read_at_80_by_24(tmp_path):
     async with open_screen(tmp_path, (80, 24)) as board:
-        await board.press("t", "t")
+        await board.press(*(scenario.key for scenario in CATALOGUE), "t")
         for scenario in CATALOGUE:
             assert f"›{scenario.key}    {scenario.name}" in board.text()
             await board.press("down")

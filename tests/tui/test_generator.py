@@ -74,17 +74,11 @@ async def test_a_generator_bottleneck_is_shown_at_once(tmp_path, size):
         if size[0] >= 200:
             assert REASON in header
             assert ADVICE in header
-        (toast,) = board.toasts()
-        assert toast == f"The generator is the limit, not the cluster: {REASON}. Try {ADVICE}"
+        assert board.toasts() == []
         assert board.app.state.log.newest_first(None)[0].text == (
             f"read-10u: generator-bound, not the cluster's limit: {REASON}; try {ADVICE}"
         )
-        await without_toasts(board)
-        if board.app.dashboard.running_row.display:
-            assert "▸ read-10u  00:04/00:15  generator-bound" in board.text()
-        else:
-            assert "▲ read-10u" in board.text()
-            assert "▲ generator-bound: enter for details" in board.text()
+        assert not any("generator-bound" in line for line in board.lines() if "read-10u  " in line)
 
 
 async def without_toasts(board):
@@ -113,13 +107,13 @@ async def test_a_second_over_a_limit_makes_it_busy(tmp_path):
 async def test_the_mark_stays_with_the_row_when_the_run_is_over(tmp_path):
     async with open_screen(tmp_path) as board:
         await saturated(board)
-        await without_toasts(board)
-        assert "▲ generator-bound: enter for details" in board.text()
+        assert "▲ generator-bound" not in board.text(), "the header's badge says it"
         now = board.clock.now
         result = replace(screen_story.result("read-10u", 10, now, now + 15), generator=USE, generator_bound=BOUND)
         await board.emit(ScenarioEnded(result), PhaseChanged(Phase.IDLE, now))
         assert "generator ● ok" in board.lines()[0], "nothing runs, so nothing is at its limit"
         assert "▲ 15.0 s" in board.text()
+        assert "▲ generator-bound: enter for details" in board.text()
         assert "passed with warnings (generator-bound)" in board.app.state.log.newest_first(None)[0].text
         await board.emit(*started(now + 20))
         assert "▲ generator-bound" not in board.text(), "a new run has no mark"
@@ -167,7 +161,7 @@ async def test_a_wide_header_shows_the_requests_in_flight(tmp_path):
 
 
 @pytest.mark.heavy
-@pytest.mark.parametrize("size", [(80, 24), (120, 40), (200, 50)])
+@pytest.mark.parametrize("size", [(80, 30), (120, 40), (200, 50)])
 async def test_cards_show_the_nodes_cpu(tmp_path, size):
     async with open_screen(tmp_path, size) as board:
         await board.emit(GeneratorWatched(watched(board.clock.now)))

@@ -12,11 +12,11 @@ from confman_tui.session.events import Event, FactObserved
 from confman_tui.session.monitors.health_monitor import HealthMonitor
 from confman_tui.systems.etcd_health import LIMITS
 from confman_tui.systems.vitals import Alarm, Vitals
-from confman_tui.tui.layout import watch_plan
+from confman_tui.tui.layout import Contents, plan_layout
 from confman_tui.tui.state.ui_state import initial_state
 from confman_tui.tui.state.updates import apply
 from tests.support.health import URLS, poll_of, view_of
-from tests.support.screen import open_screen, total_rows
+from tests.support.screen import open_screen
 
 
 def assessed(now, alarms=()):
@@ -66,7 +66,7 @@ async def test_the_members_dialog_asks_for_data_hashes_and_shows_the_result(tmp_
 
 
 @pytest.mark.heavy
-@pytest.mark.parametrize(("size", "pages"), [((80, 24), 2), ((120, 40), 1)])
+@pytest.mark.parametrize(("size", "pages"), [((80, 24), 4), ((120, 40), 1)])
 async def test_a_watch_has_the_member_table_and_four_graphs(tmp_path, size, pages):
     async with open_screen(tmp_path, size, read_only=True) as board:
         await board.emit(*assessed(board.clock.now))
@@ -75,7 +75,7 @@ async def test_a_watch_has_the_member_table_and_four_graphs(tmp_path, size, page
             await board.drawn()
             seen += board.text()
             await board.press("t")
-        for expected in ("1 GB / 2 GB (50%)", "commits/s", "100┤", "replication lag", "WAL fsync p99", "database size"):
+        for expected in ("1 GB / 2 GB (50%)", "commits/s", "0 _", "replication lag", "WAL fsync p99", "database size"):
             assert expected in seen
         assert "in this period" not in seen
 
@@ -84,7 +84,8 @@ def test_a_watch_fits_every_screen():
     for width in (40, 60, 80, 120, 200):
         for height in range(8, 70):
             for nodes, members in ((1, 0), (1, 5), (3, 3), (5, 5), (9, 0), (9, 9), (3, 64)):
-                assert total_rows(watch_plan(width, height, nodes, members)) <= height, (width, height, nodes, members)
+                made = plan_layout(width, height, Contents(nodes, read_only=True, members=members))
+                assert made.rows <= height, (width, height, nodes, members)
 
 
 @pytest.mark.parametrize(("members", "cleared"), [("Lff", True), ("Lfx", False)])

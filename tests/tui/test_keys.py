@@ -58,7 +58,7 @@ async def running(board):
 
 
 async def test_each_scenarios_key_starts_it(tmp_path):
-    async with open_screen(tmp_path) as board:
+    async with open_screen(tmp_path, (120, 50)) as board:
         for scenario in CATALOGUE:
             await board.press(scenario.key)
         assert board.asked("run_scenarios") == [("run_scenarios", (scenario.name,)) for scenario in CATALOGUE]
@@ -69,7 +69,7 @@ async def test_a_starts_the_suite_in_turn(tmp_path):
     async with open_screen(tmp_path) as board:
         await board.press("a")
         assert board.asked("run_scenarios") == [("run_scenarios", tuple(s.name for s in default_scenarios()))]
-        assert "5 to go" in board.text()
+        assert board.text().count("queued") == 5
 
 
 async def test_s_stops_and_says_why_it_cannot(tmp_path):
@@ -338,11 +338,11 @@ async def test_enter_opens_the_details_whatever_has_the_focus(size, tmp_path):
 
 async def test_a_row_that_a_person_chose_stays_chosen(tmp_path):
     async with open_screen(tmp_path) as board:
+        await board.press("1", "3")
         assert "›1 " in board.text()
         await running(board)
         assert "›2 " in board.text(), "the selection follows what runs"
-        await board.emit(PhaseChanged(Phase.IDLE, board.clock.now))
-        await board.press("tab", "tab", "down")
+        await board.press("3", "tab", "tab", "down")
         assert "›3 " in board.text()
         await running(board)
         assert "›3 " in board.text()
@@ -404,8 +404,9 @@ async def test_tab_goes_through_the_panes(tmp_path):
 async def test_enter_opens_the_details_of_a_row(tmp_path):
     async with open_screen(tmp_path) as board:
         await board.press("tab", "tab", "enter")
-        assert board.toasts() == ["write-1u has not run yet; 1 starts it."]
+        assert board.toasts() == ["No scenario has run yet, so there are no details."]
         await board.play(screen_story.election_run(screen_story.START))
+        await board.press("up")
         await board.press("enter")
         assert isinstance(board.app.screen, DetailsDialog)
         await board.drawn()
@@ -530,13 +531,13 @@ async def test_keys_are_remapped_by_id_and_shown_so(tmp_path):
 async def test_keys_and_rows_are_clicked(tmp_path):
     async with open_screen(tmp_path) as board:
         table = board.app.dashboard.table
-        await board.pilot.click(table, offset=(2, 3))
+        await board.pilot.click(table, offset=(16, 2))
         await board.pilot.pause()
         assert board.asked("run_scenarios") == [("run_scenarios", ("write-10u",))]
-        await board.pilot.click(table, offset=(20, 3))
+        await board.pilot.click(table, offset=(20, 2))
         await board.pilot.pause()
         assert board.toasts() == ["write-10u has not run yet; 2 starts it."]
-        await board.pilot.click(table, offset=(8, len(CATALOGUE) + 2))
+        await board.pilot.click(table, offset=(board.lines()[table.region.y + 3].index("all defaults"), 3))
         await board.pilot.pause()
         assert len(board.asked("run_scenarios")) == 2
         keys = board.app.dashboard.key_bar
@@ -577,6 +578,7 @@ async def test_an_action_that_cannot_be_done_now_is_disabled_for_textual(tmp_pat
 async def test_the_cursor_of_a_pane_comes_and_goes_with_the_focus(tmp_path):
     async with open_screen(tmp_path) as board:
         app = board.app
+        await board.press("1")
         for pane in (app.dashboard.table, app.dashboard.log_pane):
             pane.focus()
             await board.pilot.pause()
@@ -761,8 +763,8 @@ async def test_remapped_keys_are_the_ones_that_are_named(tmp_path):
     keymap = {"stop": "f9", "suite": "z", "run.write-10u": "j", "hold": "m", "quit": "Q"}
     async with open_screen(tmp_path, keymap=keymap) as board:
         lines = "\n".join(board.lines())
-        assert re.search(r"│  j +write-10u", lines)
-        assert re.search(r"│  z +all 5 defaults", lines)
+        assert "  j write-10u" in lines
+        assert "  z all defaults" in lines
         await board.press("m")
         assert "m resumes" in board.text()
         await board.press("m", "j")

@@ -4,80 +4,70 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from confman_tui.tui.layout import (
-    MIN_GRAPH_ROWS,
-    MIN_HEIGHT,
-    MIN_WIDTH,
-    CardStyle,
-    plan_layout,
-    with_metrics,
-    with_readable_graphs,
-    with_reads,
-    with_thresholds,
-)
-from tests.support.screen import total_rows
+from confman_tui.tui.charts.stack import MIN_GRAPH_ROWS
+from confman_tui.tui.layout import MIN_HEIGHT, MIN_LOG_ROWS, MIN_WIDTH, CardStyle, Contents, plan_layout
 
 
-@given(st.integers(20, 300), st.integers(6, 120), st.integers(1, 9), st.integers(1, 12))
-def test_no_plan_exceeds_the_screen(width, height, nodes, scenarios):
-    made = plan_layout(width, height, nodes, scenarios)
-    assert total_rows(made) <= height
+def contents(most_nodes):
+    flags = dict.fromkeys(("reads_lane", "node_metrics", "thresholds", "last_run", "read_only"), st.booleans())
+    return st.builds(Contents, st.integers(1, most_nodes), st.integers(0, 12), **flags)
+
+
+@given(st.integers(20, 300), st.integers(6, 120), contents(9))
+def test_no_plan_exceeds_the_screen(width, height, shown):
+    made = plan_layout(width, height, shown)
+    assert made.rows <= height
     assert made.header >= 1
-    if height >= nodes + 4:
-        assert made.timeline >= nodes + 2
-        assert made.running_row or made.table
-    if made.graph_count:
-        frames = 2 if made.framed else 0
-        rows = made.graphs if made.graphs_side_by_side else made.graphs // made.graph_count
-        assert rows - frames >= MIN_GRAPH_ROWS
+    if height >= shown.nodes + 4:
+        assert made.timeline >= shown.nodes + 1
+        assert made.running_row or made.table or shown.read_only
+    assert made.graphs >= made.graph_count * MIN_GRAPH_ROWS
+    assert made.log == 0 or made.log >= MIN_LOG_ROWS
 
 
-@given(st.integers(20, 300), st.integers(6, 120), st.integers(1, 9), st.integers(1, 12))
-def test_the_row_of_thresholds_takes_no_more_than_there_is(width, height, nodes, scenarios):
-    without = plan_layout(width, height, nodes, scenarios)
-    made = with_thresholds(without)
-    assert total_rows(made) <= height
-    assert made.thresholds == (1 if without.cards else 0)
-    assert made.log or made.last_event or not without.log
-    assert made.graph_count == without.graph_count
-
-
-@given(st.integers(MIN_WIDTH, 300), st.integers(MIN_HEIGHT, 120), st.integers(1, 3))
-def test_essential_panes_are_shown_from_the_minimum_size(width, height, nodes):
-    made = plan_layout(width, height, nodes, 6)
-    assert made.cards >= 1
-    assert made.graph_count >= 1
-    assert made.key_bar >= 1
+@given(st.integers(MIN_WIDTH, 300), st.integers(MIN_HEIGHT, 120), contents(3))
+def test_essential_panes_are_shown_from_the_minimum_size(width, height, shown):
+    made = plan_layout(width, height, shown)
+    assert made.rows == height
+    assert min(made.cards, made.graph_count, made.key_bar, made.elections) >= 1
     assert made.log or made.last_event
+    assert (made.thresholds, made.reads_lane) == (shown.thresholds, shown.reads_lane)
+
+
+@given(st.integers(MIN_WIDTH, 300), st.integers(MIN_HEIGHT, 120), st.integers(1, 9))
+def test_a_watch_has_room_for_its_members(width, height, members):
+    made = plan_layout(width, height, Contents(members, read_only=True, members=members))
+    assert made.rows <= height
+    assert made.cards == members + 3
+    assert not made.table
 
 
 @pytest.mark.parametrize("nodes", range(1, 10))
 def test_every_node_has_a_card_and_a_lane_on_the_least_screen(nodes):
-    made = plan_layout(MIN_WIDTH, MIN_HEIGHT, nodes, 6)
+    made = plan_layout(MIN_WIDTH, MIN_HEIGHT, Contents(nodes))
     assert made.card_style in (CardStyle.LINE, CardStyle.CHIP)
     assert made.cards * made.card_columns >= nodes
-    assert made.timeline == nodes + 2
+    assert made.timeline >= nodes + 2
 
 
-def test_the_sketch_of_120_columns():
-    made = plan_layout(120, 40, 3, 6)
-    assert (made.card_style, made.card_columns) == (CardStyle.FULL, 3)
-    assert made.graph_count == 2
-    assert made.graphs_side_by_side
-    assert made.log_beside
-    assert total_rows(made) == 40
+def test_a_small_terminal_has_both_graphs_and_single_lines_for_the_rest():
+    made = plan_layout(80, 24, Contents(3, 1))
+    assert (made.graph_count, made.table, made.running_row, made.last_event) == (2, 0, 2, 1)
 
 
-def test_the_sketch_of_80_columns():
-    made = plan_layout(80, 24, 3, 6)
-    assert (made.card_style, made.cards) == (CardStyle.LINE, 3)
-    assert (made.graph_count, made.table, made.running_row, made.last_event) == (1, 0, 2, 1)
-    assert total_rows(made) == 24
+def test_the_table_takes_rows_only_for_what_ran_and_scrolls_before_the_graphs_get_flat():
+    one, four, many = (plan_layout(120, 40, Contents(3, rows)) for rows in (1, 4, 20))
+    assert (one.card_style, one.side_column) == (CardStyle.FULL, 0)
+    assert [(made.table, made.graphs) for made in (one, four, many)] == [(6, 18), (8, 16), (11, 13)]
 
 
-def test_the_table_scrolls_before_the_graphs_get_flat():
-    crowded = with_metrics(with_reads(plan_layout(120, 40, 3, 10)), 120)
-    made = with_readable_graphs(crowded, taken_rows=1)
-    assert (crowded.graphs, made.graphs) == (11, 13)
-    assert total_rows(made) == total_rows(crowded)
-    assert with_readable_graphs(plan_layout(200, 60, 3, 10), taken_rows=1) == plan_layout(200, 60, 3, 10)
+def test_a_wide_terminal_has_a_column_beside_the_graphs():
+    made = plan_layout(200, 50, Contents(3, 2))
+    assert made.side_column
+    assert made.table == 6
+    assert made.table_and_log_rows == made.timeline + made.graphs + made.elections
+
+
+@pytest.mark.parametrize(("size", "more"), [((80, 24), 0), ((100, 40), 0), ((120, 30), 0), ((120, 40), 1)])
+def test_cards_get_a_line_for_metrics_where_there_is_room(size, more):
+    assert plan_layout(*size, Contents(3, node_metrics=True)).cards - plan_layout(*size, Contents(3)).cards == more

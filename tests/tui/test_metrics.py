@@ -9,9 +9,9 @@ from confman_tui.session.events import ClusterChanged, MetricsScraped
 from confman_tui.tui.charts.axis import TimeWindow
 from confman_tui.tui.charts.health import HeartbeatPlot
 from confman_tui.tui.history.history import History
-from confman_tui.tui.layout import plan_layout, with_metrics
-from tests.support.screen import open_screen, total_rows
+from tests.support.screen import open_screen
 from tests.support.screen_story import NODES, START, view
+from tests.support.stacked import plot_of
 
 LEADER, OTHER, OLD = NODES
 
@@ -56,34 +56,18 @@ async def test_a_card_shows_what_its_node_reports_and_t_the_graph(tmp_path):
         assert "heartbeat" not in board.text(), "too long ago"
 
 
-def test_the_graph_has_a_level_for_each_span_and_marks_elections():
+def test_the_graph_has_a_level_for_each_span():
     history = History()
     history.apply(ClusterChanged(view(START), 0.0))
     for event in reports(START + 10):
         history.apply(event)
-    plot = HeartbeatPlot()
-    plot.names = dict(zip(NODES, (":1", ":2", ":3"), strict=True))
-    axis = TimeWindow(60.0).axis(START + 20)
-    spec = plot.spec(axis, history, 100, 12)
-    assert spec is not None
-    assert spec.log
-    lines = {
-        layer.role: [(round(xs[0] + axis.start - START), ys[0]) for xs, ys in layer.segments] for layer in spec.layers
-    }
-    assert lines["good"] == [(5, 10.0), (10, 750.0)]
-    assert lines["member-0"] == [(5, 50.0), (10, 50.0)]
-    assert [word for _, word, _ in plot.legend] == ["fsync :1", "fsync :2", "heartbeat"]
-    assert plot.spec(TimeWindow(15.0).axis(START + 200), history, 100, 12) is None
-
-
-@pytest.mark.parametrize(
-    ("size", "more"), [((80, 24), 0), ((100, 40), 0), ((120, 30), 0), ((120, 40), 1), ((200, 60), 1)]
-)
-def test_cards_get_a_line_more_where_there_is_room(size, more):
-    before = plan_layout(*size, 3, 6)
-    made = with_metrics(before, size[0])
-    assert made.cards - before.cards == more
-    assert total_rows(made) == total_rows(before)
+    names, axis = dict(zip(NODES, (":1", ":2", ":3"), strict=True)), TimeWindow(60.0).axis(START + 20)
+    lines = {one.name: one.values for one in plot_of(HeartbeatPlot(), axis, history, 60, names).series}
+    assert list(lines) == ["fsync :1", "fsync :2", "heartbeat"]
+    first = round(START + 5 - axis.start)
+    assert lines["heartbeat"][first - 1 : first + 11] == [None, *[10.0] * 5, *[750.0] * 5, None]
+    assert lines["fsync :1"][first : first + 10] == [50.0] * 10
+    assert not plot_of(HeartbeatPlot(), TimeWindow(15.0).axis(START + 200), history).series
 
 
 @pytest.mark.heavy
@@ -96,7 +80,7 @@ async def test_the_chosen_page_stays_when_pages_are_added_or_the_size_changes(tm
         assert "scenarios · latency in ms" in board.text()
         await board.pilot.resize_terminal(120, 40)
         await board.pilot.pause()
-        assert list(board.app.dashboard.visible_graphs()) == [
+        assert list(board.app.dashboard.timeline.plots) == [
             board.app.dashboard.throughput,
             board.app.dashboard.latency,
         ]

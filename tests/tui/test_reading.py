@@ -1,6 +1,5 @@
 """What a person reads: the log, the row of a run that is verified, the held view, the idle screen, colours in force."""
 
-import re
 from dataclasses import replace
 from xml.etree import ElementTree
 
@@ -16,11 +15,11 @@ from confman_tui.session.events import (
     ScenarioStarted,
 )
 from confman_tui.tui.charts.palette import role_colors
-from confman_tui.tui.layout import plan_layout
+from confman_tui.tui.layout import Contents, plan_layout
 from confman_tui.tui.state.latency_buckets import LatencyBuckets, sum_buckets
 from confman_tui.tui.widgets.scenario_table import columns_for
 from tests.support import screen_story
-from tests.support.screen import open_screen, total_rows
+from tests.support.screen import open_screen
 from tests.support.waiting import until
 
 T = screen_story.START
@@ -140,14 +139,14 @@ async def test_a_held_view_shows_how_far_it_is_behind(tmp_path):
 
 @pytest.mark.heavy
 async def test_an_idle_screen_shows_what_can_be_run_and_how_fast_the_nodes_answer(tmp_path):
-    async with open_screen(tmp_path, found=False) as board:
+    async with open_screen(tmp_path, (120, 46), found=False) as board:
         await board.play(screen_story.election_run(T), until=T + 29)
         await board.drawn()
         text = board.text()
         assert "2  write-10u         10 users, writes, 15 s" in text
         assert "e  drill   z  capacity" in text
         assert "health check latency" in text
-        assert "★ :6100  ▄ :6200  ▄ :6300" in text
+        assert "★ :6100  ⠒ :6200  ⠒ :6300" in text
         await board.play(story for story in screen_story.election_run(T) if story[0] > T + 29)
         await board.drawn()
         assert "health check latency" not in board.text()
@@ -159,23 +158,22 @@ async def test_legends_take_the_colours_of_a_new_theme_at_once(tmp_path):
     async with open_screen(tmp_path, theme="textual-light", found=False) as board:
         await board.play(screen_story.election_run(T))
         await board.drawn()
-        graph = board.app.dashboard.throughput
+        graph = board.app.dashboard.timeline
 
         def colours():
             legend = graph.border_subtitle
             shown = getattr(graph, "_border_subtitle")  # noqa: B009
             assert legend
-            assert not re.search(r"\d", shown.plain), "a count would go down as time scrolls"
             return {
                 style.foreground.hex.lower()
                 for span in shown.spans
                 if (style := span.style if isinstance(span.style, Style) else Style.parse(span.style)).foreground
             }
 
-        assert colours() == {role_colors(False)[role] for role in ("ok", "band", "refused")}
+        assert colours() == {role_colors(False)[role] for role in ("alarm", "dim")}
         board.app.theme = "nord"
         await board.pilot.pause()
-        assert colours() == {role_colors(True)[role] for role in ("ok", "band", "refused")}
+        assert colours() == {role_colors(True)[role] for role in ("alarm", "dim")}
 
 
 async def _save_picture(tmp_path):
@@ -212,11 +210,9 @@ async def test_the_details_hold_the_elections_card(tmp_path):
 def test_large_screens_have_more_columns_and_panes():
     large, usual = ({column.title for column in columns_for(width)} for width in (110, 72))
     assert large - usual >= {"p99.9", "requests"}
-    roomy = plan_layout(200, 50, 3, 6)
+    roomy = plan_layout(200, 50, Contents(3, 6))
     assert roomy.histogram
-    assert roomy.elections == 5
-    assert total_rows(roomy) <= 50
-    assert not plan_layout(120, 40, 3, 6).histogram
+    assert not plan_layout(120, 40, Contents(3, 6)).histogram
 
 
 def test_latency_buckets_are_accurate_to_three_per_cent():

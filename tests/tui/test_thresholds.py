@@ -55,7 +55,7 @@ async def test_the_row_is_shown_at_every_size_and_overlaps_nothing(tmp_path):
             await board.pilot.resize_terminal(*size)
             await running(board)
             assert row(board) == ""
-            graphs = board.app.dashboard.throughput.region.height
+            graphs = board.app.dashboard.timeline.region.height
             await running(board, SLOW, WINDOW, LOST)
             said = row(board)
             assert said.startswith("✖ write.p(99)<50ms: 61.2 ms")
@@ -68,7 +68,7 @@ async def test_the_row_is_shown_at_every_size_and_overlaps_nothing(tmp_path):
             # something new without thresholds: the screen is as it was
             await running(board)
             assert row(board) == ""
-            assert board.app.dashboard.throughput.region.height == graphs
+            assert board.app.dashboard.timeline.region.height == graphs
 
 
 def check_panes(board, height):
@@ -78,7 +78,7 @@ def check_panes(board, height):
     assert sum(pane.region.height for pane in panes) <= height
     for at, pane in enumerate(panes):
         assert not any(pane.region.overlaps(other.region) for other in panes[at + 1 :])
-    assert dashboard.throughput.region.height >= 5
+    assert dashboard.timeline.region.height >= 5
 
 
 async def test_below_the_least_size_there_is_none(tmp_path):
@@ -114,7 +114,7 @@ async def test_after_the_run_the_row_stays_and_the_verdict_counts_them(tmp_path)
         await board.emit(ScenarioEnded(result), PhaseChanged(Phase.IDLE, START + 16))
         board.app.draw(Panes.ALL)
         await board.pilot.pause()
-        assert row(board) == "✖ write.p(99)<50ms: 61.2 ms   ✔ lost.count==0: 0"
+        assert row(board).startswith("✖ write.p(99)<50ms: 61.2 ms   ✔ lost.count==0: 0  ")
         assert "✗ write-10u failed (threshold failed)" in board.text()
         assert board.app.state.exit_code == 9
         held = board.app.state.row("write-10u")

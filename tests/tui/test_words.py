@@ -215,7 +215,7 @@ async def test_never_leader_for_a_node_that_does_not_serve(tmp_path):
 @pytest.mark.heavy
 async def test_every_state_has_its_glyph_and_word_on_card_and_line(tmp_path):
     async with open_screen(tmp_path) as board:
-        for size in ((120, 40), (80, 24)):
+        for size in ((120, 40), (80, 30)):
             await board.pilot.resize_terminal(*size)
             await board.drawn()
             for state in NodeState:
@@ -257,6 +257,7 @@ async def test_hostile_strings_are_text_everywhere(tmp_path, size):
 async def test_a_small_screen_names_the_scenarios_before_the_first_run(tmp_path):
     for size in ((80, 24), (60, 20)):
         async with open_screen(tmp_path, size) as board:
+            await board.drawn()
             for scenario in CATALOGUE:
                 assert f"{scenario.key} {scenario.name}" in board.text()
 
@@ -285,7 +286,7 @@ async def test_the_header_says_that_the_demo_cluster_waits_for_its_disks(tmp_pat
         assert "demo cluster, fsync" in board.text()
 
 
-@pytest.mark.parametrize("size", [(120, 40), (80, 24)], ids=["boxes", "lines"])
+@pytest.mark.parametrize("size", [(120, 40), (80, 30), (80, 24)], ids=["boxes", "lines", "chips"])
 async def test_the_card_of_a_node_that_ended_by_itself_says_why_until_it_answers(size, tmp_path):
     async with open_screen(tmp_path, size=size) as board:
         away = screen_story.NODES[1]

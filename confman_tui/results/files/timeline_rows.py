@@ -14,7 +14,7 @@ from confman_tui.results.files.csv_tables import Row, read_table
 from confman_tui.results.files.formats import INVALID_DOCUMENT_ERRORS, read_file
 from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.formatting import from_iso, one_line
-from confman_tui.results.seconds_bucket import STALLED_SAMPLE_S, SecondsBucket
+from confman_tui.results.seconds_bucket import SecondsBucket
 
 MAX_ROWS = 200_000
 """The row limit, which covers more than two days. Later rows are not read."""
@@ -34,7 +34,6 @@ class TimelineRow(SecondsBucket):
     """One row (normally a second) of a saved run's timeline: the load metrics and the cluster's state."""
 
     users: int
-    writes_ok: int
     leader: str | None
     """The leader's base URL; None if no leader was known."""
     term: int | None
@@ -51,22 +50,14 @@ class TimelineRow(SecondsBucket):
     def at(self) -> float:
         return self.start
 
-    @property
-    def reads_ok(self) -> int:
-        return self.ok - self.writes_ok
-
     def with_duration(self, seconds: float) -> TimelineRow:
-        return replace(self, end=self.start + seconds, seconds=seconds, covers_stall=seconds > STALLED_SAMPLE_S)
+        return replace(self, end=self.start + seconds)
 
 
 def merge_rows(rows: Sequence[TimelineRow]) -> TimelineRow:
     """Merge consecutive rows into one, which has the cluster's state of the first."""
-    merged = reduce(TimelineRow.merged_with, rows)
     return replace(
-        merged,
-        writes_ok=sum(row.writes_ok for row in rows),
-        has_write_downtime=any(row.has_write_downtime for row in rows),
-        covers_stall=merged.seconds > STALLED_SAMPLE_S * len(rows),
+        reduce(TimelineRow.merged_with, rows), has_write_downtime=any(row.has_write_downtime for row in rows)
     )
 
 
@@ -137,10 +128,9 @@ def _parse_row(cells: Row) -> TimelineRow:
     start, writes_ok = from_iso(cells["time"] or ""), number("writes_ok") or 0
     ok = (number("reads_ok") or 0) + writes_ok
     return TimelineRow(
-        *(start, start + 1.0, 1.0, ok, ok, failed, sum(failed.values())),
+        *(start, start + 1.0, ok, writes_ok, failed),
         *(number("p50_us"), number("p95_us"), number("p99_us"), number("max_us")),
         users=number("users") or 0,
-        writes_ok=writes_ok,
         leader=one_line(cells.get("leader") or "", 120) or None,
         term=number("term"),
         has_write_downtime=cells.get("without_writes") == "1",

@@ -1,4 +1,4 @@
-"""Builds per-second lines for the dashboard and reports: latencies, failures, watch events and lease renewals."""
+"""Builds the lines over time for reports: latencies, failures, watch events and lease renewals."""
 
 from __future__ import annotations
 
@@ -10,13 +10,14 @@ from typing import Protocol, TypeVar
 from confman_tui.history.stream_records import StreamSample
 from confman_tui.load.run_model import CAUSE_TEXT, Cause
 from confman_tui.results.graphs.model import Line, Point
+from confman_tui.results.seconds_bucket import RequestStep
 
 MAX_GAP_S = 0.5
 """A line is interrupted between samples that are more than this many seconds apart."""
 
 
 class TimedSample(Protocol):
-    """One second of a run, or several that are merged, with ``p50_us``, ``p95_us``, ``p99_us`` and ``max_us``."""
+    """Something that was measured over a period, such as a second of a run."""
 
     @property
     def start(self) -> float:
@@ -26,48 +27,36 @@ class TimedSample(Protocol):
     def end(self) -> float:
         """In seconds since the epoch."""
 
-    @property
-    def covers_stall(self) -> bool:
-        """Whether the load generator was blocked during this sample, which is therefore longer than the others."""
-
 
 _S = TypeVar("_S", bound=TimedSample)
 
 
-def sample_points(
-    samples: Sequence[_S], origin: float, value: Callable[[_S], float | None], *, edges: bool = False
-) -> list[Point | None]:
-    """Return a line with a point (seconds from the epoch time ``origin``, ``value(sample)``) in each sample's middle.
-    None marks a gap: at missing values, between scenarios, and around a sample in which the load generator was blocked.
-    Such a sample is drawn flat, since a slope would show unmeasured values. With ``edges``, each segment extends from
-    the start of its first sample to the end of its last, and a change to or from zero starts a new segment."""
+def sample_points(samples: Sequence[_S], origin: float, value: Callable[[_S], float | None]) -> list[Point | None]:
+    """Return a line of steps: level at ``value(sample)`` for each sample's period, since a slope would show values that
+    were not measured. x is in seconds from the epoch time ``origin``. None marks a gap in the samples or the values."""
     points: list[Point | None] = []
-    last: _S | None = None
     for one in samples:
-        y, start, end, level = value(one), one.start - origin, one.end - origin, edges or one.covers_stall
-        if y is not None:
-            if last is None or _needs_gap(last, one) or (edges and (value(last) == 0) is not (y == 0)):
-                points += [None, (start, y)] if level else [None]
-            elif edges:
-                points.pop()  # it was drawn up to here before the next one came
-            points += [((start + end) / 2, y), (end, y)][: 1 + level]
-        last = None if y is None else one
-    return points[1:]
+        y, start, end = value(one), one.start - origin, one.end - origin
+        last = points[-1] if points else None
+        if last is not None and (y is None or start - last[0] > MAX_GAP_S):
+            points.append(last := None)
+        if y is not None and last is not None and last[1] == y:
+            points[-1] = end, y
+        elif y is not None:
+            points += (start if last is None else last[0], y), (end, y)
+    return points
 
 
-def _needs_gap(previous: TimedSample, sample: TimedSample) -> bool:
-    other = getattr(sample, "scenario", None) != getattr(previous, "scenario", None)
-    return other or sample.start - previous.end > MAX_GAP_S or previous.covers_stall or sample.covers_stall
-
-
-def latency_lines(samples: Sequence[TimedSample], origin: float) -> list[Line]:
+def latency_lines(steps: Sequence[RequestStep], origin: float) -> list[Line]:
     """Return lines of the percentiles and dots for the maximum, in ms; the highest come last, so peaks stay visible."""
 
     def line(name: str) -> Line:
-        points = sample_points(samples, origin, lambda one: (us := getattr(one, f"{name}_us")) and us / 1000)
-        return Line(name, name, points, "dots" if name == "max" else "line")
+        return Line(
+            name, name, sample_points(steps, origin, lambda one: (us := getattr(one, f"{name}_us")) and us / 1000)
+        )
 
-    return [line(name) for name in ("p50", "p95", "p99", "max")]
+    dots = [((one.start + one.end) / 2 - origin, one.max_us / 1000) for one in steps if one.max_us]
+    return [*map(line, ("p50", "p95", "p99")), Line("max", "max", dots, "dots")]
 
 
 def failure_lines(

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+from bisect import bisect_left
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 from itertools import cycle, groupby, starmap
 from math import ceil
@@ -13,12 +14,15 @@ from confman_tui.history.stream_records import StreamSample
 from confman_tui.results.files.timeline_rows import Timeline, TimelineRow, merge_rows
 from confman_tui.results.formatting import node_display_name, one_line
 from confman_tui.results.graphs.model import Mark
+from confman_tui.results.graphs.steps import chart_steps, step_length_s
 from confman_tui.results.model import Outage
+from confman_tui.results.seconds_bucket import RequestStep
 from confman_tui.results.timeline.roles import Roles, Track, V
 from confman_tui.results.timeline.run_timeline import Incident, NodeNamer, RunTimeline, outage_text
 
 _INCIDENT_LOOKBACK_S = 1.0
 """Incidents up to this long before the first sample are shown, since an outage may begin before the load."""
+_ROW_TIME_PRECISION_S = 0.002
 MAX_ROWS_DRAWN = 900
 """The maximum number of samples drawn, about one per pixel. In longer runs, several seconds are merged."""
 
@@ -51,8 +55,10 @@ class TimeChartData:
     """The first row's time, in seconds since the epoch."""
     length_s: float
     rows: tuple[TimelineRow, ...]
-    """The samples to draw; for a long run, each covers several seconds."""
-    seconds_per_row: float
+    """The samples for the tooltip; for a long run, each covers several seconds."""
+    steps: tuple[RequestStep, ...]
+    """The requests to draw."""
+    seconds_per_step: float
     lanes: tuple[Lane, ...]
     downtime_spans: tuple[Span, ...]
     incident_marks: tuple[Mark, ...]
@@ -78,11 +84,16 @@ def time_chart_data(
     gaps = tuple(_downtime_span(outage, origin, end, events.member_name) for outage in outages if outage.start > since)
     writes = [Lane("writes", gaps)] if any(row.writes_ok for row in rows) or gaps else []
     step = max(1, ceil(len(rows) / MAX_ROWS_DRAWN))
+    if step == 1:
+        shown = tuple(_with_slices(row, events) for row in rows)
+    else:
+        shown = tuple(merge_rows(rows[at : at + step]) for at in range(0, len(rows), step))
     return TimeChartData(
         origin=origin,
         length_s=end - origin,
-        rows=rows if step == 1 else tuple(merge_rows(rows[at : at + step]) for at in range(0, len(rows), step)),
-        seconds_per_row=step,
+        rows=shown,
+        steps=tuple(chart_steps(shown)),
+        seconds_per_step=step_length_s(shown) or step,
         lanes=(*_leader_term_and_node_lanes(roles, origin, end, events.member_name), *writes),
         downtime_spans=gaps,
         incident_marks=tuple(
@@ -92,6 +103,13 @@ def time_chart_data(
         streams=tuple(events.streams),
         name_of=events.member_name,
     )
+
+
+def _with_slices(row: TimelineRow, events: RunTimeline) -> TimelineRow:
+    """Add the slices of the row's second, if the recorded events have them."""
+    at = bisect_left(events.sliced_seconds, row.start - _ROW_TIME_PRECISION_S, key=lambda second: second.start)
+    found = [one for one in events.sliced_seconds[at : at + 1] if one.start <= row.start + _ROW_TIME_PRECISION_S]
+    return replace(row, slices=found[0].slices) if found else row
 
 
 def _raft_roles_from_rows(rows: Sequence[TimelineRow]) -> Roles:

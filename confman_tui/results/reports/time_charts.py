@@ -13,7 +13,6 @@ from confman_tui.cluster.elections import Election
 from confman_tui.cluster.states import STATE_TEXT
 from confman_tui.history.finding import Finding
 from confman_tui.load.run_model import Cause
-from confman_tui.results.files.timeline_rows import TimelineRow
 from confman_tui.results.formatting import node_display_name, one_line
 from confman_tui.results.graphs.model import Axis, AxisUnit, Graph, Line, Mark, Point
 from confman_tui.results.graphs.over_time import (
@@ -27,6 +26,7 @@ from confman_tui.results.graphs.over_time import (
 from confman_tui.results.reports.chart_data import Lane, Span, TimeChartData
 from confman_tui.results.reports.drawing import SvgChart, draw_graph, draw_lanes
 from confman_tui.results.reports.svg import format_elapsed
+from confman_tui.results.seconds_bucket import RequestStep
 from confman_tui.results.tables.election_text import CHARTED_PHASES, phase_end_times, short_cause, term_change_text
 from confman_tui.results.tables.findings import lane_name
 from confman_tui.results.timeline.run_timeline import IncidentKind, NodeNamer
@@ -68,16 +68,15 @@ def _event_marks(data: TimeChartData) -> tuple[Mark, ...]:
 def throughput_graph(data: TimeChartData) -> Graph:
     rows = data.rows
 
-    def each_second(count: Callable[[TimelineRow], float]) -> list[Point]:
-        found = sample_points(rows, data.origin, lambda row: count(row) / max(row.seconds, 1e-3), edges=True)
-        return list(filter(None, found))
+    def rates(count: Callable[[RequestStep], float]) -> list[Point]:
+        return list(filter(None, sample_points(data.steps, data.origin, lambda step: _rate(count(step), step))))
 
     lines: list[Line] = []
     if any(row.writes_ok for row in rows):
-        lines.append(Line("writes", "writes", each_second(lambda row: row.writes_ok), "area"))
+        lines.append(Line("writes", "writes", rates(lambda step: step.writes_ok), "area"))
     if any(row.reads_ok for row in rows):
         floor = [point for line in lines for point in line.points if point is not None]
-        lines.append(Line("reads", "reads", each_second(lambda row: row.ok), "area", floor))
+        lines.append(Line("reads", "reads", rates(lambda step: step.reads_ok + step.writes_ok), "area", floor))
     highest = max((point[1] for line in lines for point in line.points if point is not None), default=1.0)
     if any(row.rate for row in rows):
         target = sample_points(rows, data.origin, lambda row: row.rate)
@@ -89,12 +88,15 @@ def throughput_graph(data: TimeChartData) -> Graph:
 
 
 def _latency_graph(data: TimeChartData) -> Graph | None:
-    lines = latency_lines(data.rows, data.origin)
+    lines = latency_lines(data.steps, data.origin)
     drawn = [point[1] for line in lines for point in line.points if point]
     if not drawn:
         return None
-    about = "Milliseconds (logarithmic), of the requests that succeeded in each second."
-    about += _point_span_text(data, "the max of")
+    about = "Milliseconds (logarithmic), of the requests that succeeded."
+    if data.seconds_per_step < 1:
+        about += f" Each step is {data.seconds_per_step:g} s, or longer where that has too few requests."
+    else:
+        about += _point_span_text(data, "the max of")
     return Graph(
         "Latency", about, _time_axis(data.length_s), Axis.log_covering(drawn), tuple(lines), _event_marks(data)
     )
@@ -110,10 +112,10 @@ def _watch_or_lease_graph(data: TimeChartData, view: StreamGraphDefinition) -> G
 
 
 def _failures_graph(data: TimeChartData) -> Graph | None:
-    def rates(row: TimelineRow) -> dict[Cause, float]:
-        return {cause: count / max(row.seconds, 1e-3) for cause, count in row.failed.items()}
+    def rates(step: RequestStep) -> dict[Cause, float]:
+        return {cause: _rate(count, step) for cause, count in step.failed.items()}
 
-    lines = tuple(failure_lines(data.rows, data.origin, rates).values())
+    lines = tuple(failure_lines(data.steps, data.origin, rates).values())
     if not lines:
         return None
     highest = max(point[1] for line in lines for point in line.points if point)
@@ -121,8 +123,12 @@ def _failures_graph(data: TimeChartData) -> Graph | None:
     return Graph("Failures", about, _time_axis(data.length_s), Axis.up_to(highest, 3), lines, _event_marks(data))
 
 
+def _rate(count: float, step: RequestStep) -> float:
+    return count / max(step.end - step.start, 1e-3)
+
+
 def _point_span_text(data: TimeChartData, aggregation: str) -> str:
-    return f" Each point is {aggregation} {data.seconds_per_row:g} s." if data.seconds_per_row > 1 else ""
+    return f" Each step is {aggregation} {data.seconds_per_step:g} s."
 
 
 def _cluster_swimlanes(data: TimeChartData) -> SvgChart:

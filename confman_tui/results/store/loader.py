@@ -13,10 +13,19 @@ from confman_tui.results.files.timeline_rows import Timeline, read_timeline
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.store.run_folder import EVENT_LOG_NAME
 from confman_tui.results.store.run_store import StoredRun
-from confman_tui.results.timeline.cluster_events import ClusterEvent
+from confman_tui.results.timeline.cluster_events import ClusterEvent, SlicedSecond
 from confman_tui.results.timeline.run_timeline import RunTimeline
 
 _T = TypeVar("_T")
+_MAX_SLICED_SECONDS = 1_000
+"""The report of a longer run draws whole seconds."""
+
+
+@dataclass(frozen=True, slots=True)
+class SampleRecorded:
+    """Decodes only the slices of the session's event of this name."""
+
+    sample: SlicedSecond
 
 
 @dataclass(slots=True)
@@ -56,9 +65,13 @@ class OpenedRun:
         return self.read_or_default(self._read_events, RunTimeline())
 
     def _read_events(self) -> RunTimeline:
-        events, lines = RunTimeline(), EventLines(self.stored.path(EVENT_LOG_NAME), LineDecoder(get_args(ClusterEvent)))
+        decoder = LineDecoder((*get_args(ClusterEvent), SampleRecorded))
+        events, lines = RunTimeline(), EventLines(self.stored.path(EVENT_LOG_NAME), decoder)
         for _, event in lines:
-            events.add_event(event)
+            if not isinstance(event, SampleRecorded):
+                events.add_event(event)
+            elif len(events.sliced_seconds) < _MAX_SLICED_SECONDS:
+                events.sliced_seconds.append(event.sample)
         if self.stored.manifest.complete and (lines.truncated or lines.damaged or lines.over_read_limit):
             self.problems += (f"{lines.path.name} is truncated or damaged: faults and elections may be missing.",)
         return events

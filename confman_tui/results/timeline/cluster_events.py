@@ -10,6 +10,7 @@ from confman_tui.cluster.health.model import ClusterHealth, HealthFinding
 from confman_tui.cluster.states import ClusterView, Fact
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.stream_records import StreamSample
+from confman_tui.load.run_model import Slice
 
 
 @dataclass(frozen=True, slots=True)
@@ -91,6 +92,14 @@ class StreamsSampled:
     """One second's metrics of the watch streams and leases in a run."""
 
     sample: StreamSample
+
+
+@dataclass(frozen=True, slots=True)
+class SlicedSecond:
+    """The part of a `SecondSample` that the timeline's CSV file lacks."""
+
+    start: float
+    slices: tuple[Slice, ...] = ()
 
 
 ClusterEvent = (

@@ -25,6 +25,7 @@ from confman_tui.results.timeline.cluster_events import (
     FaultCaused,
     HealthChanged,
     ReturnMeasured,
+    SlicedSecond,
     StreamsSampled,
     WindowClosed,
     WritesAcknowledged,
@@ -51,6 +52,8 @@ class RunTimeline:
         """Finished periods of write downtime."""
         self.streams: list[StreamSample] = []
         """Per-second metrics of watch streams and leases."""
+        self.sliced_seconds: list[SlicedSecond] = []
+        """When the load's requests ended; filled only from a saved run's events, for its report."""
         self.watched = WatchSummary()
         """Totals from monitoring: elections, leaderless time and health problems."""
         self.roles = Roles()
@@ -160,20 +163,6 @@ class RunTimeline:
             if window.stood_still_s > (end - start) / 2:
                 cause = "not caused by the cluster: this program was stalled"
         return Outage(start, end - start, window.uncertainty_s, fault, cause, window.end is None, window.reason)
-
-    def interruptions(self, start: float, end: float, now: float) -> list[tuple[float, float, float]]:
-        """Return (start, end, seconds) of each leaderless period or write downtime that overlaps the interval, merging
-        overlaps. ``seconds`` is the period's longest write downtime or, if it has none, its length."""
-        spans = [(one.start, one.end, one.seconds) for one in self.outages(start, end, now)]
-        earliest = min(start, spans[0][0]) if spans else start
-        led = self.roles.leader.between(earliest - 3600.0, self.roles.known_until or start)
-        joined: list[tuple[float, float, float]] = []
-        for begin, stop, seconds in sorted([*spans, *((at, to, 0.0) for at, to, leader in led if leader is None)]):
-            if joined and begin <= joined[-1][1]:
-                joined[-1] = (joined[-1][0], max(joined[-1][1], stop), max(joined[-1][2], seconds))
-            elif stop > begin:
-                joined.append((begin, stop, seconds))
-        return [(at, to, seconds or to - at) for at, to, seconds in joined if to > start and at < end]
 
 
 def elected_at(election: Election) -> float:

@@ -9,11 +9,9 @@ from typing import Any
 
 import plotext
 
-from confman_tui.tui.charts.spec import BAND_LABEL_ROLE, Band, GraphSpec, Layer, MarkSpec, Rows, band_cells, label_start
+from confman_tui.tui.charts.spec import GraphSpec, Layer, MarkSpec, Rows, label_start
 
 _ANSI_STYLE_SEQUENCE = re.compile(r"\x1b\[([0-9;]*)m")
-_BAND_GLYPH = "▒"
-"""Shades a period of downtime. Differs from the block that fills an area, to be recognizable without colour."""
 _FIRST_STYLE_COLOR = 16
 """Style number n is passed through plotext as 256-colour index 16 + n; plotext treats lower ones as theme colours."""
 
@@ -28,11 +26,6 @@ def draw(spec: GraphSpec) -> Rows:
     figure.canvas("default")
     _draw_axes(figure, spec, styles)
     columns, rows = _plot_columns_and_rows(spec)
-    bands = [(band.start, band.end) for band in spec.bands]
-    for stretches, role, glyph in ((bands, "band", _BAND_GLYPH), (spec.excluded_ranges, "dim", "·")):
-        marker = plotext.marker(glyph, _plotext_pixel_for_style(styles[role]))
-        for start, end in stretches:
-            _fill_whole_columns(figure, spec, range(*band_cells(start, end, spec.x_end, columns)), marker, columns)
     # A mark is drawn over filled areas, which would hide it, but under lines and points, which it must not hide.
     _draw_layers(figure, spec, styles, columns, areas=True)
     for mark in spec.marks:
@@ -41,9 +34,6 @@ def draw(spec: GraphSpec) -> Rows:
             marker = plotext.line("v", _plotext_pixel_for_style(styles[mark.role]))
             _fill_whole_columns(figure, spec, [_column_of(spec, mark.x, columns)], marker, columns)
     _draw_layers(figure, spec, styles, columns, areas=False)
-    for band in spec.bands:
-        if band.label:
-            _draw_shaded_period_label(figure, spec, band, styles[BAND_LABEL_ROLE], columns)
     for mark in spec.marks:
         if mark.label:
             _draw_mark_label(figure, spec, mark, styles[mark.role], columns, rows)
@@ -95,15 +85,6 @@ def _fill_whole_columns(figure: Any, spec: GraphSpec, indexes: Sequence[int], ma
     inner = (high - low) * 1e-6
     xs = [(cell + 0.5) * spec.x_end / column_count for cell in indexes for _ in (0, 1)]
     _draw_bars(figure, xs, [low + inner, high - inner] * len(indexes), marker)
-
-
-def _draw_shaded_period_label(figure: Any, spec: GraphSpec, band: Band, style: int, columns: int) -> None:
-    first, after = band_cells(band.start, band.end, spec.x_end, columns)
-    if after - first < len(band.label) + 2:
-        return
-    start = first + (after - first - len(band.label)) // 2
-    text = plotext.colorize(band.label).fill(_plotext_pixel_for_style(style))
-    figure.draw(figure.text((start + 0.5) * spec.x_end / columns, sum(_y_limits(spec)) / 2, text, alignment="left"))
 
 
 def _draw_bars(figure: Any, xs: list[float], ys: list[float], marker: Any) -> None:

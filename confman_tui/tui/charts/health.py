@@ -4,21 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
-from itertools import chain, groupby
+from itertools import chain, pairwise
 
 from confman_tui.clients.metrics.activity import NodeActivity
 from confman_tui.cluster.health.model import ClusterHealth
-from confman_tui.results.graphs.model import Axis, Line, Point
-from confman_tui.tui.charts.axis import TimeAxis
-from confman_tui.tui.charts.graphs import TimePlot, seconds_per_point_for
+from confman_tui.tui.charts.columns import ColumnValues, Grid
+from confman_tui.tui.charts.graphs import MAX_NODE_LINES, Plot, PlotView, Series, TimePlot
 from confman_tui.tui.charts.palette import member_role
-from confman_tui.tui.charts.spec import GraphSpec
-from confman_tui.tui.charts.ticks import LinearScale
-from confman_tui.tui.history.history import History
+from confman_tui.tui.history.samples import OLD_ASSESSMENT_INTERVAL_S
 from confman_tui.tui.node_names import name_of
 
-_MAX_NODES = 5
-"""The maximum number of nodes drawn; more lines would be unreadable."""
 _MIN_MS = 5.0
 """The upper bound of the metrics' smallest histogram bucket; shorter durations are drawn at this height."""
 
@@ -26,50 +21,47 @@ _MIN_MS = 5.0
 class HealthPlot(TimePlot):
     """A line per node: each second's slowest health check, in milliseconds on a logarithmic axis."""
 
-    TITLE = "health check latency · ms, log"
-
-    def spec(self, axis: TimeAxis, history: History, width: int, height: int) -> GraphSpec | None:
-        """Describe the graph for the renderer, at a size of ``width`` by ``height`` cells."""
+    def plot(self, view: PlotView) -> Plot:
+        history, grid = view.history, view.grid
         leader = history.timeline.roles.leader.latest_value
-        lines = []
-        for place, node in enumerate(history.nodes[:_MAX_NODES]):
-            points: list[Point | None] = []
-            for at, seconds in history.slowest_polls(node, axis.start, axis.end):
-                x = at + 0.5 - axis.start
-                points += [None] if points and points[-1] and x - points[-1][0] > 1.6 else []
-                points.append((x, seconds * 1000))
-            name, sign = name_of(node, self.names), "★ " * (node == leader)
-            lines.append(Line(member_role(place), sign + name, points, short_name=name))
-        return self._log_ms_spec(lines, axis, history, width, height)
+        lines = [
+            Series(
+                ("★ " if node == leader else "") + name_of(node, view.names),
+                member_role(place),
+                grid.peaks((at, at + 1, took * 1000) for at, took in history.slowest_polls(node, grid.start, grid.end)),
+            )
+            for place, node in enumerate(history.nodes[:MAX_NODE_LINES])
+        ]
+        return Plot("health check latency · ms, log", lines=lines, log_ms=True)
 
 
 class HeartbeatPlot(TimePlot):
     """Plots the slowest heartbeat and WAL fsync of each metrics scrape, in ms on a logarithmic axis."""
 
-    def spec(self, axis: TimeAxis, history: History, width: int, height: int) -> GraphSpec | None:
-        found = {
-            node: sorted(history.metrics.spans(node, axis.start, axis.end), key=lambda span: span.since)
-            for node in history.nodes
-        }
-        beats = [point for spans in found.values() for point in _peak_segments(spans, "heartbeats", axis)]
-        p99 = " p99" if any(span.flushes.p99_ms or span.heartbeats.p99_ms for span in chain(*found.values())) else ""
-        lines = []
-        for place, (node, spans) in enumerate(found.items()):
-            name, points = name_of(node, self.names), _peak_segments(spans, "flushes", axis)
-            lines.append(Line(member_role(place), f"fsync{p99} {name}", points, short_name=name))
+    placeholders = ("no heartbeat round or WAL fsync reported",)
+    weight = 0.5
+
+    def plot(self, view: PlotView) -> Plot:
+        grid = view.grid
+        found = {node: list(view.history.metrics.spans(node, grid.start, grid.end)) for node in view.history.nodes}
+        every = list(chain(*found.values()))
+        p99 = " p99" if any(span.flushes.p99_ms or span.heartbeats.p99_ms for span in every) else ""
+        lines = [
+            Series(f"fsync{p99} {name_of(node, view.names)}", member_role(place), _peaks_ms(spans, "flushes", grid))
+            for place, (node, spans) in enumerate(found.items())
+        ]
         # the heartbeats last, so that no fsync line hides them
-        lines.append(Line("good", f"heartbeat{p99}", beats, short_name="p99" if p99 else ""))
-        return self._log_ms_spec(lines, axis, history, width, height)
+        lines.append(Series(f"heartbeat{p99}", "good", _peaks_ms(every, "heartbeats", grid)))
+        return Plot("slowest heartbeat and WAL fsync · ms, log", lines=lines, log_ms=True)
 
 
-def _peak_segments(intervals: Iterable[NodeActivity], field: str, axis: TimeAxis) -> list[Point | None]:
-    """Return a horizontal segment per scrape interval, at the peak in ms of ``field`` (heartbeats or WAL fsyncs)."""
-    points: list[Point | None] = []
-    for span in intervals:
-        if (found := getattr(span, field)).count:
-            height = max(found.peak_ms, _MIN_MS)
-            points += [(span.since - axis.start, height), (span.until - axis.start, height), None]
-    return points
+def _peaks_ms(intervals: Iterable[NodeActivity], field: str, grid: Grid) -> ColumnValues:
+    """Return each column's peak of ``field`` (heartbeats or WAL fsyncs), from the scrape intervals that cover it."""
+    return grid.peaks(
+        (span.since, span.until, max(found.peak_ms, _MIN_MS))
+        for span in intervals
+        if (found := getattr(span, field)).count
+    )
 
 
 @dataclass(frozen=True, slots=True)
@@ -108,33 +100,22 @@ HEALTH_METRICS = (
 
 
 class HealthMetricPlot(TimePlot):
-    """A line per member, or an area for the cluster, on a linear axis; each point is the maximum of its period."""
+    """A line per member, or bars for the cluster, on a linear axis. A value stands for the time since the previous
+    assessment."""
 
     def __init__(self, metric: HealthMetric = HEALTH_METRICS[0]) -> None:
-        super().__init__()
         self.metric = metric
-        self._scale = LinearScale()
+        self.placeholders = (metric.empty_text,)
 
-    def spec(self, axis: TimeAxis, history: History, width: int, height: int) -> GraphSpec | None:
-        self.seconds_per_point = seconds_per_point_for(axis.span)
-        series: dict[str, list[Point | None]] = {}
-        samples = history.health_store.between(axis.start, min(axis.end, axis.now))
-        for _, group in groupby(samples, lambda health: health.at // self.seconds_per_point):
-            period = list(group)
-            values = [self.metric.values(health) for health in period]
-            for name in values[-1]:
-                peak = max((value for one in values if (value := one.get(name)) is not None), default=None)
-                series.setdefault(name, []).append(None if peak is None else (period[-1].at - axis.start, peak))
-        lines = [
-            Line(member_role(place), name, points) if name else Line("ok", "", points, "area")
-            for place, (name, points) in enumerate(series.items())
-            if any(points)
+    def plot(self, view: PlotView) -> Plot:
+        grid, periods = view.grid, dict[str, list[tuple[float, float, float | None]]]()
+        known = view.history.health_store.between(grid.start - OLD_ASSESSMENT_INTERVAL_S, min(grid.end, view.axis.now))
+        for before, health in pairwise([*known[:1], *known]):
+            for name, value in self.metric.values(health).items():
+                periods.setdefault(name, []).append((before.at, health.at, value))
+        series = [
+            Series(name, member_role(place) if name else "ok", grid.peaks(found))
+            for place, (name, found) in enumerate(periods.items())
         ]
-        if not lines:
-            self.legend = ()
-            return None
-        if self._view_changed(axis):
-            self._scale.reset()
-        highest = max(point[1] for line in lines for point in line.points if point)
-        top = self._scale.fit(max(highest, self.metric.min_axis_top), min(max((height - 2) // 2, 2), 6), axis.now)
-        return self._annotated_spec(lines, Axis(0.0, top), axis, history, (width, height))
+        bars, lines = [one for one in series if not one.name], [one for one in series if one.name]
+        return Plot(self.metric.title, bars, lines=lines, min_top=self.metric.min_axis_top)

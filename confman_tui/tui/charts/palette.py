@@ -87,7 +87,12 @@ _DARK_AND_LIGHT_COLORS_BY_ROLE = {
     "dim": ("#7d8590", "#6f7680"),
     "band": ("#a8553f", "#c22648"),
     "ok": ("#1fae8a", "#00795a"),
-    "peak": ("#93dcc8", "#3d9c83"),
+    "writes": ("#1fae8a", "#00795a"),
+    "reads": ("#3d7ea6", "#5596c4"),
+    "leader": ("#8cffd6", "#003d2c"),
+    "down": ("#9c4f42", "#c2786c"),
+    "strong": ("#f2f4f7", "#101418"),
+    "downtime-label": ("#ffb49c", "#8f1230"),
     "p50": ("#4e74d4", "#067ff6"),
     "p95": ("#5fa9ea", "#122f3c"),
     "p99": ("#e3d0fb", "#540efe"),
@@ -113,15 +118,24 @@ _DARK_AND_LIGHT_COLORS_BY_ROLE = {
 }
 
 
+_DARK_AND_LIGHT_FAINT_COLORS = {
+    "downtime": ("#3a1a19", "#f3cfd0"),
+    "shade": ("#5c2a24", "#e6aab0"),
+    "reign": ("#12604a", "#7fdcb9"),
+    "rule": ("#343a43", "#c0c4ca"),
+}
+"""Backgrounds and rules, which are not meant to be read."""
+
+
+def faint_colors(dark: bool = True) -> dict[str, str]:
+    return {role: on_dark if dark else on_light for role, (on_dark, on_light) in _DARK_AND_LIGHT_FAINT_COLORS.items()}
+
+
 def term_color(term: int | None, dark: bool = True) -> str:
     if term is None:
         return "#8a8f98" if dark else "#6b7078"
     colors = _DARK_THEME_TERM_COLORS if dark else _LIGHT_THEME_TERM_COLORS
     return colors[term % len(colors)]
-
-
-def term_role(term: int | None) -> str:
-    return "term -" if term is None else f"term {term % len(_DARK_THEME_TERM_COLORS)}"
 
 
 def member_role(member_index: int) -> str:

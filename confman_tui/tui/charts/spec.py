@@ -7,9 +7,6 @@ from typing import Literal
 
 import msgspec
 
-BAND_LABEL_ROLE = "band bold reverse"
-"""The name under which the widget looks up the style of the label on a shaded period (`Band`)."""
-
 LayerKind = Literal["area", "line", "points", "columns"]
 
 
@@ -39,24 +36,6 @@ class MarkSpec(msgspec.Struct, array_like=True):
     """Labels to use where ``label`` does not fit, the preferred one first."""
 
 
-class Band(msgspec.Struct, array_like=True):
-    """A shaded period without a leader or without successful writes."""
-
-    start: float
-    """An x value; may lie before the axis."""
-    end: float
-    label: str = ""
-    """Shown in the middle of the band if it fits; must not contain a space."""
-
-
-def band_cells(start: float, end: float, x_end: float, columns: int) -> tuple[int, int]:
-    """Return (first, one past the last) column of a band. Its width does not change as it scrolls, to avoid flicker."""
-    per_cell = x_end / columns
-    first = math.floor(start / per_cell + 1e-6)
-    after = first + max(round((end - start) / per_cell), 1)
-    return max(first, 0), min(after, columns)
-
-
 def label_start(mark: MarkSpec, x_end: float, columns: int) -> int:
     """Return the first column of a mark's label: to the right of the line or, if it does not fit, to the left."""
     start = math.floor((mark.x + (x_end / columns if mark.has_line else 0)) * columns / x_end + 1e-6)
@@ -78,14 +57,11 @@ class GraphSpec(msgspec.Struct):
     y_ticks: list[tuple[float, str]] = []
     right_labels: list[tuple[float, str, str]] = []
     """The (y, text, colour role) of each label at the right edge."""
-    bands: list[Band] = []
-    excluded_ranges: list[tuple[float, float]] = []
-    """(from, to) x ranges that are drawn dotted because their metrics don't count, such as a warm-up."""
     layers: list[Layer] = []
     marks: list[MarkSpec] = []
 
     def colour_roles(self) -> list[str]:
-        names = ["axis", "text", "band", BAND_LABEL_ROLE, "dim"]
+        names = ["axis", "text", "dim"]
         names += [layer.role for layer in self.layers]
         names += [role for _, _, role in self.right_labels]
         names += [mark.role for mark in self.marks]

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from itertools import groupby
+from operator import itemgetter
 
 from rich.segment import Segment
 from rich.style import Style
@@ -23,20 +25,11 @@ def to_strip(row: Row, styles: Sequence[Style], width: int) -> Strip:
     return Strip(segments, width)
 
 
-def row_of(cells: Sequence[str], styles: Sequence[int], background_style: int | None = None) -> list[str | int]:
-    """Merge cells into a `Row`. A space takes the preceding cell's style, to save style changes, unless that style is
-    ``background_style``, whose background colour would show."""
+def row_of(cells: Iterable[tuple[str, str]], style_of: Callable[[str], int]) -> list[str | int]:
+    """Merge (glyph, colour role) cells into a `Row`; ``style_of`` returns a role's index in the list of styles."""
     row: list[str | int] = []
-    begin = 0
-    current: int | None = None
-    for index, (cell, style) in enumerate(zip(cells, styles, strict=True)):
-        if style == current or (cell == " " and current not in (None, background_style)):
-            continue
-        if current is not None:
-            row += ["".join(cells[begin:index]), current]
-        begin, current = index, style
-    if current is not None:
-        row += ["".join(cells[begin:]), current]
+    for role, same in groupby(cells, itemgetter(1)):
+        row += "".join(map(itemgetter(0), same)), style_of(role)
     return row
 
 
@@ -55,8 +48,7 @@ def changed_spans(old: Row, new: Row) -> Iterator[tuple[int, int]]:
         if before[part] == after[part] and styles_before[part] == styles[part]:
             continue
         for index in range(block, min(block + _CELLS_PER_COMPARISON, len(after))):
-            # a blank looks the same in every style
-            if before[index] == after[index] and (after[index] == " " or styles_before[index] == styles[index]):
+            if before[index] == after[index] and styles_before[index] == styles[index]:
                 continue
             if begin is not None and index - last > _MAX_JOINED_GAP:
                 yield begin, last + 1

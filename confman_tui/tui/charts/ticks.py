@@ -3,11 +3,17 @@
 from __future__ import annotations
 
 import math
+from collections.abc import Mapping
 from dataclasses import dataclass
 
-from confman_tui.results.graphs.model import Axis, nice_step
+from confman_tui.results.graphs.model import Axis, milliseconds_label, nice_step, rate_label
+from confman_tui.tui.charts.axis import TimeAxis, format_clock
 
 _TICK_INTERVALS_S = (1, 2, 5, 10, 15, 20, 30, 60, 120, 300, 600)
+_ROWS_PER_DECADE = (12, 10, 8, 6, 4, 3, 2, 1, 1 / 2, 1 / 4, 1 / 8, 1 / 16)
+_MAX_ROWS_PER_TICK = 5
+_MAX_SPARE_FACTOR = 1.25
+"""A linear axis may be this much higher than necessary, to get more ticks."""
 
 
 def linear_top_and_step(highest: float, max_steps: int) -> tuple[float, float]:
@@ -30,6 +36,77 @@ def time_step(span_s: float, columns: int, min_columns: int = 9) -> int:
         if step * columns / span_s >= min_columns:
             return step
     return max(1, int(span_s / 2))
+
+
+def time_ticks(axis: TimeAxis, columns: int) -> list[tuple[float, str]]:
+    """Return (seconds from the axis' start, label) of each tick: time into the run, time ago, or time of day."""
+    if axis.origin is not None:
+        step, offset = time_step(axis.span, columns), axis.origin - axis.start
+        steps = range(max(0, math.ceil(-offset / step)), math.floor((axis.span - offset) / step) + 1)
+        return [(offset + step * i, _elapsed_text(step * i)) for i in steps]
+    if axis.live:
+        step = time_step(axis.span, columns)
+        count = math.floor(axis.span / step)
+        ticks = [(axis.span - step * i, _ago_text(step * i, step % 60 == 0)) for i in range(count, -1, -1)]
+        return [tick for tick in ticks if tick[0] > 0]
+    step = time_step(axis.span, columns, min_columns=12)
+    first = math.ceil(axis.start / step) * step
+    moments = [first + step * i for i in range(math.floor((axis.end - first) / step) + 1)]
+    return [(at - axis.start, format_clock(at)) for at in moments]
+
+
+def _elapsed_text(seconds: int) -> str:
+    minutes, rest = divmod(seconds, 60)
+    return (f"{minutes}m" if minutes else "") + (f"{rest}s" if rest or not minutes else "")
+
+
+def _ago_text(seconds: float, in_minutes: bool) -> str:
+    if seconds == 0:
+        return "now"
+    return f"-{seconds / 60:.0f}m" if in_minutes else f"-{seconds:.0f}s"
+
+
+@dataclass(frozen=True, slots=True)
+class RowScale:
+    """A vertical axis of whole rows. Each tick lies on the lower edge of a row, a constant number of rows apart."""
+
+    rows: int
+    log: bool
+    bottom: float
+    """The value at the lowest edge; on a logarithmic axis, its decimal logarithm."""
+    per_row: float
+    """What one row adds to the value, or to its logarithm."""
+    labels: Mapping[int, str]
+    """The tick labels by row, counted from the bottom."""
+
+    @classmethod
+    def linear(cls, highest: float, rows: int) -> RowScale:
+        """Return an axis from zero that reaches ``highest`` and has round ticks."""
+        spacings = range(1 if rows < 5 else 2, max(min(rows - 1, _MAX_ROWS_PER_TICK), 1) + 1)
+        options = [(max(nice_step(highest * every, rows), 1.0) / every, every) for every in spacings]
+        per_row, every = next(one for one in options if one[0] <= min(options)[0] * _MAX_SPARE_FACTOR)
+        labels = {row: rate_label(round(row * per_row)) for row in range(0, rows, every)}
+        return cls(rows, False, 0.0, per_row, labels)
+
+    @classmethod
+    def logarithmic(cls, low_ms: float, high_ms: float, rows: int) -> RowScale:
+        """Return the finest axis that covers the range, with ticks at 1, 10, 100 … or at 1, 3, 10, 30 …."""
+
+        def edges(per_decade: float) -> tuple[int, int]:
+            low, high = (math.log10(value) * per_decade for value in (low_ms, high_ms))
+            return math.floor(low + 1e-6), math.ceil(high - 1e-6)
+
+        fitting = (one for one in _ROWS_PER_DECADE if edges(one)[1] - edges(one)[0] <= rows)
+        per_decade = next(fitting, _ROWS_PER_DECADE[-1])
+        first, every = edges(per_decade)[0], per_decade // 2 if per_decade >= 4 else max(per_decade, 1)
+        exponents = {row: (first + row) / per_decade for row in range(rows) if (first + row) % every == 0}
+        labels = {row: milliseconds_label(10.0 ** (at // 1) * (3 if at % 1 else 1)) for row, at in exponents.items()}
+        return cls(rows, True, first / per_decade, 1 / per_decade, labels)
+
+    def height(self, value: float) -> float:
+        """Return how many rows above the lowest edge a value lies."""
+        position = math.log10(max(value, 1e-9)) if self.log else value
+        return max((position - self.bottom) / self.per_row, 0.0)
 
 
 @dataclass(slots=True)

@@ -16,7 +16,7 @@ from confman_tui.results.timeline.run_timeline import RunTimeline
 from confman_tui.session import events
 from confman_tui.tui.history.acks import AckStore
 from confman_tui.tui.history.reads import ReadStore
-from confman_tui.tui.history.samples import HealthStore, SampleStore, merge_buckets
+from confman_tui.tui.history.samples import HealthStore, SampleStore
 
 POLL_HISTORY_S = 600
 WARMUP = "warm-up"
@@ -40,7 +40,6 @@ class Moment:
     states: dict[str, NodeState]
     acks_per_s: float
     """Acknowledged writes in the second around the moment."""
-    request_metrics: SecondsBucket | None
     outage: Outage | None
     faults: tuple[Fault, ...]
     """The faults within half a second of the moment."""
@@ -159,10 +158,9 @@ class History:
             return []
         return [(float(at), worst) for at, worst in polls.max_by_second if worst is not None and start <= at < end]
 
-    def samples(self, start: float, end: float, bucket_s: float = 1.0) -> list[SecondsBucket]:
-        """Return this period's request metrics per second, merged into buckets if ``bucket_s`` exceeds 1."""
-        found = self._samples.between(start, end)
-        return found if bucket_s <= 1.0 else merge_buckets(found, bucket_s)
+    def samples(self, start: float, end: float) -> list[SecondsBucket]:
+        """Return this period's request metrics: per second or, for old ones, per several seconds."""
+        return self._samples.between(start, end)
 
     def acks_per_cell(self, start: float, width: float, cells: int) -> list[float]:
         """Return the acknowledged writes in each of ``cells`` intervals of ``width`` seconds from ``start``."""
@@ -170,14 +168,6 @@ class History:
 
     def scenarios(self, start: float, end: float) -> tuple[ScenarioSpan, ...]:
         return tuple(span for span in self._scenarios if span.start < end and (span.end is None or span.end > start))
-
-    def warmup_periods(self, start: float, end: float, now: float) -> list[tuple[float, float]]:
-        """Return (start, end) of each warm-up in this period, cut off at ``now``."""
-        return [
-            (span.start, min(now, span.end))
-            for span in self.scenarios(start, end)
-            if span.name == WARMUP and span.end is not None and span.start < now
-        ]
 
     def moment_at(self, at: float, now: float) -> Moment:
         roles = self.timeline.roles
@@ -189,9 +179,6 @@ class History:
             term=roles.term.at(at) if known else None,
             states={node: was[0] for node in self.nodes if known and (was := roles.nodes.get(node, Track()).at(at))},
             acks_per_s=sum(self._acks.per_cell(at - 0.5, 0.5, 2)),
-            request_metrics=next(
-                (one for one in self._samples.between(at, at + 1e-3) if one.start <= at < one.end), None
-            ),
             outage=next((one for one in self.timeline.outages(at, at + 1e-3, now) if one.start <= at), None),
             faults=self.timeline.faults_between(at - 0.5, at + 0.5),
         )

@@ -116,7 +116,7 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
             self.window.fit(*keyframe.window.fitted_run)
         self.window_fitter.last_fitted_result = keyframe.window_fitter.last_fitted_result
         self.clear_notifications()
-        self.dashboard.reset_scales()
+        self.dashboard.timeline.reset_scales()
         self.draw(Panes.ALL)
 
     @property

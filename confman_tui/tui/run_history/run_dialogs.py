@@ -6,12 +6,12 @@ from collections.abc import Callable
 from dataclasses import dataclass, replace
 from datetime import datetime
 from functools import partial
+from itertools import compress
 from threading import Event as Stop
 from typing import ClassVar
 
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
-from textual.containers import Container
 from textual.content import Content
 from textual.events import Resize
 from textual.widgets import Static
@@ -28,6 +28,7 @@ from confman_tui.results.tables.model import NO_TABLE
 from confman_tui.results.timeline.run_timeline import RunTimeline
 from confman_tui.settings.scenarios import CATALOGUE
 from confman_tui.tui.charts.axis import TimeWindow
+from confman_tui.tui.charts.graphs import LatencyPlot, ThroughputPlot, stream_plots
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.election_card import card_lines
 from confman_tui.tui.experiment.dialog import ExperimentDialog, ShownExperiment
@@ -42,9 +43,11 @@ from confman_tui.tui.screens.series_curves import SeriesDialog
 from confman_tui.tui.state.rows import DRILL_SCENARIO, Row
 from confman_tui.tui.state.ui_state import UiState, initial_state
 from confman_tui.tui.text import clean
-from confman_tui.tui.widgets.graphs.graph import LatencyGraph, LeaseGraph, ThroughputGraph, WatchGraph
 from confman_tui.tui.widgets.graphs.timeline import ClusterTimeline
 
+GRAPH_ROWS, LOW_GRAPH_ROWS = 8, 5
+"""The rows of each graph, and in a low terminal."""
+_AXIS_AND_BORDER_ROWS = 3
 MAX_ELECTION_CARDS = 20
 """The dialog of a ``confman-tui watch`` session shows only this many of the latest elections; the report has all."""
 
@@ -93,19 +96,11 @@ class OpenedScenario(DetailsDialog, SavedRunDialog):
         self.graph_data: GraphData | None = None
         self._stop = Stop()
         self._timeline = ClusterTimeline(self._window, show_writes=manifest.kind != "watch", id="kept-timeline")
-        self._graphs = (
-            ThroughputGraph(renderer, empty_text="reading …", id="kept-throughput"),
-            LatencyGraph(renderer, empty_text="reading …", id="kept-latency"),
-        )
-        self._stream_graphs = (WatchGraph(renderer), LeaseGraph(renderer))
-        for graph in self._stream_graphs:
-            graph.display = False
+        self._timeline.display = False
 
     def compose_above_metrics(self) -> ComposeResult:
         yield Static(id="kept-head", markup=False)
         yield self._timeline
-        yield Container(*self._graphs, id="kept-graphs")
-        yield from self._stream_graphs
 
     def on_mount(self) -> None:
         # (Textual also calls the handlers of the base classes)
@@ -161,25 +156,25 @@ class OpenedScenario(DetailsDialog, SavedRunDialog):
 
     def _draw_graphs(self) -> None:
         found = self.graph_data
-        shown = found is not None and found.span is not None
-        for pane in (self._timeline, self.query_one("#kept-graphs")):
-            pane.display = found is None or shown
         if found is None or found.span is None:
             return
-        axis = self._window.axis(found.span[1])
-        self._timeline.show(axis, found.history)
-        for stream_graph, is_there in zip(self._stream_graphs, found.history.has_watchers_and_leases, strict=True):
-            stream_graph.display = is_there
-        for graph in (*self._graphs, *self._stream_graphs):
-            graph.show(graph.spec_builder(axis, found.history, dict(self._names)))
+        history, timeline = found.history, self._timeline
+        if not timeline.plots and timeline.lanes.writes:
+            timeline.plots = (
+                ThroughputPlot(),
+                LatencyPlot(),
+                *compress(stream_plots(), history.has_watchers_and_leases),
+            )
+        graph_rows = LOW_GRAPH_ROWS if self.has_class("low") else GRAPH_ROWS
+        timeline.styles.height = (
+            timeline.lanes.count(history) + len(timeline.plots) * graph_rows + _AXIS_AND_BORDER_ROWS
+        )
+        timeline.display = True
+        timeline.show(self._window.axis(found.span[1]), history)
 
 
 class SavedWatchDialog(OpenedScenario):
     """The dialog of a saved ``confman-tui watch`` session: its timeline, its elections, and the members' health."""
-
-    def on_mount(self) -> None:
-        for graph in self._graphs:
-            graph.display = False
 
     def update_content(self) -> None:
         stored = self.saved_run.stored

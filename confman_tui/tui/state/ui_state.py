@@ -26,7 +26,7 @@ from confman_tui.session.events import (
 from confman_tui.session.exit_reasons import ExitReasons
 from confman_tui.settings.scenarios import Scenario
 from confman_tui.tui.state.event_log import EventLog
-from confman_tui.tui.state.rows import DRILL_SCENARIO, Row
+from confman_tui.tui.state.rows import DRILL_SCENARIO, Row, RowStatus
 
 BUSY_PHASES = frozenset(
     {
@@ -180,9 +180,12 @@ class UiState:
 
     @property
     def shown_rows(self) -> tuple[Row, ...]:
-        """The results table's rows: the supported scenarios, and the drill once one has started."""
-        drills = (self.drill_row,) if self.drill_row.start_event is not None else ()
-        return (*self.supported_rows, *drills)
+        """The results table's rows: the scenarios that have run, are running or are queued, and likewise the drill."""
+        return tuple(
+            row
+            for row in (*self.supported_rows, self.drill_row)
+            if row.start_event or row.status is not RowStatus.NOT_RUN
+        )
 
     @property
     def last_ended_row(self) -> Row | None:

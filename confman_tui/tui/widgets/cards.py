@@ -127,6 +127,8 @@ class NodeCard(Lines):
         color = f"bold {look.state(view.state)}"
         if self.card_style is CardStyle.CHIP:
             glyph, word = STATE_GLYPHS[view.state], STATE_TEXT[view.state]
+            if (crash := frame.state.crashed_nodes.get(self.node)) is not None and crash.word:
+                word = clean(crash.word, 40)
             name = name_of(self.node, frame.state.names)
             return (fit_line(width, [Part(f"{glyph} {name}", color), Part(word, look.state(view.state), 1)], gap=" "),)
         return (self._one_line_card(frame, view, width, look),)

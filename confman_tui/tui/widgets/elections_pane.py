@@ -1,4 +1,4 @@
-"""The pane of the last elections, newest first, one line each; shown in large terminals."""
+"""The line below the timeline, on which the last election stays until the next."""
 
 from __future__ import annotations
 
@@ -6,24 +6,22 @@ from collections.abc import Sequence
 
 from textual.content import Content
 
+from confman_tui.tui import numbers
 from confman_tui.tui.colours import ThemeStyles
-from confman_tui.tui.election_card import election_duration_s, one_line_card
-from confman_tui.tui.keys.table import shown_key
+from confman_tui.tui.election_card import headline_parts, headline_text
 from confman_tui.tui.state.frame import Frame
+from confman_tui.tui.text import Part, fit_line
 from confman_tui.tui.widgets.lines import FrameLines
 
 
 class ElectionsPane(FrameLines):
-    """Lists the election in progress, followed by the measured elections."""
+    """Shows the election in progress, or else the last one: until elected, write downtime and client stall."""
 
-    def __init__(self, *, id: str | None = None) -> None:
-        super().__init__(id=id)
-        self.border_title = "last elections · seconds from the fault, or from the leader's last good response"
-        self._last_drawn_inputs: object = None
+    _last_drawn_inputs: object = None
 
     def show(self, frame: Frame) -> None:
         state = frame.state
-        stamp = (state.ongoing_election, state.elections[-1] if state.elections else None, len(state.elections))
+        stamp = (state.ongoing_election, state.elections[-1:], tuple(state.names.values()))
         if state.ongoing_election is not None or stamp != self._last_drawn_inputs:
             self._last_drawn_inputs = stamp
             super().show(frame)
@@ -31,22 +29,15 @@ class ElectionsPane(FrameLines):
     def build_frame_lines(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         state = frame.state
         completed = (election for election in state.elections if not election.stalled)
-        done = sorted(completed, key=lambda election: election.origin, reverse=True)[:height]
-        whole_s = max(map(election_duration_s, done), default=0.0)
-        lines = []
-        if state.ongoing_election is not None:
-            whole_s = max(whole_s, frame.now - state.ongoing_election.origin)
-            lines.append(
-                one_line_card(state.ongoing_election, state.names, width, look, full_bar_s=whole_s, now=frame.now)
-            )
-        lines += [one_line_card(election, state.names, width, look, full_bar_s=whole_s) for election in done]
-        if not lines:
-            kill, drill = (shown_key(action, state.keymap) for action in ("kill", "drill"))
-            way = (
-                ""
-                if state.is_replay or state.watch_summary is not None
-                else f": {kill} kills the leader, {drill} measures several in a row"
-            )
-            text = f"none yet{way}"
-            lines.append(Content.assemble((text, look.dim)))
-        return lines[:height]
+        election = state.ongoing_election or max(completed, key=lambda one: one.origin, default=None)
+        if election is None:
+            return (fit_line(width, [Part("no election yet", look.dim)]),)
+        now = frame.now if state.ongoing_election is not None else None
+        label = "last election" if now is None else "election"
+        head = headline_text(election, state.names, ongoing=now is not None)
+        parts = [
+            Part(f"{label} {numbers.time_of_day(election.origin, 0)}", look.dim, 5, label, 7),
+            Part(head, look.strong, 2, head.rpartition(", ")[0] or head, 4),
+            *headline_parts(election, look, now),
+        ]
+        return (fit_line(width, parts, gap=" · "),)

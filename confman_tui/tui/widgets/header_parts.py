@@ -242,7 +242,7 @@ def generator_status(frame: Frame, look: ThemeStyles) -> list[Part]:
     sample: SecondSample | None = frame.state.sample
     limit = frame.state.generator_bound
     if limit is not None:
-        parts = [Part(f"generator ▲ limit for {limit.seconds} s", f"bold {look.warn}", 2, "generator ▲ limit", 4)]
+        parts = [Part(f" generator ▲ limit for {limit.seconds} s ", look.badge(look.warn), 2, " generator ▲ limit ", 4)]
         parts.append(Part(clean(limit.reason, 120), look.warn, 7, _generator_overload_reason(frame)))
         if limit.advice:
             parts.append(Part(f"try {clean(limit.advice, 80)}", f"bold {look.warn}", 8))

@@ -13,7 +13,7 @@ from textual.message import Message
 
 from confman_tui.tui import numbers
 from confman_tui.tui.colours import ThemeStyles
-from confman_tui.tui.election_card import card_lines
+from confman_tui.tui.election_card import brief_card_lines, card_lines
 from confman_tui.tui.keys.table import shown_key
 from confman_tui.tui.state.event_log import LogLine, Topic, next_topic
 from confman_tui.tui.state.frame import Frame
@@ -212,11 +212,14 @@ def entry_or_card_lines(
     now: float,
     max_rows: int = _MAX_ROWS,
 ) -> list[Content]:
-    """Render a log entry. An election is shown as a card (a summary of several lines), anything else as text."""
+    """Render a log entry. An election is shown as a card, which has all steps if the entry is shown in full (with a
+    ``pane_height``); anything else as text."""
     if entry.election is None:
         return entry_lines(entry, width, look, pane_height, max_rows, now)
     clock = numbers.log_time(entry.election.origin, now, 0)
     head = Content.assemble((clock, look.dim), (f" {entry.glyph} ", f"bold {look.level(entry.level)}"))
+    if not pane_height:
+        return brief_card_lines(entry.election, names, width, look, head, now if entry.ongoing else None)
     return card_lines(entry.election, names, width, look, prefix=head, now=now if entry.ongoing else None)
 
 

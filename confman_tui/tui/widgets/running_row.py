@@ -49,8 +49,6 @@ class RunningRow(FrameLines):
         head = [Part(marked, style), Part(fields["time"], time_style, 1), Part(users, look.dim, 3)]
         if rate := fields.get("rate"):
             head.append(Part(f"at {rate}", look.text, 2, rate))
-        if row.generator_bound is not None:
-            head.insert(2, Part("generator-bound", f"bold {look.warn}", 1))
         failed = f"{fields['failed']} failed"
         right = [Part(failed, f"bold {look.alarm}" if row.failures else look.dim, 2)] if fields["failed"] else []
         if waiting := fields.get("waiting"):

@@ -13,12 +13,13 @@ from textual.content import Content
 from textual.events import Click
 from textual.message import Message
 
-from confman_tui.results.verdict import GENERATOR_BOUND, label_of
+from confman_tui.results.verdict import label_of
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.keys.table import shown_key
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.rows import Row, RowStatus
-from confman_tui.tui.text import fit
+from confman_tui.tui.state.ui_state import UiState
+from confman_tui.tui.text import GAP, fit
 from confman_tui.tui.verdict import verdict_style
 from confman_tui.tui.widgets.lines import FrameLines
 from confman_tui.tui.widgets.row_fields import change_style, row_fields, throughput_change_of
@@ -69,8 +70,9 @@ def columns_for(width: int, *, open_loop: bool = False, with_change: bool = Fals
 
 
 class ScenarioTable(FrameLines, can_focus=True):
-    """A row per scenario: the last second's metrics while it runs, the whole run's afterwards. Textual's `DataTable`
-    repaints everything at each update, has no cells that start a run, and can't drop columns."""
+    """A row per scenario that has run or is queued (the last second's metrics while it runs, the whole run's
+    afterwards), and a line with the keys of the others. Textual's `DataTable` repaints everything at each update, has
+    no cells that start a run, and can't drop columns."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("up", "move(-1)", "Row up", show=False),
@@ -93,12 +95,17 @@ class ScenarioTable(FrameLines, can_focus=True):
         self.cursor = 0
         self._last_auto_selected: str | None = None
         """The running scenario to which the cursor last moved by itself."""
-        self._scenario_by_line: list[str | None] = []
-        """The scenario on each displayed line; None for the line of the whole suite."""
+        self._scenario_by_line: list[str] = []
+        self._key_areas: list[tuple[int, int, str | None]] = []
+        """(line, end column, scenario) of each entry in the line of keys; None stands for the default scenarios."""
         self._gap = " "
+        self._selected_name: str | None = None
 
     def show(self, frame: Frame) -> None:
-        self._frame = frame
+        selected, self._frame = self._selected_name, frame
+        # rows come and go above the cursor
+        names = self._scenario_names
+        self.cursor = names.index(selected) if selected in names else min(self.cursor, max(len(names) - 1, 0))
         running = frame.state.running_scenario
         if frame.state.is_replay:  # a replay's jump may skip a whole run
             began = [
@@ -114,12 +121,9 @@ class ScenarioTable(FrameLines, can_focus=True):
         ):
             self.cursor = self._scenario_names.index(running)
         self._last_auto_selected = running
-        rows, key = frame.state.rows.values(), shown_key("details", frame.state.keymap)
-        bound = any(row.generator_bound for row in rows)
-        reasons = [GENERATOR_BOUND] * bound + [
-            label_of(row.verdict.main_reason) for row in rows if row.verdict and row.verdict.main_reason
-        ]
-        hint = f"▲ {reasons[0]}: {key} for details" if reasons else ""
+        verdicts = (row.verdict for row in frame.state.rows.values() if row.verdict)
+        reasons = [label_of(verdict.main_reason) for verdict in verdicts if verdict.main_reason]
+        hint = f"▲ {reasons[0]}: {shown_key('details', frame.state.keymap)} for details" if reasons else ""
         if hint != (self.border_subtitle or ""):
             self.border_subtitle = hint
         self.redraw()
@@ -146,16 +150,13 @@ class ScenarioTable(FrameLines, can_focus=True):
         spot = event.get_content_offset(self)
         if spot is None or spot.y < 1:
             return
-        at = spot.y - 1
-        if at >= len(self._scenario_by_line):
-            return
-        name = self._scenario_by_line[at]
-        if name is not None:
+        if spot.y <= len(self._scenario_by_line):
+            name = self._scenario_by_line[spot.y - 1]
             self.cursor = self._scenario_names.index(name)
             self.post_message(self.RowStarted(name) if spot.x < _HOTKEY_COLUMN_WIDTH else self.RowOpened(name))
             self.redraw()
-        else:
-            self.post_message(self.RowStarted(None))
+        elif clicked := [name for line, end, name in self._key_areas if line == spot.y and spot.x < end]:
+            self.post_message(self.RowStarted(clicked[0]))
 
     def build_frame_lines(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         columns = columns_for(
@@ -166,19 +167,31 @@ class ScenarioTable(FrameLines, can_focus=True):
         self._gap = "  " if _HOTKEY_COLUMN_WIDTH + sum(column.width + 2 for column in columns) <= width else " "
         titles = ("key", *(column.title for column in columns))
         lines = [_table_line(titles, columns, look.dim, look.dim, self._gap)]
-        self._scenario_by_line = []
+        self._scenario_by_line, self._key_areas = self._scenario_names, []
+        self._selected_name = self.selected_row.scenario.name if self.selected_row else None
         for index, row in enumerate(frame.state.shown_rows):
             lines.append(self._row_line(frame, row, columns, look, width, at_cursor=index == self.cursor))
-            self._scenario_by_line.append(row.scenario.name)
-        suite = [row for row in frame.state.rows.values() if row.scenario.in_suite]
-        if suite and len(lines) < height:
-            self._scenario_by_line.append(None)
-            queued = len(frame.state.pending_scenarios)
-            fields = {"scenario": f"  all {len(suite)} defaults", "time": f"{queued} to go" if queued else ""}
-            key = " " if frame.state.is_replay else shown_key("suite", frame.state.keymap)
-            values = (f" {key}", *(fields.get(column.title, "") for column in columns))
-            lines.append(_table_line(values, columns, f"bold {look.accent}", look.text, self._gap))
-        return self._visible_lines(lines, height)
+        if not frame.state.shown_rows:
+            lines = [Content.assemble(("no scenario has run yet", look.dim))]
+        if frame.state.is_replay:
+            return self._visible_lines(lines, height)
+        lines = self._visible_lines(lines, height - 1)
+        return [*lines, self._line_of_keys(frame.state, len(lines), width, look)]
+
+    def _line_of_keys(self, state: UiState, line: int, width: int, look: ThemeStyles) -> Content:
+        """Return the keys of the default scenarios and of those without a row, with as many names as fit."""
+        others = [row.scenario for row in state.supported_rows if row.scenario.name not in self._scenario_names]
+        entries = [(one.key, one.name) for one in others] + [(shown_key("suite", state.keymap), "all defaults")]
+        room, spans = width - sum(len(key) + len(GAP) for key, _ in entries) - len(" all defaults"), []
+        end = 0
+        for (key, name), scenario in zip(entries, [*(one.name for one in others), None], strict=True):
+            label = f" {fit(name, COLUMNS[0].width)}"
+            room -= cell_len(label)
+            label = label if room >= 0 or scenario is None else ""
+            spans += [(f" {key}", f"bold {look.accent}"), (f"{label} ", look.dim)]
+            end += len(key) + cell_len(label) + len(GAP)
+            self._key_areas.append((line, end, scenario))
+        return Content.assemble(*spans)
 
     def _visible_lines(self, lines: list[Content], height: int) -> list[Content]:
         rows, room = len(lines) - 1, max(height - 1, 1)
@@ -187,8 +200,8 @@ class ScenarioTable(FrameLines, can_focus=True):
         title += f" · {self._first_visible + 1}–{self._first_visible + room} of {rows} ↑ ↓" if rows > room else ""
         if title != self.border_title:
             self.border_title = title
-        self._scenario_by_line = self._scenario_by_line[self._first_visible :]
-        return [lines[0], *lines[1 + self._first_visible :]]
+        self._scenario_by_line = self._scenario_by_line[self._first_visible :][:room]
+        return [lines[0], *lines[1 + self._first_visible :][:room]]
 
     def on_mouse_scroll_up(self) -> None:
         self.action_move(-1)
@@ -208,7 +221,7 @@ class ScenarioTable(FrameLines, can_focus=True):
     ) -> Content:
         fields = row_fields(frame, row)
         running = row.status is RowStatus.RUNNING
-        marker = ("▲ " if row.generator_bound else "▸ ") if running else "  "
+        marker = "▸ " if running else "  "
         name = f"{marker}{fit(row.scenario.name, COLUMNS[0].width - 2)}"
         fields["scenario"] = name
         values = (

@@ -1,6 +1,7 @@
 """What happened in a run: leaders, terms, stretches without writes, faults, by the timeline and the elections."""
 
 from dataclasses import replace
+from itertools import pairwise
 
 import pytest
 
@@ -12,11 +13,12 @@ from confman_tui.results.reports.chart_data import MAX_ROWS_DRAWN, time_chart_da
 from confman_tui.results.reports.time_charts import throughput_graph, time_charts
 from confman_tui.results.reports.writing import load_run_data
 from confman_tui.results.store.run_store import RunStore
-from confman_tui.results.timeline.cluster_events import ClusterChanged, ElectionMeasured, WindowClosed
+from confman_tui.results.timeline.cluster_events import ClusterChanged, ElectionMeasured, SlicedSecond, WindowClosed
 from confman_tui.results.timeline.run_timeline import RunTimeline
 from tests.support import screen_runs
 from tests.support.report_runs import the_election, timeline
 from tests.support.result_samples import NODES, START
+from tests.support.stacked import samples_of
 
 
 @pytest.fixture(scope="module")
@@ -93,8 +95,30 @@ def test_no_line_leads_over_a_second_without_success_or_a_long_one(minute):
     story = time_chart_data(Timeline(tuple(rows)), RunTimeline(), (), ())
     assert story is not None
     at = [(round(point[0], 1), point[1]) for point in throughput_graph(story).lines[0].points if point is not None]
-    assert [second for second, _ in at] == [0, 0.5, 1.5, 2, 2, 2.5, 3, 3, 3.5, 4, 4, 6, 8, 8, 8.5, 9]
-    assert len({y for _, y in at[4:7]}) == len({y for _, y in at[10:13]}) == 1
+    assert all(x == next_x or y == next_y for (x, y), (next_x, next_y) in pairwise(at))
+    assert {(2, 0), (3, 0)} <= set(at)
+    assert not any(4 < x < 8 for x, _ in at)
+
+
+def test_a_last_row_of_milliseconds_is_no_spike(minute):
+    rows = (*minute.rows[:5], replace(minute.rows[5], ok=7, writes_ok=7, failed={}).with_duration(0.02))
+    graph = throughput_graph(time_chart_data(Timeline(rows), RunTimeline(), (), ()))
+    assert max(y for _, y in graph.lines[-1].points) <= 1.1 * max(row.ok for row in rows)
+
+
+def test_recorded_slices_put_an_outage_where_it_was(minute):
+    start, events = minute.rows[0].at, RunTimeline()
+    ends = [number / 200 for number in range(1_004) if not 2.33 < number / 200 < 3.61]
+    samples = list(samples_of(start, 6, [(start + at, "PUT", 5, None) for at in ends]))
+    events.sliced_seconds = [SlicedSecond(sample.start, sample.slices) for sample in samples]
+    rows = [replace(minute.rows[0], start=one.start, end=one.end, ok=one.ok, writes_ok=one.ok) for one in samples]
+    rows[-1] = rows[-1].with_duration(0.02)
+    data = time_chart_data(Timeline(tuple(rows)), events, (), ())
+    empty = [step for step in data.steps if not step.writes_ok]
+    assert (empty[0].start - start, empty[-1].end - start) == pytest.approx((2.33, 3.61), abs=0.1)
+    assert not any(step.p50_us for step in empty)
+    assert sum(step.writes_ok for step in data.steps) == len(ends)
+    assert max(y for _, y in throughput_graph(data).lines[0].points) < 220
 
 
 def test_no_rows_give_no_chart_data():

@@ -24,18 +24,18 @@ from confman_tui.results.graphs.model import (
 )
 from confman_tui.session import events
 from confman_tui.tui.charts.axis import ZOOM_SPANS_S, TimeAxis, TimeWindow
-from confman_tui.tui.charts.drawing import ansi_to_rows, draw
-from confman_tui.tui.charts.graphs import LatencyPlot, ThroughputPlot, seconds_per_point_for, time_ticks
-from confman_tui.tui.charts.lanes import Grid, Lanes, fit_label
+from confman_tui.tui.charts.columns import Grid, RequestColumns
+from confman_tui.tui.charts.drawing import ansi_to_rows
+from confman_tui.tui.charts.graphs import LatencyPlot, ThroughputPlot
+from confman_tui.tui.charts.lanes import fit_label
 from confman_tui.tui.charts.palette import CAUSE_ROLES, LANE_GLYPHS, STATE_GLYPHS, role_colors, term_color
 from confman_tui.tui.charts.strips import Row, StripCache, changed_spans, row_of
-from confman_tui.tui.charts.ticks import LinearScale, LogScale, linear_top_and_step
+from confman_tui.tui.charts.ticks import LinearScale, LogScale, RowScale, linear_top_and_step, time_ticks
 from confman_tui.tui.history.history import History
 from confman_tui.tui.widgets.cards import sparkline
 from tests.support.chart_history import NODES, SAMPLE, T0, Feed, view
 from tests.support.colour_vision import EYES, GROUNDS, contrast, distance
-
-NAMES = {NODES[0]: ":6100", NODES[1]: ":6200", NODES[2]: ":6300"}
+from tests.support.stacked import MARGIN, NAMES, plot_of, stack_of, texts
 
 
 def filled(seconds, **options):
@@ -45,15 +45,14 @@ def filled(seconds, **options):
     return history
 
 
-def text_of(spec):
-    assert spec is not None
-    return ["".join(str(part) for part in row[::2]) for row in draw(spec)]
+def graph_texts(graph, history, axis, width=60, height=14):
+    """The rows of one graph, from its title to the time axis."""
+    lanes = len(history.nodes) + 2
+    return texts(stack_of(graph).rows(axis, history, NAMES, (width, lanes + height), None))[lanes:]
 
 
 def lane_texts(history, axis, width=120, cursor=None):
-    numbers: dict[str, int] = {}
-    rows = Lanes().rows(axis, history, NAMES, width, lambda role: numbers.setdefault(role, len(numbers)), cursor)
-    return ["".join(str(part) for part in row[::2]).replace("\u00a0", " ") for row in rows]
+    return texts(stack_of().rows(axis, history, NAMES, (width, 5), cursor))
 
 
 # The axis
@@ -180,6 +179,28 @@ def test_a_logarithmic_scale_grows_at_once_and_shrinks_late():
     assert scale.fit(21, 180, 10) == (20, 200)
 
 
+@given(st.floats(1, 1e6), st.integers(2, 40))
+def test_the_ticks_of_a_linear_graph_are_round_and_evenly_spaced(highest, rows):
+    scale = RowScale.linear(highest, rows)
+    assert scale.height(highest) <= rows + 1e-6
+    assert len(scale.labels) >= 2
+    (every,) = {above - below for below, above in pairwise(scale.labels)}
+    assert f"{round(every * scale.per_row):e}"[:4] in ("1.00", "2.00", "5.00")
+    for row, label in scale.labels.items():
+        assert scale.height(float(label.replace("k", "e3"))) == pytest.approx(row)
+
+
+@given(st.floats(0.01, 1e3), st.floats(10, 1e3), st.integers(2, 40))
+def test_the_ticks_of_a_logarithmic_graph_are_round_and_evenly_spaced(low, factor, rows):
+    scale = RowScale.logarithmic(low, low * factor, rows)
+    assert scale.height(low * factor) <= rows + 1e-3
+    assert len({above - below for below, above in pairwise(scale.labels)}) <= 1
+    for row, label in scale.labels.items():
+        assert scale.height(float(label[:-1]) * 1000 if label[-1] == "s" else float(label)) == pytest.approx(
+            row, abs=0.3
+        )
+
+
 # Lanes
 
 
@@ -188,7 +209,7 @@ def test_lanes_show_the_story_of_an_election_without_colour():
     axis = TimeWindow(30.0).axis(T0 + 25)
     first, second, third, writes, terms = lane_texts(history, axis)
     assert first.startswith(":6100")
-    assert "━━━━⚑╳╳╳╳╳" in first.replace(" ", "")
+    assert "━━━━⚑╳╳╳" in first.replace(" ", "")
     assert first.rstrip().endswith("─")
     assert "┄" in second
     assert "·" in second
@@ -207,12 +228,12 @@ def test_write_downtime_is_labelled_with_its_length():
     history.apply(events.WindowClosed(WriteWindow(T0 + 10, T0 + 16.24, 0.05)))
     axis = TimeAxis(T0, T0 + 30, T0 + 30)
     assert " write downtime 6.24 s " in lane_texts(history, axis)[3]
-    assert "▒ downtime 6.24 s ▒" in lane_texts(history, TimeAxis(T0, T0 + 34, T0 + 34))[3]
+    assert "░ downtime 6.24 s ░" in lane_texts(history, TimeAxis(T0, T0 + 34, T0 + 34))[3]
     narrow = lane_texts(history, TimeAxis(T0 - 30, T0 + 30, T0 + 30), width=70)[3]
     assert "6.24 s" in narrow
     assert "downtime" not in narrow
     far = lane_texts(history, TimeAxis(T0 - 570, T0 + 30, T0 + 30), width=60)[3]
-    assert "▒" in far
+    assert "░" in far
     assert "6.2" not in far, "a text of four cells would look like 44 seconds"
 
 
@@ -226,14 +247,14 @@ def test_not_probed_is_neither_success_nor_outage():
     assert "·" not in lane[:36]
     assert " no writes sent " in lane
     assert set(lane[48:].replace(" no writes sent ", "").strip()) == {"·"}
-    assert "▒" not in lane
+    assert "░" not in lane
 
 
 def test_a_short_outage_does_not_vanish_when_zoomed_out():
     history = filled(300, election_every=120.0)
     lanes = lane_texts(history, TimeWindow(600.0).axis(T0 + 300), width=80)
     assert "╳" in "".join(lanes[:3])
-    assert "▒" in lanes[3]
+    assert set("░┆│") & set(lanes[3])
 
 
 def test_cells_keep_their_content_while_the_axis_moves():
@@ -265,95 +286,33 @@ def test_every_state_has_its_own_glyph_in_cards():
     assert len(set(STATE_GLYPHS.values())) == len(NodeState)
 
 
-@pytest.mark.heavy
 @pytest.mark.parametrize("width", [40, 57, 70, 111])
-def test_an_outage_is_as_wide_wherever_it_lies_and_hides_no_write_that_was_served(width):
-    history = History()
-    history.apply(events.ConfigurationChanged("small", 5, 20, NODES[0], NODES, True))
-    for second in range(60):
-        sample = replace(SAMPLE, start=T0 + second, end=T0 + second + 1, failed={}, writes_ok=100)
-        history.apply(events.SampleRecorded("write-10u", sample, NODES[0], 6))
-        slots = tuple((T0 + second + slot * 0.05, 5) for slot in range(20) if not 10 <= second + slot * 0.05 < 11.24)
-        history.apply(events.WritesAcknowledged(slots, T0 + second + 1))
+def test_an_outage_is_as_wide_wherever_it_lies_and_no_label_hides_a_write(width):
+    history, _ = history_of(*map(second, range(60)))
+    for number in range(60):
+        slots = tuple((T0 + number + slot * 0.05, 5) for slot in range(20) if not 10 <= number + slot * 0.05 < 11.24)
+        history.apply(events.WritesAcknowledged(slots, T0 + number + 1))
     history.apply(events.WindowClosed(WriteWindow(T0 + 10, T0 + 11.24, 0.05)))
-    widths = set()
-    for tenth in range(20):
-        axis = TimeAxis(T0 + tenth / 10, T0 + 60 + tenth / 10, T0 + 60)
-        lines = text_of(LatencyPlot().spec(axis, history, width, 14))
-        widths.add(max(line.count("▒") for line in lines))
-        assert any("1.24s" in line for line in lines), "its length stands in the graph, narrow as it is"
-    assert len(widths) == 1
-    assert min(widths) >= 1
+    axes = [TimeAxis(T0 + tenth / 10, T0 + 60 + tenth / 10, T0 + 60) for tenth in range(20)]
+    (cells,) = {graph_texts(LatencyPlot(), history, axis, width)[-2].count("░") for axis in axes}
+    assert cells >= 1
     for span in (60.0, 120.0, 300.0):
-        lane = lane_texts(history, TimeAxis(T0, T0 + span, T0 + 60), width)[3]
-        window = lane[7:].strip()
-        assert window.count("▒") >= 1 or "1.2" in window
-        counted = window.replace("▒", "").replace("1.2s", "").replace("1.24 s", "").replace(" no writes sent ", "")
-        assert not set(counted) & set("0123456789.s"), "no label over writes that were served"
-
-
-def test_a_wide_outage_has_its_length_inside():
-    history = History()
-    for second in range(30):
-        sample = replace(SAMPLE, start=T0 + second, end=T0 + second + 1, failed={}, writes_ok=100)
-        history.apply(events.SampleRecorded("write-10u", sample, NODES[0], 6))
-    history.apply(events.WindowClosed(WriteWindow(T0 + 10, T0 + 16.24, 0.05)))
-    lines = text_of(LatencyPlot().spec(TimeAxis(T0, T0 + 30, T0 + 30), history, 90, 14))
-    assert any("▒6.24s▒" in line for line in lines)
-    assert not any("▮" in line for line in lines)
-
-
-def test_an_outage_that_has_just_begun_has_no_length_yet():
-    history = filled(20)
-    for seconds, labelled in ((0.07, False), (0.9, True)):
-        history.apply(events.WritesAcknowledged((), T0 + 20 + seconds, WriteWindow(T0 + 20, None, 0.05)))
-        lines = text_of(LatencyPlot().spec(TimeAxis(T0, T0 + 60, T0 + 20 + seconds), history, 60, 14))
-        assert any(f"▮{seconds:.2f}s" in line for line in lines) is labelled
-
-
-def test_a_scenarios_name_lies_on_no_other_label():
-    for start in range(24, 44):
-        history = History()
-        for second in range(60):
-            sample = replace(SAMPLE, start=T0 + second, end=T0 + second + 1, failed={}, writes_ok=100)
-            history.apply(events.SampleRecorded("drill", sample, NODES[0], 6))
-        history.apply(events.WindowClosed(WriteWindow(T0 + 29, T0 + 30.58, 0.05)))
-        history.apply(events.ScenarioStarted("drill", T0 + start, 10, 30.0, 100, 1024))
-        lines = text_of(ThroughputPlot().spec(TimeAxis(T0, T0 + 60, T0 + 60), history, 80, 8))
-        assert any("1.58s" in line for line in lines), start
-        assert not any("drill1" in line or "drill▮" in line or "sdrill" in line for line in lines), start
-
-
-def test_areas_are_solid_and_so_are_p50_and_p99():
-    history = filled(40)
-    axis = TimeWindow(60.0).axis(T0 + 40)
-    dots = {chr(code) for code in range(0x2801, 0x2900)}
-    solid = set("".join(text_of(ThroughputPlot().spec(axis, history, 60, 14))))
-    assert "█" in solid
-    assert not solid & dots
-    latency = set("".join(text_of(LatencyPlot().spec(axis, history, 60, 14))))
-    assert not latency & dots
-    assert latency & set("▀▄▌▐▖▗▘▝▙▛▜▟")
+        lane = lane_texts(history, TimeAxis(T0, T0 + span, T0 + 60), width)[0][MARGIN:]
+        assert "░" in lane
+        assert not set(lane) & set("0123456789")
 
 
 def test_the_scale_follows_what_is_to_be_seen():
-    history = History()
-    for second in range(300):
-        ok = 4_000 if second < 100 else 90
-        sample = replace(SAMPLE, start=T0 + second, end=T0 + second + 1, failed={}, writes_ok=ok,
-                         p99_us=900_000 if second < 100 else 400)  # fmt: skip
-        history.apply(events.SampleRecorded("write-10u", sample, NODES[0], 6))
+    history, _ = history_of(
+        *(replace(second(n, 4_000), p99_us=900_000) if n < 100 else second(n, 90) for n in range(300))
+    )
     now = T0 + 300
-    for plot in (ThroughputPlot(), LatencyPlot()):
-        high = [
-            spec.y_high
-            for axis in (TimeAxis(T0, now, now), TimeAxis(now - 60, now, now), TimeAxis(T0, T0 + 60, now, live=False),
-                         TimeAxis(now - 60, now - 30, now, live=False))
-            if (spec := plot.spec(axis, history, 80, 14)) is not None
-        ]  # fmt: skip
-        assert high[0] == high[2]
-        assert high[1] < high[0] / 5, "zoomed in, at once"
-        assert high[3] < high[2] / 5, "scrolled, at once"
+    axes = (TimeAxis(T0, now, now), TimeAxis(now - 60, now, now), TimeAxis(T0, T0 + 60, now, live=False),
+            TimeAxis(now - 60, now - 30, now, live=False))  # fmt: skip
+    for plot, high in ((ThroughputPlot(), "2k _"), (LatencyPlot(), "100 _")):
+        stack = stack_of(plot)
+        drawn = ["\n".join(texts(stack.rows(axis, history, NAMES, (80, 14), None))) for axis in axes]
+        assert [high in one for one in drawn] == [True, False, True, False], "zoomed or scrolled, at once"
 
 
 @pytest.mark.parametrize("dark", [True, False])
@@ -395,7 +354,7 @@ cells = st.lists(st.tuples(st.sampled_from("ab ░"), st.integers(0, 3)), min_si
 def test_changes_are_found(old, new):
     size = min(len(old), len(new))
     old, new = old[:size], new[:size]
-    before, after = (row_of([c for c, _ in row], [s for _, s in row]) for row in (old, new))
+    before, after = (row_of(row, int) for row in (old, new))
     spans = list(changed_spans(before, after))
     covered = {cell for begin, end in spans for cell in range(begin, end)}
     for index, (one, other) in enumerate(zip(old, new, strict=True)):
@@ -428,89 +387,44 @@ def test_ansi_becomes_rows_of_whole_width():
 # Graphs
 
 
-@pytest.mark.heavy
-@pytest.mark.parametrize(("width", "height"), [(28, 6), (40, 8), (58, 14), (98, 22), (200, 30)])
+@pytest.mark.parametrize(("width", "height"), [(28, 6), (40, 12), (58, 14), (98, 22), (200, 30)])
 @pytest.mark.parametrize("span", [15.0, 60.0, 600.0])
-def test_graphs_fill_their_cells_exactly(width, height, span):
-    history = filled(100)
-    axis = TimeWindow(span).axis(T0 + 100)
-    for plot in (ThroughputPlot(), LatencyPlot()):
-        lines = text_of(plot.spec(axis, history, width, height))
-        assert len(lines) == height
-        assert {len(line) for line in lines} == {width}
-        assert "now" in lines[-1]
-
-
-def test_no_series_exceeds_max_points():
-    history = filled(700)
-    for span in ZOOM_SPANS_S:
-        axis = TimeWindow(span).axis(T0 + 700)
-        for plot in (ThroughputPlot(), LatencyPlot()):
-            spec = plot.spec(axis, history, 100, 20)
-            assert spec is not None
-            for layer in spec.layers:
-                if layer.kind != "columns":
-                    assert sum(len(xs) for xs, _ in layer.segments) <= 180
-        assert span / seconds_per_point_for(span) <= 120
+def test_the_stack_fills_its_cells_exactly(width, height, span):
+    stack = stack_of(ThroughputPlot(), LatencyPlot())
+    lines = texts(stack.rows(TimeWindow(span).axis(T0 + 50), filled(50), NAMES, (width, height), 3))
+    assert len(lines) == height
+    assert {len(line) for line in lines} == {width}
+    assert "now" in lines[-1]
 
 
 def test_an_election_on_the_graphs():
-    history = filled(40)
-    axis = TimeWindow(60.0).axis(T0 + 40)
-    throughput = text_of(ThroughputPlot().spec(axis, history, 60, 14))
-    assert "term 8" in throughput[0]
-    assert "write-10u" in throughput[0]
-    assert any("│" in line[6:] for line in throughput)
-    assert any("▒" in line for line in throughput)
-    assert any("×" in line for line in throughput)
-    assert any("◇" in line for line in throughput)
+    history, axis = filled(40), TimeWindow(60.0).axis(T0 + 40)
+    throughput = graph_texts(ThroughputPlot(), history, axis, 120)
+    assert "write-10u" in throughput[1]
+    assert set("┆│░×◇█") <= set("".join(throughput[1:]))
     plot = LatencyPlot()
+    assert [series.name for series in plot_of(plot, axis, history).series] == ["p50", "p99"]
     plot.all_percentiles = True
-    latency = text_of(plot.spec(axis, history, 60, 14))
-    assert [next(name for name in ("max", "p99", "p95", "p50") if name in line) for line in latency if " p" in line or
-            " max" in line] == ["max", "p99", "p95", "p50"]  # fmt: skip
-    assert any("•" in line for line in latency)
+    assert [series.name for series in plot_of(plot, axis, history).series] == ["p50", "p95", "p99", "max"]
 
 
-def test_a_warm_up_is_dotted_as_far_as_it_has_passed():
-    history = History()
+def test_a_warm_up_has_a_name_and_a_colour_of_its_own():
+    history, _ = history_of(*(replace(second(n), warmup=n < 30) for n in range(20, 35)))
     history.apply(events.ScenarioStarted("write-10u", T0 + 20, 10, 30.0, 100, 1024, warmup_s=10.0))
-
-    def dotted(upto):
-        """Seconds of the axis that are dotted, with a second a column."""
-        spec = LatencyPlot().spec(TimeAxis(T0, T0 + 60, T0 + upto), history, 69, 14)
-        row = text_of(spec)[-3][5:]
-        return [at for at, cell in enumerate(row) if cell == "·"]
-
-    for second in range(20, 35):
-        warmup = second < 30
-        sample = replace(SAMPLE, start=T0 + second, end=T0 + second + 1, failed={}, warmup=warmup)
-        history.apply(events.SampleRecorded("write-10u", sample, NODES[0], 6))
-        if second == 24:
-            assert dotted(25) == list(range(20, 25))
-    assert dotted(58) == list(range(20, 30))
-    spec = ThroughputPlot().spec(TimeAxis(T0, T0 + 60, T0 + 35), history, 65, 14)
-    assert spec is not None
-    areas = {
-        layer.role: (layer.segments[0][0][0], layer.segments[0][0][-1]) for layer in spec.layers if layer.kind == "area"
+    axis = TimeAxis(T0, T0 + 60, T0 + 35)
+    bars = {
+        one.name: [at for at, rate in enumerate(one.values) if rate]
+        for one in plot_of(ThroughputPlot(), axis, history).bars
     }
-    assert areas == {"ok": (30.0, 35.0), "dim": (20.0, 30.0)}
+    assert bars == {"writes": list(range(30, 35)), "warm-up": list(range(20, 30))}
+    assert graph_texts(ThroughputPlot(), history, axis, 60 + MARGIN)[1].index("warm-up") == MARGIN + 20
 
 
-def test_a_single_second_of_failures_is_seen_whatever_the_scale():
-    history = History()
-    for second in range(600):
-        failed = {Cause.TIMEOUT: 1} if second == 300 else {}
-        ok = 9_000 if second == 350 else 100
-        sample = replace(SAMPLE, start=T0 + second, end=T0 + second + 1, failed=failed, writes_ok=ok)
-        history.apply(events.SampleRecorded("write-10u", sample, NODES[0], 6))
-    plot = ThroughputPlot()
-    spec = plot.spec(TimeAxis(T0, T0 + 600, T0 + 600), history, 60, 12)
-    lines = text_of(spec)
+def test_a_single_failure_is_seen_whatever_the_scale():
+    history, _ = history_of(*(replace(second(n, 9_000), failed={Cause.TIMEOUT: int(n == 300)}) for n in range(600)))
+    title, *lines = graph_texts(ThroughputPlot(), history, TimeAxis(T0, T0 + 600, T0 + 600), 67)
     assert sum(line.count("…") for line in lines) == 1
-    assert spec is not None
-    assert spec.y_high >= 9_000, "the best second is on the axis though it is merged with four others"
-    assert ("…", "timeout", "timeout") in plot.legend, "a count would go down while time scrolls"
+    assert "… timeout" in title
 
 
 def history_of(*samples):
@@ -521,15 +435,11 @@ def history_of(*samples):
     return history, TimeAxis(T0, T0 + 10, T0 + 10, live=False)
 
 
-def lines_of(samples):
-    """The stretches of throughput and of p99 that are drawn."""
+def values_of(*samples):
+    """The throughput and the p99 in columns of half a second."""
     history, axis = history_of(*samples)
-    throughput, latency = ThroughputPlot().spec(axis, history, 80, 12), LatencyPlot().spec(axis, history, 80, 12)
-    assert throughput is not None
-    assert latency is not None
-    area = next(layer for layer in throughput.layers if layer.kind == "area")
-    p99 = next(layer for layer in latency.layers if layer.role == "p99")
-    return area.segments, p99.segments
+    (writes,), (_, p99) = (plot_of(plot, axis, history, 20).series for plot in (ThroughputPlot(), LatencyPlot()))
+    return [rate and round(rate) for rate in writes.values], p99.values
 
 
 def second(start, ok=100, lasted=1.0):
@@ -537,48 +447,36 @@ def second(start, ok=100, lasted=1.0):
     return replace(SAMPLE, start=T0 + start, end=T0 + start + lasted, writes_ok=ok, **latency)
 
 
-def test_a_second_without_success_has_no_latency_and_no_ramp():
-    """The cluster stood still in [2, 3): p99 says nothing of it, and throughput has no area there."""
-    area, p99 = lines_of([second(0), second(1), second(2, ok=0), second(3), second(4)])
-    assert [run[0] for run in p99] == [[0.5, 1.5], [3.5, 4.5]]
-    assert area == [
-        ([0.0, 0.5, 1.5, 2.0], [100, 100, 100, 100]),
-        ([3.0, 3.5, 4.5, 5.0], [100, 100, 100, 100]),
-    ]
+def test_seconds_without_slices_are_steps_with_nothing_where_no_request_succeeded():
+    rates, p99 = values_of(second(0), second(1, ok=40), second(2, ok=0), second(3), second(5))
+    assert rates[:13] == [100, 100, 40, 40, 0, 0, 100, 100, None, None, 100, 100, None]
+    assert [value is not None for value in p99] == list(map(bool, rates))
 
 
 def test_a_stall_of_the_load_is_one_level_stretch_at_its_true_rate():
     """A load that stood still gives one long sample: 40 requests in four seconds are 10 a second, and no peak."""
-    area, p99 = lines_of([second(0), second(1), second(2, ok=40, lasted=4.0), second(6)])
-    assert area[1] == ([2.0, 4.0, 6.0], [10, 10, 10])
-    assert p99 == [([0.5, 1.5], [5.0, 5.0]), ([2.0, 4.0, 6.0], [5.0, 5.0, 5.0]), ([6.5], [5.0])]
+    assert values_of(second(0), second(1, ok=40, lasted=4.0), second(5))[0][:12] == [100, 100, *[10] * 8, 100, 100]
 
 
-@given(
-    st.lists(st.tuples(st.integers(0, 300), st.sampled_from([0.0, 0.0, 0.7, 3.0]), st.sampled_from([1.0, 1.0, 2.5])))
-)
-def test_periods_without_samples_stay_empty(parts):
-    """Whatever stalls and gaps there are: a line that leads from one moment to the next has a sample under it."""
-    samples, at = [second(0)], 1.0
-    for ok, gap, lasted in parts[:6]:
-        samples.append(second(at + gap, ok, lasted))
-        at += gap + lasted
-    area, p99 = lines_of(samples)
-    for run in [*area, *p99]:
-        for x in [one + (other - one) * share for one, other in pairwise(run[0]) for share in (0.1, 0.5, 0.9)]:
-            assert any(one.start - T0 - 0.01 <= x <= one.end - T0 + 0.01 for one in samples)
-    silent = [(one.start - T0, one.end - T0) for one in samples if one.ok == 0]
-    for begin, end in silent:
-        assert not any(begin + 0.01 < x < end - 0.01 for run in p99 for x in run[0])
-        assert all(y == 0 for run in area for x, y in zip(*run, strict=True) if begin + 0.01 < x < end - 0.01)
+def test_a_last_sample_of_milliseconds_is_no_spike():
+    assert max(filter(None, values_of(second(0), second(1), second(2, ok=7, lasted=0.02))[0])) == 100
+
+
+def test_columns_that_grow_sample_by_sample_equal_those_made_at_once():
+    history, growing, window = History(), RequestColumns(), TimeWindow(15.0)
+    feed = Feed(T0)
+    for now in (T0 + step * 0.7 for step in range(1, 130)):
+        for event in feed.until(now):
+            history.apply(event)
+        grid = Grid.of(window.axis(now), 50)
+        assert growing.of(grid, history, now) == RequestColumns().of(grid, history, now)
 
 
 def test_without_samples_there_is_nothing_to_draw():
     history = History()
     history.apply(events.ClusterChanged(view(T0, NodeState.LEADER, leader=NODES[0]), 0.0))
-    axis = TimeWindow().axis(T0)
-    assert ThroughputPlot().spec(axis, history, 60, 12) is None
-    assert LatencyPlot().spec(axis, history, 60, 12) is None
+    for plot in (ThroughputPlot(), LatencyPlot()):
+        assert any("no request yet" in line for line in graph_texts(plot, history, TimeWindow().axis(T0)))
 
 
 def test_sparklines_show_hiccups_and_silence():
@@ -591,7 +489,9 @@ def test_sparklines_show_hiccups_and_silence():
 
 
 @pytest.mark.parametrize("dark", [True, False])
-@pytest.mark.parametrize("series", [("p50", "p95", "p99", "p99.9", "max"), ("ok", *sorted(set(CAUSE_ROLES.values())))])
+@pytest.mark.parametrize(
+    "series", [("p50", "p95", "p99", "p99.9", "max"), ("ok", *sorted(set(CAUSE_ROLES.values()))), ("writes", "reads")]
+)
 def test_colour_blind_people_can_distinguish_series(dark, series):
     colors = role_colors(dark)
     for eye in EYES:

@@ -1,6 +1,4 @@
-"""The lane of reads, and where it has room."""
-
-import pytest
+"""The lane of reads."""
 
 from confman_tui.checks.reads.analysis import ReadGuarantee, StaleRead
 from confman_tui.cluster.states import NodeState
@@ -9,9 +7,7 @@ from confman_tui.tui.charts.axis import TimeWindow
 from confman_tui.tui.charts.lanes import FRESH_GLYPH, REFUSED_GLYPH, STALE_GLYPH, Grid, Lanes, reads_lane
 from confman_tui.tui.history.history import History
 from confman_tui.tui.history.reads import ReadStore
-from confman_tui.tui.layout import MIN_LOG_ROWS, plan_layout, with_reads, with_thresholds
 from tests.support.chart_history import NODES, T0, view
-from tests.support.screen import total_rows
 
 GRID = Grid(T0, 1.0, 20)
 
@@ -63,22 +59,9 @@ def test_reads_have_a_lane_only_where_they_are_checked():
     names = dict(zip(NODES, ("a", "b", "c"), strict=True))
 
     def labels(**more):
-        rows = Lanes().rows(TimeWindow(60.0).axis(T0 + 5), history, names, 60, lambda role: 0, **more)
-        return ["".join(str(part) for part in row[::2]).split(" ")[0] for row in rows]
+        return [label for label, _, _ in Lanes(**more).rows(TimeWindow(60.0).axis(T0 + 5), GRID, history, names)]
 
     assert labels() == ["a", "b", "c", "writes", "term"]
     history.apply(RegistersRead(((T0 + 1, 1, 0, 0),), T0 + 1))
     assert labels() == ["a", "b", "c", "writes", "reads", "term"]
     assert labels(reads=False) == ["a", "b", "c", "writes", "term"]
-
-
-@pytest.mark.parametrize(("width", "height"), [(60, 20), (80, 24), (120, 40), (200, 50), (60, 60)])
-def test_the_lane_takes_its_row_from_what_has_rows_to_give(width, height):
-    before = plan_layout(width, height, 3, 6)
-    for made in (before, with_thresholds(before)):
-        after = with_reads(made)
-        assert total_rows(after) == total_rows(made)
-        assert after.timeline - made.timeline in (0, 1)
-        assert after.log == 0 or after.log >= MIN_LOG_ROWS
-    # at 60 × 20 there is none to give
-    assert with_reads(before).timeline == before.timeline + ((width, height) != (60, 20))

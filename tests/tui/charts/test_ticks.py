@@ -4,7 +4,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from confman_tui.tui.charts.axis import whole_run_axis
-from confman_tui.tui.charts.graphs import time_ticks
+from confman_tui.tui.charts.ticks import time_ticks
 
 
 @given(st.floats(0.01, 100_000), st.integers(1, 300))

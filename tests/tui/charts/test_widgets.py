@@ -1,11 +1,9 @@
 """The graphs and the timeline in a running app, drawn by the real renderer."""
 
 import re
-from functools import partial
 
 import pytest
 from textual.app import App
-from textual.containers import Horizontal
 from textual.geometry import Region
 from textual.widget import Widget
 from textual.widgets import Static
@@ -14,23 +12,26 @@ from confman_tui.cluster.states import ClusterView, NodeState, NodeView
 from confman_tui.session import events
 from confman_tui.tui.base_app import STYLESHEET_DIR
 from confman_tui.tui.charts.axis import TimeWindow, format_clock
+from confman_tui.tui.charts.graphs import LatencyPlot, ThroughputPlot
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.history.history import History
 from confman_tui.tui.widgets.graphs.base import ChartWidget
-from confman_tui.tui.widgets.graphs.graph import LatencyGraph, ThroughputGraph
+from confman_tui.tui.widgets.graphs.graph import GraphWidget
 from confman_tui.tui.widgets.graphs.timeline import ClusterTimeline
 from tests.support.chart_history import Feed
+from tests.support.graph_spec import spec
 from tests.support.waiting import until
 
 T0 = 1_800_000_000.0
 
 
 class Board(App[None]):
-    """A timeline over two graphs."""
+    """A timeline with two graphs, over a graph of results."""
 
     CSS_PATH = STYLESHEET_DIR / "dashboard.tcss"
     CSS = """
     ClusterTimeline, GraphWidget { border: round $primary; }
+    ClusterTimeline { height: 2fr; }
     .hidden { display: none; }
     """
 
@@ -42,12 +43,13 @@ class Board(App[None]):
         self.window = TimeWindow()
         self.notices: list[str] = []
         self.renderer = ChartRenderer(self.notices.append, restart_gap_s=0.2)
+        self.timeline = ClusterTimeline(self.window)
+        self.timeline.plots = ThroughputPlot(), LatencyPlot()
+        self.graph = GraphWidget(self.renderer, empty_text="no result yet")
 
     def compose(self):
-        yield ClusterTimeline(self.window, id="timeline")
-        with Horizontal():
-            yield ThroughputGraph(self.renderer, empty_text="press 2 to run write-10u", id="throughput")
-            yield LatencyGraph(self.renderer, id="latency")
+        yield self.timeline
+        yield self.graph
         yield Static("below")
 
     def on_unmount(self):
@@ -60,12 +62,7 @@ class Board(App[None]):
         self.show()
 
     def show(self):
-        axis = self.window.axis(self.time)
-        for widget in self.query(ChartWidget):
-            if isinstance(widget, ClusterTimeline):
-                widget.show(axis, self.history)
-            elif isinstance(widget, ThroughputGraph | LatencyGraph):
-                widget.show(partial(widget.plot.spec, axis, self.history))
+        self.timeline.show(self.window.axis(self.time), self.history)
 
     def on_cluster_timeline_view_changed(self):
         self.show()
@@ -86,67 +83,45 @@ def drawn(widget):
 
 
 @pytest.mark.heavy
-@pytest.mark.parametrize(
-    "size", [(60, 20), (120, 40), *(pytest.param(size, marks=pytest.mark.slow) for size in [(80, 24), (200, 50)])]
-)
-async def test_everything_is_drawn_at_the_widgets_size(size):
-    app = Board()
-    async with app.run_test(size=size) as pilot:
-        graph, timeline = app.query_one(ThroughputGraph), app.query_one(ClusterTimeline)
-        await pilot.pause()
-        assert any("press 2 to run write-10u" in line for line in lines(graph))
-        app.advance(50)
-        await until(lambda: drawn(graph) and drawn(app.query_one(LatencyGraph)))
-        await pilot.pause()
-        for widget in app.query(ChartWidget):
-            assert {len(line) for line in lines(widget)} == {widget.size.width}
-        assert len(lines(timeline)) == 5
-        assert timeline.region.height == 7
-        assert app.notices == []
-
-
-@pytest.mark.heavy
 async def test_a_change_of_size_at_any_moment_ends_with_the_right_picture():
     app = Board()
     async with app.run_test(size=(120, 40)) as pilot:
-        app.advance(50)
+        await pilot.pause()
+        assert any("no result yet" in line for line in lines(app.graph))
+        app.graph.show(spec)
         for width, height in ((80, 24), (61, 20), (200, 50), (90, 30)):
             await pilot.resize_terminal(width, height)
-            app.advance(1)
-        graph = app.query_one(ThroughputGraph)
-        await until(lambda: drawn(graph) and app.renderer.idle)
-        await until(lambda: {len(line.rstrip()) <= graph.size.width for line in lines(graph)} == {True})
-        assert lines(graph)[-1].rstrip().endswith("now")
-        assert lines(graph)[-2].startswith("    └")
+            app.advance(20)
+        await until(lambda: drawn(app.graph) and app.renderer.idle)
+        for widget in app.query(ChartWidget):
+            assert {len(line) for line in lines(widget)} == {widget.size.width}
+        assert lines(app.timeline)[-1].endswith("now╵")
+        assert lines(app.graph)[-2].startswith("    └")
+        assert app.notices == []
 
 
 @pytest.mark.heavy
 async def test_a_hidden_graph_asks_for_nothing_and_is_drawn_when_shown():
     app = Board()
     async with app.run_test(size=(120, 40)) as pilot:
-        graph = app.query_one(LatencyGraph)
-        graph.add_class("hidden")
+        app.graph.add_class("hidden")
         await pilot.pause()
-        app.advance(50)
-        await until(lambda: drawn(app.query_one(ThroughputGraph)))
-        assert not drawn(graph)
-        graph.remove_class("hidden")
-        await until(lambda: drawn(graph))
+        app.graph.show(spec)
+        assert app.renderer.pid is None
+        app.graph.remove_class("hidden")
+        await until(lambda: drawn(app.graph))
 
 
-@pytest.mark.heavy
 async def test_only_what_changed_is_written(monkeypatch):
     app = Board()
     async with app.run_test(size=(120, 40)) as pilot:
         app.advance(50.1)
-        graph = app.query_one(ThroughputGraph)
-        await until(lambda: drawn(graph) and app.renderer.idle)
         await pilot.pause()
         written: list[Region] = []
         change = Widget._set_dirty
 
         def note(self, *regions):
-            if self is graph:
+            if self is app.timeline:
                 written.extend(regions or [self.size.region])
             change(self, *regions)
 
@@ -155,39 +130,35 @@ async def test_only_what_changed_is_written(monkeypatch):
         await pilot.pause()
         assert written == [], "the same picture again"
         app.advance(1.0)
-        await until(lambda: app.renderer.idle and bool(written))
         cells = sum(region.width * region.height for region in written)
-        assert 0 < cells < graph.size.width * graph.size.height / 4, "a second more grows at the right edge only"
+        assert 0 < cells < app.timeline.size.area / 10, "a second more grows at the right edge only"
 
 
 async def test_the_picture_follows_the_theme():
     app = Board()
     async with app.run_test(size=(100, 30)) as pilot:
         app.advance(50)
-        graph = app.query_one(ThroughputGraph)
-        await until(lambda: drawn(graph))
-        dark, legend = {str(segment.style) for segment in graph.render_line(8)}, str(graph.border_subtitle)
-        assert "ok" in legend
+        timeline = app.timeline
+        dark, legend = {str(segment.style) for segment in timeline.render_line(8)}, str(timeline.border_subtitle)
         app.theme = "textual-light"
         await pilot.pause()
-        await until(lambda: not dark & {str(segment.style) for segment in graph.render_line(8)})
-        assert str(graph.border_subtitle) != legend, "the legend in the border has the new theme's colours"
+        await until(lambda: not dark & {str(segment.style) for segment in timeline.render_line(8)})
+        assert str(timeline.border_subtitle) != legend, "the legend in the border has the new theme's colours"
 
 
 @pytest.mark.heavy
 async def test_a_dead_renderer_comes_back_by_itself():
     app = Board()
     async with app.run_test(size=(120, 40)):
-        app.advance(50)
-        graph = app.query_one(ThroughputGraph)
-        await until(lambda: drawn(graph))
+        app.graph.show(spec)
+        await until(lambda: drawn(app.graph))
         first = app.renderer.pid
         assert app.renderer._child is not None
         app.renderer._child.process.kill()
         await until(lambda: app.notices == ["graph renderer restarted"])
-        app.advance(2)
+        app.graph.show(lambda width, height: spec(width, height - 1))
         await until(lambda: app.renderer.idle and app.renderer.pid not in (None, first))
-        assert drawn(graph)
+        assert drawn(app.graph)
     assert app.renderer.pid is None
 
 
@@ -232,16 +203,16 @@ async def test_zoom_and_scroll_change_all_panes():
     app = Board()
     async with app.run_test(size=(120, 30)) as pilot:
         app.advance(150)
-        timeline, graph = app.query_one(ClusterTimeline), app.query_one(ThroughputGraph)
+        timeline = app.timeline
         timeline.focus()
         await pilot.press("minus")
         await pilot.pause()
         assert "last 2 min" in str(timeline.border_title)
-        await until(lambda: any("-60s" in line or "-1m" in line for line in lines(graph)[-1:]))
+        await until(lambda: any("-60s" in line or "-1m" in line for line in lines(timeline)[-1:]))
         await pilot.press("plus", "plus", "pageup")
         await pilot.pause()
         assert "scrolled back" in str(timeline.border_title)
-        await until(lambda: lines(graph)[-1].count(":") >= 2)
+        await until(lambda: lines(timeline)[-1].count(":") >= 2)
         await pilot.press("end")
         await pilot.pause()
         assert str(timeline.border_title) == "cluster · last 30 s"
@@ -278,7 +249,6 @@ async def test_up_to_nine_nodes_have_a_lane_each():
         app.show()
         await pilot.pause()
         timeline = app.query_one(ClusterTimeline)
-        assert timeline.size.height == 11
         assert [line.split()[0] for line in lines(timeline)[:9]] == [f"host{i}:6100" for i in range(9)]
 
 
@@ -289,8 +259,5 @@ async def test_styles_do_not_grow_with_the_terms_that_pass():
     async with app.run_test(size=(100, 30)):
         for _ in range(40):
             app.advance(40)
-        graph, timeline = app.query_one(ThroughputGraph), app.query_one(ClusterTimeline)
-        await until(lambda: drawn(graph) and app.renderer.idle)
         assert len(app.history.timeline.roles.leader_changes(T0, app.time)) > 100
-        assert len(timeline._role_numbers) < 40
-        assert len(graph._role_numbers) < 40
+        assert len(app.timeline._role_numbers) < 100

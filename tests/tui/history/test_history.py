@@ -18,7 +18,7 @@ from confman_tui.tui.history.acks import AckStore
 from confman_tui.tui.history.history import History
 from confman_tui.tui.history.samples import SampleStore, merge_buckets
 from tests.support import screen_story
-from tests.support.chart_history import NODES, SAMPLE, T0, Feed, view
+from tests.support.chart_history import NODES, T0, Feed, view
 
 buckets = st.builds(
     lambda ok, failed, latency, scenario: (ok, failed, latency, scenario),
@@ -31,7 +31,7 @@ buckets = st.builds(
 
 def chain(parts):
     return [
-        SecondsBucket(T0 + i, T0 + i + 1, 1, ok, ok, failed, sum(failed.values()), *[latency] * 4, scenario)
+        SecondsBucket(T0 + i, T0 + i + 1, ok, ok, failed, *[latency] * 4, scenario)
         for i, (ok, failed, latency, scenario) in enumerate(parts)
     ]
 
@@ -49,8 +49,7 @@ def test_merging_keeps_sums_and_peaks(parts, seconds):
     assert sum(bucket.seconds for bucket in merged) == len(one_by_one)
     for cause in Cause:
         assert sum(b.failed.get(cause, 0) for b in merged) == sum(b.failed.get(cause, 0) for b in one_by_one)
-    assert max(b.ok_max for b in merged) == max(b.ok for b in one_by_one)
-    assert max(b.failed_max for b in merged) == max(b.failures for b in one_by_one)
+    assert sum(b.writes_ok for b in merged) == sum(b.writes_ok for b in one_by_one)
     assert peak(merged) == peak(one_by_one)
     assert all(bucket.end - bucket.start <= seconds for bucket in merged)
     assert {bucket.scenario for bucket in merged} == {bucket.scenario for bucket in one_by_one}
@@ -160,33 +159,19 @@ def test_the_first_change_of_a_recording_that_begins_under_a_leader_is_one():
     ]
 
 
-def test_outages_join_the_time_without_a_leader_and_the_time_without_writes():
-    history = History()
-    leader, follower, refused = NodeState.LEADER, NodeState.FOLLOWER, NodeState.REFUSED
-    history.apply(events.ClusterChanged(view(T0, leader, follower, follower, leader=NODES[0]), 0.0))
-    history.apply(events.FactObserved(Fact(FactKind.LEADER_LOST, T0 + 10, NODES[0], 6)))
-    history.apply(events.FactObserved(Fact(FactKind.LEADER_SERVING, T0 + 12, NODES[1], 7)))
-    history.apply(events.ClusterChanged(view(T0 + 20, refused, leader, follower, leader=NODES[1]), 0.0))
-    history.apply(events.WindowClosed(WriteWindow(T0 + 9.9, T0 + 12.1, 0.05)))
-    (outage,) = history.timeline.interruptions(T0, T0 + 60, T0 + 20)
-    assert outage == pytest.approx((T0 + 9.9, T0 + 12.1, 2.2))
-    assert history.timeline.interruptions(T0 + 11, T0 + 11.5, T0 + 20) == history.timeline.interruptions(
-        T0, T0 + 60, T0 + 20
-    )
-
-
 def test_an_open_window_grows_until_it_is_closed():
     history = History()
+
+    def lengths(now):
+        return [outage.seconds for outage in history.timeline.outages(T0, T0 + 60, T0 + now)]
+
     history.apply(events.WritesAcknowledged(((T0, 3),), T0 + 0.2))
     history.apply(events.WritesAcknowledged((), T0 + 2, WriteWindow(T0 + 0.05, None, 0.05)))
-    assert history.timeline.interruptions(T0, T0 + 60, T0 + 2)[0] == pytest.approx((T0 + 0.05, T0 + 2, 1.95))
+    assert lengths(2) == pytest.approx([1.95])
     history.apply(events.WritesAcknowledged(((T0 + 2.05, 1),), T0 + 2.2))
-    assert history.timeline.interruptions(T0, T0 + 60, T0 + 2.2)[0] == pytest.approx((T0 + 0.05, T0 + 2.05, 2.0)), (
-        "it does not vanish"
-    )
+    assert lengths(2.2) == pytest.approx([2.0]), "it does not vanish"
     history.apply(events.WindowClosed(WriteWindow(T0 + 0.05, T0 + 2.1, 0.05)))
-    (window,) = history.timeline.interruptions(T0, T0 + 60, T0 + 3)
-    assert window == pytest.approx((T0 + 0.05, T0 + 2.1, 2.05))
+    assert lengths(3) == pytest.approx([2.05])
 
 
 def test_a_moment_has_its_metrics():
@@ -202,10 +187,9 @@ def test_a_moment_has_its_metrics():
     assert during.faults == (fault,)
     before = history.moment_at(fault.at - 3, T0 + 40)
     assert (before.leader, before.term) == (NODES[0], 6)
-    assert before.request_metrics is not None
     assert before.acks_per_s > 50
     beyond = history.moment_at(T0 + 50, T0 + 40)
-    assert (beyond.leader, beyond.states, beyond.request_metrics) == (None, {}, None)
+    assert (beyond.leader, beyond.states) == (None, {})
 
 
 def test_health_gives_the_slowest_poll_of_each_second():
@@ -220,19 +204,6 @@ def test_health_gives_the_slowest_poll_of_each_second():
         history.apply(events.ClusterChanged(ClusterView(T0 + tenth / 10, nodes, NODES[0], 6, T0), 0.0))
     assert history.last_minute_polls(NODES[0]) == (0.001, 0.03, None), "the second that lasts is not counted yet"
     assert history.last_minute_polls("http://nobody") == ()
-
-
-def test_samples_are_merged_to_what_an_axis_can_show():
-    history = History()
-    for second in range(300):
-        failed = {Cause.REFUSED: 5} if second == 77 else {}
-        sample = replace(SAMPLE, start=T0 + second, end=T0 + second + 1, failed=failed)
-        history.apply(events.SampleRecorded("write-10u", sample, NODES[0], 6))
-    assert len(history.samples(T0, T0 + 60)) == 60
-    merged = history.samples(T0, T0 + 300, 3.0)
-    assert len(merged) == 100
-    assert sum(bucket.ok for bucket in merged) == 3_000
-    assert max(bucket.failed_max for bucket in merged) == 5
 
 
 @pytest.mark.slow

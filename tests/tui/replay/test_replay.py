@@ -28,6 +28,7 @@ what can be started.)"""
 
 
 def comparable(lines):
+    lines = [re.sub(r"(?<=^│) +(\d \S.*)?a all defaults", lambda keys: " " * len(keys[0]), line) for line in lines]
     """The screen without what must differ: the line that says that it is a replay, the line of keys, and and the
     keys that start or stop something live."""
     table = next(number for number, line in enumerate(lines) if "key scenario" in line)
@@ -148,7 +149,7 @@ async def test_neither_keys_nor_clicks_ask_the_session_for_anything(tmp_path, mo
         own = {key for action in REPLAY_KEYS.actions for key in action.key.split(",")}
         await replay.press(*sorted({action.key for action in ACTIONS} - own))
         assert replay.app.screen is replay.app.dashboard
-        for row in (1, 2, 8):
+        for row in (1, 2, 3):
             await replay.pilot.click("#table", offset=(3, row))
         await replay.pilot.pause()
         assert asked == []
@@ -180,10 +181,11 @@ async def test_help_and_palette_offer_the_keys_of_a_replay_only(tmp_path):
 
 async def test_recorded_notes_come_over_the_screen_but_no_dialog_opens(tmp_path):
     story: list[tuple[float, Event]] = [*saturated_run(START)]
+    story += [(START + 19, NoticeGiven(Level.WARNING, "a warning", START + 19))]
     story += [(START + 20, event) for event in drill(START, 2)]
     async with open_replay(record(tmp_path, story)) as replay:
         await replay.wait(30.0)
-        assert "The generator is the limit" in replay.toasts()[0]
+        assert replay.toasts() == ["a warning"]
         assert replay.app.screen is replay.app.dashboard
         await replay.press("v")
         assert replay.app.screen is not replay.app.dashboard

@@ -73,7 +73,7 @@ async def test_enter_opens_details_and_graphs_as_they_were_live(sizes, tmp_path)
             assert "write-10u · 2025-11-24" in board.text()
             if size[0] >= 120:
                 text = board.text()
-                for words in ("cluster · write-10u", "▒", "latency · ms, log", "latency histogram"):
+                for words in ("cluster · write-10u", "░", "latency · ms, log", "latency histogram"):
                     assert words in text
                 assert text.count("█") > 20, "the area of its requests"
             text = whole_text(board)

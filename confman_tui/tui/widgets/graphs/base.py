@@ -11,7 +11,7 @@ from textual.geometry import Region, Size
 from textual.strip import Strip
 from textual.style import Style as VisualStyle
 
-from confman_tui.tui.charts.palette import role_colors, term_color
+from confman_tui.tui.charts.palette import faint_colors, role_colors
 from confman_tui.tui.charts.strips import Row, StripCache
 from confman_tui.tui.textual_hacks import DirectCellsWidget
 
@@ -21,7 +21,7 @@ TitlePart = tuple[str, str]
 
 class ChartWidget(DirectCellsWidget):
     """Base of the graphs and the timeline: shows rows of (text, role number) in the theme's colours. A role is a style
-    name: a colour from `palette.role_colors` or `palette.term_role`, plus any of ``bold``, ``reverse``, ``dim``."""
+    name: a colour from `palette.role_colors`, any of ``bold`` and ``reverse``, and ``on`` with a background colour."""
 
     def __init__(self, *, id: str | None = None) -> None:
         super().__init__(id=id)
@@ -82,10 +82,8 @@ class ChartWidget(DirectCellsWidget):
         return self.app.current_theme.dark
 
     def color(self, role: str) -> str:
-        words = role.split()
-        if words[0] == "term":
-            return term_color(int(words[1]) if words[1].isdigit() else None, self.dark)
-        return role_colors(self.dark).get(words[0], role_colors(self.dark)["text"])
+        colors = role_colors(self.dark) | faint_colors(self.dark)
+        return colors.get(role.split()[0], colors["text"])
 
     def _restyle(self) -> None:
         if self._rows and self._last_style_cache_key != self._style_cache_key():
@@ -103,12 +101,13 @@ class ChartWidget(DirectCellsWidget):
         return self._styles
 
     def _role_style(self, role: str) -> Style:
-        words = role.split()
+        foreground, _, background = role.partition(" on ")
+        words = foreground.split()
         return Style(
-            color=self.color(role),
+            color=self.color(foreground),
+            bgcolor=self.color(background) if background else None,
             bold="bold" in words or None,
             reverse="reverse" in words or None,
-            dim="dim" in words[1:] or None,
         )
 
     def set_border_titles(self, title: Sequence[TitlePart], subtitle: Sequence[TitlePart]) -> None:

@@ -1,23 +1,27 @@
-"""The cluster's timeline: leaders, followers, acknowledged writes and Raft terms over time."""
+"""The cluster's timeline: the nodes' lanes and the graphs below them, with one time axis and one cursor."""
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import ClassVar
 
 from textual import events
 from textual.binding import Binding, BindingType
-from textual.geometry import Size
 from textual.message import Message
 
 from confman_tui.cluster.states import STATE_TEXT, NodeState
 from confman_tui.results.timeline.run_timeline import outage_cause
 from confman_tui.settings.fault_kinds import ALL_FAULTS
 from confman_tui.tui.charts.axis import TimeAxis, TimeWindow, format_clock
-from confman_tui.tui.charts.lanes import STALE_GLYPH, Grid, Lanes, label_width
-from confman_tui.tui.charts.palette import FAULT_GLYPH, FAULT_UNDONE_GLYPH, LANE_GLYPHS, STATE_GLYPHS, term_role
+from confman_tui.tui.charts.columns import Grid
+from confman_tui.tui.charts.graphs import TimePlot
+from confman_tui.tui.charts.lanes import STALE_GLYPH, Lanes, label_width
+from confman_tui.tui.charts.palette import FAULT_GLYPH, FAULT_UNDONE_GLYPH, LANE_GLYPHS, STATE_GLYPHS
+from confman_tui.tui.charts.stack import DOWNTIME_GLYPH, LEADER_LINE, TimeStack
+from confman_tui.tui.charts.strips import row_of
 from confman_tui.tui.history.history import History, Moment
 from confman_tui.tui.node_names import display_names, name_of
-from confman_tui.tui.numbers import milliseconds, short_seconds
+from confman_tui.tui.numbers import short_seconds
 from confman_tui.tui.text import clean
 from confman_tui.tui.widgets.graphs.base import ChartWidget, TitlePart
 
@@ -26,7 +30,7 @@ _LEGEND_MIN_SHARE = 0.01
 
 
 class ClusterTimeline(ChartWidget, can_focus=True):
-    """A lane per node, a lane of acknowledged writes and a line of Raft terms, on the dashboard's time axis."""
+    """Shows a `TimeStack`: a lane per node, lanes of acknowledged writes and Raft terms, and the graphs in `plots`."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("left", "move(-1)", "Cursor back", show=False),
@@ -47,7 +51,8 @@ class ClusterTimeline(ChartWidget, can_focus=True):
     def __init__(self, window: TimeWindow, *, show_writes: bool = True, id: str | None = None) -> None:
         super().__init__(id=id)
         self._window = window
-        self._lanes = Lanes(writes=show_writes)
+        self.lanes = Lanes(writes=show_writes)
+        self._stack = TimeStack(self.lanes)
         self._axis_and_history: tuple[TimeAxis, History] | None = None
         self._names: dict[str, str] = {}
         self._hovered_column: int | None = None
@@ -56,21 +61,30 @@ class ClusterTimeline(ChartWidget, can_focus=True):
     def show(self, axis: TimeAxis, history: History) -> None:
         """Show this period of the history; to be called twice a second at most."""
         self._axis_and_history = (axis, history)
-        names = {
+        self._names = {
             node: clean(name, 40) for node, name in display_names(history.nodes, history.health_store.latest).items()
         }
-        if names != self._names:
-            self._names = names
-            self.refresh(layout=True)
         self._draw()
 
-    def reset_scale(self) -> None:
-        """Make the next drawing choose the vertical scale of the writes lane anew."""
-        self._lanes.reset_scale()
+    @property
+    def plots(self) -> Sequence[TimePlot]:
+        """The graphs below the lanes, from the top down; a change takes effect at the next drawing."""
+        return self._stack.plots
 
-    def get_content_height(self, container: Size, viewport: Size, width: int) -> int:
-        reads = self._axis_and_history is not None and self._axis_and_history[1].reads.has_reads
-        return max(len(self._names), 1) + self._lanes.writes + reads + 1
+    @plots.setter
+    def plots(self, plots: Sequence[TimePlot]) -> None:
+        self._stack.plots = plots
+
+    @property
+    def cursor_time(self) -> float | None:
+        """The epoch time under the cursor or the mouse pointer; None without either."""
+        grid = self._time_column_grid()
+        column = None if grid is None else self._cursor_column(grid)
+        return None if grid is None or column is None else grid.cell_midpoint_time(column)
+
+    def reset_scales(self) -> None:
+        """Make the next drawing choose its vertical axes anew."""
+        self._stack.reset_scales()
 
     def on_mount(self) -> None:
         self._draw()
@@ -160,9 +174,8 @@ class ClusterTimeline(ChartWidget, can_focus=True):
             return
         axis, history = self._axis_and_history
         cursor = self._cursor_column(grid)
-        reads = self.size.height > max(len(self._names), 1) + 2
-        rows = self._lanes.rows(axis, history, self._names, self.size.width, self.role_number, cursor, reads=reads)
-        self.paint(rows)
+        rows = self._stack.rows(axis, history, self._names, self.size, cursor)
+        self.paint([row_of(row, self.role_number) for row in rows])
         room = self.outer_size.width - 6
         if cursor is None:
             # blanks, since a dot is one of the glyphs
@@ -182,7 +195,7 @@ class ClusterTimeline(ChartWidget, can_focus=True):
             parts.append((f"{changes} leader change{'s' if changes > 1 else ''}", ""))
         longest = max((one.seconds for one in history.timeline.outages(axis.start, axis.end, axis.now)), default=None)
         if longest is not None:
-            parts.append((f"max write downtime {short_seconds(longest)}", "alarm"))
+            parts.append((f"{DOWNTIME_GLYPH} max write downtime {short_seconds(longest)}", "alarm"))
         return parts
 
     def _subtitle_at_cursor(self, moment: Moment) -> list[TitlePart]:
@@ -193,15 +206,13 @@ class ClusterTimeline(ChartWidget, can_focus=True):
         if moment.states:
             leads = "no leader" if moment.leader is None else f"★ {name_of(moment.leader, self._names)} leads"
             term = "" if moment.term is None else f", term {moment.term}"
-            parts.append((leads + term, "alarm" if moment.leader is None else term_role(moment.term)))
+            parts.append((leads + term, "alarm" if moment.leader is None else "leader"))
         if moment.outage is not None:
             parts.append((f"write downtime {short_seconds(moment.outage.seconds)}", "alarm"))
             if cause := outage_cause(moment.outage, lambda node: name_of(node, self._names)):
                 parts.append((clean(cause, 60), "warn"))
         elif moment.acks_per_s >= 0.5:
             parts.append((f"{moment.acks_per_s:.0f} writes/s", "good"))
-        if moment.request_metrics is not None and moment.request_metrics.p99_us is not None:
-            parts.append((f"p99 {milliseconds(moment.request_metrics.p99_us)} ms", "p99"))
         for node, state in moment.states.items():
             if node != moment.leader:
                 parts.append((f"{STATE_GLYPHS[state]} {name_of(node, self._names)} {STATE_TEXT[state]}", ""))
@@ -220,6 +231,8 @@ def _glyph_legend(axis: TimeAxis, history: History) -> list[TitlePart]:
         f"{FAULT_GLYPH} fault" if fault.kind in ALL_FAULTS else f"{FAULT_UNDONE_GLYPH} fault undone"
         for fault in account.faults_between(axis.start, axis.end)
     )
+    if account.roles.leader_changes(axis.start, axis.end):
+        labels.append(f"{LEADER_LINE} new leader")
     if history.reads.has_reads:
         labels.insert(len(usual), f"reads: {STALE_GLYPH} stale, × failed")
     return [(word, "dim") for word in labels]
