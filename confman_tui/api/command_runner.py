@@ -5,6 +5,7 @@ from __future__ import annotations
 import io
 import math
 import os
+import shlex
 from dataclasses import replace
 from typing import Any, cast
 
@@ -157,7 +158,7 @@ def _parse_flags(command: str, flags: FlagValues, variables: dict[str, str]) -> 
         if name in _FLAGS_THAT_RUN_NOTHING:
             raise errors.UsageError(f"--{name} runs nothing, so it is for the command line only")
         if setting is not None and setting.env_only:
-            variables[setting.env_variable or ""] = str(value)
+            variables[setting.env_variable or ""] = shlex.join(value) if isinstance(value, list) else str(value)
         elif isinstance(value, bool):
             if value or setting is None or setting.switch:
                 words.append(f"--{name}" if value else f"--{name}=no")
