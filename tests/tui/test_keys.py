@@ -219,6 +219,7 @@ async def test_i_isolates_the_leader_and_r_revives(tmp_path):
         await until(lambda: bool(board.asked("cause_fault")), "the fault")
         assert board.asked("cause_fault") == [("cause_fault", FaultKind.ISOLATE, LEADER)]
         await board.emit(FaultCaused(Fault(FaultKind.ISOLATE, LEADER, board.clock.now)))
+        assert "r heal" in board.lines()[-1]
         await board.press("r")
         assert board.asked("revive") == [("revive",)]
 

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.session.events import Phase
+from confman_tui.settings.fault_kinds import UNDONE_BY
 from confman_tui.tui.keys.availability import KeyContext, why_unavailable
 from confman_tui.tui.keys.table import ACTIONS, DASHBOARD_KEYS, RUN_ACTION_PREFIX, Action, KeyTable, shown_key
 from confman_tui.tui.node_names import name_of
@@ -21,6 +22,10 @@ def key_bar_label(action: Action, context: KeyContext) -> str:
     if action.id == "pause":
         paused = context.state.nodes_with_fault(FaultKind.PAUSE)
         return f"resume {name_of(paused[0], context.state.names)}" if paused else action.label
+    if action.id == "revive":
+        # the word that the event log will use, such as "heal" for an isolation
+        undoings = {UNDONE_BY[one.kind] for one in context.state.last_fault_by_node.values() if one.kind in UNDONE_BY}
+        return "undo faults" if len(undoings) > 1 else str(next(iter(undoings), action.label))
     if action.id == "filter":
         return action.label if context.log_shown else "events"
     if action.id == "history" and context.state.last_result is not None:

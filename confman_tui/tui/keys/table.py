@@ -93,7 +93,7 @@ ACTIONS: tuple[Action, ...] = (
     _changing("isolate", "i", "isolate leader", "Cut the leader's Raft links, its HTTP stays up", "Elections", 9),
     _changing("partition", "P", "partition", "Cut the Raft link between two nodes", "Elections", 15),
     _changing("fault", "f", "fault", "Inject a fault on a follower", "Elections", 8),
-    _changing("revive", "r", "revive", "Undo our faults: restart, resume or reconnect every node", "Elections", 1),
+    _changing("revive", "r", "restart", "Undo our faults: restart, resume or reconnect every node", "Elections", 1),
     Action("members", "m", "members", "Members, their health, and what to do about each finding", "Cluster", 6),
     Action("retry", "r", "try again", "Look for the cluster again", "Cluster", 0),
     Action("demo", "d", "start the demo cluster", "Start a cluster on this machine and use it", "Cluster", 0),

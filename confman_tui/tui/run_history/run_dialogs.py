@@ -236,6 +236,8 @@ def initial_ui_state(run: OpenedRun) -> UiState:
     state.names = address_names(run.stored.manifest.cluster.nodes)
     state.series, state.drill_ended = run.series, run.drill
     state.drill_rounds = run.drill.rounds if run.drill is not None else ()
+    if run.drill is not None and run.result is not None:
+        state.drill_row.end(run.result)
     return state
 
 

@@ -125,5 +125,5 @@ def _live_counts_table(row: Row) -> Table:
         ("queued", last and count(last.not_started)),
         ("max send delay", last and f"{last.schedule_lag_s * 1000:.1f} ms"),
         ("p99 from due", last and f"{milliseconds(last.p99_us)} ms (corrected)"),
-        ("p99 from sent", last and f"{milliseconds(last.uncorrected_p99_us)} ms (uncorrected)"),
+        ("p99 reply time", last and f"{milliseconds(last.uncorrected_p99_us)} ms (uncorrected)"),
     )

@@ -50,7 +50,7 @@ def row_fields(frame: Frame, row: Row) -> dict[str, str]:
             fields["p50"] = numbers.milliseconds(sample.p50_us)
             fields["p95"] = numbers.milliseconds(sample.p95_us)
             fields["p99"] = numbers.milliseconds(sample.p99_us)
-            fields["uncorr"] = numbers.milliseconds(sample.uncorrected_p99_us) if row.rate is not None else ""
+            fields["reply"] = numbers.milliseconds(sample.uncorrected_p99_us) if row.rate is not None else ""
             fields["waiting"] = numbers.count(sample.not_started) if sample.not_started else ""
             fields["max"] = numbers.milliseconds(row.max_latency_us)
     elif row.result is not None and row.verdict is not None:
@@ -65,7 +65,7 @@ def row_fields(frame: Frame, row: Row) -> dict[str, str]:
         if row.rate is not None:
             fields["rate"] = numbers.format_target_rate(row.rate)
         if outcome.uncorrected is not None:
-            fields["uncorr"] = numbers.milliseconds(outcome.uncorrected.p99_us)
+            fields["reply"] = numbers.milliseconds(outcome.uncorrected.p99_us)
             fields["waiting"] = numbers.count(outcome.not_started) if outcome.not_started else ""
         fields["max"] = numbers.milliseconds(outcome.max_us)
         fields["p99.9"] = numbers.milliseconds(outcome.p999_us)

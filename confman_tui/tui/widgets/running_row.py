@@ -63,8 +63,8 @@ class RunningRow(FrameLines):
         ]
         if metrics and (change := throughput_change_of(row.result)) is not None:
             metrics.insert(1, Part(fields["change"], change_style(change, look), 2))
-        if metrics and fields.get("uncorr"):
-            metrics.append(Part(f"uncorrected p99 {fields['uncorr']}", look.text, 3, f"uncorr. {fields['uncorr']}"))
+        if metrics and (reply := fields.get("reply")):
+            metrics.append(Part(f"p99 reply time {reply}", look.text, 3, f"reply {reply}"))
         if running and frame.state.phase is Phase.VERIFYING:
             text = f"{fields['requests']} requests; results follow after verification"
             return (fit_line(width, head, right), fit_line(width, [Part(" "), Part(text, look.dim)], gap=""))[:height]

@@ -50,7 +50,7 @@ COLUMNS = (
     ScenarioColumn("failed", 7, 3),
     ScenarioColumn("lost", 4, 11),
 )
-OPEN_LOOP_COLUMNS = {"keys": ScenarioColumn("rate", 7, 2), "p99": ScenarioColumn("uncorr", 6, 3)}
+OPEN_LOOP_COLUMNS = {"keys": ScenarioColumn("rate", 7, 2), "p99": ScenarioColumn("reply", 6, 3)}
 """Columns for fixed-rate runs (target rate, uncorrected p99), by the title of the column that they follow."""
 CHANGE_COLUMN = {"req/s": ScenarioColumn("change", 8, 3)}
 """The column of the throughput change since an earlier run, by the title of the column that it follows."""
