@@ -15,6 +15,7 @@ from tests.support.program import StartedProgram, run
 from tests.support.ready_cluster import ready_cluster
 from tests.support.refusing_proxy import refusing_proxies
 from tests.support.vault import vault_cluster
+from tests.support.waiting import wait_for
 
 # The long timeout keeps a busy machine from looking like a lost leader.
 RUN = ["--headless", "--json", "--scenario", "write-1u", "--rate", "100", "--poll-timeout", "5s", "--duration"]
@@ -127,3 +128,17 @@ def test_a_whole_session_fits_under_25_requests_a_second(open_store, tmp_path):
         with started(store, proxies, tmp_path, "2s") as program:
             code, findings = result_without_blame(program)
         assert (code, store.has_our_keys(), findings["durability"]["status"]) == (0, False, "passed"), program.said()
+
+
+@pytest.mark.etcd
+@pytest.mark.slow
+def test_a_rate_limit_does_not_hide_a_real_outage(tmp_path):
+    with etcd_members() as cluster, refusing_proxies(cluster.urls) as proxies:
+        leader = cluster.leader()
+        with started(Store(cluster.urls, bool, ["--protocol", "http"]), proxies, tmp_path, "10s") as program:
+            proxies.limit_per_s = 25
+            wait_for(lambda: proxies.refusals[429] > 50)
+            leader.kill()
+            program.wait_end(240)
+    (row,) = json.loads(program.output.read_text())["scenarios"]
+    assert (len(row["elections"]), bool(row["outages"])) == (1, True), program.said()
