@@ -17,6 +17,7 @@ from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.checks.reads.finding import reads_finding
 from confman_tui.core.errors import EXIT_NO_SUCCESS, EXIT_NOT_LINEARIZABLE
 from confman_tui.history.finding import Evidence, Finding, FindingStatus, worst_of_each
+from confman_tui.history.write_verdict import Verification
 from confman_tui.load.run_model import RunOutcome
 from confman_tui.results.client_findings import client_findings
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
@@ -53,15 +54,23 @@ def _derive_findings(runs: Sequence[ScenarioResult | DrillEnded]) -> Iterator[Fi
         yield reads_finding(reads, strict=any(map(_fails_on_read_violations, runs)))
     scenarios = [run for run in runs if isinstance(run, ScenarioResult)]
     yield from client_findings([run.outcome for run in scenarios])
-    if any(run.outages or (run.watch and _has_recorded_writes(run)) for run in scenarios):
-        outages = [outage for run in scenarios for outage in run.outages]
+    yield from _scenario_downtime_findings(scenarios, verification)
+    yield from _drill_downtime_findings([run for run in runs if isinstance(run, DrillEnded)])
+    if stalls := [run.stall for run in runs if run.stall]:
+        yield stall_finding(max(stalls))
+
+
+def _scenario_downtime_findings(runs: Sequence[ScenarioResult], verification: Verification | None) -> Iterator[Finding]:
+    if any(run.outages or (run.watch and _has_recorded_writes(run)) for run in runs):
+        outages = [outage for run in runs for outage in run.outages]
         yield downtime_finding([one.seconds for one in outages], [one.reason for one in outages], verification)
-    for drill in (run for run in runs if isinstance(run, DrillEnded)):
+
+
+def _drill_downtime_findings(drills: Sequence[DrillEnded]) -> Iterator[Finding]:
+    for drill in drills:
         # with --max-unavailable, the drill has a finding of its own
         if (gaps := downtimes(drill.rounds)) and all(one.check != DOWNTIME for one in drill.findings):
             yield downtime_finding([gap for gap in gaps if gap])
-    if stalls := [run.stall for run in runs if run.stall]:
-        yield stall_finding(max(stalls))
 
 
 def _has_recorded_writes(run: ScenarioResult) -> bool:

@@ -185,7 +185,7 @@ def _run_event_line(event: Event, node_name: NodeNamer, now: float) -> EventLine
         case SweepRefused():
             return EventLine(event.at, "▲", sweep_refusal_text(event), Topic.PROBLEMS, Level.WARNING)
         case ConfirmationNeeded(volume):
-            return EventLine(event.at, "▲", f"not seeded unless confirmed: {volume}", Topic.PROBLEMS, Level.WARNING)
+            return EventLine(event.at, "▲", f"not written unless confirmed: {volume}", Topic.PROBLEMS, Level.WARNING)
         case SeriesEnded(series):
             return EventLine(
                 now,

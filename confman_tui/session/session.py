@@ -90,6 +90,8 @@ class Session:
         self.late_check: LateWriteCheck | None = None
         """Re-reads rejected writes to find any that were applied later; None before connecting."""
         self.saver = RunSaver(self)
+        self.what_stays_text = ""
+        """After `close`: a sentence on the nodes' disk space that stays used for good, if any does."""
         self.confirmed_bytes = 0
         """How many bytes the user has agreed to seed into each node."""
         self._make_demo = make_demo
@@ -423,6 +425,7 @@ class Session:
 
     async def _clean_up(self, cluster: ClusterConnection, within_s: float, *, interrupted: bool) -> None:
         dataset = cluster.dataset
+        self.what_stays_text = dataset.permanent_space.what_stays_text
         if not dataset.dirty:
             return
         if self.settings.no_cleanup:

@@ -234,6 +234,10 @@ class SessionThread:
             raise FaultRefusedError("no cluster is open yet")
         return cluster.incidents.injector
 
+    @property
+    def what_stays_text(self) -> str:
+        return self._session.what_stays_text if self._session is not None else ""
+
     def leftover_data_text(self) -> str:
         """Return a sentence on the data that would stay on the cluster if the program ended now, or ""."""
         return self._session.leftover_data_text() if self._session is not None else ""

@@ -100,6 +100,8 @@ def _final_exit_code(app: ConfmanApp, session: SessionThread, *, session_ended: 
         if not app.quit_without_waiting:
             left = session.leftover_data_text()
             sys.stderr.write(f"confman-tui: quit before cleanup had finished{'; ' + left if left else ''}\n")
+    if session.what_stays_text:
+        sys.stderr.write(f"confman-tui: {session.what_stays_text}\n")
     if session.crash is not None:
         reason = exit_reason_of(session.crash)
         sys.stderr.write(f"confman-tui: {reason.text}\n")

@@ -9,8 +9,11 @@ from confman_tui.faults.lifecycle import FaultCycle, FaultTimeLimits
 from confman_tui.faults.report import faults_finding
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.history.write_verdict import Verification
-from confman_tui.results.model import Outage
+from confman_tui.results.findings import findings_of
+from confman_tui.results.model import DrillEnded, Outage
 from confman_tui.results.timeline.run_timeline import cluster_incidents
+from confman_tui.session.running.drill import with_load_verdict
+from tests.support import result_samples
 from tests.support.operations import put
 
 START, END = 10.0, 21.0
@@ -81,3 +84,10 @@ def test_a_fault_that_is_cut_short_gets_the_true_reason():
     assert finding.brief == "writes too slow after the fault"
     assert f"cut short: {TOO_SLOW}; try --request-timeout 10s" in finding.summary
     assert "no working leader" not in finding.summary
+
+
+@pytest.mark.parametrize(("leaders", "found"), [((), True), ([(10.4, None), (20.5, "b")], False)])
+def test_a_drill_explains_the_downtime_that_no_election_does(leaders, found):
+    load = result_samples.result(outages=(Outage(START, 11.0, 0.1, reason=reason_of(TIMED_OUT, leaders)),))
+    drill = with_load_verdict(DrillEnded((), None, ""), load)
+    assert any(TOO_SLOW in finding.summary for finding in findings_of(drill)) is found

@@ -9,7 +9,9 @@ import pytest
 from tests.support.lying_servers import LyingCluster, WritesOfTheRun
 from tests.support.plugins import MINIMAL, odd_store, plugin_flags
 from tests.support.program import HEADLESS_DEMO, run
+from tests.support.terminal import TerminalProgram
 from tests.support.troubled_confman import BLOB_MISSING, TroubledConfman
+from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.heavy
 
@@ -148,3 +150,15 @@ def test_disk_space_that_stays_is_announced_confirmed_and_reported(tmp_path):
     assert "Confman never deletes a blob" in cleaned.stderr
     assert row["entries_before"] == 100
     assert not [path for _, path in trio.requests if "configs" in path or "huge" in path]
+
+
+def test_after_the_dashboard_has_closed_it_says_what_stayed(tmp_path):
+    trio = TroubledConfman()
+    with LyingCluster(trio.rule, trio) as cluster:
+        screen = TerminalProgram(["--nodes", cluster.nodes, "--payload", "64KB"], tmp_path)
+        try:
+            wait_for(lambda: list(tmp_path.glob("results/*-key-registry.json")), "the end of seeding")
+            assert screen.leave() == 0
+            screen.wait_shows("confman-tui: about 6.2 MB stay on each node's disk")
+        finally:
+            screen.end()

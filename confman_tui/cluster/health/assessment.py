@@ -115,13 +115,6 @@ def _outage_findings(health: ClusterHealth, has_leader: bool, may_serve: bool) -
     voters = [member for member in members if member.voter]
     quorum, down = quorum_of(health.voter_count), sum(member.role is Role.DOWN for member in voters)
     able = sum(member.works is not False for member in voters)
-    failing = [member for member in members if member.evidence.serves is False]
-    # An endpoint whose status hangs can't be matched to its member, so it may be the leader's or any other voter's.
-    unmatched = sum(one.role is Role.UNKNOWN and not one.voter for one in failing)
-    leader_or_quorum_fails = any(one.role is Role.LEADER for one in failing) or (
-        unmatched and able - unmatched < quorum
-    )
-    none_serves = not any(one.evidence.serves for one in members)
     if not voters:
         # An etcd learner lists no members, and keeps naming a leader that is gone.
         text = "no voter is observed, so the quorum is unknown"
@@ -133,12 +126,25 @@ def _outage_findings(health: ClusterHealth, has_leader: bool, may_serve: bool) -
         text = f"no quorum ({down} of {len(voters)} {who} down, {quorum} needed)"
         advice = "Bring the members back. If they are lost for good, restore the cluster from a snapshot."
         yield HealthFinding(Problem.NO_QUORUM, Severity.CRITICAL, text, advice)
-    elif failing and ((leader_or_quorum_fails and none_serves) or (able < quorum and (has_leader or len(voters) == 1))):
+    elif failing := _members_whose_failing_reads_are_an_outage(members, able - quorum, has_leader or len(voters) == 1):
         yield _not_serving_finding(failing)
     elif able < quorum or not (has_leader or _may_hide_leader(voters, quorum)):
         text = "no majority follows the leader" if has_leader else "no leader"
         advice = "If no election succeeds within seconds, check that a majority runs and can reach each other."
         yield HealthFinding(Problem.NO_LEADER, Severity.CRITICAL, text, advice)
+
+
+def _members_whose_failing_reads_are_an_outage(
+    members: Sequence[MemberHealth], spare_voters: int, has_leader: bool
+) -> list[MemberHealth]:
+    """Return the members that don't serve, or none if the cluster works without them. ``spare_voters`` is the number of
+    voters that may work, minus the quorum."""
+    failing = [member for member in members if member.evidence.serves is False]
+    # An endpoint whose status hangs can't be matched to its member, so it may be the leader's or any other voter's.
+    unmatched = sum(one.role is Role.UNKNOWN and not one.voter for one in failing)
+    leader_or_quorum_fails = any(one.role is Role.LEADER for one in failing) or (unmatched and unmatched > spare_voters)
+    none_serves = not any(one.evidence.serves for one in members)
+    return failing if (leader_or_quorum_fails and none_serves) or (spare_voters < 0 and has_leader) else []
 
 
 def _may_hide_leader(voters: Sequence[MemberHealth], quorum: int) -> bool:

@@ -58,10 +58,16 @@ class PermanentSpace:
     def add_run(self, plan: RunPlan, writes: int) -> None:
         self._used_bytes += self.bytes_of_writes(plan, writes)
 
+    @property
+    def what_stays_text(self) -> str:
+        """A sentence on the space that this session has taken for good; empty if there is none."""
+        if not self._used_bytes:
+            return ""
+        return f"about {format_size(self._used_bytes)} stay on each node's disk: {self._why}"
+
     def report_what_stays(self) -> None:
-        if self._used_bytes:
-            text = f"the keys are removed, but about {format_size(self._used_bytes)} stay on each node's disk"
-            self._notice(f"{text}: {self._why}", Level.WARNING)
+        if text := self.what_stays_text:
+            self._notice(f"the keys are removed, but {text}", Level.WARNING)
 
     def report_what_clean_leaves(self) -> None:
         """Say what the ``clean`` command can't remove, and can't see either."""

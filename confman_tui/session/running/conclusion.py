@@ -14,10 +14,13 @@ from confman_tui.checks.registry import run_checks
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.clients.leader_requests import LeaderRequests
 from confman_tui.history.finding import Finding, FindingStatus
+from confman_tui.history.log import OperationLog
+from confman_tui.load.run_model import RunOutcome, RunPlan
 from confman_tui.results.files.history_file import save_history, truncation_finding
 from confman_tui.results.files.output_folder import ResultsError, reporting_errors
 from confman_tui.results.model import ScenarioResult
 from confman_tui.session.cluster_access.connection import ClusterConnection
+from confman_tui.session.cluster_access.dataset import Dataset
 from confman_tui.session.events import CheckEnded, Phase
 from confman_tui.session.running.fault_scheduler import wait_for_recovery
 from confman_tui.session.running.locustfiles import finding_on_locustfile
@@ -34,8 +37,6 @@ async def verify_and_build_result(session: Session, run: ScenarioRun, *, open_en
     the run has no duration. Such a run counts as stopped early only if the user stopped it."""
     cluster, outcome = session.cluster, run.outcome
     assert outcome is not None
-    if run.plan.workload.locustfile and outcome.writes_ok + outcome.writes_failed:
-        cluster.dataset.maybe_overwritten = True
     members = _member_problems(cluster, run, outcome.started, had_faults=bool(run.faults.cycles))
     has_registers = await cluster.read_check.stop()
     if run.streams.kinds_text:
@@ -43,8 +44,7 @@ async def verify_and_build_result(session: Session, run: ScenarioRun, *, open_en
         await run.streams.finish(session.stop_verifying, session.settings.wait_s)
     cluster.monitor.drain_writes()
     log, started = cluster.monitor.stop_recording(), outcome.started - run.plan.warmup_s
-    writes = log.read_back_write_count() - log.read_back_write_count(PROBE_NAMESPACE)
-    cluster.dataset.permanent_space.add_run(run.plan, writes)
+    _note_what_was_written(cluster.dataset, run.plan, outcome, log)
     await wait_for_recovery(session)
     lost = [(one.origin, one.old_leader or "") for one in run.timeline.elections]
     history = RunHistory(log, tuple(cluster.incidents.faults), started, outcome.ended, run.plan.access.system, lost)
@@ -102,6 +102,12 @@ async def _conclude_local_nodes(session: Session, run: ScenarioRun, started: flo
             await asyncio.to_thread(run.nodes.save_log, run.folder.path, started)
     reasons = [crash.reason for crash in monitor.crashes_since(run.nodes.began)]
     return list(filter(None, [crashes_finding(reasons, launched=session.settings.launch_spec is not None)]))
+
+
+def _note_what_was_written(dataset: Dataset, plan: RunPlan, outcome: RunOutcome, log: OperationLog) -> None:
+    if plan.workload.locustfile and outcome.writes_ok + outcome.writes_failed:
+        dataset.maybe_overwritten = True
+    dataset.permanent_space.add_run(plan, log.read_back_write_count() - log.read_back_write_count(PROBE_NAMESPACE))
 
 
 def _member_problems(

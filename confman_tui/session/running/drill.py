@@ -7,10 +7,11 @@ import contextlib
 from dataclasses import replace
 
 from confman_tui.checks.client_stall import ClientStall
+from confman_tui.checks.downtime import downtime_finding
 from confman_tui.checks.reads.finding import CHECK as READS
 from confman_tui.clients.leader_requests import StoppedError, unless_stopped
 from confman_tui.cluster.downtime.gaps import WriteStream
-from confman_tui.cluster.elections import Election, Fault
+from confman_tui.cluster.elections import DowntimeKind, Election, Fault
 from confman_tui.cluster.states import STATE_TEXT
 from confman_tui.core.errors import EXIT_WORKER_FAILED, ClusterError, UsageError
 from confman_tui.core.event_loop import sleep_or_until_set
@@ -223,6 +224,13 @@ async def _drill_under_load(
             await cluster.end_load()
 
 
+def _downtime_with_a_leader_findings(load: ScenarioResult) -> list[Finding]:
+    """Explain the downtime that an election does not: the rounds show only its length."""
+    led = [one for one in load.outages if one.reason is not None and one.reason.kind is not DowntimeKind.NO_LEADER]
+    finding = downtime_finding([one.seconds for one in led], [one.reason for one in led], load.verification)
+    return [replace(finding, check="downtime with a leader")] if led else []
+
+
 def with_load_verdict(drill_result: DrillEnded, load: ScenarioResult | None) -> DrillEnded:
     """Return the drill's result extended by the metrics, findings and verdict of the load that ran during it."""
     if load is None:
@@ -241,7 +249,7 @@ def with_load_verdict(drill_result: DrillEnded, load: ScenarioResult | None) -> 
         client_stall_s=load.outcome.client_stall_s,
         protocol=load.protocol,
         stalled_users=load.outcome.stalled_users,
-        findings=(*drill_result.findings, *load.findings),
+        findings=(*drill_result.findings, *load.findings, *_downtime_with_a_leader_findings(load)),
         reads_verdict=load.reads_verdict,
         availability=load.availability,
         verdict="; ".join(parts),

@@ -12,6 +12,7 @@ from confman_tui.checks.durability.verification import verify
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.clients.leader_requests import StoppedError, unless_stopped
 from confman_tui.cluster.caught_up import CatchUpTracker, LaggingNode, nodes_to_wait_for
+from confman_tui.cluster.membership import Member
 from confman_tui.cluster.states import ClusterView
 from confman_tui.history.write_verdict import UnreadNode, Verification
 from confman_tui.results.findings import UNVERIFIED_WRITES_NOTE
@@ -38,8 +39,7 @@ async def verify_run(session: Session, run: ScenarioRun, history: RunHistory) ->
     # A client agent or a balancer has no copy of its own, so it is read only if no server can be.
     servers = [node for node in nodes if node not in cluster.monitor.membership.proxies]
     absent += await reader.catch_up(servers, settings.wait_s, session.stop_verifying) if wanted else ()
-    read = cluster.monitor.view.readable
-    skipped = [member for member in cluster.monitor.membership.members if member.endpoint not in read]
+    skipped = _members_without_readable_endpoint(cluster.monitor.view)
     nodes = [node for node in servers or nodes if node not in {one.node for one in absent}]
     if cluster.system.facts.leader_only and (leader := cluster.monitor.view.write_endpoint) is not None:
         nodes, absent, skipped = [leader], (), []
@@ -62,18 +62,29 @@ async def verify_run(session: Session, run: ScenarioRun, history: RunHistory) ->
         has_other_members=any(member.voter for member in skipped),
     )
     if verification.checked:
-        notes = (
-            verification.note,
-            f"not read from {', '.join(one.name for one in skipped)} (no endpoint, or a learner)" if skipped else "",
-            UNVERIFIED_WRITES_NOTE if run.plan.workload.locustfile else "",
-            _copies_note(cluster.system.facts),
-        )
-        verification = replace(verification, note="; ".join(filter(None, notes)))
+        verification = _with_coverage_notes(verification, skipped, run, cluster.system.facts)
     if verification.asked and session.late_check is not None:
         await session.late_check.add_run(run, log, phantoms)
     run.findings.append(replace(durability_finding(verification), evidence=violations.evidence(history)))
     session.emit(VerificationEnded(run.name, verification))
     return verification
+
+
+def _members_without_readable_endpoint(view: ClusterView) -> list[Member]:
+    return [member for member in view.membership.members if member.endpoint not in view.readable]
+
+
+def _with_coverage_notes(
+    verification: Verification, skipped: list[Member], run: ScenarioRun, facts: Facts
+) -> Verification:
+    """Add to the note what the read-back could not see."""
+    notes = (
+        verification.note,
+        f"not read from {', '.join(one.name for one in skipped)} (no endpoint, or a learner)" if skipped else "",
+        UNVERIFIED_WRITES_NOTE if run.plan.workload.locustfile else "",
+        _copies_note(facts),
+    )
+    return replace(verification, note="; ".join(filter(None, notes)))
 
 
 def _copies_note(facts: Facts) -> str:
