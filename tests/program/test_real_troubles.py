@@ -1,5 +1,6 @@
 """The whole program against the troubles that a real Confman has, on a stand-in for it and on a plug-in's store."""
 
+import asyncio
 import json
 import re
 import time
@@ -162,3 +163,32 @@ def test_after_the_dashboard_has_closed_it_says_what_stayed(tmp_path):
             screen.wait_shows("confman-tui: about 6.2 MB stay on each node's disk")
         finally:
             screen.end()
+
+
+class SlowWhilePaused(TroubledConfman):
+    """While a file exists, the first node hangs, and the second leads and acknowledges each write after 3 s."""
+
+    def __init__(self, flag):
+        super().__init__()
+        self.flag = flag
+
+    async def _answer(self, node, method, path, body):
+        paused = self.flag.exists()
+        self.leader, self.acknowledge_after_s = int(paused or self.leader), 3.0 if paused else 0.0
+        while node is self.nodes[0] and self.flag.exists():  # noqa: ASYNC110 (another process removes the file)
+            await asyncio.sleep(0.05)
+        answer = await super()._answer(node, method, path, body)
+        if path == "/health/ready":
+            answer[1]["cluster"]["term"] = 1 + self.leader
+        return answer
+
+
+@pytest.mark.slow
+def test_a_drill_that_is_cut_short_by_slow_writes_says_so(tmp_path):
+    commands = ["--pause-cmd", "touch paused {port}", "--resume-cmd", "rm paused {port}", "--yes"]
+    done = run_on(SlowWhilePaused(tmp_path / "paused"), ["drill", "--fault", "pause", *commands], tmp_path)
+    said = " ".join(done.stdout.split())
+    assert done.returncode == 4, done.stderr
+    assert "slower than the timeout of 2 s; try --request-timeout 10s" in said
+    assert "indeterminate writes were applied" in said
+    assert "no working leader" not in said + done.stderr
