@@ -6,8 +6,11 @@ from confman_tui.cluster.node_logs import LogLine
 from confman_tui.cluster.node_usage import NodeUsage
 from confman_tui.core.log_lines import LogLevel
 from confman_tui.session.events import NodesSampled
+from confman_tui.tui.charts.axis import TimeAxis
+from confman_tui.tui.charts.inside_nodes import lane_marks, usage_plots
 from tests.support import screen_story
 from tests.support.screen import open_screen
+from tests.support.stacked import plot_of
 
 pytestmark = pytest.mark.heavy
 START, NODES, MB = screen_story.START, screen_story.NODES, 2**20
@@ -22,15 +25,56 @@ def line(second, text, level=LogLevel.INFO, *, marked=False):
     return LogLine(START + second, NODES[1], level, text, marked)
 
 
-@pytest.mark.parametrize("size", [(80, 24), (120, 40)])
-async def test_cards_show_memory_and_disk(tmp_path, size):
+@pytest.mark.parametrize(("size", "text"), [((80, 24), "follower 141 MB"), ((120, 40), "mem 141 MB · disk 64 MB")])
+async def test_cards_show_memory_and_disk(tmp_path, size, text):
     async with open_screen(tmp_path, size) as screen:
         await screen.drawn()
-        assert "mem " not in screen.text()
+        assert " MB" not in screen.text()
         await screen.emit(sampled(3))
         await screen.drawn()
-        assert "mem 141 MB" in screen.text()
-        assert screen.text().count("disk 64 MB") == 3
+        assert text in screen.text()
+
+
+async def test_the_graphs_show_memory_and_disk_and_a_gap_while_a_node_is_down(tmp_path):
+    async with open_screen(tmp_path) as screen:
+        down = NodesSampled(START + 2, (NodeUsage(NODES[0], None, MB),))
+        await screen.emit(sampled(0), sampled(1), down, sampled(3))
+        shown = ""
+        for _ in range(4):
+            await screen.drawn()
+            shown += screen.text()
+            await screen.press("t")
+        assert "node memory · MB" in shown
+        assert "node disk space · MB" in shown
+        memory = plot_of(usage_plots()[0], TimeAxis(START, START + 3, START + 3), screen.app.history, 3)
+        assert [list(one.values) for one in memory.lines[:2]] == [[140, None, 140], [141, None, 141]]
+
+
+def test_constant_marks_leave_room_for_the_lane_and_an_error_among_them_is_seen():
+    lines = [line(tenth / 10, "snapshot", marked=True) for tenth in range(300)]
+    marks = lane_marks([*lines, line(7.77, "failed", LogLevel.ERROR, marked=True)], 1.0)
+    assert len(marks) <= 11
+    assert marks[-1] == (START + 7.77, "!", "alarm")
+
+
+async def test_a_marked_line_is_on_its_nodes_lane_and_the_logs_follow_the_cursor(tmp_path):
+    async with open_screen(tmp_path) as screen:
+        screen.clock.now = START + 50
+        lines = [line(second, f"line {second}.", marked=second == 20) for second in range(50)]
+        await screen.emit(sampled(50, *lines))
+        await screen.drawn()
+        (lane,) = (row for row in screen.lines() if "•" in row and "log mark" not in row)
+        assert NODES[1][-4:] in lane
+        await screen.press("L")
+        assert "line 49." in screen.text()
+        await screen.press("left", *5 * ["shift+left"])
+        second = int(screen.app.dashboard.timeline.cursor_time - START)
+        assert second < 30
+        (chosen,) = (row for row in screen.lines() if "›" in row and "line " in row)
+        assert f"line {second}." in chosen
+        assert "line 49." not in screen.text()
+        await screen.press("escape")
+        assert screen.app.dashboard.timeline.cursor_time is None
 
 
 async def test_the_logs_need_nodes_of_ours_and_are_text_that_can_be_filtered(tmp_path):

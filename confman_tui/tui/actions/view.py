@@ -88,21 +88,20 @@ class ViewActions(BaseApp):
 
     def action_logs(self) -> None:
         """Open the nodes' logs below the timeline."""
+        timeline = self.dashboard.timeline
+
+        def on_closed(_: None) -> None:
+            if not timeline.has_focus:  # no key would reach its cursor
+                timeline.action_drop_cursor()
+
         self.clear_notifications()
-        self.push_screen(NodeLogsDialog(lambda: self.state, self._moment_pointed_at, self.move_in_time))
+        self.push_screen(NodeLogsDialog(lambda: self.state, self._moment_pointed_at, timeline.action_move), on_closed)
 
     def _moment_pointed_at(self) -> float | None:
-        if self.window.live:
-            return None
-        axis = self.window.axis(self.options.clock())
-        return (axis.start + axis.end) / 2
-
-    def move_in_time(self, direction: int) -> None:
-        """Do what the key for earlier (-1) or later (1) does."""
-        if direction < 0:
-            self.action_earlier()
-        else:
-            self.action_later()
+        """Return the time at the timeline's cursor or, if scrolled back, at its right edge; None for the present."""
+        if (cursor := self.dashboard.timeline.cursor_time) is not None or self.window.live:
+            return cursor
+        return self.window.axis(self.options.clock()).end
 
     def action_copy(self) -> None:
         """Copy the event log's selected line to the clipboard."""

@@ -15,6 +15,7 @@ from confman_tui.settings.fault_kinds import ALL_FAULTS
 from confman_tui.tui.charts.axis import TimeAxis
 from confman_tui.tui.charts.cells import BAR_GLYPHS, BLANK, Cells
 from confman_tui.tui.charts.columns import Grid
+from confman_tui.tui.charts.inside_nodes import lane_marks
 from confman_tui.tui.charts.palette import FAULT_GLYPH, FAULT_UNDONE_GLYPH, LANE_GLYPHS
 from confman_tui.tui.charts.ticks import LinearScale
 from confman_tui.tui.history.history import History
@@ -142,6 +143,8 @@ def _node_lane(grid: Grid, history: History, node: str, leader: str | None) -> t
 
 def _node_marks(grid: Grid, history: History, node: str) -> Iterator[tuple[float, str, str]]:
     """Yield (time, glyph, colour role) of the marks on a node's lane; a later mark covers an earlier one."""
+    logged = history.inside_nodes.marks(grid.start, grid.end)
+    yield from lane_marks((line for line in logged if line.node == node), grid.cell_s)
     for stale in history.reads.stale_reads(grid.start, grid.end):
         if stale.node == node:
             yield stale.at, STALE_GLYPH, "alarm"

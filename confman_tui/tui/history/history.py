@@ -15,6 +15,7 @@ from confman_tui.results.timeline.roles import MAX_RECORDS, Track
 from confman_tui.results.timeline.run_timeline import RunTimeline
 from confman_tui.session import events
 from confman_tui.tui.history.acks import AckStore
+from confman_tui.tui.history.nodes import NodeStore
 from confman_tui.tui.history.reads import ReadStore
 from confman_tui.tui.history.samples import HealthStore, SampleStore
 
@@ -67,6 +68,7 @@ class History:
         self.has_watchers_and_leases = (False, False)
         """Whether the latest run has watchers, and whether it has leases."""
         self.health_store = HealthStore()
+        self.inside_nodes = NodeStore()
         self._polls: dict[str, _PollLatencies] = {}
         self._scenarios: deque[ScenarioSpan] = deque(maxlen=MAX_RECORDS)
 
@@ -92,6 +94,8 @@ class History:
                 self.reads.add(event)
             case events.MetricsScraped(scrape):
                 self.metrics.add(scrape)
+            case events.NodesSampled():
+                self.inside_nodes.add(event)
             case events.StreamsSampled(second):
                 self.has_watchers_and_leases = (second.silence_s is not None, second.alive is not None)
             case events.ScenarioStarted():
@@ -102,7 +106,7 @@ class History:
 
     def copy(self) -> History:
         clone = copy(self)
-        for name in ("timeline", "_samples", "_acks", "reads", "metrics", "health_store", "_scenarios"):
+        for name in ("timeline", "_samples", "_acks", "reads", "metrics", "health_store", "inside_nodes", "_scenarios"):
             setattr(clone, name, getattr(self, name).copy())
         clone._polls = {
             node: replace(polls, max_by_second=polls.max_by_second.copy()) for node, polls in self._polls.items()

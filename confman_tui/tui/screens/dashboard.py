@@ -14,6 +14,7 @@ from textual.message import Message
 from confman_tui.tui.charts.axis import TimeAxis, TimeWindow
 from confman_tui.tui.charts.graphs import LatencyPlot, ThroughputPlot, TimePlot, stream_plots
 from confman_tui.tui.charts.health import HEALTH_METRICS, HealthMetricPlot, HealthPlot, HeartbeatPlot
+from confman_tui.tui.charts.inside_nodes import usage_plots
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.keys import hints
 from confman_tui.tui.keys.hints import KeyHint
@@ -70,6 +71,7 @@ class Dashboard(ScreenUnderDialogs[None]):
             self.throughput.placeholders = long_menu(state), short_menu(state, scenario_keys)
         self.latency.percentiles_key = shown_key("percentiles", state.keymap)
         self._stream_plots = stream_plots()
+        self._usage_plots, self._has_node_usage = usage_plots(), False
         self._has_watchers_and_leases = (False, False)
         self._health_plots = tuple(map(HealthMetricPlot, HEALTH_METRICS))
         self._reported_health_plots: tuple[HealthMetricPlot, ...] = ()
@@ -125,7 +127,8 @@ class Dashboard(ScreenUnderDialogs[None]):
     @property
     def _plots(self) -> tuple[TimePlot, ...]:
         """All graphs that have something to show, the most important first."""
-        others = (self.latency, self.heartbeats) if self._contents.node_metrics else (self.latency,)
+        usage = self._usage_plots if self._has_node_usage else ()
+        others = (self.latency, *([self.heartbeats] if self._contents.node_metrics else []), *usage)
         if self._read_only:
             return (*self._reported_health_plots, *others)
         return (self.throughput, *compress(self._stream_plots, self._has_watchers_and_leases), *others)
@@ -261,6 +264,7 @@ class Dashboard(ScreenUnderDialogs[None]):
             self._has_watchers_and_leases = streams
             self._chosen_page = None  # show their graph without a key press
         self._is_offline = offline.is_offline(state)
+        self._has_node_usage = history.inside_nodes.has_readings
         self._contents = Contents(
             nodes=len(history.nodes),
             table_rows=len(state.shown_rows),

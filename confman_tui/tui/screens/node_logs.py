@@ -13,7 +13,7 @@ from textual.content import Content
 from confman_tui.cluster.node_logs import LogLine
 from confman_tui.core.log_lines import LogLevel, message_of
 from confman_tui.tui import numbers
-from confman_tui.tui.charts.node_marks import mark_glyph
+from confman_tui.tui.charts.inside_nodes import mark_glyph
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.screens.dialog import Dialog, DialogHost
@@ -67,7 +67,7 @@ class _LogLines(Lines):
 
 class NodeLogsDialog(Dialog[None]):
     """``moment`` returns the time that the dashboard points at, or None while that is the present. ``move`` moves the
-    dashboard back (-1) or forward (1) in time."""
+    timeline's cursor by a number of columns."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("q,enter", "dismiss_dialog", "Close", show=False),
@@ -75,6 +75,8 @@ class NodeLogsDialog(Dialog[None]):
         Binding("l", "next_filter", "Filter", show=False, id="filter"),
         Binding("left", "move(-1)", "Earlier", show=False, id="back"),
         Binding("right", "move(1)", "Later", show=False, id="forward"),
+        Binding("shift+left", "move(-10)", "Far earlier", show=False),
+        Binding("shift+right", "move(10)", "Far later", show=False),
         *(
             Binding(key, f"scroll({lines})", "Scroll", show=False)
             for key, lines in (("up", -1), ("down", 1), ("pageup", -10), ("pagedown", 10), ("home", -(10**9)))
@@ -98,7 +100,7 @@ class NodeLogsDialog(Dialog[None]):
 
     def on_mount(self) -> None:
         key = cast(DialogHost, self.app).shown_key
-        hints = f"← → time · ↑ ↓ line · {key('filter')} filter · {key('copy')} copy · esc close"
+        hints = f"← → cursor · ↑ ↓ line · {key('filter')} filter · {key('copy')} copy · esc close"
         self._pane.border_subtitle = Content(hints)
         self.set_interval(REDRAW_INTERVAL_S, self.follow)
         self.follow()
@@ -140,8 +142,8 @@ class NodeLogsDialog(Dialog[None]):
             self._pane.border_title = title
         self._pane.redraw()
 
-    def action_move(self, direction: int) -> None:
-        self._move(direction)
+    def action_move(self, columns: int) -> None:
+        self._move(columns)
         self.follow()
 
     def action_scroll(self, lines: int) -> None:

@@ -130,7 +130,10 @@ class NodeCard(Lines):
             if (crash := frame.state.crashed_nodes.get(self.node)) is not None and crash.word:
                 word = clean(crash.word, 40)
             name = name_of(self.node, frame.state.names)
-            return (fit_line(width, [Part(f"{glyph} {name}", color), Part(word, look.state(view.state), 1)], gap=" "),)
+            parts = [Part(f"{glyph} {name}", color), Part(word, look.state(view.state), 1)]
+            if (usage := frame.state.node_usage.get(self.node)) is not None and usage.memory_bytes is not None:
+                parts.append(Part(_steady_size_text(usage.memory_bytes), look.dim, 2))
+            return (fit_line(width, parts, gap=" "),)
         return (self._one_line_card(frame, view, width, look),)
 
     def _full_card_lines(
@@ -253,9 +256,12 @@ def _usage_parts(frame: Frame, node: str, look: ThemeStyles, rank: int) -> list[
     """Return the memory and disk space of a demo or launched node, as far as they are known."""
     usage = frame.state.node_usage.get(node)
     sizes = () if usage is None else (("mem", usage.memory_bytes), ("disk", usage.disk_bytes))
-    # Decimals would make the card change every second.
-    rounded = ((name, size if size < 10 * MB else round(size / MB) * MB) for name, size in sizes if size is not None)
-    return [Part(f"{name} {format_size(size)}", look.dim, rank) for name, size in rounded]
+    return [Part(f"{name} {_steady_size_text(size)}", look.dim, rank) for name, size in sizes if size is not None]
+
+
+def _steady_size_text(size: int) -> str:
+    """Format bytes in whole MB from 10 MB on; decimals would make the card change every second."""
+    return format_size(size if size < 10 * MB else round(size / MB) * MB)
 
 
 def _last_fault_text(frame: Frame, node: str) -> str:

@@ -15,6 +15,7 @@ from confman_tui.settings.fault_kinds import ALL_FAULTS
 from confman_tui.tui.charts.axis import TimeAxis, TimeWindow, format_clock
 from confman_tui.tui.charts.columns import Grid
 from confman_tui.tui.charts.graphs import TimePlot
+from confman_tui.tui.charts.inside_nodes import LOG_ERROR, LOG_MARK, mark_glyph
 from confman_tui.tui.charts.lanes import STALE_GLYPH, Lanes, label_width
 from confman_tui.tui.charts.palette import FAULT_GLYPH, FAULT_UNDONE_GLYPH, LANE_GLYPHS, STATE_GLYPHS
 from confman_tui.tui.charts.stack import DOWNTIME_GLYPH, LEADER_LINE, TimeStack
@@ -233,6 +234,8 @@ def _glyph_legend(axis: TimeAxis, history: History) -> list[TitlePart]:
     )
     if account.roles.leader_changes(axis.start, axis.end):
         labels.append(f"{LEADER_LINE} new leader")
+    logged = set(map(mark_glyph, history.inside_nodes.marks(axis.start, axis.end)))
+    labels += [f"{glyph} log {word}" for glyph, word in ((LOG_ERROR, "error"), (LOG_MARK, "mark")) if glyph in logged]
     if history.reads.has_reads:
         labels.insert(len(usual), f"reads: {STALE_GLYPH} stale, × failed")
     return [(word, "dim") for word in labels]

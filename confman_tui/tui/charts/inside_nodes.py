@@ -1,0 +1,57 @@
+"""The graphs of the nodes' memory and disk space, and the marks of their log lines."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable
+
+from confman_tui.cluster.node_logs import LogLine
+from confman_tui.cluster.node_usage import NodeUsage
+from confman_tui.core.log_lines import LogLevel
+from confman_tui.settings.values import MB
+from confman_tui.tui.charts.graphs import MAX_NODE_LINES, Plot, PlotView, Series, TimePlot
+from confman_tui.tui.charts.palette import member_role
+from confman_tui.tui.node_names import name_of
+
+LOG_MARK, LOG_ERROR = "•", "!"
+_CELLS_PER_MARK = 3
+"""A lane has at most one mark in this many cells, so that constant snapshots don't hide the node's role."""
+
+
+def mark_glyph(line: LogLine) -> str:
+    return LOG_ERROR if line.level >= LogLevel.ERROR else LOG_MARK
+
+
+def lane_marks(lines: Iterable[LogLine], cell_s: float) -> list[tuple[float, str, str]]:
+    """Return (time, glyph, colour role) of one node's marked lines. Of those that are close, the first error or else
+    the first line is shown."""
+    shown: dict[float, LogLine] = {}
+    for line in sorted(lines, key=lambda line: line.rank, reverse=True):
+        shown.setdefault(line.at // (_CELLS_PER_MARK * cell_s), line)
+    marks = sorted(shown.values(), key=lambda line: line.rank)
+    return [(line.at, mark_glyph(line), "alarm" if line.level >= LogLevel.ERROR else "text") for line in marks]
+
+
+class UsagePlot(TimePlot):
+    """A line per node: its memory or disk space, in MB."""
+
+    weight = 0.7
+
+    def __init__(self, title: str, read: Callable[[NodeUsage], int | None]) -> None:
+        self._title, self._read = title, read
+
+    def plot(self, view: PlotView) -> Plot:
+        grid, nodes = view.grid, view.history.nodes[:MAX_NODE_LINES]
+        periods: dict[str, list[tuple[float, float, float | None]]] = {node: [] for node in nodes}
+        for start, end, usage in view.history.inside_nodes.usage(grid.start, grid.end):
+            if usage.node in periods and (size := self._read(usage)) is not None:
+                periods[usage.node].append((start, end, size / MB))
+        lines = [
+            Series(name_of(node, view.names), member_role(place), grid.peaks(periods[node]))
+            for place, node in enumerate(nodes)
+        ]
+        return Plot(self._title, lines=lines)
+
+
+def usage_plots() -> tuple[UsagePlot, UsagePlot]:
+    memory = UsagePlot("node memory · MB", lambda usage: usage.memory_bytes)
+    return memory, UsagePlot("node disk space · MB", lambda usage: usage.disk_bytes)
