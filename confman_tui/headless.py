@@ -15,7 +15,7 @@ from typing import Any
 from confman_tui.clients.leader_requests import StoppedError, unless_stopped
 from confman_tui.core import errors, event_loop, signals
 from confman_tui.core.clock import now
-from confman_tui.core.errors import ExitReason
+from confman_tui.core.errors import ExitReason, Reason
 from confman_tui.core.streams import write_result
 from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.files.drill_files import drill_document
@@ -149,7 +149,7 @@ async def _measure_and_print(
             await session.check_late_writes()
     except Exception as error:
         code = error.exit_code if isinstance(error, errors.ConfmanTuiError) else errors.EXIT_CRASH
-        aborted += [] if isinstance(error, StoppedError) else [ExitReason(code, str(error), "aborted")]
+        aborted += [] if isinstance(error, StoppedError) else [ExitReason(code, str(error), Reason.ABORTED)]
         raise
     finally:
         results, series = session.results, session.series

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from dataclasses import dataclass
+from enum import StrEnum
+from typing import Self
 
 EXIT_OK = 0
 EXIT_NO_SUCCESS = 1
@@ -63,13 +65,54 @@ EXIT_ORDER = (
 """If several exit codes apply, the first in this order is used."""
 
 
+class Reason(StrEnum):
+    """The short form of an exit reason, spelled as in saved files. Calling the class with any other text makes a value
+    for display only, such as ``3 lost writes``, or a reason that a later version has saved."""
+
+    NONE = ""
+    GENERATOR_BOUND = "generator-bound"
+    THRESHOLD_FAILED = "threshold broken"
+    THRESHOLD_UNKNOWN = "threshold unknown"
+    NO_SUCCESS = "no request succeeded"
+    NOT_STEADY = "not steady"
+    STOPPED_EARLY = "stopped early"
+    STOPPED_IN_WARMUP = "stopped in warm-up"
+    INTERRUPTED = "interrupted"
+    ABORTED = "aborted"
+    PROGRAM_KILLED = "broken off"
+    RESULTS_INVALID = "figures invalid"
+    FILES_NOT_WRITTEN = "files not written"
+    NO_LEADER = "no leader"
+    NO_ROUND_CHECKED = "no round checked"
+    ROUNDS_NOT_CHECKED = "rounds not checked"
+    HALTED = "halted"
+    NOT_RECOVERED = "node did not come back"
+    DOWNTIME_OVER_LIMIT = "unavailable too long"
+    DOWNTIME_NOT_CHECKED = "downtime limit not checked"
+    LATE_PHANTOMS = "refused writes present"
+    NO_RATE_SUSTAINED = "no rate sustained"
+    LIMIT_NOT_FOUND = "limit not found"
+    THROTTLED = "throttled"
+    UNPLANNED_INCIDENT = "unplanned incident"
+
+    @classmethod
+    def _missing_(cls, value: object) -> Self | None:
+        if not isinstance(value, str):
+            return None
+        other = str.__new__(cls, value)
+        other._name_, other._value_ = "OTHER", value
+        return other
+
+    __hash__ = str.__hash__
+
+
 @dataclass(frozen=True, slots=True)
 class ExitReason:
     """A reason for a non-zero exit code or, with code 0, a warning."""
 
     code: int
     text: str
-    word: str = ""
+    word: Reason = Reason.NONE
     """A short form of `text`, a few words for a headline or a list."""
 
 

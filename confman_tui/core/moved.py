@@ -229,7 +229,7 @@ faults.local_process: shown_command>format_command hidden_secrets>redact_secrets
 faults.node_return > faults.node_recovery: NodeReturn>NodeRecovery
 faults.quorum: unavailable>unavailable_endpoints
 faults.report: failed_to_return>failed_to_recover no_return_text>no_recovery_text early_return_text>external_undo_text
-  CHECK>FAULTS_CHECK_NAME NOT_BACK>NOT_RECOVERED_LABEL Remedy>RecoveryAdvice NOT_INJECTED>NOT_INJECTED_LABEL
+  CHECK>FAULTS_CHECK_NAME Remedy>RecoveryAdvice NOT_INJECTED>NOT_INJECTED_LABEL
 faults.return_meter > faults.recovery_timer: ReturnMeter>RecoveryTimer AFTER_S>ATTRIBUTION_WINDOW_S
   LASTING_S>DIP_GRACE_S
 faults.shutdown: shutdown_of>track_shutdown EXIT_WITHIN_S>EXIT_TIMEOUT_S
@@ -468,7 +468,7 @@ results.thresholds.words > results.thresholds.text: value_words>format_threshold
   GLYPHS>THRESHOLD_GLYPHS
 results.track > results.timeline.roles
 results.verdict: word_of>short_reason in_order>verdict_from_reasons of_trial>trial_reasons of_capacity>capacity_reasons
-  of_load>drill_load_reasons BOUND>GENERATOR_BOUND NO_ROUND>NO_ROUND_CHECKED CUT_OFF>ABORTED
+  of_load>drill_load_reasons CUT_OFF>ABORTED
 results.watch_words > results.monitoring_text: since>since_text pace_words>polling_text
   WEEK_S>MAX_AGE_FOR_WEEKDAY_NAME_S watch_headline>monitoring_headline_text
 session.cpu_monitor > session.monitors.cpu_monitor

@@ -6,13 +6,12 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from math import inf
 
 from confman_tui.cluster.elections import DowntimeKind, Election
-from confman_tui.core.errors import EXIT_UNAVAILABLE
+from confman_tui.core.errors import EXIT_UNAVAILABLE, Reason
 from confman_tui.faults.lifecycle import FaultCycle
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.settings.fault_kinds import PAST_TENSE, FaultKind
 
 FAULTS_CHECK_NAME = "faults"
-NOT_RECOVERED_LABEL = "node did not come back"
 NOT_INJECTED_LABEL = "fault not injected"
 NO_LEADER_LABEL = "no leader after the fault"
 _CUT_SHORT_LABELS = {
@@ -29,10 +28,12 @@ def _failure_labels_and_texts(
     cycles: Sequence[FaultCycle], left: Iterable[FaultCycle], down_nodes: Sequence[str], advice_for: RecoveryAdvice
 ) -> list[tuple[str, str]]:
     problems = [(_cut_short_label(one), leaderless_text(one)) for one in cycles if one.leaderless_s is not None]
-    problems += [(NOT_RECOVERED_LABEL, left_down_text(one, advice_for)) for one in left if failed_to_recover(one)]
+    problems += [(Reason.NOT_RECOVERED, left_down_text(one, advice_for)) for one in left if failed_to_recover(one)]
     came_back = {cycle.node: cycle for cycle in cycles if cycle.recovered_at is not None}
     problems += [
-        (NOT_RECOVERED_LABEL, _down_again_text(came_back[node], advice_for)) for node in down_nodes if node in came_back
+        (Reason.NOT_RECOVERED, _down_again_text(came_back[node], advice_for))
+        for node in down_nodes
+        if node in came_back
     ]
     return problems
 

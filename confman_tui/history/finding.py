@@ -7,7 +7,7 @@ from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from typing import Literal
 
-from confman_tui.core.errors import EXIT_DATA_LOSS, EXIT_INCONCLUSIVE, EXIT_OK, ExitReason
+from confman_tui.core.errors import EXIT_DATA_LOSS, EXIT_INCONCLUSIVE, EXIT_OK, ExitReason, Reason
 
 
 class FindingStatus(StrEnum):
@@ -87,7 +87,7 @@ class Finding:
         """The finding's contribution to the run's verdict; None if it has no effect."""
         if self.status is FindingStatus.PASSED or not (self.exit_code or self.brief):
             return None
-        return ExitReason(self.exit_code, self.summary, self.brief or f"{self.check} {self.status}")
+        return ExitReason(self.exit_code, self.summary, Reason(self.brief or f"{self.check} {self.status}"))
 
 
 def worst_of_each(findings: Iterable[Finding]) -> tuple[Finding, ...]:

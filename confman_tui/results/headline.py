@@ -11,7 +11,7 @@ from confman_tui.checks.downtime import CHECK as DOWNTIME
 from confman_tui.checks.durability.finding import CHECK as DURABILITY
 from confman_tui.checks.reads.finding import CHECK as READS
 from confman_tui.cluster.elections import DowntimeKind, Election, ElectionCause
-from confman_tui.core.errors import EXIT_OK, ExitReason
+from confman_tui.core.errors import EXIT_OK, ExitReason, Reason
 from confman_tui.history.write_verdict import Verification
 from confman_tui.results.findings import AnyResult, findings_of, first_non_linearizable_reads
 from confman_tui.results.formatting import milliseconds, rate, seconds
@@ -21,15 +21,7 @@ from confman_tui.results.statistics.drill_rounds import drill_headline_metrics
 from confman_tui.results.statistics.repeats import median_of, merge_verifications, repetitions_of
 from confman_tui.results.tables.model import Tone
 from confman_tui.results.tables.series_table import series_headline_metrics
-from confman_tui.results.verdict import (
-    STOPPED_EARLY,
-    STOPPED_IN_WARMUP,
-    State,
-    Verdict,
-    label_of,
-    verdict_from_reasons,
-    verdict_of,
-)
+from confman_tui.results.verdict import State, Verdict, label_of, verdict_from_reasons, verdict_of
 from confman_tui.settings.fault_kinds import PAST_TENSE
 
 TONE_BY_STATE: dict[State, Tone] = {
@@ -61,7 +53,9 @@ _FAULT_SOURCE_TEXTS = {"you": "by you", "drill": "by the drill", "schedule": "as
 def verdict_glyph(verdict: Verdict) -> str:
     """Return the glyph: ``✓`` passed, ``✗`` failed, ``▲`` warnings or inconclusive, ``■`` stopped, ``↑`` over limit."""
     return (
-        STOPPED_GLYPH if verdict.main_reason in (STOPPED_EARLY, STOPPED_IN_WARMUP) else _GLYPH_BY_STATE[verdict.state]
+        STOPPED_GLYPH
+        if verdict.main_reason in (Reason.STOPPED_EARLY, Reason.STOPPED_IN_WARMUP)
+        else _GLYPH_BY_STATE[verdict.state]
     )
 
 

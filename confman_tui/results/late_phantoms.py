@@ -6,7 +6,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from confman_tui.core.errors import EXIT_DATA_LOSS, ExitReason
+from confman_tui.core.errors import EXIT_DATA_LOSS, ExitReason, Reason
 from confman_tui.history.write_verdict import BrokenKey, Verification
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, SeriesKind
 from confman_tui.results.statistics.repeats import MAX_LISTED_VIOLATIONS
@@ -31,7 +31,7 @@ def _late_keys_text(keys: Sequence[BrokenKey]) -> str:
 
 def late_phantoms_reason(run_name: str, keys: Sequence[BrokenKey]) -> ExitReason:
     """Return the exit reason that fails the named run because of these writes, with the exit code for data loss."""
-    return ExitReason(EXIT_DATA_LOSS, late_phantoms_text(run_name, keys), "refused writes present")
+    return ExitReason(EXIT_DATA_LOSS, late_phantoms_text(run_name, keys), Reason.LATE_PHANTOMS)
 
 
 def verification_with_phantoms(verification: Verification | None, keys: Sequence[BrokenKey]) -> Verification:

@@ -17,6 +17,7 @@ from confman_tui.core.errors import (
     EXIT_THRESHOLD,
     EXIT_WORKER_FAILED,
     ExitReason,
+    Reason,
     exit_code_of,
 )
 from confman_tui.load.run_model import Cause
@@ -41,27 +42,18 @@ class State(StrEnum):
     """A trial of a capacity search whose rate was too high. The search is meant to find such a rate."""
 
 
-GENERATOR_BOUND = "generator-bound"
-"""The short reason for a run whose bottleneck was the load generator, and not the cluster."""
-THRESHOLD_FAILED = "threshold broken"
-NO_SUCCESS = "no request succeeded"
-NOT_STEADY = "not steady"
-STOPPED_EARLY = "stopped early"
-STOPPED_IN_WARMUP = "stopped in warm-up"
-NO_ROUND_CHECKED = "no round checked"
-"""This and the constants above are short reasons (see `short_reason`), spelled as in saved files."""
 OVERLOAD_CODES = (EXIT_THRESHOLD, EXIT_NO_SUCCESS, EXIT_GENERATOR_BOUND)
 """The exit codes of a run whose request rate was too high."""
-_DISPLAY_LABELS = {
+_DISPLAY_LABELS: dict[str, str] = {
     "marked": "passed with warnings",
     "not judged": "inconclusive",
-    "unavailable too long": "write downtime over the limit",
-    "figures invalid": "results invalid",
-    "threshold broken": "threshold failed",
-    "threshold unknown": "threshold without data",
+    Reason.DOWNTIME_OVER_LIMIT: "write downtime over the limit",
+    Reason.RESULTS_INVALID: "results invalid",
+    Reason.THRESHOLD_FAILED: "threshold failed",
+    Reason.THRESHOLD_UNKNOWN: "threshold without data",
     "reads unexplained": "not linearizable",
     "writes not judged": "writes not checked",
-    "broken off": "aborted",
+    Reason.PROGRAM_KILLED: "aborted",
 }
 
 
@@ -92,21 +84,21 @@ class Verdict:
         return State.INCONCLUSIVE if self.exit_code in (EXIT_INCONCLUSIVE, EXIT_INTERRUPTED) else State.FAILED
 
     @property
-    def main_reason(self) -> str:
+    def main_reason(self) -> Reason:
         """The short form of the most severe reason; empty if the run passed."""
-        return short_reason(self.reasons[0]) if self.reasons else ""
+        return short_reason(self.reasons[0]) if self.reasons else Reason.NONE
 
     def __str__(self) -> str:
         return ": ".join(label_of(one) for one in (self.state.value, self.main_reason) if one)
 
 
-ABORTED = Verdict((ExitReason(EXIT_INTERRUPTED, "the program was killed while it ran", "broken off"),))
+ABORTED = Verdict((ExitReason(EXIT_INTERRUPTED, "the program was killed while it ran", Reason.PROGRAM_KILLED),))
 """The verdict on a run without a result."""
 
 
-def short_reason(reason: ExitReason) -> str:
+def short_reason(reason: ExitReason) -> Reason:
     """Return the reason's label for tables, such as ``stopped early``, or the start of its text if it has no label."""
-    return reason.word or one_line(text_without_drill_prefix(reason).partition(": ")[0], 40)
+    return reason.word or Reason(one_line(text_without_drill_prefix(reason).partition(": ")[0], 40))
 
 
 def text_without_drill_prefix(reason: ExitReason) -> str:
@@ -134,37 +126,37 @@ def _run_reasons(result: ScenarioResult) -> Iterator[ExitReason]:
     yield from result.troubles
     yield from filter(None, (finding.exit_reason for finding in findings_of(result)))
     if outcome.invalid:
-        yield ExitReason(EXIT_WORKER_FAILED, f"the results are invalid: {outcome.invalid}", "figures invalid")
+        yield ExitReason(EXIT_WORKER_FAILED, f"the results are invalid: {outcome.invalid}", Reason.RESULTS_INVALID)
     runs = repetitions_of(result)
     unmeasured = sum(run.stopped_early and not run.requests for run in runs) * (not result.aborted)
     if unmeasured == len(runs) or (
         unmeasured and any(one.state is ThresholdState.UNKNOWN for one in result.thresholds)
     ):
-        word = STOPPED_IN_WARMUP if result.warmup_s else STOPPED_EARLY
+        word = Reason.STOPPED_IN_WARMUP if result.warmup_s else Reason.STOPPED_EARLY
         yield ExitReason(EXIT_INCONCLUSIVE, f"{word}, before any request was measured", word)
     if fruitless := sum(run.requests == run.failures for run in runs) - unmeasured:
-        text = NO_SUCCESS + f" in {fruitless} of {len(runs)} runs" * (fruitless < len(runs))
-        yield ExitReason(EXIT_NO_SUCCESS, text, text)
+        text = Reason.NO_SUCCESS + f" in {fruitless} of {len(runs)} runs" * (fruitless < len(runs))
+        yield ExitReason(EXIT_NO_SUCCESS, text, Reason(text))
     for threshold in result.thresholds:
         if threshold.failed and not (unmeasured and threshold.state is ThresholdState.UNKNOWN):
-            word = "threshold unknown" if threshold.state is ThresholdState.UNKNOWN else THRESHOLD_FAILED
+            word = Reason.THRESHOLD_UNKNOWN if threshold.state is ThresholdState.UNKNOWN else Reason.THRESHOLD_FAILED
             yield ExitReason(EXIT_THRESHOLD, threshold_failure_text(threshold), word)
     yield from generator_bound_reasons(result)
     if outcome.stopped_early and not result.aborted and not result.troubles and unmeasured < len(runs):
-        yield ExitReason(EXIT_OK, f"stopped early, after {result.duration_s:.1f} s", STOPPED_EARLY)
+        yield ExitReason(EXIT_OK, f"stopped early, after {result.duration_s:.1f} s", Reason.STOPPED_EARLY)
     if result.trend is not None:
-        yield ExitReason(EXIT_OK, not_steady_text(result.trend), NOT_STEADY)
+        yield ExitReason(EXIT_OK, not_steady_text(result.trend), Reason.NOT_STEADY)
 
 
 def not_steady_text(trend: Trend) -> str:
     direction = "climbed" if trend.last_rps > trend.first_rps else "fell"
-    return f"{NOT_STEADY}: throughput {direction} from {rate(trend.first_rps)} to {rate(trend.last_rps)} req/s"
+    return f"{Reason.NOT_STEADY}: throughput {direction} from {rate(trend.first_rps)} to {rate(trend.last_rps)} req/s"
 
 
 def generator_bound_reasons(result: ScenarioResult) -> Iterator[ExitReason]:
     if (bound := result.generator_bound) is not None:
         code = EXIT_GENERATOR_BOUND if result.strict else EXIT_OK
-        yield ExitReason(code, f"the generator was the limit: {bound.reason}", GENERATOR_BOUND)
+        yield ExitReason(code, f"the generator was the limit: {bound.reason}", Reason.GENERATOR_BOUND)
 
 
 def trial_reasons(result: ScenarioResult) -> list[ExitReason]:
@@ -176,20 +168,24 @@ def trial_reasons(result: ScenarioResult) -> list[ExitReason]:
 
 def capacity_reasons(series: RunSeries, capacity: Capacity) -> Iterator[ExitReason]:
     """Yield a capacity search's own failures and warnings, such as an unmet threshold or no sustained rate."""
-    yield from (ExitReason(EXIT_THRESHOLD, text, THRESHOLD_FAILED) for text in capacity.unmet)
+    yield from (ExitReason(EXIT_THRESHOLD, text, Reason.THRESHOLD_FAILED) for text in capacity.unmet)
     if any(run.outcome.failures_by_cause.get(Cause.THROTTLED) for run in series.results):
-        yield ExitReason(EXIT_OK, "requests were throttled, so the search measured the rate limit", "throttled")
+        yield ExitReason(EXIT_OK, "requests were throttled, so the search measured the rate limit", Reason.THROTTLED)
     if capacity.rps is None:
         measured = capacity.lowest_failed_trial is not None and not (capacity.generator_bound or series.stopped_early)
-        yield ExitReason(EXIT_THRESHOLD if measured else EXIT_INCONCLUSIVE, capacity.result_text, "no rate sustained")
+        yield ExitReason(
+            EXIT_THRESHOLD if measured else EXIT_INCONCLUSIVE, capacity.result_text, Reason.NO_RATE_SUSTAINED
+        )
     elif capacity.generator_bound:
         yield ExitReason(
             EXIT_GENERATOR_BOUND if series.points[0].results[0].strict else EXIT_OK,
             capacity.result_text,
-            GENERATOR_BOUND,
+            Reason.GENERATOR_BOUND,
         )
     elif capacity.cut_short:
-        yield ExitReason(EXIT_OK, capacity.cut_short, STOPPED_EARLY if series.stopped_early else "limit not found")
+        yield ExitReason(
+            EXIT_OK, capacity.cut_short, Reason.STOPPED_EARLY if series.stopped_early else Reason.LIMIT_NOT_FOUND
+        )
 
 
 def _series_reasons(series: RunSeries) -> Iterator[ExitReason]:
@@ -203,7 +199,7 @@ def _series_reasons(series: RunSeries) -> Iterator[ExitReason]:
         yield from capacity_reasons(series, series.capacity)
     elif series.stopped_early:
         yield ExitReason(
-            EXIT_OK, f"stopped early, after {len(series.points)} of {len(series.wanted)} steps", STOPPED_EARLY
+            EXIT_OK, f"stopped early, after {len(series.points)} of {len(series.wanted)} steps", Reason.STOPPED_EARLY
         )
 
 

@@ -12,6 +12,7 @@ from confman_tui.checks.reads.finding import format_stale_read, reads_finding
 from confman_tui.cluster.elections import Election, ElectionCause, WriteWindow
 from confman_tui.cluster.health.model import HealthFinding, Problem, Role, Severity
 from confman_tui.cluster.states import Fact, FactKind
+from confman_tui.core.errors import Reason
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.results import formatting
@@ -33,7 +34,7 @@ from confman_tui.results.timeline.run_timeline import (
     recovery_steps_text,
     stalled_writes_text,
 )
-from confman_tui.results.verdict import STOPPED_EARLY, State, verdict_of
+from confman_tui.results.verdict import State, verdict_of
 from confman_tui.session.events import (
     CheckEnded,
     ConfirmationNeeded,
@@ -298,7 +299,7 @@ def _scenario_ended_line(result: ScenarioResult) -> EventLine:
     outcome, name = result.outcome, "the drill's load" if result.catalogue_name == DRILL_NAME else result.name
     notes = [f"{outcome.not_started:,} never sent" * bool(outcome.not_started), result.note, timeout_note(result)]
     notes += [comparison_line(result, short=True), pass_fail_count_text(result.thresholds)]
-    text = " · ".join([headline(result, name), *(note for note in notes if note and note != STOPPED_EARLY)])
+    text = " · ".join([headline(result, name), *(note for note in notes if note and note != Reason.STOPPED_EARLY)])
     return EventLine(outcome.ended, "■", text, Topic.RUNS, _verdict_level(result))
 
 

@@ -8,7 +8,7 @@ from functools import cached_property
 from typing import Any
 
 from confman_tui import __version__
-from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_OK, EXIT_REGRESSION, ExitReason
+from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_OK, EXIT_REGRESSION, ExitReason, Reason
 from confman_tui.results.comparison.documents import comparison_document
 from confman_tui.results.comparison.model import ComparisonVerdict, MetricComparison, RunComparison
 from confman_tui.results.comparison.paired import SMALL_CHANGE, compare_experiment
@@ -27,7 +27,7 @@ from confman_tui.results.metrics import BY_NAME
 from confman_tui.results.statistics.paired_test import MIN_PAIRS
 from confman_tui.results.tables.model import Table, Tone
 from confman_tui.results.tables.terminal import PLAIN, Terminal
-from confman_tui.results.verdict import STOPPED_EARLY, Verdict, label_of, short_reason, verdict_from_reasons
+from confman_tui.results.verdict import Verdict, label_of, short_reason, verdict_from_reasons
 
 LEGEND = (
     "A, B: geometric means. better, worse: B against A, significant at 5 % over all metrics and "
@@ -125,7 +125,7 @@ class ExperimentResult:
     @cached_property
     def sample_reasons(self) -> tuple[ExitReason, ...]:
         """One reason for each kind of failure or warning among the samples, with their number on each side."""
-        first: dict[tuple[int, str], str] = {}
+        first: dict[tuple[int, Reason], str] = {}
         hits = Counter[tuple[int, str, str]]()
         for sample in self.experiment.samples:
             for (code, word), reason in {(one.code, short_reason(one)): one for one in sample.reasons}.items():
@@ -144,13 +144,13 @@ class ExperimentResult:
         reasons = [*experiment.troubles, *self.sample_reasons]
         if worse := worse_metrics_text(self.comparisons):
             code = EXIT_REGRESSION if experiment.fail_on_worse else EXIT_OK
-            reasons.append(ExitReason(code, f"worse: {worse}", self.short_answer))
+            reasons.append(ExitReason(code, f"worse: {worse}", Reason(self.short_answer)))
         if len(experiment.pairs) < experiment.planned_pairs:
-            text = f"{STOPPED_EARLY}, after {len(experiment.pairs)} of {experiment.planned_pairs} pairs"
-            reasons.append(ExitReason(EXIT_OK, text, STOPPED_EARLY))
+            text = f"{Reason.STOPPED_EARLY}, after {len(experiment.pairs)} of {experiment.planned_pairs} pairs"
+            reasons.append(ExitReason(EXIT_OK, text, Reason.STOPPED_EARLY))
         if self.short_answer == _TOO_FEW_PAIRS:
             code = EXIT_INCONCLUSIVE if experiment.fail_on_worse else EXIT_OK
-            reasons.append(ExitReason(code, _TOO_FEW_PAIRS, _TOO_FEW_PAIRS))
+            reasons.append(ExitReason(code, _TOO_FEW_PAIRS, Reason(_TOO_FEW_PAIRS)))
         return verdict_from_reasons(reasons)
 
     @property

@@ -13,7 +13,7 @@ from confman_tui.checks.reads.analysis import ReadsVerdict, StaleRead
 from confman_tui.cluster.elections import Election
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.write_verdict import Breach, Verification
-from confman_tui.results.files.formats import to_json, write_rows
+from confman_tui.results.files.formats import copied_fields, to_json, write_rows
 from confman_tui.results.files.output_folder import path_of, remove
 from confman_tui.results.formatting import from_iso, iso, rounded
 from confman_tui.results.statistics.repeats import VERIFICATION_COUNT_FIELDS
@@ -148,11 +148,7 @@ def _stale_read_row(stale_read: StaleRead, first_timestamp: float) -> dict[str, 
     fault = stale_read.fault
     return {
         "at": iso(stale_read.at, "microseconds", first_timestamp),
-        "node": stale_read.node,
-        "client": stale_read.client,
-        "key": stale_read.key,
-        "value": stale_read.value,
-        "newest": stale_read.newest,
+        **copied_fields(stale_read, "node", "client", "key", "value", "newest"),
         "broke": "; ".join(stale_read.broke),
         "age_s": rounded(stale_read.age_s, 6) if stale_read.age_s is not None else "",
         "uncertainty_s": rounded(stale_read.uncertainty_s, 6) if stale_read.age_s is not None else "",

@@ -12,13 +12,11 @@ from typing import Any, TypeVar
 
 import msgspec
 
-from confman_tui.core.errors import ExitReason
+from confman_tui.core.errors import ExitReason, Reason
 from confman_tui.core.text_encoding import decode_text
-from confman_tui.faults.report import NOT_RECOVERED_LABEL
 from confman_tui.results.files.output_folder import ResultsError, os_error_text, replacing
 from confman_tui.results.formatting import rounded
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, SeriesPoint
-from confman_tui.results.verdict import NO_ROUND_CHECKED, NO_SUCCESS
 
 INVALID_DOCUMENT_ERRORS = (
     msgspec.ValidationError,
@@ -32,11 +30,11 @@ INVALID_DOCUMENT_ERRORS = (
 _MAX_FILE_BYTES = 32 * 1024 * 1024
 _MAX_PLAUSIBLE_NUMBER = 1e15
 _SHORT_REASONS_BY_OLD_TEXT = {
-    "no round could be judged": NO_ROUND_CHECKED,
-    " did not come back: ": NOT_RECOVERED_LABEL,
-    " holds could not be shown": "downtime limit not checked",
-    " s was broken in ": "unavailable too long",
-    "the program was ended while it ran": "interrupted",
+    "no round could be judged": Reason.NO_ROUND_CHECKED,
+    " did not come back: ": Reason.NOT_RECOVERED,
+    " holds could not be shown": Reason.DOWNTIME_NOT_CHECKED,
+    " s was broken in ": Reason.DOWNTIME_OVER_LIMIT,
+    "the program was ended while it ran": Reason.INTERRUPTED,
 }
 """The short label of an exit reason, by a phrase in the text that old releases saved for the reason."""
 _T = TypeVar("_T")
@@ -47,8 +45,14 @@ def to_json(value: object, digits: int = 6) -> Any:
     return _round_floats(msgspec.to_builtins(value), digits)
 
 
-def _round_floats(value: Any, digits: int) -> Any:
-    if isinstance(value, float):
+def copied_fields(model: object, *names: str) -> dict[str, Any]:
+    """Convert the named fields of a model value to JSON types, without rounding."""
+    document: dict[str, Any] = _round_floats(msgspec.to_builtins({name: getattr(model, name) for name in names}), None)
+    return document
+
+
+def _round_floats(value: Any, digits: int | None) -> Any:
+    if isinstance(value, float) and digits is not None:
         return rounded(value, digits)
     if isinstance(value, dict):
         return {key: _round_floats(item, digits) for key, item in value.items()}
@@ -104,7 +108,7 @@ def from_json(fields: object, model_class: type[_T]) -> _T:
 def with_legacy_reasons_fixed(loaded: Any) -> Any:
     """Fix the short labels of a loaded result's exit reasons, which releases up to 0.2.0 omitted or saved wrongly."""
     match loaded:
-        case ExitReason(text=text, word=saved) if saved in ("", NO_SUCCESS, "unavailable too long"):
+        case ExitReason(text=text, word=saved) if saved in ("", Reason.NO_SUCCESS, Reason.DOWNTIME_OVER_LIMIT):
             word = next((word for part, word in _SHORT_REASONS_BY_OLD_TEXT.items() if part in text), saved)
             return replace(loaded, word=word)
         case DrillEnded():

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from confman_tui.cluster.health.model import HEALTH_SIGNALS, ClusterHealth, HealthFinding, MemberHealth
+from confman_tui.results.files.formats import copied_fields
 from confman_tui.results.formatting import rounded
 
 
@@ -23,27 +24,19 @@ def health_document(health: ClusterHealth) -> dict[str, Any]:
 
 def health_finding_document(finding: HealthFinding) -> dict[str, Any]:
     return {
-        "kind": str(finding.kind),
-        "severity": str(finding.severity),
+        **copied_fields(finding, "kind", "severity", "text", "advice"),
         "subject": finding.subject or None,
-        "text": finding.text,
-        "advice": finding.advice,
     }
 
 
 def _member_document(member: MemberHealth, has_vote: bool | None) -> dict[str, Any]:
     return {
-        "name": member.name,
-        "endpoint": member.endpoint,
-        "role": str(member.role),
+        **copied_fields(member, "name", "endpoint", "role", "term", "lag_entries", "db_in_use_bytes"),
+        **copied_fields(member, "quota_bytes"),
         "voter": has_vote,
         "id": member.id or None,
         "version": member.version or None,
-        "term": member.term,
-        "lag_entries": member.lag_entries,
         "db_size_bytes": member.db_bytes,
-        "db_in_use_bytes": member.db_in_use_bytes,
-        "quota_bytes": member.quota_bytes,
         "fsync_p99_ms": rounded(member.fsync_p99_ms, 3),
         "latency_ms": rounded(member.latency_ms, 3),
         "alarms": None if member.alarms is None else list(member.alarms),

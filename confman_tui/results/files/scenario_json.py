@@ -22,7 +22,7 @@ from confman_tui.results.files.election_files import (
     verification_document,
     verification_fields,
 )
-from confman_tui.results.files.formats import from_json, to_json
+from confman_tui.results.files.formats import copied_fields, from_json, to_json
 from confman_tui.results.findings import findings_of
 from confman_tui.results.formatting import from_iso, iso, rounded
 from confman_tui.results.metrics import values_in
@@ -39,28 +39,21 @@ def scenario_document(result: ScenarioResult) -> dict[str, Any]:
     """Serialize a result for ``--json`` and ``_summary.json``. Latencies (µs) and ``rps`` count successes only."""
     outcome = result.outcome
     return {
-        "name": result.name,
+        **copied_fields(result, "name", "request_timeout_s", "fsync", "protocol", "routing", "fault_schedule"),
+        **copied_fields(result, "files", "tier", "payload_kind", "workload", "reads", "note", "run_id"),
+        **copied_fields(result, "written_bytes", "strict", "strict_reads", "remarks", "troubles"),
         "scenario": result.catalogue_name,
         "users": result.users or None,
         "duration_s": rounded(result.duration_s, 3),
         "entries_before": result.entries_before if result.entries_before >= 0 else None,
-        "requests": outcome.requests,
-        "failures": outcome.failures,
-        "request_timeout_s": result.request_timeout_s,
-        "fsync": result.fsync,
+        **copied_fields(outcome, "requests", "failures", "p50_us", "p95_us", "p99_us", "p999_us", "max_us"),
+        **copied_fields(outcome, "reads_ok", "writes_ok", "p90_us", "p9999_us", "per_node", "redirected"),
+        **copied_fields(outcome, "redirect_p50_us", "redirect_max_us", "error_texts", "stopped_early"),
         "failures_by_cause": {str(cause): outcome.failures_by_cause.get(cause, 0) for cause in Cause},
         "rps": rounded(outcome.rps, 3),
-        "p50_us": outcome.p50_us,
-        "p95_us": outcome.p95_us,
-        "p99_us": outcome.p99_us,
-        "p999_us": outcome.p999_us,
-        "max_us": outcome.max_us,
         "client_stall_s": result.stall and result.stall.seconds,
         "stalled_users": result.stall.users if result.stall else 0,
-        "protocol": result.protocol,
-        "routing": str(result.routing),
         "faults": to_json(result.faults, 3),
-        "fault_schedule": result.fault_schedule,
         "elections": [election_document(election) for election in result.elections],
         "election_causes": to_json(cause_counts(result.elections)),
         "returns": [recovery_document(returned) for returned in result.returns],
@@ -71,54 +64,32 @@ def scenario_document(result: ScenarioResult) -> dict[str, Any]:
         "availability": to_json(result.availability, 3),
         "verification": verification_document(result.verification),
         "reads_verdict": reads_document(result.reads_verdict),
-        "files": list(result.files),
-        "tier": result.tier,
         "payload_bytes": result.payload_bytes or None,
-        "payload_kind": to_json(result.payload_kind),
-        "reads_ok": outcome.reads_ok,
-        "writes_ok": outcome.writes_ok,
         "read_rps": _requests_per_second(outcome.reads_ok, result),
         "write_rps": _requests_per_second(outcome.writes_ok, result),
-        "workload": result.workload,
         "operations": _operations_document(result, outcome.operations.items()),
         "named_requests": [
             {"name": name, **part} for name, part in _operations_document(result, outcome.named.items()).items()
         ],
-        "p90_us": outcome.p90_us,
-        "p9999_us": outcome.p9999_us,
-        "per_node": dict(outcome.per_node),
-        "reads": to_json(result.reads),
         "by_node": [{"node": one.node, **_node_document(one, result)} for one in outcome.by_node],
         "by_member": [{"member": one.node or None, **_node_document(one, result)} for one in outcome.by_member],
-        "redirected": outcome.redirected,
-        "redirect_p50_us": outcome.redirect_p50_us,
-        "redirect_max_us": outcome.redirect_max_us,
         **_open_loop_document(result),
-        "error_texts": dict(outcome.error_texts),
         "start": iso(outcome.started, "microseconds"),
         "end": iso(outcome.ended, "microseconds"),
-        "stopped_early": outcome.stopped_early,
         "invalid": outcome.invalid or None,
-        "note": result.note,
         "trend": to_json(result.trend, 3),
         "opening": _first_seconds_document(result),
         **_repeats_document(result),
-        "run_id": result.run_id,
         "generator_bound": _with_iso_time(result.generator_bound, "since"),
         "generator": _generator_document(result.generator),
         "watch": _monitoring_document(result.watch),
         "node_metrics": [metrics_document(node) for node in result.node_metrics],
         "node_resources": to_json(result.node_resources),
-        "written_bytes": result.written_bytes,
         "thresholds": to_json(result.thresholds),
         **verdict_document(result),
         "outages": [
             {**_with_iso_time(one, "start"), "fault": _with_iso_time(one.fault, "at")} for one in result.outages
         ],
-        "strict": result.strict,
-        "strict_reads": result.strict_reads,
-        "remarks": list(result.remarks),
-        "troubles": to_json(result.troubles),
         **{metric.name: to_json(value) for metric, value in values_in(result, lambda metric: metric.is_further)},
     }
 
@@ -165,15 +136,9 @@ def _operations_document(
 def _node_document(node: NodeOutcome, result: ScenarioResult) -> dict[str, Any]:
     """Serialize the request metrics of a node or member, without its name."""
     return {
-        "requests": node.requests,
-        "failed": node.failed,
-        "reads": node.reads,
-        "writes": node.writes,
-        "reads_failed": node.reads_failed,
-        "writes_failed": node.writes_failed,
+        **copied_fields(node, "requests", "failed", "reads", "writes", "reads_failed", "writes_failed", "p50_us"),
+        **copied_fields(node, "p99_us"),
         "rps": _requests_per_second(node.ok, result),
-        "p50_us": node.p50_us,
-        "p99_us": node.p99_us,
     }
 
 
@@ -262,9 +227,7 @@ def _monitoring_document(usage: MonitoringLoad | None) -> dict[str, Any] | None:
         "poll_ms": rounded(usage.pace.poll_s * 1000, 3),
         "poll_alert_ms": rounded(usage.pace.poll_alert_s * 1000, 3),
         "probe": "auto" if probe_s is None else rounded(probe_s * 1000, 3) or "off",
-        "polls": usage.polls,
-        "probe_writes": usage.probe_writes,
-        "scrapes": usage.scrapes,
+        **copied_fields(usage, "polls", "probe_writes", "scrapes"),
         "alert_s": rounded(usage.alert_s, 3),
     }
 

@@ -11,6 +11,7 @@ from confman_tui.results.capacity import Capacity
 from confman_tui.results.files.environment import environment_document
 from confman_tui.results.files.formats import (
     INVALID_DOCUMENT_ERRORS,
+    copied_fields,
     from_json,
     read_json,
     to_json,
@@ -39,11 +40,8 @@ def series_document(series: RunSeries) -> dict[str, Any]:
     """Serialize a series, with its throughput curve's knee or, if key counts vary, latency growth per 1,000 keys."""
     return {
         "series": str(series.kind),
-        "scenarios": list(series.scenarios),
-        "tier": series.tier,
+        **copied_fields(series, "scenarios", "tier", "wanted", "stopped_early", "files", "run_id"),
         "step_s": rounded(series.step_s, 3),
-        "wanted": list(series.wanted),
-        "stopped_early": series.stopped_early,
         **(_capacity_document(series.capacity) if series.capacity is not None else {}),
         "knee": _throughput_knee_document(series),
         "slopes": _latency_slopes_document(series) if series.kind is SeriesKind.ENTRIES else {},
@@ -53,20 +51,14 @@ def series_document(series: RunSeries) -> dict[str, Any]:
             {"value": point.value, "results": [scenario_document(result) for result in point.results]}
             for point in series.points
         ],
-        "files": list(series.files),
-        "run_id": series.run_id,
     }
 
 
 def _capacity_document(capacity: Capacity) -> dict[str, Any]:
     details = {
-        "objective": capacity.objective,
-        "unit": capacity.unit,
+        **copied_fields(capacity, "objective", "unit", "confirmed", "cut_short", "unmet"),
         "at_least": capacity.is_lower_bound,
-        "confirmed": capacity.confirmed,
         "failing_rps": capacity.lowest_failed_trial.rate if capacity.lowest_failed_trial is not None else None,
-        "cut_short": capacity.cut_short,
-        "unmet": list(capacity.unmet),
         "trials": [to_json(trial) for trial in capacity.trials],
     }
     return {"capacity_rps": capacity.rps, "capacity": details}

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from confman_tui.core.errors import ExitReason
+from confman_tui.core.errors import ExitReason, Reason
 from confman_tui.history.finding import Finding
 from confman_tui.results.findings import findings_of
 from confman_tui.results.formatting import counted
@@ -29,14 +29,7 @@ from confman_tui.results.overview.warning_lines import (
 from confman_tui.results.statistics.drill_rounds import drill_headline_metrics
 from confman_tui.results.statistics.repeats import merge_verifications
 from confman_tui.results.tables.series_table import series_headline_texts, step_value_text
-from confman_tui.results.verdict import (
-    GENERATOR_BOUND,
-    Verdict,
-    capacity_reasons,
-    trial_reasons,
-    verdict_from_reasons,
-    verdict_of,
-)
+from confman_tui.results.verdict import Verdict, capacity_reasons, trial_reasons, verdict_from_reasons, verdict_of
 
 
 @dataclass(frozen=True, slots=True)
@@ -111,6 +104,6 @@ def series_overview(series: RunSeries, other_reasons: Sequence[ExitReason] = ())
 def _without_tile(reason: ExitReason, series: RunSeries) -> ExitReason:
     """Shorten the reason of a generator-bound search, whose text starts with what the capacity's tile shows."""
     failing = series.capacity.lowest_failed_trial if series.capacity else None
-    if reason.word != GENERATOR_BOUND or failing is None:
+    if reason.word != Reason.GENERATOR_BOUND or failing is None:
         return reason
-    return ExitReason(reason.code, f"{GENERATOR_BOUND} at {failing.rate:,}/s: {failing.reason}", reason.word)
+    return ExitReason(reason.code, f"{Reason.GENERATOR_BOUND} at {failing.rate:,}/s: {failing.reason}", reason.word)

@@ -11,7 +11,7 @@ from typing import NamedTuple
 from confman_tui.checks.client_stall import CHECK as STALL
 from confman_tui.checks.downtime import CHECK as DOWNTIME
 from confman_tui.checks.durability.finding import CHECK as DURABILITY
-from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_INTERRUPTED, ExitReason
+from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_INTERRUPTED, ExitReason, Reason
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.results.formatting import one_line
 from confman_tui.results.model import ScenarioResult
@@ -19,7 +19,7 @@ from confman_tui.results.tables.findings import STATUS_GLYPHS
 from confman_tui.results.tables.model import Table
 from confman_tui.results.tables.result_notes import run_warnings
 from confman_tui.results.tables.terminal import Tone
-from confman_tui.results.verdict import GENERATOR_BOUND, STOPPED_EARLY, text_without_drill_prefix
+from confman_tui.results.verdict import text_without_drill_prefix
 
 _CLAUSE_END = re.compile(r"; | \(")
 _SHORT_SUMMARY_CHARS = 50
@@ -57,7 +57,7 @@ def scenario_warnings(
 ) -> list[WarningLine]:
     """Return a scenario's lines other than those of its ``findings``: its ``reasons``, then its `run_warnings`."""
     shortened = [_with_advice(reason, result) for reason in reasons]
-    said = {STOPPED_EARLY, *(text_without_drill_prefix(reason) for reason in shortened)}
+    said = {Reason.STOPPED_EARLY, *(text_without_drill_prefix(reason) for reason in shortened)}
     # the note joins several remarks, of which some are reasons too
     note = [part for part in result.note.split("; ") if part not in said]
     texts = ["; ".join(note) if text == result.note else text for text in run_warnings(result)]
@@ -66,10 +66,10 @@ def scenario_warnings(
 
 
 def _with_advice(reason: ExitReason, result: ScenarioResult) -> ExitReason:
-    if reason.word != GENERATOR_BOUND or (bound := result.generator_bound) is None:
+    if reason.word != Reason.GENERATOR_BOUND or (bound := result.generator_bound) is None:
         return reason
     advice = f"; try {bound.advice}" if bound.advice else ""
-    return ExitReason(reason.code, f"{GENERATOR_BOUND}, not the cluster's limit{advice}", reason.word)
+    return ExitReason(reason.code, f"{Reason.GENERATOR_BOUND}, not the cluster's limit{advice}", reason.word)
 
 
 def worst_first(lines: Iterable[WarningLine]) -> tuple[WarningLine, ...]:

@@ -17,6 +17,7 @@ from confman_tui.core.errors import (
     EXIT_UNAVAILABLE,
     EXIT_UNHEALTHY,
     ExitReason,
+    Reason,
 )
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import Verification
@@ -28,7 +29,7 @@ from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, Thr
 from confman_tui.results.reports.model import RunData
 from confman_tui.results.tables.series_table import step_value_text
 from confman_tui.results.thresholds.text import threshold_failure_text
-from confman_tui.results.verdict import THRESHOLD_FAILED, short_reason, text_without_drill_prefix, verdict_of
+from confman_tui.results.verdict import short_reason, text_without_drill_prefix, verdict_of
 
 _DURABILITY_CASE_NAME = "acknowledged writes are kept"
 _PROGRAM_NAME = "confman-tui"
@@ -111,7 +112,7 @@ def _watch_cases(run: RunData) -> list[TestCase]:
     case = TestCase("elections within their thresholds")
     alarms = [one.text for one in blocking_alarms(run.run_timeline.watched.health)]
     reasons = {short_reason(reason) for reason in run.verdict.reasons}
-    only_alarms = alarms and run.verdict.exit_code == EXIT_UNHEALTHY and THRESHOLD_FAILED not in reasons
+    only_alarms = alarms and run.verdict.exit_code == EXIT_UNHEALTHY and Reason.THRESHOLD_FAILED not in reasons
     if run.verdict.exit_code != EXIT_OK and not only_alarms:
         case.result = [Failure(f"{run.verdict}: {run.monitoring_headline}", run.verdict.main_reason)]
     writable = TestCase("no alarm blocked writes")
@@ -210,7 +211,9 @@ def _durability_case(v: Verification | None, finding: Finding | None) -> TestCas
     elif finding.exit_code:
         kind = "lost" if v.lost else "diverged" if v.diverged else "phantom" if v.phantom else "not judged"
         keys = [f"{one.breach}: {one.key}" for one in v.broken[:_MAX_LISTED_KEYS]]
-        _mark_failed(case, ExitReason(finding.exit_code, finding.summary, kind), [*finding.evidence.notes, *keys])
+        _mark_failed(
+            case, ExitReason(finding.exit_code, finding.summary, Reason(kind)), [*finding.evidence.notes, *keys]
+        )
     return case
 
 

@@ -10,7 +10,7 @@ from functools import reduce
 from pathlib import Path
 from typing import Any
 
-from confman_tui.core.errors import ExitReason, UsageError
+from confman_tui.core.errors import ExitReason, Reason, UsageError
 from confman_tui.results.comparison.commands import compare_all
 from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.comparison.model import RunComparison
@@ -175,7 +175,7 @@ def load_run_data(run: StoredRun, earlier: Sequence[StoredRun] = ()) -> RunData:
     problems += [one_line(problem, 300) for problem in opened.problems]
     if not (result or drill or series or is_watch) and manifest.complete:
         problems.append("The run's folder holds no results.")
-    saved = Verdict(tuple(ExitReason(metrics.exit_code or 0, label_of(word), word) for word in metrics.reasons))
+    saved = Verdict(tuple(ExitReason(metrics.exit_code or 0, label_of(word), Reason(word)) for word in metrics.reasons))
     seen = events.watched.view
     if is_watch and manifest.ended:
         events.extend_to(manifest.ended)

@@ -8,11 +8,12 @@ from typing import Any, Literal
 
 import msgspec
 
+from confman_tui.core.errors import Reason
 from confman_tui.results.files.formats import INVALID_DOCUMENT_ERRORS, from_json, read_json, to_json, write_json
 from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.metrics import values_in
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
-from confman_tui.results.verdict import NO_ROUND_CHECKED, NO_SUCCESS, Verdict, short_reason, verdict_of
+from confman_tui.results.verdict import Verdict, short_reason, verdict_of
 
 SCHEMA_VERSION = 4
 """Version of ``run.json``, to be raised by one with every addition."""
@@ -208,9 +209,9 @@ def manifest_from(document: dict[str, Any]) -> Manifest:
 def fix_legacy_drill_reason(manifest: Manifest) -> Manifest:
     """Correct the failure reason of a drill in which no round was checked; 0.2.0 saved "no request succeeded"."""
     metrics = manifest.figures
-    if manifest.kind != "drill" or NO_SUCCESS not in metrics.reasons:
+    if manifest.kind != "drill" or Reason.NO_SUCCESS not in metrics.reasons:
         return manifest
-    reasons = tuple(NO_ROUND_CHECKED if word == NO_SUCCESS else word for word in metrics.reasons)
+    reasons = tuple(Reason.NO_ROUND_CHECKED if word == Reason.NO_SUCCESS else word for word in metrics.reasons)
     metrics = msgspec.structs.replace(metrics, reasons=reasons, verdict=reasons[0])
     return msgspec.structs.replace(manifest, figures=metrics)
 
@@ -239,10 +240,10 @@ def with_verdict_of(metrics: ManifestMetrics, result: ScenarioResult | DrillEnde
 def verdict_fields(verdict: Verdict) -> dict[str, Any]:
     """Return the `ManifestMetrics` fields that store the verdict, by name."""
     return {
-        "verdict": verdict.main_reason or "ok",
+        "verdict": str(verdict.main_reason) or "ok",
         "state": str(verdict.state),
         "exit_code": verdict.exit_code,
-        "reasons": tuple(dict.fromkeys(map(short_reason, verdict.reasons))),
+        "reasons": tuple(dict.fromkeys(str(short_reason(one)) for one in verdict.reasons)),
     }
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 from itertools import pairwise
 
+from confman_tui.core.errors import Reason
 from confman_tui.results.capacity import Capacity, TrialOutcome
 from confman_tui.results.formatting import milliseconds, rate, wrap_for_terminal
 from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
@@ -25,7 +26,6 @@ from confman_tui.results.tables.result_notes import system_caveat_lines
 from confman_tui.results.tables.run_tables import confidence_margin_text
 from confman_tui.results.thresholds.objective import fell_behind
 from confman_tui.results.thresholds.text import threshold_line
-from confman_tui.results.verdict import STOPPED_EARLY
 from confman_tui.settings.values import format_size
 
 _BAR_WIDTH = 14
@@ -148,7 +148,7 @@ def series_summary_text(series: RunSeries, *, verbose: bool = True) -> str:
     for point in series.points:
         for result in point.results:
             # "stopped early" is shown in the row and below
-            if note := "; ".join(part for part in result.note.split("; ") if part and part != STOPPED_EARLY):
+            if note := "; ".join(part for part in result.note.split("; ") if part and part != Reason.STOPPED_EARLY):
                 lines.append(f"{result.name}, {step_value_text(series.kind, point.value)}: {note}")
     lines += _threshold_lines(series)
     if series.kind is SeriesKind.ENTRIES and verbose:

@@ -10,7 +10,7 @@ from random import Random
 import msgspec
 
 from confman_tui.core.clock import now
-from confman_tui.core.errors import EXIT_INTERRUPTED, EXIT_SAVE_FAILED, ConfmanTuiError, ExitReason
+from confman_tui.core.errors import EXIT_INTERRUPTED, EXIT_SAVE_FAILED, ConfmanTuiError, ExitReason, Reason
 from confman_tui.core.event_loop import threadsafe
 from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.files.experiment_file import SIDES, ExperimentSample, SideName
@@ -95,7 +95,7 @@ class ExperimentRunner:
             error.args = (f"{where}: {error}",)
             if not self.result.experiment.samples:
                 raise
-            self._add_trouble(ExitReason(error.exit_code, str(error), "aborted"))
+            self._add_trouble(ExitReason(error.exit_code, str(error), Reason.ABORTED))
         finally:
             self._end(folder)
         return self.result
@@ -137,7 +137,7 @@ class ExperimentRunner:
 
     def _end(self, folder: ExperimentFolder) -> None:
         if self._interrupted:
-            self._add_trouble(ExitReason(EXIT_INTERRUPTED, "interrupted", "interrupted"))
+            self._add_trouble(ExitReason(EXIT_INTERRUPTED, "interrupted", Reason.INTERRUPTED))
         if self.result.experiment.samples:
             self._save(folder, ended=True)
         else:
@@ -149,7 +149,7 @@ class ExperimentRunner:
         try:
             folder.save(self.result, ended=now() if ended else None)
         except ResultsError as error:
-            self._add_trouble(ExitReason(EXIT_SAVE_FAILED, str(error), "files not written"))
+            self._add_trouble(ExitReason(EXIT_SAVE_FAILED, str(error), Reason.FILES_NOT_WRITTEN))
 
     def _add_trouble(self, reason: ExitReason) -> None:
         self._change(troubles=tuple(dict.fromkeys((*self.result.experiment.troubles, reason))))

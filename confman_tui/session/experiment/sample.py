@@ -6,7 +6,7 @@ import contextlib
 from collections.abc import Iterable, Sequence
 
 from confman_tui.clients.leader_requests import StoppedError
-from confman_tui.core.errors import EXIT_DATA_LOSS, EXIT_NOT_LINEARIZABLE, EXIT_OK, ExitReason
+from confman_tui.core.errors import EXIT_DATA_LOSS, EXIT_NOT_LINEARIZABLE, EXIT_OK, ExitReason, Reason
 from confman_tui.results.comparison.disturbances import had_unplanned_incident
 from confman_tui.results.comparison.metrics import MetricValues, latest_run_sample
 from confman_tui.results.files.experiment_file import Measurement
@@ -22,7 +22,7 @@ from confman_tui.settings.scenarios import DRILL_NAME, Scenario
 
 _VALID_AFTER_A_STOP = (EXIT_DATA_LOSS, EXIT_NOT_LINEARIZABLE)
 """The failures that stopping a sample can't have caused."""
-_UNPLANNED_INCIDENT = ExitReason(EXIT_OK, "an election, downtime or a change of nodes", "unplanned incident")
+_UNPLANNED_INCIDENT = ExitReason(EXIT_OK, "an election, downtime or a change of nodes", Reason.UNPLANNED_INCIDENT)
 
 
 class SampleTaker:

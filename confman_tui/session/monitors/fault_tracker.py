@@ -8,7 +8,7 @@ from contextlib import suppress
 
 from confman_tui.cluster.elections import BY_USER, DowntimeKind, DowntimeReason, Fault, FaultKind
 from confman_tui.cluster.states import ClusterView
-from confman_tui.core.errors import EXIT_OK, EXIT_UNAVAILABLE, ExitReason
+from confman_tui.core.errors import EXIT_OK, EXIT_UNAVAILABLE, ExitReason, Reason
 from confman_tui.faults import report
 from confman_tui.faults.control import EndedNode, FaultRefusedError
 from confman_tui.faults.fault_log import external_undo
@@ -123,7 +123,7 @@ class FaultTracker:
             ExitReason(
                 EXIT_UNAVAILABLE if report.failed_to_recover(cycle) else EXIT_OK,
                 report.left_down_text(cycle, self.injector.recovery_advice),
-                report.NOT_RECOVERED_LABEL,
+                Reason.NOT_RECOVERED,
             )
             for cycle in self.log.unrecovered()
             if cycle.fault.kind.ends_process and not cycle.in_verdict

@@ -11,12 +11,10 @@ from confman_tui.clients.node_names import short_names
 from confman_tui.cluster.downtime.gaps import WriteStream
 from confman_tui.cluster.elections import Election, FaultKind
 from confman_tui.cluster.states import HEALTHY_STATES, NO_RESPONSE_STATES, STATE_TEXT, ClusterView, NodeView
-from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_NO_SUCCESS, EXIT_OK, EXIT_UNAVAILABLE, ExitReason
-from confman_tui.faults.report import NOT_RECOVERED_LABEL
+from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_NO_SUCCESS, EXIT_OK, EXIT_UNAVAILABLE, ExitReason, Reason
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.write_verdict import Verification
 from confman_tui.results.statistics.drill_rounds import downtimes, drill_headline_metrics
-from confman_tui.results.verdict import NO_ROUND_CHECKED
 from confman_tui.session.events import DrillRound
 from confman_tui.settings.scenarios import DRILL_NAME
 
@@ -94,10 +92,14 @@ def _unchecked_round_reasons(rounds: list[DrillRound], *, stopped: bool) -> list
     unchecked = sum(not round_.judged for round_ in rounds)
     if unchecked == len(rounds):
         return [
-            ExitReason(EXIT_INCONCLUSIVE if stopped else EXIT_NO_SUCCESS, "no round could be checked", NO_ROUND_CHECKED)
+            ExitReason(
+                EXIT_INCONCLUSIVE if stopped else EXIT_NO_SUCCESS, "no round could be checked", Reason.NO_ROUND_CHECKED
+            )
         ]
     if unchecked and not stopped:
-        return [ExitReason(EXIT_OK, f"{unchecked} of {len(rounds)} rounds could not be checked", "rounds not checked")]
+        return [
+            ExitReason(EXIT_OK, f"{unchecked} of {len(rounds)} rounds could not be checked", Reason.ROUNDS_NOT_CHECKED)
+        ]
     return []
 
 
@@ -120,13 +122,15 @@ def drill_verdict(
         if finding is not None and finding.exit_reason is not None
     ]
     if lost_node_text is not None:
-        reasons.insert(0, ExitReason(EXIT_UNAVAILABLE, lost_node_text, NOT_RECOVERED_LABEL))
+        reasons.insert(0, ExitReason(EXIT_UNAVAILABLE, lost_node_text, Reason.NOT_RECOVERED))
     if limit is not None and limit.exit_reason is None:
         parts.append(limit.summary)
     parts += [reason.text for reason in reasons]
     reasons += _unchecked_round_reasons(rounds, stopped=stopped)
     if len(rounds) < plan.rounds and not stopped and not any(reason.code for reason in reasons):
-        reasons.append(ExitReason(EXIT_INCONCLUSIVE, f"halted after {len(rounds)} of {plan.rounds} rounds", "halted"))
+        reasons.append(
+            ExitReason(EXIT_INCONCLUSIVE, f"halted after {len(rounds)} of {plan.rounds} rounds", Reason.HALTED)
+        )
     if verification is not None and (durability := durability_finding(verification).exit_reason):
         reasons.append(durability)
     sentence = "; ".join([progress + " (stopped)" * stopped, *parts, _verification_text(verification)])
@@ -135,7 +139,7 @@ def drill_verdict(
 
 def downtime_limit_finding(rounds: Sequence[DrillRound], plan: DrillPlan, unrecovered_rounds: int) -> Finding | None:
     """Check that writes resumed within ``--max-unavailable`` (inconclusive rounds fail); None if nothing to report."""
-    limit, gaps, brief = plan.max_unavailable_s, downtimes(rounds), "unavailable too long"
+    limit, gaps, brief = plan.max_unavailable_s, downtimes(rounds), Reason.DOWNTIME_OVER_LIMIT
     of_all = f"of {len(rounds)} rounds"
     if limit is None:
         if not unrecovered_rounds:
@@ -145,7 +149,7 @@ def downtime_limit_finding(rounds: Sequence[DrillRound], plan: DrillPlan, unreco
         text = f"the limit of {limit:g} s was exceeded in {exceeded} {of_all}"
     elif len(gaps) < len(rounds) or not gaps:
         text = f"the limit of {limit:g} s could not be checked in {len(rounds) - len(gaps)} {of_all}"
-        brief = "downtime limit not checked"
+        brief = Reason.DOWNTIME_NOT_CHECKED
     else:
         return Finding(DOWNTIME, FindingStatus.PASSED, f"within the limit of {limit:g} s in every round")
     return Finding(DOWNTIME, FindingStatus.FAILED, text, EXIT_UNAVAILABLE, brief)

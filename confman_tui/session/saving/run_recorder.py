@@ -14,7 +14,7 @@ from confman_tui.cluster.polling_mode import MonitoringLoad
 from confman_tui.cluster.states import ClusterView
 from confman_tui.core.clock import Clock
 from confman_tui.core.cores import usable_cores
-from confman_tui.core.errors import EXIT_INTERRUPTED, EXIT_SAVE_FAILED, ExitReason
+from confman_tui.core.errors import EXIT_INTERRUPTED, EXIT_SAVE_FAILED, ExitReason, Reason
 from confman_tui.core.event_loop import threadsafe
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import Verification
@@ -30,7 +30,7 @@ from confman_tui.results.store.run_folder import RunFolder
 from confman_tui.results.store.writer import ResultWriter
 from confman_tui.results.thresholds.grammar import Threshold
 from confman_tui.results.timeline.run_timeline import RunTimeline, fault_text, generator_bound_text, rate_change_text
-from confman_tui.results.verdict import STOPPED_EARLY, not_steady_text
+from confman_tui.results.verdict import not_steady_text
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.events import (
     ElectionAdvanced,
@@ -59,7 +59,7 @@ from confman_tui.workloads.data.space import QuotaSpace
 
 MAX_STOP_DELAY_S = 3.0
 """How long writes may go on after a sample shows that the run must stop because the storage quota is nearly full."""
-INTERRUPTED_EXIT_REASON = ExitReason(EXIT_INTERRUPTED, "the program was ended while it ran", "interrupted")
+INTERRUPTED_EXIT_REASON = ExitReason(EXIT_INTERRUPTED, "the program was ended while it ran", Reason.INTERRUPTED)
 
 
 class ScenarioRun:
@@ -412,7 +412,9 @@ class ScenarioRun:
         return result
 
     def _with_write_errors(self, result: ScenarioResult) -> ScenarioResult:
-        unwritten = [ExitReason(EXIT_SAVE_FAILED, text, "files not written") for text in sorted(self._reported_errors)]
+        unwritten = [
+            ExitReason(EXIT_SAVE_FAILED, text, Reason.FILES_NOT_WRITTEN) for text in sorted(self._reported_errors)
+        ]
         return replace(result, troubles=tuple(dict.fromkeys((*result.troubles, *unwritten))))
 
     def save_unmerged_result(self, result: ScenarioResult) -> None:
@@ -421,7 +423,7 @@ class ScenarioRun:
 
 
 def _note_on(outcome: RunOutcome, abort_reason: str, trend: Trend | None) -> str:
-    notes = [STOPPED_EARLY] if outcome.stopped_early else []
+    notes: list[str] = [Reason.STOPPED_EARLY] if outcome.stopped_early else []
     if abort_reason:
         notes.append(abort_reason)
     if outcome.invalid:

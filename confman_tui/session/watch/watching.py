@@ -8,14 +8,22 @@ from collections.abc import Iterator
 from confman_tui.cluster.health.model import CONTRADICTIONS, Problem, Severity
 from confman_tui.cluster.metrics.endpoint import MetricsEndpoint
 from confman_tui.cluster.watch_summary import WatchSummary
-from confman_tui.core.errors import EXIT_NO_CLUSTER, EXIT_OK, EXIT_THRESHOLD, EXIT_UNHEALTHY, ExitReason, UsageError
+from confman_tui.core.errors import (
+    EXIT_NO_CLUSTER,
+    EXIT_OK,
+    EXIT_THRESHOLD,
+    EXIT_UNHEALTHY,
+    ExitReason,
+    Reason,
+    UsageError,
+)
 from confman_tui.results.files.output_folder import check_writable
 from confman_tui.results.model import ThresholdState
 from confman_tui.results.monitoring_text import monitoring_headline_text
 from confman_tui.results.thresholds.evaluation import check_value, election_value
 from confman_tui.results.thresholds.selection import thresholds_for_watch
 from confman_tui.results.thresholds.text import threshold_failure_text
-from confman_tui.results.verdict import THRESHOLD_FAILED, Verdict, verdict_from_reasons
+from confman_tui.results.verdict import Verdict, verdict_from_reasons
 from confman_tui.session.cluster_access.connect_errors import ignored_variables_hint
 from confman_tui.session.cluster_access.connection import MakeDemo
 from confman_tui.session.commands import READ_ONLY_TEXT
@@ -90,12 +98,12 @@ class WatchSession(Session):
         """Yield failures for critical alarms and for members that contradict each other, and warnings for other
         problems. Brief past leaderless periods, as in a normal election, are ignored."""
         for seen in self.watched.health.seen:
-            finding, word = seen.finding, seen.finding.kind.replace("_", " ")
+            finding, word = seen.finding, Reason(seen.finding.kind.replace("_", " "))
             brief = not seen.active and seen.seconds < seen.times * LONGEST_ELECTION_S
             passing = brief and finding.kind in (Problem.NO_LEADER, Problem.MEMBER_NOT_READY)
             text = finding.text + ", since cleared" * seen.cleared
             if finding.kind is Problem.ALARM and finding.severity is Severity.CRITICAL:
-                yield ExitReason(EXIT_UNHEALTHY, text, f"{finding.subject} alarm")
+                yield ExitReason(EXIT_UNHEALTHY, text, Reason(f"{finding.subject} alarm"))
             elif finding.kind in CONTRADICTIONS:
                 yield ExitReason(EXIT_UNHEALTHY, text, word)
             elif finding.severity in (Severity.CRITICAL, Severity.DEGRADED) and not passing:
@@ -108,7 +116,7 @@ class WatchSession(Session):
         ):
             hint = "" if self.watched.leader_ever_seen else ignored_variables_hint(self.settings)
             yield ExitReason(
-                EXIT_NO_CLUSTER, f"no leader: {self.cluster.monitor.describe_cluster_state()}{hint}", "no leader"
+                EXIT_NO_CLUSTER, f"no leader: {self.cluster.monitor.describe_cluster_state()}{hint}", Reason.NO_LEADER
             )
         elections = self.cluster.incidents.elections
         for threshold in thresholds_for_watch(self.settings):
@@ -117,7 +125,7 @@ class WatchSession(Session):
                 continue  # none of them took too long
             result = check_value(threshold, value, "no election showed this step")
             if result.state is not ThresholdState.PASSED:
-                yield ExitReason(EXIT_THRESHOLD, threshold_failure_text(result), THRESHOLD_FAILED)
+                yield ExitReason(EXIT_THRESHOLD, threshold_failure_text(result), Reason.THRESHOLD_FAILED)
 
     def requests_sent(self) -> int:
         """Return the number of requests sent to all nodes so far: polls, scrapes and liveness checks."""

@@ -10,10 +10,11 @@ from functools import partial
 
 from rich.cells import cell_len
 
+from confman_tui.core.errors import Reason
 from confman_tui.results.store.listing import METRIC_COLUMNS
 from confman_tui.results.store.manifest import Manifest
 from confman_tui.results.store.related_runs import EXPERIMENT, collapsed_steps, step_count_text, step_setting_text
-from confman_tui.results.verdict import STOPPED_IN_WARMUP, State, label_of
+from confman_tui.results.verdict import State, label_of
 from confman_tui.tui import numbers
 from confman_tui.tui.text import clean, fit
 
@@ -92,7 +93,7 @@ def verdict_marker(manifest: Manifest) -> RunMarker:
         markers = {"passed": RunMarker.PASSED, "failed": RunMarker.FAILED, "marked": marked}
         markers[State.OVER_LIMIT] = RunMarker.OVER_LIMIT
         return markers.get(
-            metrics.state, RunMarker.STOPPED if metrics.verdict == STOPPED_IN_WARMUP else RunMarker.WARNING
+            metrics.state, RunMarker.STOPPED if metrics.verdict == Reason.STOPPED_IN_WARMUP else RunMarker.WARNING
         )
     if metrics.lost or metrics.verdict in _FAILED_VERDICTS or (metrics.requests and metrics.failed == metrics.requests):
         return RunMarker.FAILED

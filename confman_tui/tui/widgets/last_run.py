@@ -6,10 +6,10 @@ from collections.abc import Sequence
 
 from textual.content import Content
 
-from confman_tui.core.errors import EXIT_OK, ExitReason
+from confman_tui.core.errors import EXIT_OK, ExitReason, Reason
 from confman_tui.results.headline import overall_verdict, verdict_prefix
 from confman_tui.results.headline_metric import HeadlineTopic
-from confman_tui.results.verdict import STOPPED_EARLY, State
+from confman_tui.results.verdict import State
 from confman_tui.tui import verdict
 from confman_tui.tui.charts.axis import format_clock
 from confman_tui.tui.colours import ThemeStyles
@@ -25,7 +25,9 @@ def batch_parts(state: UiState, look: ThemeStyles) -> list[Part]:
     if not (batch.finished and batch.results):
         return []
     whole = batch.ended_count == len(batch.names)
-    found, names, metrics = overall_verdict(batch.results, () if whole else [ExitReason(EXIT_OK, "", STOPPED_EARLY)])
+    found, names, metrics = overall_verdict(
+        batch.results, () if whole else [ExitReason(EXIT_OK, "", Reason.STOPPED_EARLY)]
+    )
     count = f"all {batch.ended_count}" if whole else f"{batch.ended_count} of {len(batch.names)}"
     head = f"{verdict.verdict_glyph(found)} {count} scenarios" + ":" * (found.state is not State.PASSED)
     warned = found.state is State.PASSED_WITH_WARNINGS and whole
