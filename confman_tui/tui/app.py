@@ -44,7 +44,6 @@ from confman_tui.tui.actions.quitting import QuitActions
 from confman_tui.tui.actions.runs import RunActions
 from confman_tui.tui.actions.view import ViewActions
 from confman_tui.tui.base_app import GRAPH_WAIT_S, Panes
-from confman_tui.tui.keys.availability import why_unavailable
 from confman_tui.tui.keys.hints import CHOOSE_RUN
 from confman_tui.tui.keys.table import DASHBOARD_KEYS, RUN_ACTION_PREFIX, Action, KeyTable, format_key
 from confman_tui.tui.lag import LagMeter
@@ -75,6 +74,7 @@ def actions_by_command(table: KeyTable) -> ActionsByCommand:
 def bindings(table: KeyTable) -> list[BindingType]:
     return [
         *(Binding(a.key, a.command, a.label, show=False, tooltip=a.help, id=a.id) for a in table.actions),
+        Binding("colon", "command_palette", "commands", show=False),
         # The terminal is in raw mode, so ^C arrives as a key, not as a signal.
         Binding("ctrl+c", "interrupt", "quit", show=False, priority=True),
         Binding("ctrl+l", "repaint", "draw again", show=False, priority=True),
@@ -254,9 +254,6 @@ class ConfmanApp(
         if entry.id in ("retry", "revive") and (entry.id == "retry") != (self.state.phase is Phase.OFFLINE):
             return False
         return True if self.why_unavailable(entry.id) is None else None
-
-    def why_unavailable(self, action: str) -> str | None:
-        return why_unavailable(action, self.key_context())
 
     async def run_action(
         self,

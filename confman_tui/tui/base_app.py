@@ -141,7 +141,7 @@ class BaseApp(CrashRecordingApp):
             has_hidden_graph=dashboard.has_hidden_graph,
             table_is_a_page=dashboard.table_is_a_page,
             graphs_shown=dashboard.graphs_shown,
-            log_shown=dashboard.plan is None or dashboard.plan.log > 0,
+            log_shown=dashboard.plan is None or dashboard.log_pane.display,
             live=self.window.live,
             quitting=self.quit_started_at is not None,
             selected_row=dashboard.selected_row(self.state),

@@ -79,6 +79,7 @@ class ThemeStyles:
         roles = role_colors(dark)
         self.dark = dark
         self.dim = roles["dim"]
+        self.disabled = roles["axis"]
         self.text = roles["text"]
         self.strong = "bold $foreground"
         self.good = _COLORS_BY_IS_DARK[dark]["serves"]

@@ -76,6 +76,12 @@ def words(board):
 
 
 SHORT_FORMS = {
+    "cas-",
+    "write-stress-",
+    "watch-",
+    "lease-",
+    "mixed-",
+    "read-",
     "max",
     "stall",
     "leader",

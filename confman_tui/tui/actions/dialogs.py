@@ -6,10 +6,14 @@ from functools import partial
 from typing import cast
 
 from textual.command import CommandPalette, DiscoveryHit, Hit, Hits, Provider
+from textual.content import Content
+from textual.markup import escape
 
 from confman_tui.settings import Settings
 from confman_tui.tui.base_app import BaseApp
-from confman_tui.tui.keys.table import Action
+from confman_tui.tui.colours import ThemeStyles
+from confman_tui.tui.keys.availability import why_unavailable
+from confman_tui.tui.keys.table import RUN_ACTION_PREFIX, Action
 from confman_tui.tui.screens.choice import TierDialog
 from confman_tui.tui.screens.details import DetailsDialog
 from confman_tui.tui.screens.forms import OverridesDialog
@@ -69,7 +73,14 @@ class DialogActions(BaseApp):
         self.push_screen(DetailsDialog(row, self.state.names, self.renderer))
 
     def action_help(self) -> None:
-        self.push_screen(HelpDialog(self.shown_key, self.KEY_TABLE))
+        unavailable = {action.id for action in self.KEY_TABLE.actions if self.why_unavailable(action.id)}
+        self.push_screen(
+            HelpDialog(self.shown_key, self.KEY_TABLE, unavailable=unavailable, unsupported=self.state.unsupported)
+        )
+
+    def why_unavailable(self, action: str) -> str | None:
+        """Return why the action with this ID is not possible now, or None if it is."""
+        return why_unavailable(action, self.key_context())
 
     def action_manual(self) -> None:
         """Replace the help dialog by the manual; refused while this process generates load, to save CPU."""
@@ -86,21 +97,30 @@ class DialogActions(BaseApp):
 
 
 class CommandPaletteProvider(Provider):
-    def _key_text(self, action: str) -> str:
-        return f"key {cast(BaseApp, self.app).shown_key(action)}"
+    """Offers the actions by name. Those that are not possible now come last, greyed out and with the reason."""
 
-    @property
-    def _palette_actions(self) -> tuple[Action, ...]:
-        return tuple(action for action in cast(BaseApp, self.app).KEY_TABLE.actions if action.id != "palette")
+    def _actions_and_obstacles(self) -> list[tuple[Action, str | None]]:
+        app = cast(DialogActions, self.app)
+        left_out = {"palette", *(f"{RUN_ACTION_PREFIX}{name}" for name in app.state.unsupported)}
+        found = [(one, app.why_unavailable(one.id)) for one in app.KEY_TABLE.actions if one.id not in left_out]
+        return sorted(found, key=lambda pair: pair[1] is not None)
+
+    def _help_text(self, action: Action, obstacle: str | None) -> str:
+        return escape(" · ".join(filter(None, (f"key {cast(BaseApp, self.app).shown_key(action.id)}", obstacle))))
+
+    def _greyed_out(self, action: Action) -> Content:
+        return Content.styled(action.help, f"not bold {ThemeStyles(self.app.current_theme.dark).disabled}")
 
     async def discover(self) -> Hits:
-        for action in self._palette_actions:
+        for action, obstacle in self._actions_and_obstacles():
+            shown = self._greyed_out(action) if obstacle else action.help
             run = partial(self.app.run_action, action.command)
-            yield DiscoveryHit(action.help, run, help=self._key_text(action.id))
+            yield DiscoveryHit(shown, run, text=action.help, help=self._help_text(action, obstacle))
 
     async def search(self, query: str) -> Hits:
         matcher = self.matcher(query)
-        for action in self._palette_actions:
+        for action, obstacle in self._actions_and_obstacles():
             if (score := matcher.match(action.help)) > 0:
+                shown = self._greyed_out(action) if obstacle else matcher.highlight(action.help)
                 run = partial(self.app.run_action, action.command)
-                yield Hit(score, matcher.highlight(action.help), run, help=self._key_text(action.id))
+                yield Hit(score, shown, run, text=action.help, help=self._help_text(action, obstacle))

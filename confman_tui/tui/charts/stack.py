@@ -111,7 +111,10 @@ def _downtime_cells(axis: TimeAxis, grid: Grid, history: History) -> Iterator[ra
     yield from (grid.cells_of(outage.start, outage.end) for outage in outages)
     roles = history.timeline.roles
     for start, end, leader in roles.leader.between(grid.start, min(grid.end, roles.known_until or grid.start)):
-        if leader is None and not any(outage.start < end and start < outage.end for outage in outages):
+        if leader is not None or any(outage.start < end and start < outage.end for outage in outages):
+            continue
+        # before the first leader, there was no service to interrupt
+        if any(earlier for _, _, earlier in roles.leader.between(0.0, start)):
             yield grid.cells_of(start, end)
 
 

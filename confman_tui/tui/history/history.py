@@ -75,6 +75,9 @@ class History:
     def apply(self, event: events.Event) -> None:
         self.timeline.add_event(event)
         match event:
+            case events.PhaseChanged(phase=events.Phase.STARTING):
+                # new nodes are starting, perhaps on the same ports: what was seen so far is not their past
+                vars(self).update(vars(History()), nodes=self.nodes)
             case events.ConfigurationChanged() if event.nodes:
                 self.nodes = event.nodes
             case events.ClusterChanged(view):

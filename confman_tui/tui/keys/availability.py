@@ -24,6 +24,8 @@ FAULTS_NOT_ALLOWED_TEXT = (
 )
 
 
+_TIME_ACTIONS = frozenset(("hold", "graphs", "percentiles", "zoom_in", "zoom_out", "back", "forward", "copy"))
+"""The actions on the timeline and the log, which are hidden without a cluster."""
 LOAD_AND_FAULT_ACTIONS = frozenset(action.id for action in ACTIONS if action.changes_cluster)
 
 
@@ -52,6 +54,8 @@ def why_unavailable(action: str, context: KeyContext) -> str | None:
         return None if action == "quit" else f"Quitting; {shown_key('quit', state.keymap)} quits at once."
     if state.watch_summary is not None and action in LOAD_AND_FAULT_ACTIONS:
         return READ_ONLY_TEXT
+    if action in _TIME_ACTIONS and state.is_offline:
+        return "No cluster is connected."
     load_actions = ("suite", "workload", "capacity", "drill", "sweep", "overrides", "tier", "leftovers", "put_back")
     if action.startswith(RUN_ACTION_PREFIX) or action in load_actions:
         return _why_load_action_unavailable(action, state)
@@ -121,6 +125,8 @@ def _why_load_action_unavailable(action: str, state: UiState) -> str | None:
         return "No leftovers of an earlier run were found."
     if state.config is not None and (name := action.removeprefix(RUN_ACTION_PREFIX)) in state.unsupported:
         return f"{name} needs an operation that the API of {clean(state.config.system, 40)} lacks."
+    if state.phase is Phase.FINDING and _all_connections_refused(state):
+        return f"No node is running; {shown_key('demo', state.keymap)} starts the demo cluster."
     if state.phase is Phase.OFFLINE:
         again, demo = shown_key("retry", state.keymap), shown_key("demo", state.keymap)
         return f"There is no cluster; {again} tries again, {demo} starts the demo cluster."
@@ -164,7 +170,7 @@ def _why_rate_change_unavailable(state: UiState) -> str | None:
 
 
 def _why_fault_action_unavailable(action: str, state: UiState) -> str | None:
-    if state.view is None or state.config is None or state.phase is Phase.OFFLINE:
+    if state.view is None or state.config is None or state.is_offline:
         return "No cluster is connected."
     if not state.config.faults:
         return FAULTS_NOT_ALLOWED_TEXT

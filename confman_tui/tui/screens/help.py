@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from typing import ClassVar
 
 from rich.cells import cell_len
@@ -16,7 +16,7 @@ from textual.widgets import Static
 from confman_tui.cluster.states import STATE_TEXT
 from confman_tui.tui.charts.palette import STATE_GLYPHS
 from confman_tui.tui.colours import STATE_HELP, ThemeStyles
-from confman_tui.tui.keys.table import DASHBOARD_KEYS, KeyTable
+from confman_tui.tui.keys.table import DASHBOARD_KEYS, RUN_ACTION_PREFIX, KeyTable
 from confman_tui.tui.screens.dialog import Box, Dialog
 from confman_tui.tui.text import wrap
 
@@ -46,11 +46,24 @@ _METRIC_HELP = (
     ("load generator", "▲ when this program, not the cluster, limits throughput; the run gets a warning"),
 )
 
+_FIRST_STEPS = (
+    ("run.write-10u", "Run a load: ten users who write"),
+    ("kill", "Kill the leader, and watch the election"),
+    ("revive", "Restart it, and undo any other fault"),
+    ("stop", "Stop the run"),
+    ("details", "Open the results of the selected run"),
+    ("drill", "Measure several elections in a drill"),
+    ("palette", "Find any command by name"),
+    ("quit", "Quit, and print the summary"),
+)
+"""The actions that a newcomer needs, as (action ID, text)."""
+
 _PANE_KEYS = (
     ("tab", "the next pane: timeline, table, events"),
     ("↑ ↓", "in the table: choose a scenario; enter opens its details from any pane"),
     ("↑ ↓ pgup pgdn", "in the events: choose a line; esc: the newest again"),
     ("← →", "in the timeline: move the cursor; esc hides it"),
+    ("░ ┆ │", "through the timeline and its graphs: downtime, a fault, a new leader"),
     ("esc", "after going back in time: back to live"),
     ("mouse", "keys in the last line, rows and the timeline can be clicked"),
 )
@@ -69,8 +82,18 @@ class HelpDialog(Dialog[None]):
         Binding("d", "app.manual", "Manual", show=False),
     ]
 
-    def __init__(self, shown_key: Callable[[str], str], table: KeyTable = DASHBOARD_KEYS) -> None:
+    def __init__(
+        self,
+        shown_key: Callable[[str], str],
+        table: KeyTable = DASHBOARD_KEYS,
+        *,
+        unavailable: Collection[str] = (),
+        unsupported: Collection[str] = (),
+    ) -> None:
+        """The actions whose IDs are ``unavailable`` are greyed out, and the ``unsupported`` scenarios are left out."""
         super().__init__()
+        self._unavailable = unavailable
+        self._actions = [one for one in table.actions if one.id.removeprefix(RUN_ACTION_PREFIX) not in unsupported]
         self._shown_key = shown_key
         self._table = table
 
@@ -94,13 +117,23 @@ class HelpDialog(Dialog[None]):
 
     def _key_lines(self, width: int) -> list[Content]:
         columns = _DefinitionList(self.look, width, KEY_INDENT)
+        if all(action in self._table.by_id for action, _ in _FIRST_STEPS):
+            columns.add_heading("Start here")
+            for action_id, text in _FIRST_STEPS:
+                self._add_key(columns, action_id, text)
         section = ""
-        for action in self._table.actions:
+        for action in self._actions:
             if action.section != section:
                 section = action.section
                 columns.add_heading(section)
-            columns.add_entry(self._shown_key(action.id), action.help, self.look.strong)
+            self._add_key(columns, action.id, action.help)
         return columns.lines
+
+    def _add_key(self, columns: _DefinitionList, action: str, text: str) -> None:
+        if action in self._unavailable:
+            columns.add_entry(self._shown_key(action), text, self.look.disabled, self.look.disabled)
+        else:
+            columns.add_entry(self._shown_key(action), text, self.look.strong)
 
     def _glossary_lines(self, width: int) -> list[Content]:
         columns = _DefinitionList(self.look, width, GLOSSARY_INDENT if width >= 56 else 16)
@@ -131,12 +164,12 @@ class _DefinitionList:
             self.lines.append(Content(""))
         self.lines.append(Content.assemble((text, f"bold {self._look.accent}")))
 
-    def add_entry(self, left: str, right: str, style: str) -> None:
-        indent = self._indent
+    def add_entry(self, left: str, right: str, style: str, right_style: str = "") -> None:
+        indent, right_style = self._indent, right_style or self._look.text
         if cell_len(left) + 3 > indent:
             self.lines.append(Content.assemble("  ", (left, style)))
             left = ""
         texts = wrap(right, self._width - indent, 4)
         pad = " " * (indent - 2 - cell_len(left))
-        self.lines.append(Content.assemble("  ", (left, style), pad, (texts[0] if texts else "", self._look.text)))
-        self.lines.extend(Content.assemble(" " * indent, (text, self._look.text)) for text in texts[1:])
+        self.lines.append(Content.assemble("  ", (left, style), pad, (texts[0] if texts else "", right_style)))
+        self.lines.extend(Content.assemble(" " * indent, (text, right_style)) for text in texts[1:])

@@ -134,6 +134,11 @@ class UiState:
         return self.exit_reasons.exit_code if self.cluster_found else self.exit_reasons.exit_code_with(EXIT_NO_CLUSTER)
 
     @property
+    def is_offline(self) -> bool:
+        """Whether there is no cluster to use: it was lost, or has not been found yet."""
+        return self.phase is Phase.OFFLINE or (not self.cluster_found and self.phase in (Phase.STARTING, Phase.FINDING))
+
+    @property
     def pending_scenarios(self) -> tuple[str, ...]:
         """The queued scenarios, followed by those of `deferred_run`."""
         return (*self.queued_scenarios, *(self.deferred_run.names if self.deferred_run is not None else ()))

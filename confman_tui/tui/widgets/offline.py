@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 
 from textual.content import Content
 
-from confman_tui.cluster.states import STATE_TEXT
+from confman_tui.cluster.states import STATE_TEXT, NodeState
+from confman_tui.results.formatting import node_display_name
 from confman_tui.session.events import Phase
 from confman_tui.tui import numbers
 from confman_tui.tui.charts.palette import STATE_GLYPHS
@@ -20,42 +21,60 @@ from confman_tui.tui.widgets.lines import FrameLines
 
 
 def is_offline(state: UiState) -> bool:
-    return state.phase is Phase.OFFLINE or (not state.cluster_found and state.phase in (Phase.STARTING, Phase.FINDING))
+    return state.is_offline
+
+
+_HINT = "To use your own cluster, start with --nodes URL,URL,URL. The manual explains more: confman-tui docs."
 
 
 class OfflinePanel(FrameLines):
+    """Says what is wrong and what to do. Nodes that fail in the same way share one entry."""
+
     keys_and_labels: tuple[tuple[str, str], ...] = ()
 
     def build_frame_lines(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         state = frame.state
-        offline = state.phase is Phase.OFFLINE
-        leads = state.view is not None and state.view.leader is not None
-        waited = numbers.minutes_and_seconds(frame.now - state.phase_since)
-        heading = {
-            # If there is a leader, something else is wrong, usually a refused API key; the detail says what.
-            Phase.OFFLINE: "This cluster can't be used" if leads else "No cluster connected",
-            Phase.STARTING: f"Starting the nodes · {waited}",
-        }.get(state.phase, f"Looking for the cluster and its leader · {waited}")
-        lines = [Content.assemble((fit(heading, width), f"bold {look.alarm if offline else look.accent}"))]
+        color = look.alarm if state.phase is Phase.OFFLINE else look.accent
+        heading = Content.assemble((fit(_heading(frame), width), f"bold {color}"))
         keys = [
             Content.assemble((f"{key:>6}", f"bold {look.accent}"), (f"  {fit(label, width - 8)}", look.text))
             for key, label in self.keys_and_labels
         ]
-        room = max(0, height - 1 - len(keys) - 1)
-        airy = room >= 4
-        texts = wrap(clean(state.phase_detail), width, max(1, min(5, room - airy))) if state.phase_detail else []
-        middle = [Content.assemble((text, look.text)) for text in texts]
-        if not offline and state.view is not None and state.view.unconfigured_leader is not None:
-            note = unlisted_leader_text(state.view.unconfigured_leader, state)
-            middle.append(Content.assemble((fit(note, width), f"bold {look.warn}")))
-        if state.view is not None and len(state.view.nodes) + 1 + len(middle) + airy <= room:
-            if middle:
-                middle.append(Content(""))
-            for node in state.view.nodes:
-                head = f"{STATE_GLYPHS[node.state]} {name_of(node.node, state.names)}  {STATE_TEXT[node.state]}"
-                detail = clean(node.detail, 200)
-                note = f" · {detail}" if detail else ""
-                middle.append(Content.assemble((fit(head + note, width), look.state(node.state))))
-        if airy:
-            middle.insert(0, Content(""))
-        return [*lines, *middle[: max(0, room)], Content(""), *keys]
+        middle: list[Content] = []
+        for text, style in _paragraphs(state, look):
+            middle += [Content(""), *(Content.assemble((line, style)) for line in wrap(text, width, 5))]
+        room = max(0, height - len(keys) - 2)
+        if len(middle) > room:
+            middle = [line for line in middle if line.plain][:room]
+        return [heading, *middle, Content(""), *keys]
+
+
+def _heading(frame: Frame) -> str:
+    state = frame.state
+    if state.phase is Phase.OFFLINE:
+        # If there is a leader, something else is wrong, usually a refused API key; the detail says what.
+        return "This cluster can't be used" if state.view is not None and state.view.leader else "No cluster connected"
+    doing = "Starting the nodes" if state.phase is Phase.STARTING else "Looking for the cluster and its leader"
+    return f"{doing} · {numbers.minutes_and_seconds(frame.now - state.phase_since)}"
+
+
+def _paragraphs(state: UiState, look: ThemeStyles) -> Iterator[tuple[str, str]]:
+    """Yield (text, style) of what is known about the nodes, the most important first."""
+    view = None if state.phase is Phase.STARTING else state.view
+    if view is not None and view.nodes and all(node.state is NodeState.REFUSED for node in view.nodes):
+        addresses = ", ".join(node_display_name(node.node) for node in view.nodes)
+        yield clean(f"Nothing listens at {addresses} (connection refused)."), look.text
+        yield _HINT, look.text
+        return
+    if state.phase_detail:
+        yield clean(state.phase_detail), look.text
+    if view is not None and view.unconfigured_leader is not None and state.phase is not Phase.OFFLINE:
+        yield unlisted_leader_text(view.unconfigured_leader, state), f"bold {look.warn}"
+    alike: dict[tuple[NodeState, str], list[str]] = {}
+    for node in view.nodes if view is not None else ():
+        alike.setdefault((node.state, clean(node.detail, 200)), []).append(name_of(node.node, state.names))
+    for (node_state, detail), names in alike.items():
+        note = f" · {detail}" if detail and detail not in state.phase_detail else ""
+        yield f"{STATE_GLYPHS[node_state]} {', '.join(names)}  {STATE_TEXT[node_state]}{note}", look.state(node_state)
+    if view is None and state.phase is Phase.OFFLINE:
+        yield _HINT, look.dim
