@@ -48,7 +48,8 @@ async def test_without_a_cluster_the_cause_is_said_once_and_only_possible_keys_a
 async def test_the_time_before_the_cluster_existed_is_no_downtime(tmp_path, starts_demo):
     async with open_screen(tmp_path, found=False) as board:
         board.clock.now = story.START + 3
-        await board.emit(*no_cluster(Phase.OFFLINE), *story.found()[0 if starts_demo else 1 :])
+        await board.emit(*no_cluster(Phase.OFFLINE))
+        await board.emit(*story.found()[0 if starts_demo else 1 :])
         await board.drawn()
         assert "━" in board.text()
         assert "░" not in board.text()
@@ -60,8 +61,10 @@ async def test_help_begins_with_a_newcomers_keys_and_leaves_out_what_the_system_
         await board.emit(replace(story.configuration(), unsupported=NOT_ON_CONFMAN))
         await board.press("question_mark")
         await board.drawn()
-        first = board.text().partition("Start here")[2].splitlines()[1:9]
-        assert [line.split("│")[-2].split()[0] for line in first] == ["2", "k", "r", "s", "enter", "e", "o", "q"]
+        box = board.app.screen.query_one("#help-keys").region
+        title, *first = (line[box.x : box.right] for line in board.lines()[box.y : box.y + 9])
+        assert title.startswith("Start here")
+        assert [line.split()[0] for line in first] == ["2", "k", "r", "s", "enter", "e", "o", "q"]
         keys = str(board.app.screen.query_one("#help-keys").content)
         assert "write-stress-10u" in keys
         assert not any(name in keys for name in NOT_ON_CONFMAN)

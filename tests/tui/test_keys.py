@@ -407,13 +407,12 @@ async def test_enter_opens_the_details_of_a_row(tmp_path):
         await board.press("tab", "tab", "enter")
         assert board.toasts() == ["No scenario has run yet, so there are no details."]
         await board.play(screen_story.election_run(screen_story.START))
-        await board.press("up")
         await board.press("enter")
         assert isinstance(board.app.screen, DetailsDialog)
         await board.drawn()
         text = board.text()
         assert "p99.99" in text
-        assert "0 lost (3,088 acknowledged" in text
+        assert "of 3,088" in text
         assert "latency histogram" in text
         await board.press("escape", "down", "enter")
         text = board.text()

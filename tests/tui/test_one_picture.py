@@ -147,3 +147,12 @@ async def test_the_current_leader_is_the_brightest_lane(tmp_path):
     others = [picture.lanes[0][before], picture.lanes[0][after], picture.lanes[2][after], picture.throughput[-1][after]]
     assert all(contrast(color, GROUNDS[True]) < leader / 2 for _, color, _ in others)
     assert picture.lanes[1][after][2] == faint_colors()["reign"]
+
+
+async def test_a_last_sample_of_milliseconds_does_not_replace_the_rate_in_the_table(tmp_path):
+    async with open_screen(tmp_path) as board:
+        await picture_of(board, BEGIN + 6, BEGIN + 7)
+        last = replace(story.sample(BEGIN + SECONDS, 1), end=BEGIN + SECONDS + 0.02, writes_ok=7)
+        await board.emit(events.SampleRecorded("write-10u", last, None, None))
+        assert "200.0" in board.text()
+        assert "350.0" not in board.text()

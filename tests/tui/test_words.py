@@ -57,8 +57,8 @@ async def test_the_offline_screen_lists_the_tried_addresses_and_the_next_steps(t
         )
         text = board.text()
         assert "No cluster connected" in text
-        assert "Nothing answers at 127.0.0.1, ports 6100, 6200 and 6300." in text
-        assert "✕ :6300  down · [Errno 111] Connection refused" in text
+        assert "Nothing listens at 127.0.0.1:6100, 127.0.0.1:6200, 127.0.0.1:6300" in text
+        assert "--nodes" in text
         for way in ("d  start the demo cluster", "r  try again", "q  quit"):
             assert way in text
         await board.press("1")

@@ -73,7 +73,7 @@ def value_rows(plot: Plot, scale: RowScale, columns: int) -> list[Cells]:
     tops = [_bar_tops(plot.bars, values, scale) for values in zip(*(one.values for one in plot.bars), strict=True)]
     if tops:
         rows = list(map(list, zip(*(bar_column(column, scale.rows) for column in tops), strict=True)))
-    filled = [round(column[-1][0] / EIGHTHS) if column else 0 for column in tops] or [0] * columns
+    filled = [math.ceil(column[-1][0] / EIGHTHS) if column else 0 for column in tops] or [0] * columns
     for series in plot.failures:
         _stack_failures(rows, filled, series, scale)
     highest = scale.rows * DOTS - 1

@@ -69,7 +69,8 @@ class Row:
         self.thresholds = ()
 
     def add(self, sample: SecondSample) -> None:
-        self.last_sample = sample
+        if self.last_sample is None or has_a_rate(sample):
+            self.last_sample = sample
         self.requests += sample.ok + sample.failures
         self.failures_by_cause.update(sample.failed)
         self.error_texts.update(sample.error_texts)
@@ -101,6 +102,11 @@ class Row:
     @property
     def failures(self) -> int:
         return self.result.outcome.failures if self.result else sum(self.failures_by_cause.values())
+
+
+def has_a_rate(sample: SecondSample) -> bool:
+    """Return whether a sample is long enough to be shown per second; a run's last may last only milliseconds."""
+    return sample.end - sample.start >= 0.5
 
 
 def workload_row(started: ScenarioStarted, key: str) -> Row:

@@ -44,7 +44,7 @@ from confman_tui.session.events import (
 from confman_tui.settings.scenarios import WORKLOAD_HOTKEY
 from confman_tui.tui.node_names import display_names
 from confman_tui.tui.state.event_log import election_line, log_line_for
-from confman_tui.tui.state.rows import DRILL_SCENARIO, RowStatus, workload_row
+from confman_tui.tui.state.rows import DRILL_SCENARIO, RowStatus, has_a_rate, workload_row
 from confman_tui.tui.state.ui_state import Batch, UiState
 
 MAX_ELECTIONS = 500
@@ -223,7 +223,7 @@ def _apply_run_event(state: UiState, event: Event) -> None:
             if (row := state.row(name)) is not None:
                 row.rate = rate
         case SampleRecorded(name, sample):
-            state.sample = sample
+            state.sample = sample if state.sample is None or has_a_rate(sample) else state.sample
             state.generator_bound = event.limit
             if (row := state.row(name)) is not None:
                 row.add(sample)
