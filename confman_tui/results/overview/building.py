@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from confman_tui.core.errors import ExitReason, Reason
+from confman_tui.core.errors import EXIT_OK, ExitReason, Reason
 from confman_tui.history.finding import Finding
 from confman_tui.results.findings import findings_of
 from confman_tui.results.formatting import counted
@@ -47,8 +47,10 @@ class Overview:
 def scenarios_overview(results: Sequence[ScenarioResult], other_reasons: Sequence[ExitReason] = ()) -> Overview:
     """Summarize one scenario or several. ``other_reasons`` are the session's, which may repeat those of a scenario."""
     several = len(results) > 1
-    verdict = overall_verdict(results, other_reasons)[0] if several or other_reasons else verdict_of(results[0])
+    verdict = overall_verdict(results, other_reasons)[0]
     own = [reason for result in results for reason in verdict_of(result).reasons]
+    if not several and verdict.exit_code in (EXIT_OK, *(reason.code for reason in own)):
+        verdict = verdict_of(results[0])  # as it is saved: a warning of the session is not one of the run
     warnings = reason_warnings([reason for reason in verdict.reasons if reason not in own], ())
     for result in results:
         where, findings = result.name if several else "", findings_of(result)

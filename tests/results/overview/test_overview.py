@@ -100,6 +100,12 @@ def test_a_failure_outside_the_scenarios_decides_the_verdict():
     assert "✗ node-2 never came back" in text
 
 
+def test_a_warning_of_the_session_leaves_the_verdict_as_a_pipe_has_it():
+    reasons = [ExitReason(0, "the event log was cut short")]
+    assert shown(result(), reasons=reasons).startswith("✓ passed ·")
+    assert runs_summary([result()], (), reasons, verbose=False).startswith("passed:")
+
+
 def test_of_several_scenarios_a_warning_names_its_own():
     text = shown(result("read-1u"), result("write-10u", thresholds=(SLOW,)))
     assert text.startswith("✗ failed · 2 scenarios")
