@@ -357,13 +357,7 @@ class LeaderTracker:
         led_by_other = self.leader is not None and self.leader_term >= node.term
         superseded = led_by_other or node.term < self.proven_term or node.is_in_void_term
         if node.claims_leadership:
-            stale = (
-                superseded
-                or node.named_leader not in (None, node.url)
-                or self.is_contested(node)
-                or self.lacks_majority(node)
-            )
-            return NodeState.STALE_LEADER if stale else NodeState.ELECTED
+            return NodeState.STALE_LEADER if superseded or self._claim_is_refuted(node) else NodeState.ELECTED
         if not node.ready or node.named_leader is None:
             return NodeState.NOT_READY
         if node.named_leader == node.url:
@@ -372,6 +366,9 @@ class LeaderTracker:
             former = superseded or remnant or node.led_term == node.term
             return NodeState.FORMER_LEADER if former else NodeState.ELECTED
         return NodeState.FOLLOWER_OF_DEAD if self._follows_dead_leader(node) else NodeState.FOLLOWER
+
+    def _claim_is_refuted(self, node: NodeRecord) -> bool:
+        return node.named_leader not in (None, node.url) or self.is_contested(node) or self.lacks_majority(node)
 
     def leads_or_is_elected(self, node: NodeRecord) -> bool:
         """Return whether the node is the leader, or has won its term's election and has not yet begun to serve."""

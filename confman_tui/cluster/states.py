@@ -224,10 +224,14 @@ class ClusterView:
         return any(view.node == self.leader and view.state in FAILED_STATES for view in self.nodes)
 
     @property
+    def majority_refuses(self) -> bool:
+        """Whether so many nodes refuse the polls that an election among them would go unseen."""
+        return sum(view.state in REFUSAL_STATES for view in self.nodes) >= quorum_of(len(self.present))
+
+    @property
     def leader_is_hidden(self) -> bool:
         """Whether no leader is known, but so many nodes refuse the polls that there may be one."""
-        refusing = sum(view.state in REFUSAL_STATES for view in self.nodes)
-        return self.leader is None and refusing >= quorum_of(len(self.present))
+        return self.leader is None and self.majority_refuses
 
     @property
     def last_change_at(self) -> float:

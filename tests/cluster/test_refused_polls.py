@@ -96,7 +96,8 @@ def test_a_write_that_is_refused_late_begins_no_downtime(kind, is_refused):
     stream.drain(12.5)
     if is_refused:
         stream.withdraw_start(12.0)
-    assert (stream.drain(14.0).open_window is None) == is_refused
+    drained = stream.drain(14.0)
+    assert (drained.open_window is None, drained.retracted, stream.only_refused_since(11.95)) == (is_refused,) * 3
     stream.started(15.0)
     stream.acknowledged(15.15, 15.0, node=A)
     assert (stream.drain(16.0).closed == ()) == is_refused

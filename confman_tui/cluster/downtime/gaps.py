@@ -46,6 +46,8 @@ class WriteActivity:
     """The downtime in progress, if any."""
     closed: tuple[WriteWindow, ...]
     """The periods of write downtime that have ended since the last drain."""
+    retracted: bool = False
+    """Whether any downtime that was in progress turned out to be none: its first write was refused in the end."""
 
 
 class WriteStream:
@@ -77,6 +79,7 @@ class WriteStream:
         """The polls and failed writes that show when a node could not accept writes."""
         self._start_queue: deque[float] = deque()
         self._withdrawn: deque[float] = deque()
+        self._last_withdrawn_start = 0.0
         self._ack_queue: deque[_Ack] = deque()
         self._report_start = self._start_queue.append
         self._report_ack = self._ack_queue.append
@@ -103,6 +106,12 @@ class WriteStream:
     def withdraw_start(self, started_at: float) -> None:
         """Retract the start of a write that was not sent, or was invalid, throttled or denied, from any thread."""
         self._withdrawn.append(started_at)
+        self._last_withdrawn_start = started_at
+
+    def only_refused_since(self, since: float) -> bool:
+        """Return whether writes were withdrawn since this time, and none was acknowledged or failed otherwise."""
+        failed = self.evidence.failures_between(since, float("inf"))
+        return self._last_withdrawn_start > since > (self.last_ack or 0.0) and not failed
 
     def acknowledged(self, at: float, started: float, intended: float | None = None, node: str = "") -> None:
         """Report an acknowledged write, from any thread. Downtime is measured from ``started``, the client's wait from
@@ -126,9 +135,11 @@ class WriteStream:
         self._pending_acks += acks
         take_start = self._start_queue.popleft
         self._pending_starts += [take_start() for _ in range(len(self._start_queue))]
+        retracted = False
         if self._withdrawn:
             never = {self._withdrawn.popleft() for _ in range(len(self._withdrawn))}
             self._pending_starts = [start for start in self._pending_starts if start not in never]
+            retracted = self._first_attempt_in_gap in never
             self._forget_processed_starts(never)
         self._pending_acks.sort()
         self._pending_starts.sort()
@@ -140,6 +151,7 @@ class WriteStream:
             counts=tuple((slot / SLOTS_PER_SECOND, slots[slot]) for slot in sorted(slots)),
             open_window=self._window_in_progress(now),
             closed=tuple(gap.to_write_window() for gap in closed),
+            retracted=retracted,
         )
 
     def _forget_processed_starts(self, withdrawn: set[float]) -> None:

@@ -204,15 +204,18 @@ class HealthTracker:
         recent = self._has_checks and view.at - max((since, *(one.failing_since for one in reports))) < FAILURE_GRACE_S
         return served, recent and not served and any(one.check.at < view.last_change_at for one in checked)
 
+    def _name_endpoints(self, view: ClusterView) -> None:
+        names = view.membership.names_by_id
+        for url, name in short_names([node.node for node in view.nodes]).items():
+            member, reports = view.membership.member(url), self._reports[url]
+            reports.name = names[member.id] if member and view.membership.reported else reports.name or name
+
     def _assess_members(
         self, view: ClusterView, up: Sequence[EndpointReports], commits: CommitCounter, may_serve: bool
     ) -> list[MemberHealth]:
         """Assess all members. ``up`` has the responding nodes' reports. ``may_serve`` means that a request has
         succeeded since the nodes' states last changed, or that the first linearizable read since then is pending."""
-        names = view.membership.names_by_id
-        for url, name in short_names([node.node for node in view.nodes]).items():
-            member, reports = view.membership.member(url), self._reports[url]
-            reports.name = names[member.id] if member and view.membership.reported else reports.name or name
+        self._name_endpoints(view)
         conflicts, suspects = self.agreement.compare(
             [self._reports[node.node] for node in view.nodes if node.state not in REFUSAL_STATES],
             view.membership,

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 
 from confman_tui.core.errors import UsageError
+from confman_tui.results.client_findings import client_findings
 from confman_tui.results.comparison.comparability import blocking_differences, cluster_differences, minor_differences
 from confman_tui.results.comparison.disturbances import had_unplanned_incident, interventions
 from confman_tui.results.comparison.drift import compare_samples, independent_samples
@@ -191,6 +192,7 @@ def _unreliable_result_notes(run_id: str, result: ScenarioResult) -> list[str]:
     notes = []
     if result.generator_bound is not None:
         notes.append(f"{run_id}: the generator, not the cluster, was the limit: {result.generator_bound.reason}")
+    notes += [f"{run_id}: {finding.summary}" for finding in client_findings([result.outcome])]
     if result.outcome.invalid:
         notes.append(f"{run_id}: the results are invalid: {result.outcome.invalid}")
     if result.trend is not None:

@@ -51,6 +51,8 @@ class WritesAcknowledged:
     at: float
     open_window: WriteWindow | None = None
     """The write downtime that is in progress, if any."""
+    retracted: bool = False
+    """Whether the downtime that was in progress before was none, because its write was throttled or denied."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -123,6 +123,8 @@ class RunTimeline:
             self._downtime_awaiting_close = None
         if self._ongoing_downtime is not None:
             self._drop_cut_off_downtimes(self._ongoing_downtime)
+        elif event.retracted:
+            return
         elif before is not None and event.counts:
             self._downtime_awaiting_close = replace(before, end=event.counts[0][0])
         elif before is not None:

@@ -332,7 +332,7 @@ class Monitor:
         was_open = self.ongoing_downtime
         self.ongoing_downtime = drained.open_window
         if drained.counts or drained.open_window is not None or was_open is not None:
-            self._emit(WritesAcknowledged(drained.counts, drained.at, drained.open_window))
+            self._emit(WritesAcknowledged(drained.counts, drained.at, drained.open_window, drained.retracted))
         for window in drained.closed:
             self.ended_downtimes.append(window)
             still_s = min(self._last_freeze[1], window.end or drained.at) - max(self._last_freeze[0], window.start)

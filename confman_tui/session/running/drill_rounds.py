@@ -35,6 +35,8 @@ from confman_tui.session.running.drill_rules import (
 from confman_tui.settings.fault_kinds import UNDONE_BY
 from confman_tui.settings.scenarios import DRILL_NAME
 
+_ONLY_REFUSED_S = 12.0
+"""Longer than a probe write can hang, so that a cluster which fails shows at least one real failure in this time."""
 _CHECK_EVERY_S = 0.05
 IMPAIRED_LINK_ELECTION_WAIT_S = 10.0
 """After a fault that only impairs network links, no election is expected once the leader has lasted this long."""
@@ -198,7 +200,8 @@ class _RoundRunner:
             return False
         if not await self._wait_for(lambda: resumed() or cycle.leaderless_s is not None, plan.recovery_limit_s):
             self.unrecovered_rounds += (
-                not host.stopping and (host.writes.last_ack or 0.0) < host.now() - ROLLING_RESTART_DOWN_S
+                not (host.stopping or self._writes_are_refused())
+                and (host.writes.last_ack or 0.0) < host.now() - ROLLING_RESTART_DOWN_S
             )
             return False
         if cycle.leaderless_s is not None:
@@ -291,8 +294,13 @@ class _RoundRunner:
             return no_effect_text(cycle)
         if election is None and plan.kind.is_partial:
             return f"no election within {IMPAIRED_LINK_ELECTION_WAIT_S:g} s: the leader was kept despite impaired links"
+        if self._writes_are_refused():
+            return "the writes were throttled or denied, which says nothing about the cluster"
         missing = "election was seen" if election is None and cycle.was_leader else "write was acknowledged"
         return f"no {missing} within {plan.recovery_limit_s:g} s of the fault"
+
+    def _writes_are_refused(self) -> bool:
+        return self._host.writes.only_refused_since(self._host.now() - _ONLY_REFUSED_S)
 
     async def _wait_for(self, condition: Callable[[], bool], timeout_s: float) -> bool:
         """Wait for the condition; return False on timeout or if the user stops the drill."""

@@ -7,7 +7,7 @@ from confman_tui.cluster.elections import DowntimeKind
 from confman_tui.cluster.states import STATE_TEXT, UNREACHABLE_STATES, ClusterView, NodeState
 from confman_tui.cluster.watch_summary import WatchSummary
 from confman_tui.load.metrics.saturation import CPU_LIMIT, GeneratorLimit, exceeded_limit
-from confman_tui.load.run_model import SecondSample
+from confman_tui.load.run_model import REFUSAL_CAUSES, SecondSample
 from confman_tui.results.tables.result_notes import read_routing_text
 from confman_tui.session.events import Phase
 from confman_tui.settings.options.demo import timeout_range_text, timing_text
@@ -65,6 +65,8 @@ def writes_badge(frame: Frame, look: ThemeStyles) -> Part:
         lasted = numbers.short_seconds(sample.client_stall_s or 0.0)
         return Part(f" ▲ client stall {lasted} · {users} ", look.badge(look.warn), 0, f" ▲ stall {lasted} ", 4)
     if state.last_ack is None or now - state.last_ack > MAX_ACK_AGE_S + 0.5:
+        if _load_is_refused(state):
+            return Part(" ▲ requests throttled or denied ", look.badge(look.warn), 0, " ▲ refused ", 4)
         # nothing writes, and a probe would take capacity from the run's reads
         return _reads_badge(state, look) or Part(" ○ no write traffic ", look.badge(look.dim), 0)
     if state.view is not None and state.view.leader is None and now - state.last_ack > _MAX_ACK_AGE_WITHOUT_LEADER_S:
@@ -86,10 +88,17 @@ def _reads_badge(state: UiState, look: ThemeStyles) -> Part | None:
     return Part(f" ● reads succeed · {per_second} ", look.badge(look.good), 0, f" ● reads {per_second} ", 4)
 
 
+def _load_is_refused(state: UiState) -> bool:
+    sample = state.sample if state.running_scenario is not None else None
+    return sample is not None and not REFUSAL_CAUSES.isdisjoint(sample.failed)
+
+
 def leader_badge(summary: WatchSummary, frame: Frame, look: ThemeStyles) -> Part:
     view, state = summary.view, frame.state
     if view is None:
         return Part(" ○ polling the nodes ", look.badge(look.dim), 0)
+    if view.majority_refuses:
+        return Part(" ▲ leader unknown: polls are refused ", look.badge(look.warn), 0, " ▲ polls refused ", 4)
     if view.leader is None:
         seconds = numbers.short_seconds(summary.current_leaderless_s(frame.now))
         text = f" ✕ NO LEADER for {seconds} ({no_leader_reason(view, state)}) "
@@ -115,6 +124,8 @@ def leader_status(state: UiState, look: ThemeStyles) -> Part:
     view = state.view
     if view is None:
         return Part("")
+    if view.majority_refuses:
+        return Part("leader unknown: polls are refused", look.warn, 1, "polls refused", 4)
     if view.leader is not None:
         term = f", term {view.term}" if view.term is not None else ""
         name = name_of(view.leader, state.names)

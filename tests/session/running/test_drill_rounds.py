@@ -418,3 +418,14 @@ def test_the_verdict(
     verdict, reasons = drill_verdict(rounds, verification, plan, **more)  # type: ignore[arg-type]
     assert exit_code_of(reasons) == code
     assert words in verdict
+
+
+async def test_writes_that_are_denied_after_the_fault_are_not_blamed_on_the_cluster():
+    host = await warmed(SimulatedHost())
+    acknowledge = host.writes.acknowledged
+    host.writes.acknowledged = lambda at, started: (
+        host.writes.withdraw_start(started) if host.log.cycles else acknowledge(at, started)
+    )
+    ended = await run_rounds(host, replace(PLAN, rounds=1))
+    assert "throttled or denied" in ended.rounds[0].reason
+    assert (str(verdict_of(ended)), ended.exit_code) == ("failed: no round checked", 1)
