@@ -55,17 +55,11 @@ class Membership:
         ``rejoin``: whether removed members rejoin automatically on restart."""
         if node_list.count is not None:
             return self._with_count(node_list.count)
-        unlisted = {member.raft_id: replace(member, endpoint=None) for member in node_list.members}
-        matched = {url: unlisted.pop(raft_ids[url]) for url in self.endpoints if raft_ids.get(url) in unlisted}
-        for url in self.endpoints:
-            advertising = [member for member in unlisted.values() if url in map(normalise, member.client_urls)]
-            if url not in (*matched, *self.proxies) and len(advertising) == 1:
-                matched[url] = unlisted.pop(advertising[0].raft_id)
-        members = [replace(matched[url], endpoint=url) for url in self.endpoints if url in matched]
-        members += sorted(unlisted.values(), key=lambda member: (member.name, member.id))
+        members = self._with_endpoints(node_list, raft_ids)
+        matched = {member.endpoint for member in members if member.endpoint}
         present = {member.id for member in members}
         gone = {member.endpoint for member in self.members if self.reported and member.id not in present}
-        removed = () if rejoin else tuple(url for url in self.endpoints if url in {*gone, *self.removed} - {*matched})
+        removed = () if rejoin else tuple(url for url in self.endpoints if url in {*gone, *self.removed} - matched)
         unknown = set(self.unidentified if self.reported else self.endpoints) - {*matched, *self.proxies}
         unidentified = tuple(url for url in self.endpoints if url in unknown or url in foreign)
         return Membership(
@@ -78,6 +72,17 @@ class Membership:
             unidentified=unidentified,
             balancers=self.balancers,
         )
+
+    def _with_endpoints(self, node_list: MemberList, raft_ids: Mapping[str, str]) -> list[Member]:
+        """Return the listed members: first those that match an endpoint, with it, then the others."""
+        unlisted = {member.raft_id: replace(member, endpoint=None) for member in node_list.members}
+        matched = {url: unlisted.pop(raft_ids[url]) for url in self.endpoints if raft_ids.get(url) in unlisted}
+        for url in self.endpoints:
+            advertising = [member for member in unlisted.values() if url in map(normalise, member.client_urls)]
+            if url not in (*matched, *self.proxies) and len(advertising) == 1:
+                matched[url] = unlisted.pop(advertising[0].raft_id)
+        members = [replace(matched[url], endpoint=url) for url in self.endpoints if url in matched]
+        return members + sorted(unlisted.values(), key=lambda member: (member.name, member.id))
 
     def _with_count(self, count: MemberCount) -> Membership:
         """Return the membership with each endpoint as a possible voter, and a placeholder for each further member."""

@@ -107,16 +107,8 @@ class ContradictionFinder:
                     split.update(pair)
                 elif both_lead and all(member.serves(now, since) for member in (one, other)):
                     serving_apart.update(pair)
-            elif one.vitals.applied_index == other.vitals.applied_index:
-                # A status reads the two numbers one after the other, so they count only once both are stable.
-                still_s = min(member.vitals_at - member.applied_unchanged_since for member in (one, other))
-                if one.vitals.revision == other.vitals.revision:
-                    if still_s > 0:
-                        self._revisions.pop(pair, None)
-                elif still_s >= FAILURE_GRACE_S:
-                    self._revisions[pair] = one.vitals.applied_index, one.vitals.revision, other.vitals.revision
-                elif still_s > 0:
-                    suspects.update(pair)
+            elif self._compare_revisions(one, other):
+                suspects.update(pair)
         lists = {
             name: (Problem.MEMBERS_DISAGREE, f"the member lists disagree: {text}")
             for name, text in self.member_lists.compare(members, membership, now).items()
@@ -124,6 +116,20 @@ class ContradictionFinder:
         # Two leaders that serve under contradicting lists are no momentary difference, and one finding is enough.
         (split if lists else suspects).update(serving_apart)
         return self._data_conflicts() | (_split_brain_conflicts(responding, split) or lists), suspects
+
+    def _compare_revisions(self, one: EndpointReports, other: EndpointReports) -> bool:
+        """Record whether two members differ in revision at one applied index; return True if that is not yet sure."""
+        if one.vitals.applied_index != other.vitals.applied_index:
+            return False
+        # A status reads the two numbers one after the other, so they count only once both are stable.
+        still_s = min(member.vitals_at - member.applied_unchanged_since for member in (one, other))
+        if one.vitals.revision == other.vitals.revision:
+            if still_s > 0:
+                self._revisions.pop((one.name, other.name), None)
+            return False
+        if still_s >= FAILURE_GRACE_S:
+            self._revisions[one.name, other.name] = one.vitals.applied_index, one.vitals.revision, other.vitals.revision
+        return 0 < still_s < FAILURE_GRACE_S
 
     def _data_conflicts(self) -> dict[str, Conflict]:
         pairs = {

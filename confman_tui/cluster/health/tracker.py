@@ -175,19 +175,12 @@ class HealthTracker:
 
     def _awaits_evidence(self, view: ClusterView, health: ClusterHealth) -> bool:
         """Return whether polls, checks or member lists that are still to come may change the health."""
-        members = health.members
-        # If every node has given its ID and none is the leader's, further polls won't make them followers.
-        hopeless = view.unidentified_leader is not None and view.ready == view.membership.endpoints
-        undecided = [one for one in members if one.works is None and not (hopeless and one.role is Role.UNKNOWN)]
-        # Reads that fail through one member are an outage only if they fail through those without a status too.
-        may_be_outage = {member.evidence.serves for member in members} == {False, None}
         # Two leaders are an election that is about to end, or a split brain that the next checks will show.
         leaders = {node.names_leader for node in view.nodes if node.ready}
         return (
-            self._balanced_members.expects_first_responses(members, view.at)
-            or any(one.endpoint and not one.error for one in undecided)
-            or any(one.endpoint and one.evidence.unconfirmed_links for one in members)
-            or (may_be_outage and any(one.role is Role.UNKNOWN and one.evidence.responds for one in undecided))
+            self._balanced_members.expects_first_responses(health.members, view.at)
+            or _has_undecided_member(view, health.members)
+            or any(one.endpoint and one.evidence.unconfirmed_links for one in health.members)
             or (self._has_checks and len(leaders) > 1 and not health.contradictions)
             or self.agreement.member_lists.pending
         )
@@ -223,11 +216,7 @@ class HealthTracker:
         )
         members = []
         for node in view.nodes:
-            stale = view.leader not in (None, node.names_leader)
-            follows_unreachable = may_serve and node.state is NodeState.FOLLOWER_OF_DEAD and not stale
-            listed = self._assess_endpoint(
-                replace(node, state=NodeState.FOLLOWER) if follows_unreachable else node, view, commits
-            )
+            listed = self._assess_endpoint(_as_follower_if_served(node, view) if may_serve else node, view, commits)
             conflict = conflicts.get(listed.name)
             follows = node.state not in _STATES_WITHOUT_STATUS and listed.role is not Role.NOT_READY
             agrees = False if conflict else (follows and listed.name not in suspects) or None
@@ -362,6 +351,25 @@ class HealthTracker:
 
     def _alarms_of(self, member: Member | None) -> tuple[str, ...]:
         return tuple(sorted(alarm.name for alarm in self._alarms if member and alarm.raft_id == member.raft_id))
+
+
+def _has_undecided_member(view: ClusterView, members: Sequence[MemberHealth]) -> bool:
+    """Return whether further polls or checks may show whether some member works."""
+    # If every node has given its ID and none is the leader's, further polls won't make them followers.
+    hopeless = view.unidentified_leader is not None and view.ready == view.membership.endpoints
+    undecided = [one for one in members if one.works is None and not (hopeless and one.role is Role.UNKNOWN)]
+    # Reads that fail through one member are an outage only if they fail through those without a status too.
+    may_be_outage = {member.evidence.serves for member in members} == {False, None}
+    return any(one.endpoint and not one.error for one in undecided) or (
+        may_be_outage and any(one.role is Role.UNKNOWN and one.evidence.responds for one in undecided)
+    )
+
+
+def _as_follower_if_served(node: NodeView, view: ClusterView) -> NodeView:
+    """Return a follower of an unreachable leader as an ordinary one, for a cluster that serves all the same. A node
+    that names another leader than the present one stays stale."""
+    follows_unreachable = node.state is NodeState.FOLLOWER_OF_DEAD and view.leader in (None, node.names_leader)
+    return replace(node, state=NodeState.FOLLOWER) if follows_unreachable else node
 
 
 def _error_text(node: NodeView) -> str:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Final
 
@@ -33,19 +33,20 @@ async def with_data_compared(
         return replace(health, data_not_compared="data hashes (the database has 100 MB or more: use --compare-data)")
     urls = {one.name: one.endpoint for one in health.members if one.endpoint and one.works and one.voter}
     responses = await _hashes_at_one_revision(cluster, signs.data_hash, list(urls.values()))
-    hashes = {name: found for name, found in zip(urls, responses, strict=True) if isinstance(found, HashResponse)}
-    # Hashes are comparable only between members that have compacted the same revisions.
-    compacted = [one.compacted for one in hashes.values()]
-    usual = max(compacted, key=compacted.count, default=0)
-    compared = {
-        name: one.value for name, one in hashes.items() if one.compacted == usual and compacted.count(usual) > 1
-    }
-    tracker.agreement.hashes = compared
+    compared = tracker.agreement.hashes = _comparable_hashes(dict(zip(urls, responses, strict=True)))
     left_out = ", ".join(member.name for member in health.members if member.voter and member.name not in compared)
     why = next((f" ({response})" for response in responses if isinstance(response, str)), "")
     return replace(
         tracker.assess(cluster.monitor.view), data_not_compared=left_out and f"data hashes of {left_out}{why}"
     )
+
+
+def _comparable_hashes(responses: Mapping[str, HashResponse | str]) -> dict[str, int]:
+    """Return the hashes of the largest group of two or more members that have compacted the same revisions."""
+    hashes = {name: found for name, found in responses.items() if isinstance(found, HashResponse)}
+    compacted = [one.compacted for one in hashes.values()]
+    usual = max(compacted, key=compacted.count, default=0)
+    return {name: one.value for name, one in hashes.items() if one.compacted == usual and compacted.count(usual) > 1}
 
 
 async def compare_and_publish_result(cluster: ClusterConnection) -> None:
