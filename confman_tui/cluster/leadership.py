@@ -164,16 +164,20 @@ class LeaderTracker:
             self.proven_term, self.proven_since, self._proof_received_at = proven, poll.sent, poll.answered
         return forgotten
 
+    def _learn_own_name(self, node: NodeRecord, name: str) -> None:
+        names = self.node_names
+        if node.raft_id is not None and names.aliases.get(node.raft_id) == node.url:
+            del names.aliases[node.raft_id]  # a replaced member, or another one behind a load balancer
+        node.raft_id = name
+        names.learn(name, node.url)
+        for other in self.nodes.values():
+            if other is not node:
+                self._refresh_reported_leader(other)
+
     def _record_reported_id_and_leader(self, node: NodeRecord, poll: Poll) -> None:
         names = self.node_names
         if poll.own_name is not None and poll.own_name != node.raft_id:
-            if node.raft_id is not None and names.aliases.get(node.raft_id) == node.url:
-                del names.aliases[node.raft_id]  # a replaced member, or another one behind a load balancer
-            node.raft_id = poll.own_name
-            names.learn(poll.own_name, node.url)
-            for other in self.nodes.values():
-                if other is not node:
-                    self._refresh_reported_leader(other)
+            self._learn_own_name(node, poll.own_name)
         if node.claims_leadership and poll.leader is not None and names.match(poll.leader) != node.url:
             lasting = node.claimed_term == node.term and poll.sent - node.claim_since > _MAX_STALE_CLAIM_S
             if lasting or names.match(poll.leader) is None:
@@ -361,14 +365,17 @@ class LeaderTracker:
         if not node.ready or node.named_leader is None:
             return NodeState.NOT_READY
         if node.named_leader == node.url:
-            # A resumed old leader names itself in the new term while others name the new leader.
-            remnant = node.led_term is not None and node.led_term < node.term and self.is_contested(node)
-            former = superseded or remnant or node.led_term == node.term
-            return NodeState.FORMER_LEADER if former else NodeState.ELECTED
+            return NodeState.FORMER_LEADER if superseded or self._led_before(node) else NodeState.ELECTED
         return NodeState.FOLLOWER_OF_DEAD if self._follows_dead_leader(node) else NodeState.FOLLOWER
 
     def _claim_is_refuted(self, node: NodeRecord) -> bool:
         return node.named_leader not in (None, node.url) or self.is_contested(node) or self.lacks_majority(node)
+
+    def _led_before(self, node: NodeRecord) -> bool:
+        """Return whether a node that names itself does so as an old leader. After a resume, it does that even in the
+        new term, while others name the new leader."""
+        remnant = node.led_term is not None and node.led_term < node.term and self.is_contested(node)
+        return remnant or node.led_term == node.term
 
     def leads_or_is_elected(self, node: NodeRecord) -> bool:
         """Return whether the node is the leader, or has won its term's election and has not yet begun to serve."""

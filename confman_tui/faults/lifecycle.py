@@ -255,19 +255,19 @@ class FaultCycle:
             self.undo_error, self._recovery_wait_started_at = f"the command {command.problem}", view.at
             yield FaultTransition.UNDO_FAILED
 
-    def _observe_recovery(self, view: ClusterView, ended_at: float, lagging: bool) -> Iterator[FaultTransition]:
+    def _why_not_caught_up(self, view: ClusterView, ended_at: float, lagging: bool) -> str:
         node = view.node(self.node)
+        if why := why_behind(view, node) or ("behind the leader's log" if lagging else ""):
+            return why
+        if self.fault.peer in view.responding and why_behind(view, view.node(self.fault.peer)):
+            return f"not seen to reach {self.fault.peer}"
         # A node whose links were cut a moment ago still looks healthy.
         unproven = self.fault.kind.affects_links and not self.undo_applied and self.confirmed_by != "polls"
-        self.unrecovered_reason = why_behind(view, node) or ("behind the leader's log" if lagging else "")
-        if (
-            self.fault.peer in view.responding
-            and why_behind(view, view.node(self.fault.peer))
-            and not self.unrecovered_reason
-        ):
-            self.unrecovered_reason = f"not seen to reach {self.fault.peer}"
-        if not self.unrecovered_reason and (self.recovery_blocked or unproven or (node.last_answer or 0.0) <= ended_at):
-            self.unrecovered_reason = "not seen to recover"
+        unseen = self.recovery_blocked or unproven or (node.last_answer or 0.0) <= ended_at
+        return "not seen to recover" if unseen else ""
+
+    def _observe_recovery(self, view: ClusterView, ended_at: float, lagging: bool) -> Iterator[FaultTransition]:
+        self.unrecovered_reason = self._why_not_caught_up(view, ended_at, lagging)
         if not self.unrecovered_reason:
             if self.caught_up_at is None:
                 self.caught_up_at = self._recovery_wait_started_at = view.at

@@ -137,15 +137,19 @@ def _run_reasons(result: ScenarioResult) -> Iterator[ExitReason]:
     if fruitless := sum(run.requests == run.failures for run in runs) - unmeasured:
         text = Reason.NO_SUCCESS + f" in {fruitless} of {len(runs)} runs" * (fruitless < len(runs))
         yield ExitReason(EXIT_NO_SUCCESS, text, Reason(text))
-    for threshold in result.thresholds:
-        if threshold.failed and not (unmeasured and threshold.state is ThresholdState.UNKNOWN):
-            word = Reason.THRESHOLD_UNKNOWN if threshold.state is ThresholdState.UNKNOWN else Reason.THRESHOLD_FAILED
-            yield ExitReason(EXIT_THRESHOLD, threshold_failure_text(threshold), word)
+    yield from _threshold_reasons(result, has_unmeasured_run=unmeasured > 0)
     yield from generator_bound_reasons(result)
     if outcome.stopped_early and not result.aborted and not result.troubles and unmeasured < len(runs):
         yield ExitReason(EXIT_OK, f"stopped early, after {result.duration_s:.1f} s", Reason.STOPPED_EARLY)
     if result.trend is not None:
         yield ExitReason(EXIT_OK, not_steady_text(result.trend), Reason.NOT_STEADY)
+
+
+def _threshold_reasons(result: ScenarioResult, *, has_unmeasured_run: bool) -> Iterator[ExitReason]:
+    for threshold in result.thresholds:
+        if threshold.failed and not (has_unmeasured_run and threshold.state is ThresholdState.UNKNOWN):
+            word = Reason.THRESHOLD_UNKNOWN if threshold.state is ThresholdState.UNKNOWN else Reason.THRESHOLD_FAILED
+            yield ExitReason(EXIT_THRESHOLD, threshold_failure_text(threshold), word)
 
 
 def not_steady_text(trend: Trend) -> str:

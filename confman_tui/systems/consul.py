@@ -363,11 +363,7 @@ class _StatusReader:
                 self._polls_since_change = 0
                 return None
         elif known is not None and sent is _SERVERS_REQUEST:
-            try:
-                votes = [one["Voter"] for one in json.loads(body)["Servers"] if one["Address"] == known.member]
-                known = self._known = replace(known, ready=bool(votes), learner=bool(votes) and not any(votes))
-            except (ValueError, KeyError, TypeError, RecursionError):
-                self._may_list_servers = False
+            known = self._known = self._with_vote(known, body)
         else:
             known = self._known = self._consul.status(code, body)
             if known.proxy:
@@ -385,6 +381,15 @@ class _StatusReader:
         if known.vitals is not None:
             self._known = replace(known, vitals=None)  # vitals must not be cached
         return known
+
+    def _with_vote(self, known: Status, servers_body: bytes) -> Status:
+        """Return the status with what the list of servers says of this one; unchanged if there is no such list."""
+        try:
+            votes = [one["Voter"] for one in json.loads(servers_body)["Servers"] if one["Address"] == known.member]
+        except (ValueError, KeyError, TypeError, RecursionError):
+            self._may_list_servers = False
+            return known
+        return replace(known, ready=bool(votes), learner=bool(votes) and not any(votes))
 
     def _client_agent_status(self, cached: Status, code: int, body: bytes) -> Status | None:
         """Return a client agent's status, retrying errors: the agent tries another server each time."""

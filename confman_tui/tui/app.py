@@ -202,9 +202,11 @@ class ConfmanApp(
             self.toast(f"{deferred_run_message(event, self.shown_key('stop'))}.")
         elif isinstance(event, SweepRefused):
             self.toast(self._sweep_refusal_text(event), "warning")
-        elif self.quit_started_at is not None:
-            return  # nobody reads a dialog now
-        elif isinstance(event, ConfirmationNeeded):
+        elif self.quit_started_at is None:  # otherwise nobody reads a dialog
+            self._open_dialog_for(event)
+
+    def _open_dialog_for(self, event: Event) -> None:
+        if isinstance(event, ConfirmationNeeded):
             self.confirm_seeding(event.volume)
         elif isinstance(event, DrillEnded):
             self.action_rounds()

@@ -248,7 +248,7 @@ def result_from(document: Mapping[str, Any]) -> ScenarioResult:
     return result if "outages" in document else replace(result, outages=outages_from_elections(result.elections))
 
 
-def result_fields(document: Mapping[str, Any]) -> dict[str, Any]:
+def _outcome_fields(document: Mapping[str, Any]) -> dict[str, Any]:
     if document["failures"] > document["requests"]:
         raise ValueError("more failures than requests")
     histograms = document.get("histograms", {})
@@ -283,6 +283,10 @@ def result_fields(document: Mapping[str, Any]) -> dict[str, Any]:
     }
     for last in document.get("repeats", ())[-1:]:  # the document itself has the worst stall of all
         outcome |= {name: last[name] for name in ("client_stall_s", "stalled_users") if name in last}
+    return outcome
+
+
+def result_fields(document: Mapping[str, Any]) -> dict[str, Any]:
     scenario = document.get("scenario", "")
     # early versions saved these only as settings of the whole program
     settings = document.get("settings", {})
@@ -291,7 +295,7 @@ def result_fields(document: Mapping[str, Any]) -> dict[str, Any]:
         **strict,
         **document,
         "scenario": "" if scenario == document["name"] else scenario,
-        "outcome": outcome,
+        "outcome": _outcome_fields(document),
         "elections": [election_fields(election) for election in document["elections"]],
         "outages": [
             {**_with_parsed_time(one, "start"), "fault": _with_parsed_time(one.get("fault"), "at")}

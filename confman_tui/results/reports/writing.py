@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import os
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import reduce
 from pathlib import Path
@@ -158,11 +158,29 @@ def _runs_of_this_process(runs: Sequence[Manifest]) -> list[Manifest]:
     return [one for one in mine if not one.parent and last.get(one.group, one.id) == one.id]
 
 
+def _problems_of(manifest: Manifest, read_errors: Iterable[str], *, has_results: bool) -> Iterator[str]:
+    if manifest.has_newer_schema:
+        yield "A newer version of confman-tui saved this run: what it adds is not shown."
+    if is_in_progress(manifest):
+        yield "The run is still in progress: these are its results so far."
+    yield from (one_line(problem, 300) for problem in read_errors)
+    if manifest.complete and not has_results:
+        yield "The run's folder holds no results."
+
+
+def _saved_verdict(manifest: Manifest) -> Verdict:
+    """Return the verdict for a run without a result: a watch's own, and otherwise that the run was aborted."""
+    if manifest.kind != "watch" or not (manifest.complete or is_in_progress(manifest)):
+        return ABORTED
+    code = manifest.figures.exit_code or 0
+    return Verdict(tuple(ExitReason(code, label_of(word), Reason(word)) for word in manifest.figures.reasons))
+
+
 def load_run_data(run: StoredRun, earlier: Sequence[StoredRun] = ()) -> RunData:
     """Read a saved run, merging in the results of its ``earlier`` repeats (``--repeat``)."""
     manifest, opened = run.manifest, open_run(run)
     result, drill, series, timeline = opened.result, opened.drill, opened.series, opened.per_second_timeline()
-    is_watch, metrics = manifest.kind == "watch", manifest.figures
+    is_watch = manifest.kind == "watch"
     events = opened.run_timeline() if timeline.rows or is_watch else RunTimeline()
     if result is not None and events.roles.nodes and "outages" not in (run.document("summary.json") or {}):
         began = result.outcome.started - result.warmup_s
@@ -170,12 +188,7 @@ def load_run_data(run: StoredRun, earlier: Sequence[StoredRun] = ()) -> RunData:
     repeated = [one for other in earlier if (one := opened.read_or_default(other.result, None)) is not None]
     result = reduce(merge_repeats, [*repeated, result]) if result is not None else None
     document = opened.read_or_default(lambda: _read_run_environment(run), _environment_from_manifest(manifest))
-    problems = ["A newer version of confman-tui saved this run: what it adds is not shown."] * manifest.has_newer_schema
-    problems += ["The run is still in progress: these are its results so far."] * is_in_progress(manifest)
-    problems += [one_line(problem, 300) for problem in opened.problems]
-    if not (result or drill or series or is_watch) and manifest.complete:
-        problems.append("The run's folder holds no results.")
-    saved = Verdict(tuple(ExitReason(metrics.exit_code or 0, label_of(word), Reason(word)) for word in metrics.reasons))
+    problems = _problems_of(manifest, opened.problems, has_results=bool(result or drill or series or is_watch))
     seen = events.watched.view
     if is_watch and manifest.ended:
         events.extend_to(manifest.ended)
@@ -196,7 +209,7 @@ def load_run_data(run: StoredRun, earlier: Sequence[StoredRun] = ()) -> RunData:
         monitoring_headline=monitoring_headline_text(events.watched, manifest.ended or seen.at)
         if is_watch and seen
         else "",
-        saved_verdict=saved if is_watch and (manifest.complete or is_in_progress(manifest)) else ABORTED,
+        saved_verdict=_saved_verdict(manifest),
     )
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from confman_tui.cluster.elections import FaultKind
-from confman_tui.cluster.states import HEALTHY_STATES, NO_RESPONSE_STATES, STATE_TEXT, NodeState
+from confman_tui.cluster.states import HEALTHY_STATES, NO_RESPONSE_STATES, STATE_TEXT, ClusterView, NodeState
 from confman_tui.session.commands import READ_ONLY_TEXT
 from confman_tui.session.events import Phase
 from confman_tui.settings.fault_kinds import ALL_FAULTS
@@ -72,6 +72,12 @@ def why_unavailable(action: str, context: KeyContext) -> str | None:
             return None
         case "retry" | "demo" if state.phase is not Phase.OFFLINE:
             return "This is only available while no cluster is connected."
+    return _why_view_unavailable(action, context)
+
+
+def _why_view_unavailable(action: str, context: KeyContext) -> str | None:
+    state = context.state
+    match action:
         case "history":
             return why_history_unavailable(state)
         case "details":
@@ -185,13 +191,17 @@ def _why_fault_action_unavailable(action: str, state: UiState) -> str | None:
         return f"No command to {action} these nodes: give --{action}-cmd."
     if action == "pause" and state.nodes_with_fault(FaultKind.PAUSE):
         return None
+    return _why_no_target(action, state, state.view)
+
+
+def _why_no_target(action: str, state: UiState, view: ClusterView) -> str | None:
     if action == "partition":
-        return None if len(state.view.responding) > 1 else "A partition needs two nodes that are up."
+        return None if len(view.responding) > 1 else "A partition needs two nodes that are up."
     if action == "fault":
         return None if followers(state) else "There is no follower."
-    if state.view.leader_has_no_endpoint:
+    if view.leader_has_no_endpoint:
         return "The leader has no endpoint here: add it to --nodes, or use --discover."
-    return None if state.view.leader is not None else "There is no leader."
+    return None if view.leader is not None else "There is no leader."
 
 
 def followers(state: UiState) -> tuple[str, ...]:

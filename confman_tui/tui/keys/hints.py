@@ -47,6 +47,16 @@ class KeyHint:
     tooltip: str
 
 
+def _rank_now(action: Action, context: KeyContext) -> int:
+    """Return the action's rank in the key bar, which is higher if the user is likely to need it next."""
+    has_result = context.state.last_result is not None
+    if action.id == "filter" and not context.log_shown:
+        return 5
+    if action.id == "history" and has_result:
+        return 1
+    return 2 if action.id == "graphs" and context.table_is_a_page and has_result else action.rank
+
+
 def available_key_hints(
     context: KeyContext,
     keymap: Mapping[str, str],
@@ -65,11 +75,7 @@ def available_key_hints(
         ids = grouped.get(action.id)
         if ids is None:
             key = table.shown_key(action.id, keymap)
-            rank = 5 if action.id == "filter" and not context.log_shown else action.rank
-            if action.id == "history" and context.state.last_result is not None:
-                rank = 1  # what comes next after a run
-            elif action.id == "graphs" and context.table_is_a_page:
-                rank = 2 if context.state.last_result is not None else action.rank
+            rank = _rank_now(action, context)
             offered.append(KeyHint(key, key_bar_label(action, context), rank, action.id, action.help))
         elif ids not in done:
             done.add(ids)

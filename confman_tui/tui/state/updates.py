@@ -82,15 +82,7 @@ def apply(state: UiState, event: Event, now: float) -> bool:
         case ClusterChanged(news) | ElectionMeasured(news) if state.watch_summary is not None:
             state.watch_summary.add(news)
     if isinstance(event, ClusterChanged):
-        state.view = event.view
-        state.event_loop_lag_s = event.loop_lag_s
-        if state.crashed_nodes:
-            responded_at = {node.node: node.last_answer or 0.0 for node in event.view.nodes}
-            state.crashed_nodes = {
-                node: notice for node, notice in state.crashed_nodes.items() if responded_at.get(node, 0.0) <= notice.at
-            }
-        if tuple(state.names) != (nodes := tuple(view.node for view in event.view.nodes)):
-            state.names = display_names(nodes, state.health)
+        _apply_view(state, event)
         return event.news
     if isinstance(event, HealthChanged):
         if state.watch_summary is not None:
@@ -101,27 +93,7 @@ def apply(state: UiState, event: Event, now: float) -> bool:
         state.names = display_names([one.endpoint for one in event.health.members if one.endpoint], event.health)
         if known is None:
             state.log.rename_nodes(state.names)
-    if isinstance(event, WritesAcknowledged):
-        _record_acknowledged_writes(state, event)
-        return False
-    if isinstance(event, ProgressMade):
-        state.progress = event
-        return False
-    if isinstance(event, WatchModeChanged):
-        state.polling_mode = event
-        return False
-    if isinstance(event, NodesSampled):
-        state.node_usage = {one.node: one for one in event.usage}
-        state.node_log.extend(event.lines)
-        state.node_log.dropped += event.skipped_lines
-        return False
-    if isinstance(event, StreamsSampled | MetricsScraped):
-        return False  # the history keeps it
-    if isinstance(event, GeneratorWatched):
-        state.generator_sample = event.sample
-        return False
-    if isinstance(event, ThresholdsChanged) and not event.broken:
-        _apply_run_event(state, event)
+    if _apply_reading(state, event):
         return False
     if isinstance(event, ElectionAdvanced):
         state.ongoing_election = event.election
@@ -133,6 +105,55 @@ def apply(state: UiState, event: Event, now: float) -> bool:
     state.event_count += 1
     _apply_event(state, event)
     return not isinstance(event, SampleRecorded)
+
+
+def _apply_view(state: UiState, event: ClusterChanged) -> None:
+    state.view = event.view
+    state.event_loop_lag_s = event.loop_lag_s
+    if state.crashed_nodes:
+        responded_at = {node.node: node.last_answer or 0.0 for node in event.view.nodes}
+        state.crashed_nodes = {
+            node: notice for node, notice in state.crashed_nodes.items() if responded_at.get(node, 0.0) <= notice.at
+        }
+    if tuple(state.names) != (nodes := tuple(view.node for view in event.view.nodes)):
+        state.names = display_names(nodes, state.health)
+
+
+def _apply_reading(state: UiState, event: Event) -> bool:
+    """Apply a periodic reading, which gets no line in the log. Return False for any other event."""
+    if isinstance(event, WritesAcknowledged):
+        _record_acknowledged_writes(state, event)
+    elif isinstance(event, ProgressMade):
+        state.progress = event
+    elif isinstance(event, WatchModeChanged):
+        state.polling_mode = event
+    elif isinstance(event, NodesSampled):
+        state.node_usage = {one.node: one for one in event.usage}
+        state.node_log.extend(event.lines)
+        state.node_log.dropped += event.skipped_lines
+    elif isinstance(event, StreamsSampled | MetricsScraped):
+        pass  # the history keeps it
+    elif isinstance(event, GeneratorWatched):
+        state.generator_sample = event.sample
+    elif isinstance(event, ThresholdsChanged) and not event.broken:
+        _apply_run_event(state, event)
+    else:
+        return False
+    return True
+
+
+def _end_series(state: UiState, series: RunSeries) -> None:
+    state.series = series
+    for name in series.scenarios:
+        state.results_by_name.pop(name, None)  # its last step
+    store_result(state, series.title, series)
+    # the last trial of a search is usually one that failed
+    if series.capacity is not None and (at := series.capacity.best_trial_index) is not None:
+        best = series.points[at].results[0]
+        state.thresholds = best.thresholds
+        if (row := state.row(best.catalogue_name)) is not None:
+            row.rate = best.rate
+            row.end(best)
 
 
 def _apply_event(state: UiState, event: Event) -> None:
@@ -165,17 +186,7 @@ def _apply_event(state: UiState, event: Event) -> None:
         case SeriesStepEnded(series):
             state.series = series
         case SeriesEnded(series):
-            state.series = series
-            for name in series.scenarios:
-                state.results_by_name.pop(name, None)  # its last step
-            store_result(state, series.title, series)
-            # the last trial of a search is usually one that failed
-            if series.capacity is not None and (at := series.capacity.best_trial_index) is not None:
-                best = series.points[at].results[0]
-                state.thresholds = best.thresholds
-                if (row := state.row(best.catalogue_name)) is not None:
-                    row.rate = best.rate
-                    row.end(best)
+            _end_series(state, series)
         case LeftoversFound(namespaces):
             state.leftovers = namespaces
         case _:

@@ -11,6 +11,7 @@ from confman_tui.load.run_model import REFUSAL_CAUSES, SecondSample
 from confman_tui.results.tables.result_notes import read_routing_text
 from confman_tui.session.events import Phase
 from confman_tui.settings.options.demo import timeout_range_text, timing_text
+from confman_tui.settings.options.run_parameters import NextRuns
 from confman_tui.tui import numbers
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.keys.table import shown_key
@@ -156,6 +157,28 @@ def no_leader_reason(view: ClusterView, state: UiState) -> str:
     return f"{term}, electing"
 
 
+def _phase_progress_parts(frame: Frame, look: ThemeStyles, width: int) -> list[Part]:
+    """Return a progress bar with its counts or, if the total is unknown, the time that the phase has taken."""
+    state, parts = frame.state, []
+    progress = state.progress
+    if progress is not None and progress.total > 0:
+        unit = _PROGRESS_UNITS.get(progress.activity, "")
+        parts.append(
+            Part(numbers.progress_bar(progress.done / progress.total, 16 if width >= 100 else 8), look.accent, 5)
+        )
+        done = f"{numbers.count(progress.done)}/{numbers.count(progress.total)} {unit}".rstrip()
+        parts.append(Part(done, look.text, 3))
+        if progress.rate > 0 and progress.activity not in (Phase.FINDING, Phase.WAITING):
+            parts.append(Part(f"{numbers.rate(progress.rate)}/s", look.text, 7))
+        if progress.left_s is not None:
+            parts.append(Part(f"{numbers.minutes_and_seconds(progress.left_s + 0.5)} left", look.text, 6))
+    else:
+        parts.append(Part(numbers.minutes_and_seconds(frame.now - state.phase_since), look.text, 6))
+        if state.phase_detail:
+            parts.append(Part(clean(state.phase_detail, 120), look.dim, 9))
+    return parts
+
+
 def activity_parts(frame: Frame, look: ThemeStyles, width: int) -> list[Part]:
     """Return pieces that show what the session is doing, its progress if known, and the key that stops it."""
     state = frame.state
@@ -180,22 +203,7 @@ def activity_parts(frame: Frame, look: ThemeStyles, width: int) -> list[Part]:
     if state.phase is Phase.OFFLINE:
         return [Part("offline", f"bold {look.alarm}", 1)]
     parts = [Part(f"▸ {word}", f"bold {look.accent}", 1)]
-    progress = state.progress
-    if progress is not None and progress.total > 0:
-        unit = _PROGRESS_UNITS.get(progress.activity, "")
-        parts.append(
-            Part(numbers.progress_bar(progress.done / progress.total, 16 if width >= 100 else 8), look.accent, 5)
-        )
-        done = f"{numbers.count(progress.done)}/{numbers.count(progress.total)} {unit}".rstrip()
-        parts.append(Part(done, look.text, 3))
-        if progress.rate > 0 and progress.activity not in (Phase.FINDING, Phase.WAITING):
-            parts.append(Part(f"{numbers.rate(progress.rate)}/s", look.text, 7))
-        if progress.left_s is not None:
-            parts.append(Part(f"{numbers.minutes_and_seconds(progress.left_s + 0.5)} left", look.text, 6))
-    else:
-        parts.append(Part(numbers.minutes_and_seconds(frame.now - state.phase_since), look.text, 6))
-        if state.phase_detail:
-            parts.append(Part(clean(state.phase_detail, 120), look.dim, 9))
+    parts += _phase_progress_parts(frame, look, width)
     parts += _next_scenario_parts(state, look)
     if not state.is_replay:
         does = "cancels" if state.deferred_run is not None and not state.deferred_run.after else "stops"
@@ -304,6 +312,31 @@ def replay_badge(position: ReplayPosition, look: ThemeStyles) -> Part:
     return Part(f" {glyph} REPLAY {place} · {word} ", look.badge(look.accent), 0, f" {glyph} REPLAY {place} ", 4)
 
 
+def _chosen_parameter_texts(config: NextRuns) -> list[str]:
+    changed = []
+    if config.users is not None:
+        changed.append(numbers.counted(config.users, "user"))
+    if config.rate_steps:
+        changed.append(f"{','.join(map(str, config.rate_steps))}/s")
+    elif config.rate is not None:
+        changed.append(numbers.format_target_rate(config.rate))
+    if config.user_steps:
+        changed.append(f"{','.join(map(str, config.user_steps))} users")
+    if config.payload_steps:
+        changed.append(",".join(numbers.size(size).replace(" ", "") for size in config.payload_steps))
+    if config.duration_s is not None:
+        changed.append(f"{config.duration_s:g} s")
+    if config.warmup_s:
+        changed.append(f"warm-up {config.warmup_s:g} s")
+    if config.repeat > 1:
+        changed.append(f"{config.repeat} runs")
+    if text := read_routing_text(config.reads):
+        changed.append(text)
+    if config.routing:
+        changed.append(f"routing {config.routing}")
+    return changed
+
+
 def cluster_summary(state: UiState, look: ThemeStyles) -> list[Part]:
     """Return pieces that describe the cluster, its seeded data, and the settings of the next runs."""
     config = state.config
@@ -329,27 +362,6 @@ def cluster_summary(state: UiState, look: ThemeStyles) -> list[Part]:
     tier, size = f"tier {config.tier}", numbers.size(config.payload_bytes)
     keys = numbers.count(config.namespaces * config.keys_per_namespace)
     parts.append(Part(f"{tier}: seeds {keys} keys · {size}", look.text, 5, f"{tier} · {size}", 8))
-    changed = []
-    if config.users is not None:
-        changed.append(numbers.counted(config.users, "user"))
-    if config.rate_steps:
-        changed.append(f"{','.join(map(str, config.rate_steps))}/s")
-    elif config.rate is not None:
-        changed.append(numbers.format_target_rate(config.rate))
-    if config.user_steps:
-        changed.append(f"{','.join(map(str, config.user_steps))} users")
-    if config.payload_steps:
-        changed.append(",".join(numbers.size(size).replace(" ", "") for size in config.payload_steps))
-    if config.duration_s is not None:
-        changed.append(f"{config.duration_s:g} s")
-    if config.warmup_s:
-        changed.append(f"warm-up {config.warmup_s:g} s")
-    if config.repeat > 1:
-        changed.append(f"{config.repeat} runs")
-    if text := read_routing_text(config.reads):
-        changed.append(text)
-    if config.routing:
-        changed.append(f"routing {config.routing}")
-    if changed:
+    if changed := _chosen_parameter_texts(config):
         parts.append(Part(f"next runs: {', '.join(changed)}", look.warn, 4))
     return parts

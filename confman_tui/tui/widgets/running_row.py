@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 
 from textual.content import Content
 
@@ -49,22 +49,8 @@ class RunningRow(FrameLines):
         head = [Part(marked, style), Part(fields["time"], time_style, 1), Part(users, look.dim, 3)]
         if rate := fields.get("rate"):
             head.append(Part(f"at {rate}", look.text, 2, rate))
-        failed = f"{fields['failed']} failed"
-        right = [Part(failed, f"bold {look.alarm}" if row.failures else look.dim, 2)] if fields["failed"] else []
-        if waiting := fields.get("waiting"):
-            word = "waiting" if running else "never sent"
-            right.insert(0, Part(f"{waiting} {word}", f"bold {look.warn}", 2))
-        if entries := fields.get("keys"):
-            right.insert(0, Part(f"{entries} keys at start", look.dim, 4))
-        metrics = [
-            Part(f"{fields[title]} req/s" if title == "req/s" else f"{title} {fields[title]}", style, rank)
-            for title, rank in (("req/s", 0), ("p50", 2), ("p95", 4), ("p99", 1), ("max", 3))
-            if title in fields
-        ]
-        if metrics and (change := throughput_change_of(row.result)) is not None:
-            metrics.insert(1, Part(fields["change"], change_style(change, look), 2))
-        if metrics and (reply := fields.get("reply")):
-            metrics.append(Part(f"p99 reply time {reply}", look.text, 3, f"reply {reply}"))
+        right = _count_parts(row, fields, look)
+        metrics = _metric_parts(row, fields, style, look)
         if running and frame.state.phase is Phase.VERIFYING:
             text = f"{fields['requests']} requests; results follow after verification"
             return (fit_line(width, head, right), fit_line(width, [Part(" "), Part(text, look.dim)], gap=""))[:height]
@@ -88,3 +74,27 @@ class RunningRow(FrameLines):
         if len(lines) > height or (lines and lines[-1].cell_length > width):
             return (fit_line(width, [Part(f"{self.scenario_keys} start a scenario", look.text)]),)
         return lines
+
+
+def _count_parts(row: Row, fields: Mapping[str, str], look: ThemeStyles) -> list[Part]:
+    failed = f"{fields['failed']} failed"
+    right = [Part(failed, f"bold {look.alarm}" if row.failures else look.dim, 2)] if fields["failed"] else []
+    if waiting := fields.get("waiting"):
+        word = "waiting" if row.status is RowStatus.RUNNING else "never sent"
+        right.insert(0, Part(f"{waiting} {word}", f"bold {look.warn}", 2))
+    if entries := fields.get("keys"):
+        right.insert(0, Part(f"{entries} keys at start", look.dim, 4))
+    return right
+
+
+def _metric_parts(row: Row, fields: Mapping[str, str], style: str, look: ThemeStyles) -> list[Part]:
+    metrics = [
+        Part(f"{fields[title]} req/s" if title == "req/s" else f"{title} {fields[title]}", style, rank)
+        for title, rank in (("req/s", 0), ("p50", 2), ("p95", 4), ("p99", 1), ("max", 3))
+        if title in fields
+    ]
+    if metrics and (change := throughput_change_of(row.result)) is not None:
+        metrics.insert(1, Part(fields["change"], change_style(change, look), 2))
+    if metrics and (reply := fields.get("reply")):
+        metrics.append(Part(f"p99 reply time {reply}", look.text, 3, f"reply {reply}"))
+    return metrics
