@@ -56,6 +56,14 @@ async def test_the_time_before_the_cluster_existed_is_no_downtime(tmp_path, star
         assert ("╳" in board.text()) is not starts_demo, "only nodes that were asked for had been down"
 
 
+async def test_a_demo_that_fails_to_start_says_why(tmp_path):
+    async with open_screen(tmp_path, found=False) as board:
+        await board.emit(*no_cluster(Phase.OFFLINE))
+        await board.emit(PhaseChanged(Phase.STARTING, story.START))
+        await board.emit(PhaseChanged(Phase.OFFLINE, story.START, "port 6100 is taken"))
+        assert "port 6100 is taken" in board.text()
+
+
 async def test_help_begins_with_a_newcomers_keys_and_leaves_out_what_the_system_lacks(tmp_path):
     async with open_screen(tmp_path, (80, 24)) as board:
         await board.emit(replace(story.configuration(), unsupported=NOT_ON_CONFMAN))

@@ -262,6 +262,8 @@ def _change_phase(state: UiState, event: PhaseChanged) -> None:
     state.phase_detail = event.detail
     state.phase_since = event.at
     state.progress = None
+    if event.phase is Phase.STARTING:
+        state.view = None  # it was of other nodes, and would hide why these fail to start
     if event.phase in (Phase.GATHERING, Phase.SEEDING, Phase.IDLE, Phase.RUNNING, Phase.DRILL):
         state.cluster_found = True
     if event.phase is Phase.DRILL and state.drill_ended is not None:

@@ -24,7 +24,7 @@ def is_offline(state: UiState) -> bool:
     return state.is_offline
 
 
-_HINT = "To use your own cluster, start with --nodes URL,URL,URL. The manual explains more: confman-tui docs."
+_HINT = "To use your own cluster, give --nodes URL,URL,URL (or --from-env, for etcdctl's or Consul's variables)."
 
 
 class OfflinePanel(FrameLines):
@@ -60,7 +60,7 @@ def _heading(frame: Frame) -> str:
 
 def _paragraphs(state: UiState, look: ThemeStyles) -> Iterator[tuple[str, str]]:
     """Yield (text, style) of what is known about the nodes, the most important first."""
-    view = None if state.phase is Phase.STARTING else state.view
+    view = state.view
     if view is not None and view.nodes and all(node.state is NodeState.REFUSED for node in view.nodes):
         addresses = ", ".join(node_display_name(node.node) for node in view.nodes)
         yield clean(f"Nothing listens at {addresses} (connection refused)."), look.text
