@@ -139,7 +139,7 @@ def test_free_ports_take_the_place_of_usual_ones_that_are_taken(monkeypatch):
         assert port != taken
     assert choose_ports(1, None) == (taken,)
     monkeypatch.undo()
-    monkeypatch.setattr("confman_tui.demo.processes.ports.check_free", lambda port: None)
+    monkeypatch.setattr("confman_tui.demo.processes.ports.reserve", lambda port: socket.socket())
     assert choose_ports(3, None) == (6100, 6200, 6300)
 
 
@@ -247,7 +247,7 @@ def test_a_port_taken_in_the_last_moment_is_the_same_sentence(monkeypatch):
     with DemoCluster(nodes=1, ports="auto") as first:
         assert first.wait_ready(DEADLINE_S)
         port = int(first.urls[0].rpartition(":")[2])
-        monkeypatch.setattr("confman_tui.demo.processes.ports.check_free", lambda port: None)
+        monkeypatch.setattr("confman_tui.demo.processes.ports.reserve", lambda port: socket.socket())
         with DemoCluster(nodes=1, ports=[port]) as second:
             wait_for(lambda: not second.alive(second.urls[0]), "the node without a port ended")
             with pytest.raises(UsageError, match=rf"^Port {port} .* --demo-ports auto.*\.$"):
