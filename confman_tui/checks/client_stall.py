@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import NamedTuple, Protocol
 
+from confman_tui.core.plural import plural_s
 from confman_tui.history.finding import Finding, FindingStatus
 
 CHECK = "client stall"
@@ -21,7 +22,7 @@ class ClientStall(NamedTuple):
     @property
     def value_text(self) -> str:
         """The stall as text, such as ``7.02 s (10 users)``."""
-        users = f" ({self.users:,} user{'s' * (self.users != 1)})" if self.users else ""
+        users = f" ({self.users:,} user{plural_s(self.users)})" if self.users else ""
         return f"{self.seconds:.2f} s{users}"
 
 

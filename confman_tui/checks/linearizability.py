@@ -6,6 +6,7 @@ from dataclasses import replace
 
 from confman_tui.checks.reads.evidence import violation_evidence
 from confman_tui.core.errors import EXIT_NOT_LINEARIZABLE
+from confman_tui.core.plural import plural_s
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.jepsen import ParsedHistory
 from confman_tui.history.linearizability import MAX_STEPS, Search
@@ -19,7 +20,7 @@ _STEPS_PER_OPERATION = 10
 
 def check_linearizable(parsed: ParsedHistory) -> Finding:
     registers, total = len(parsed.registers), sum(map(len, parsed.registers.values()))
-    size = f"{total:,} operation{'s' * (total != 1)} on {registers:,} register{'s' * (registers != 1)}"
+    size = f"{total:,} operation{plural_s(total)} on {registers:,} register{plural_s(registers)}"
     passed = Finding(
         CHECK, FindingStatus.PASSED, f"linearizable ({size})", metrics={"operations": total, "registers": registers}
     )

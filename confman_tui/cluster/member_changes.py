@@ -6,6 +6,7 @@ from collections.abc import Iterator
 
 from confman_tui.cluster.membership import Member, Membership
 from confman_tui.cluster.states import Fact, FactKind
+from confman_tui.core.plural import plural_s
 
 
 def membership_changes(
@@ -15,7 +16,7 @@ def membership_changes(
     if not (before.reported and after.reported):
         return ()
     voters = len(after.voters)
-    size = f"{voters} voter{'s' * (voters != 1)}, quorum {after.quorum}"
+    size = f"{voters} voter{plural_s(voters)}, quorum {after.quorum}"
     return tuple(
         Fact(kind, at, member.label if member else None, None, f"{text}; {size}", uncertainty_s, at)
         for kind, member, text in _differences(before, after)

@@ -134,7 +134,7 @@ class Membership:
     def names_by_id(self) -> dict[str, str]:
         """Each member's name, with the start of its ID if another member has the same name, as etcd allows."""
         names = [member.name for member in self.members]
-        return {one.id: one.name + f"-{one.id[:6]}" * (names.count(one.name) > 1) for one in self.members}
+        return {one.id: one.name + (f"-{one.id[:6]}" if names.count(one.name) > 1 else "") for one in self.members}
 
     def member(self, label: str | None) -> Member | None:
         """Return the member with this `Member.label` (its endpoint, if it has one), or None."""

@@ -8,6 +8,7 @@ from dataclasses import replace
 from math import inf
 
 from confman_tui.core.errors import UsageError
+from confman_tui.core.plural import plural_s
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.injector import FaultInjector, FaultPlan
 from confman_tui.faults.local_process import redact_secrets
@@ -35,7 +36,7 @@ def preview_drill(injector: FaultInjector, fault: str, rounds: int) -> FaultPlan
     if fault == ROLLING_RESTART:
         lines.append("# if the leadership moves meanwhile, the new leader goes last")
     elif rounds > 1:
-        lines.append(f"# then {rounds - 1} more time{'s' * (rounds > 2)}, for the leader at that time:")
+        lines.append(f"# then {rounds - 1} more time{plural_s(rounds - 1)}, for the leader at that time:")
         lines += [_command_template(injector.fault_methods, action) for action in (kind, UNDONE_BY[kind])]
     return replace(plans[0], commands=tuple(lines))
 

@@ -121,7 +121,7 @@ class FaultInjector:
             return self._control.describe(node, kind, peer)
         if peer:
             return format_fault(kind, self.short_name(node), None, self.short_name(peer))
-        return f"{kind} {self.short_name(node)}" + f" ({process})" * bool(process)
+        return f"{kind} {self.short_name(node)}" + (f" ({process})" if process else "")
 
     def check_commands(self, kind: FaultKind, node: str, peer: str = "") -> None:
         """Raise FaultRefusedError if the command for this fault or its undo is incomplete or could hit another node:
@@ -275,7 +275,9 @@ class FaultInjector:
             if active.ends_process:
                 return f"was {PAST_TENSE[active]} already: bring it back first"
             if active is kind:
-                return f"is {PAST_TENSE[kind]} already" + ": name it as the second node" * (kind is FaultKind.PARTITION)
+                return f"is {PAST_TENSE[kind]} already" + (
+                    ": name it as the second node" if kind is FaultKind.PARTITION else ""
+                )
             if active is FaultKind.PAUSE and kind is FaultKind.STOP:
                 return "is paused and can't shut down: resume it first"
         away = {fault.node for fault in self.active_faults() if fault.kind.removes_node}

@@ -42,7 +42,7 @@ def why_never_safe(membership: Membership, activity_name: str) -> str:
         return f"{activity_name} needs a known quorum, but {_unreadable_text(membership)}"
     voters, learners = membership.voter_count, len(membership.members) - membership.voter_count
     if voters - 1 < membership.quorum:
-        besides = f" and {learners} without a vote" * bool(learners)
+        besides = f" and {learners} without a vote" if learners else ""
         return (
             f"{activity_name} needs at least three nodes that vote, and this cluster has {voters}{besides}: "
             "a fault would remove the quorum"

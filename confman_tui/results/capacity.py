@@ -114,13 +114,13 @@ class Capacity:
         """The sustainable rate as text, without the rate that failed."""
         if (rps := self.rps) is None:
             return f"no rate was sustained at {self.objective}"
-        return f"sustains {'at least ' * self.is_lower_bound}{rps:,} {self.unit} at {self.objective}"
+        return f"sustains {'at least ' if self.is_lower_bound else ''}{rps:,} {self.unit} at {self.objective}"
 
     @property
     def result_text(self) -> str:
         """The result as text: ``sustains 1,240 writes/s at p99 < 50 ms; 1,360 does not``."""
         rps, failing = self.rps, self.lowest_failed_trial
-        parts = [self.short_result_text + " (not confirmed)" * (rps is not None and not self.confirmed)]
+        parts = [self.short_result_text + (" (not confirmed)" if rps is not None and not self.confirmed else "")]
         if failing is None:
             pass
         elif failing.outcome is TrialOutcome.GENERATOR:

@@ -12,6 +12,7 @@ from confman_tui.checks.durability.finding import CHECK as DURABILITY
 from confman_tui.checks.reads.finding import CHECK as READS
 from confman_tui.cluster.elections import DowntimeKind, Election, ElectionCause
 from confman_tui.core.errors import EXIT_OK, ExitReason, Reason
+from confman_tui.core.plural import plural_s
 from confman_tui.history.write_verdict import Verification
 from confman_tui.results.findings import AnyResult, findings_of, first_non_linearizable_reads
 from confman_tui.results.formatting import milliseconds, rate, seconds
@@ -70,7 +71,7 @@ def overall_headline(results: Sequence[ScenarioResult], other_reasons: Sequence[
     verdict, names, metrics = overall_verdict(results, other_reasons)
     if len(results) == 1 and verdict.exit_code in (*(one.code for one in verdict_of(results[0]).reasons), EXIT_OK):
         return headline(results[0])
-    parts = [f"{len(results)} scenario{'s' * (len(results) != 1)}", *(one.text for one in metrics)]
+    parts = [f"{len(results)} scenario{plural_s(len(results))}", *(one.text for one in metrics)]
     return f"{verdict_prefix(verdict, names)}: {', '.join(parts)}"
 
 
@@ -87,7 +88,7 @@ def overall_verdict(
     if failures := sum(run.failures for run in runs):
         metrics.append(_failed_requests_metric(failures, sum(run.requests for run in runs)))
     if real := sum(not election.stalled for one in results for election in one.elections):
-        metrics.append(HeadlineMetric(HeadlineTopic.ELECTIONS, f"{real} election{'s' * (real != 1)}"))
+        metrics.append(HeadlineMetric(HeadlineTopic.ELECTIONS, f"{real} election{plural_s(real)}"))
     return verdict, names, [*metrics, *_combined_metrics(list(results)), *_failed_check_metrics(verdict, *results)]
 
 
@@ -111,7 +112,7 @@ def headline_metrics(result: AnyResult) -> Iterator[HeadlineMetric]:
                 yield HeadlineMetric(HeadlineTopic.OTHER, f"medians of {len(result.repeats)} runs")
             if failures := sum(run.failures for run in repetitions_of(result)):
                 requests = sum(run.requests for run in repetitions_of(result))
-                yield _failed_requests_metric(failures, requests, " in all runs" * (len(result.repeats) > 1))
+                yield _failed_requests_metric(failures, requests, (" in all runs" if len(result.repeats) > 1 else ""))
             yield from _election_and_downtime_metrics(result)
             yield from _longest_client_stall_metrics([result])
             yield from _durability_metrics(result.verification)
@@ -134,7 +135,7 @@ def _cas_watch_and_lease_count_metrics(result: ScenarioResult) -> Iterator[Headl
             (finding.metrics.get(name), label) for name, label in _COUNT_LABELS_BY_CHECK.get(finding.check, {}).items()
         ]
         if parts := [f"{count:,} {label}" for count, label in counts if isinstance(count, int)]:
-            scope = " in one run" * (len(result.repeats) > 1)
+            scope = " in one run" if len(result.repeats) > 1 else ""
             yield HeadlineMetric(HeadlineTopic.THROUGHPUT, ", ".join(parts) + scope, parts[0])
 
 
@@ -154,8 +155,8 @@ def _election_and_downtime_metrics(result: ScenarioResult) -> Iterator[HeadlineM
     real = [one for one in result.elections if not one.stalled]
     if real:
         counts = Counter(map(_election_cause_text, real))
-        causes = ", ".join(f"{count} " * (len(counts) > 1) + cause for cause, count in counts.items())
-        elections = f"{len(real)} election{'s' * (len(real) != 1)}"
+        causes = ", ".join((f"{count} " if len(counts) > 1 else "") + cause for cause, count in counts.items())
+        elections = f"{len(real)} election{plural_s(len(real))}"
         yield HeadlineMetric.with_detail(HeadlineTopic.ELECTIONS, elections, f" ({causes})")
     if result.outages:
         yield _longest_downtime_metric(result.outages)

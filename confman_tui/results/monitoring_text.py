@@ -6,6 +6,7 @@ from datetime import datetime
 
 from confman_tui.cluster.health.model import Problem
 from confman_tui.cluster.watch_summary import WatchSummary
+from confman_tui.core.plural import plural_s
 from confman_tui.results.formatting import seconds
 
 MAX_AGE_FOR_WEEKDAY_NAME_S = 6 * 86_400.0
@@ -28,10 +29,10 @@ def monitoring_headline_text(summary: WatchSummary, now: float) -> str:
     leaderless = f"{seconds(without)} without a leader" if without else "never without a leader"
     when = since_text(summary.started_at, now) if summary.started_at is not None else "so far"
     if changes := len(summary.member_changes):
-        leaderless += f", {changes} membership change{'s' * (changes != 1)}"
+        leaderless += f", {changes} membership change{plural_s(changes)}"
     down = [seen.finding.subject for seen in summary.health.seen if seen.finding.kind is Problem.MEMBER_DOWN]
     were_down = f", {' and '.join(down)} {'was' if len(down) == 1 else 'were'} down" if down else ""
-    return f"{many or 'no'} election{'s' * (many != 1)} {when}{causes}, {leaderless}{were_down}"
+    return f"{many or 'no'} election{plural_s(many)} {when}{causes}, {leaderless}{were_down}"
 
 
 def polling_text(poll_s: float, incident_poll_s: float, probe_s: float | None) -> str:

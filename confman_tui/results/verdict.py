@@ -135,7 +135,7 @@ def _run_reasons(result: ScenarioResult) -> Iterator[ExitReason]:
         word = Reason.STOPPED_IN_WARMUP if result.warmup_s else Reason.STOPPED_EARLY
         yield ExitReason(EXIT_INCONCLUSIVE, f"{word}, before any request was measured", word)
     if fruitless := sum(run.requests == run.failures for run in runs) - unmeasured:
-        text = Reason.NO_SUCCESS + f" in {fruitless} of {len(runs)} runs" * (fruitless < len(runs))
+        text = Reason.NO_SUCCESS + (f" in {fruitless} of {len(runs)} runs" if fruitless < len(runs) else "")
         yield ExitReason(EXIT_NO_SUCCESS, text, Reason(text))
     yield from _threshold_reasons(result, has_unmeasured_run=unmeasured > 0)
     yield from generator_bound_reasons(result)

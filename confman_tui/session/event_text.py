@@ -297,7 +297,7 @@ def _verdict_level(result: ScenarioResult | DrillEnded | RunSeries) -> Level:
 
 def _scenario_ended_line(result: ScenarioResult) -> EventLine:
     outcome, name = result.outcome, "the drill's load" if result.catalogue_name == DRILL_NAME else result.name
-    notes = [f"{outcome.not_started:,} never sent" * bool(outcome.not_started), result.note, timeout_note(result)]
+    notes = [(f"{outcome.not_started:,} never sent" if outcome.not_started else ""), result.note, timeout_note(result)]
     notes += [comparison_line(result, short=True), pass_fail_count_text(result.thresholds)]
     text = " · ".join([headline(result, name), *(note for note in notes if note and note != Reason.STOPPED_EARLY)])
     return EventLine(outcome.ended, "■", text, Topic.RUNS, _verdict_level(result))

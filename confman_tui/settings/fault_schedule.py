@@ -83,7 +83,7 @@ class FaultStep:
         return (self, replace(self, target=self.peer, peer=self.target)) if self.peer else (self,)
 
     def __str__(self) -> str:
-        what = f"{self.verb} {self.target}" + f" from {self.peer}" * bool(self.peer)
+        what = f"{self.verb} {self.target}" + (f" from {self.peer}" if self.peer else "")
         if self.amount is not None:
             slow = self.verb == FaultKind.SLOW
             what = (

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from datetime import datetime
 
+from confman_tui.core.plural import plural_s
 from confman_tui.results.formatting import UNKNOWN_TEXT as UNKNOWN_TEXT
 from confman_tui.results.formatting import count as count
 from confman_tui.results.formatting import format_target_rate as format_target_rate
@@ -44,7 +45,7 @@ def log_time(at: float, now: float, decimals: int = 2) -> str:
 
 def counted(number: int, noun: str) -> str:
     """Return the number with its noun in singular or plural, such as ``1 node`` or ``3 nodes``."""
-    return f"{number} {noun}" + "s" * (number != 1)
+    return f"{number} {noun}" + plural_s(number)
 
 
 def per_cent(fraction: float) -> str:

@@ -163,7 +163,7 @@ def broken_key(
     for node in all_nodes:
         text = _STATE_TEXT[node_states[node]] if node in node_states else "not read"
         late = node in node_states and node in lagging_nodes and node_states[node] is not KeyState.GOOD
-        holds[node] = text + " (not caught up)" * late
+        holds[node] = text + (" (not caught up)" if late else "")
     return BrokenKey(f"{namespace}/{key}", breach, holds)
 
 

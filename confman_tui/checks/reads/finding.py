@@ -10,6 +10,7 @@ from confman_tui.checks.reads.evidence import violation_evidence
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.clients.node_names import short_names
 from confman_tui.core.errors import EXIT_NOT_LINEARIZABLE
+from confman_tui.core.plural import plural_s
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.systems.interface import Facts
@@ -71,13 +72,13 @@ def reads_finding(verdict: ReadsVerdict, *, strict: bool = False) -> Finding:
         about += [f"{verdict.stale_unready:,} before the node was ready"] * bool(verdict.stale_unready)
         parts[-1] += f" ({', '.join(about)})"
     violations = {"read-your-writes": verdict.read_your_writes_broken, "monotonic-read": verdict.monotonic_broken}
-    parts += [f"{count:,} {what} violation{'s' * (count != 1)}" for what, count in violations.items() if count]
+    parts += [f"{count:,} {what} violation{plural_s(count)}" for what, count in violations.items() if count]
     parts += [f"{verdict.wrong:,} returned a value that was never written"] * bool(verdict.wrong)
     parts += [f"{verdict.refused:,} reads failed"] * bool(verdict.refused)
     order = "not linearizable" if verdict.unexplained else "linearizable" if verdict.conclusive else "undecided"
-    summary = f"{order}, {', '.join(parts)}" + f"; {verdict.note}" * bool(verdict.note)
+    summary = f"{order}, {', '.join(parts)}" + (f"; {verdict.note}" if verdict.note else "")
     violated = verdict.unexplained or verdict.stale > 0
-    summary += f"; {verdict.promise}" * (violated and bool(verdict.promise))
+    summary += f"; {verdict.promise}" if violated and bool(verdict.promise) else ""
     finding = Finding(CHECK, FindingStatus.WARNING, summary, metrics={"reads": verdict.reads, "stale": verdict.stale})
     if verdict.unexplained and strict:
         return replace(finding, status=FindingStatus.FAILED, exit_code=EXIT_NOT_LINEARIZABLE, brief="reads unexplained")
@@ -85,7 +86,7 @@ def reads_finding(verdict: ReadsVerdict, *, strict: bool = False) -> Finding:
         return replace(finding, brief="stale reads" if verdict.stale else "reads unexplained")
     if verdict.conclusive and not verdict.unexplained:
         return replace(finding, status=FindingStatus.PASSED)
-    return replace(finding, brief="reads undecided" * strict)
+    return replace(finding, brief=("reads undecided" if strict else ""))
 
 
 def format_age(age_s: float | None, uncertainty_s: float) -> str:

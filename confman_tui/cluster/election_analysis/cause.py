@@ -275,5 +275,5 @@ def _describe_leader_responses(evidence: ElectionEvidence, leader_silence: _Sile
         slowest = f"{max(replies) * 1000:.0f} ms"
         return f"the old leader answered all {len(polled)} {polls}, the slowest after {slowest}"
     wrote = any(by == evidence.old_leader and since <= sent < until for by, sent, _ in evidence.responses.writes)
-    text = f"the old leader answered {len(replies)} of {len(polled)} {polls}{' and took writes' * wrote}"
+    text = f"the old leader answered {len(replies)} of {len(polled)} {polls}{' and took writes' if wrote else ''}"
     return f"{text}, never silent for more than {leader_silence.seconds:.1f} s"

@@ -155,7 +155,7 @@ class OpenElection:
         handover = transfer_evidence(known, election) if transfers and known is not None else ""
         if fault is not None:
             of = "the old leader" if fault.node == self.old_leader else "another node, which left no quorum"
-            evidence = f"{fault.kind} of {of}" + ", which handed over" * bool(handover)
+            evidence = f"{fault.kind} of {of}" + (", which handed over" if handover else "")
             return replace(election, cause=ElectionCause.INJECTED, evidence=evidence, transfer=bool(handover))
         if handover:
             return replace(election, cause=ElectionCause.TRANSFER, evidence=handover, transfer=True)

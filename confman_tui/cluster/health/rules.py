@@ -21,7 +21,11 @@ def check_alarms(
 ) -> Iterator[HealthFinding]:
     for name, blocks_writes in sorted({(alarm.name, alarm.blocks_writes) for alarm in alarms}):
         raised_by = ", ".join(member.name for member in members if name in (member.alarms or ()))
-        text = f"{name} alarm" + (f" on {raised_by}" if raised_by else "") + " blocks all writes" * blocks_writes
+        text = (
+            f"{name} alarm"
+            + (f" on {raised_by}" if raised_by else "")
+            + (" blocks all writes" if blocks_writes else "")
+        )
         advice = limits.alarm_advice.get(name, "See the members' logs.")
         yield HealthFinding(
             Problem.ALARM, Severity.CRITICAL if blocks_writes else Severity.DEGRADED, text, advice, name

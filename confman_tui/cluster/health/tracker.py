@@ -285,7 +285,7 @@ class HealthTracker:
             return Role.LEADER if leads else role, _error_text(node), False
         return (
             Role.LEADER if leads else Role.UNKNOWN,
-            "it responds, but its status request hangs" * bool(responds),
+            ("it responds, but its status request hangs" if responds else ""),
             responds,
         )
 

@@ -15,6 +15,7 @@ import msgspec
 
 from confman_tui.core.child_process.start import ChildProcess, start
 from confman_tui.core.errors import UsageError
+from confman_tui.core.plural import plural_s
 from confman_tui.core.processes import exists
 from confman_tui.demo.storage import disk, upgrade
 from confman_tui.demo.storage.disk import DamagedError
@@ -155,7 +156,7 @@ def _check_or_create_cluster_info(path: Path, nodes: Sequence[Path], system: str
         )
     if found.nodes != len(nodes):
         raise UsageError(
-            f"--demo-data {path} was made for {found.nodes} node{'s' * (found.nodes != 1)}, not {len(nodes)}; "
+            f"--demo-data {path} was made for {found.nodes} node{plural_s(found.nodes)}, not {len(nodes)}; "
             f"use --demo-nodes {found.nodes} or name another folder."
         )
     if found.format < _FOLDER_FORMAT_VERSION:

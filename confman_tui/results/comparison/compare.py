@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 
 from confman_tui.core.errors import UsageError
+from confman_tui.core.plural import plural_s
 from confman_tui.results.client_findings import client_findings
 from confman_tui.results.comparison.comparability import blocking_differences, cluster_differences, minor_differences
 from confman_tui.results.comparison.disturbances import had_unplanned_incident, interventions
@@ -141,9 +142,7 @@ def _pool_runs(runs: Sequence[StoredRun]) -> _PooledSamples:
     whole = [sample for sample in pooled.samples if sample.completed]
     if 0 < len(whole) < len(pooled.samples):
         left = len(pooled.samples) - len(whole)
-        pooled.notes.append(
-            f"left out: {left} run{'s' * (left != 1)} that {'were' if left != 1 else 'was'} stopped early"
-        )
+        pooled.notes.append(f"left out: {left} run{plural_s(left)} that {'were' if left != 1 else 'was'} stopped early")
         pooled.samples = whole
     elif not whole:
         pooled.notes.append(f"{runs[0].id}: stopped early")

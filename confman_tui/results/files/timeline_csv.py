@@ -207,7 +207,7 @@ def downtime_mark(window: WriteWindow) -> str:
     """Return the text for the ``marks`` column, such as ``1.20 s without writes (± 0.05 s)``."""
     length = window.seconds
     text = "still without writes" if length is None else f"{length:.2f} s without writes"
-    return f"{text} (± {window.uncertainty_s:.2f} s{', from the last good poll' * window.from_poll})"
+    return f"{text} (± {window.uncertainty_s:.2f} s{', from the last good poll' if window.from_poll else ''})"
 
 
 def election_mark(election: Election) -> str:

@@ -111,7 +111,7 @@ class Graph:
     @property
     def heading(self) -> str:
         """The title with the unit: ``latency by percentile · ms, log``."""
-        unit = f" · {self.y.unit}{', log' * self.y.log}" if self.y.unit else ""
+        unit = f" · {self.y.unit}{', log' if self.y.log else ''}" if self.y.unit else ""
         return f"{self.title[:1].lower()}{self.title[1:]}{unit}"
 
     @property

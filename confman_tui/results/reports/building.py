@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from confman_tui.cluster.elections import Election
+from confman_tui.core.plural import plural_s
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import Verification
 from confman_tui.results.findings import findings_of
@@ -191,7 +192,7 @@ def _summary_tiles(
         speed = (tiles.capacity_tile(data.series.capacity),)
     gap = max(_outages(data), key=lambda one: one.seconds, default=None)
     many = sum(not election.stalled for election in elections)
-    word = f"{many} election{'s' * (many != 1)}" if many else "no election"
+    word = f"{many} election{plural_s(many)}" if many else "no election"
     writes: tuple[SummaryTile, ...] = ()
     if gap is not None:
         several = len(_outages(data)) > 1

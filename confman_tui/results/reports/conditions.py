@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from typing import Any
 from urllib.parse import urlsplit
 
+from confman_tui.core.plural import plural_s
 from confman_tui.results.formatting import node_display_name, one_line, seconds
 from confman_tui.results.monitoring_text import polling_text
 from confman_tui.results.reports.model import RunData
@@ -52,13 +53,13 @@ def _system_name_and_version(data: RunData) -> str:
 def cluster_text(data: RunData) -> str:
     """Name the run's system, its version and its nodes in a few words."""
     nodes = node_urls(data)
-    count = f"{len(nodes)} node{'s' * (len(nodes) != 1)}"
+    count = f"{len(nodes)} node{plural_s(len(nodes))}"
     if (settings := section_of(data.environment, "settings")).get("demo") is True:
         kind = "launched" if settings.get("launch") else "demo"
         return f"{_system_name_and_version(data)} {kind} cluster" + (f" of {count}" if nodes else "")
     if not nodes:
         return _system_name_and_version(data)
-    more = f" and {len(nodes) - 1} more node{'s' * (len(nodes) != 2)}" if len(nodes) > 1 else ""
+    more = f" and {len(nodes) - 1} more node{plural_s(len(nodes) - 1)}" if len(nodes) > 1 else ""
     return f"{_system_name_and_version(data)} at {node_display_name(nodes[0])}{more}"
 
 
@@ -83,7 +84,8 @@ def _settings_table(data: RunData) -> Table:
         (
             "leader at the end",
             (led := cluster.get("leader"))
-            and node_display_name(str(led)) + f", term {cluster.get('term')}" * (cluster.get("term") is not None),
+            and node_display_name(str(led))
+            + (f", term {cluster.get('term')}" if cluster.get("term") is not None else ""),
         ),
         ("certificates", cluster.get("insecure") is True and "not verified (--insecure)"),
         *((name, settings.get(name)) for name in ("consistency", "writes", "verify", "workers", "expect_workers")),

@@ -56,7 +56,7 @@ def drill_headline_metrics(rounds: Sequence[DrillRound]) -> list[HeadlineMetric]
     total, gaps = rounds[0].total if rounds else 0, downtimes(rounds)
     if any(round_.rolling for round_ in rounds):
         count, took_s = restart_progress(rounds)
-        took = f" in {took_s:.0f} s" * bool(count)
+        took = f" in {took_s:.0f} s" if count else ""
         progress = HeadlineMetric(HeadlineTopic.RESTARTS, f"{count} of {total} members restarted{took}")
         downtime = f"total write downtime {rounded(sum(gaps)):.2f} s"
     else:

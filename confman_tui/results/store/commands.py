@@ -7,6 +7,7 @@ from collections.abc import Callable, Sequence
 from functools import partial
 
 from confman_tui.core.errors import EXIT_OK, UsageError
+from confman_tui.core.plural import plural_s
 from confman_tui.results.files.experiment_file import Experiment
 from confman_tui.results.formatting import one_line
 from confman_tui.results.store.listing import list_runs, run_details_json, run_details_text, steps_list_text
@@ -118,7 +119,7 @@ def _confirm_removal(settings: Settings, ids: Sequence[str]) -> bool:
 
 
 def _run_count_text(ids: Sequence[str]) -> str:
-    return f"{len(ids):,} run{'s' * (len(ids) != 1)}"
+    return f"{len(ids):,} run{plural_s(len(ids))}"
 
 
 def _first_ids_text(ids: Sequence[str], limit: int = 5) -> str:

@@ -76,7 +76,9 @@ def rounds_table(rounds: Sequence[DrillRound], name_of: NodeNamer = node_display
     table = (_rolling_restart_table if any(one.rolling for one in rounds) else _election_table)(rounds, name_of)
     notes = [*(note for one in rounds for note in _round_notes(one, name_of)), *table.notes]
     if errors := [round_metrics(one)["uncertainty_s"] or 0.0 for one in rounds if one.judged]:
-        precision = f"± {max(errors):.2f} s; " * any(downtimes(rounds)) + f"gaps under {MIN_WINDOW_S:g} s count as 0"
+        precision = (
+            f"± {max(errors):.2f} s; " if any(downtimes(rounds)) else ""
+        ) + f"gaps under {MIN_WINDOW_S:g} s count as 0"
         notes.append(f"downtime: seconds in which no write was acknowledged ({precision})")
     if any(one.client_stall_s is not None for one in rounds):
         notes.append("stall: longest time in seconds that one user went without a successful request")
@@ -118,7 +120,7 @@ def _rolling_restart_table(rounds: Sequence[DrillRound], name_of: NodeNamer) -> 
         change = "none"
         if (election := one.election) is not None and not election.stalled:
             change = "transfer" if election.transfer else "election"
-            change += f", term {_term_change(one)}" * (election.term_after is not None)
+            change += f", term {_term_change(one)}" if election.term_after is not None else ""
         rows.append(
             (
                 _round_label(one),
@@ -143,7 +145,7 @@ def _rolling_restart_table(rounds: Sequence[DrillRound], name_of: NodeNamer) -> 
 
 
 def _round_label(round_: DrillRound) -> str:
-    return f"{round_.number}{' ?' * (not round_.judged)}"
+    return f"{round_.number}{' ?' if not round_.judged else ''}"
 
 
 def _faulted_node_name(round_: DrillRound, name_of: NodeNamer) -> str:

@@ -67,7 +67,7 @@ def elections_table(elections: Sequence[Election], name_of: NodeNamer = node_dis
     rows = [
         (
             *(clock_time(one.origin, "%a %H:%M:%S"), short_cause(one, name_of)),
-            *(name_of(one.new_leader) + " again" * one.stalled, term_change_text(one, " → ")),
+            *(name_of(one.new_leader) + (" again" if one.stalled else ""), term_change_text(one, " → ")),
             *(two_decimals(getattr(one, field)) for field in fields.values()),
             UNKNOWN_TEXT if (gap := one.without_writes_s) is None else f"{gap:.2f} ± {one.write_uncertainty_s:.2f}",
             two_decimals(one.client_stall_s),

@@ -23,7 +23,7 @@ _MIN_AXIS_WIDTH = 12
 
 
 def finding_line(finding: Finding, scenario: str = "") -> str:
-    return one_line(f"{finding.check}{f' of {scenario}' * bool(scenario)} {finding.status}: {finding.summary}", 600)
+    return one_line(f"{finding.check}{f' of {scenario}' if scenario else ''} {finding.status}: {finding.summary}", 600)
 
 
 def finding_lines(results: Sequence[AnyResult]) -> list[str]:
@@ -75,7 +75,7 @@ def evidence_chart_lines(evidence: Evidence, width: int) -> list[tuple[str, bool
 def evidence_table(finding: Finding) -> Table:
     evidence = finding.evidence
     rows = [
-        (lane_name(bar), bar.label + " ✖" * bar.violation, *map(evidence.time_text, (bar.start, bar.end)))
+        (lane_name(bar), bar.label + (" ✖" if bar.violation else ""), *map(evidence.time_text, (bar.start, bar.end)))
         for bar in evidence.bars
     ]
     return Table(f"Evidence: {finding.check}", ("who", "what", "from", "to"), rows, evidence.notes, texts=2)

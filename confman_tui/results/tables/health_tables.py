@@ -13,6 +13,7 @@ from confman_tui.cluster.health.model import (
     Severity,
 )
 from confman_tui.cluster.health.record import HealthRecord
+from confman_tui.core.plural import plural_s
 from confman_tui.results.formatting import UNKNOWN_TEXT, clock_time, node_display_name, short_seconds, three_digits
 from confman_tui.results.tables.model import Table, Tone
 from confman_tui.settings.values import format_size
@@ -64,7 +65,7 @@ def failure_tolerance_text(health: ClusterHealth) -> str:
     if health.size_unknown:
         return "failure tolerance unknown"
     count = health.tolerates_at_most
-    return f"tolerates {'at most ' * (count > health.tolerates)}{count} more failure{'s' * (count != 1)}"
+    return f"tolerates {'at most ' if count > health.tolerates else ''}{count} more failure{plural_s(count)}"
 
 
 def database_size_text(member: MemberHealth) -> str:

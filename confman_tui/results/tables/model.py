@@ -51,7 +51,7 @@ class Table:
 
     def first(self, limit: int) -> Table:
         """Return a copy with at most ``limit`` rows and notes."""
-        cut = f"The first {limit} of {len(self.rows):,} rows." * (len(self.rows) > limit)
+        cut = f"The first {limit} of {len(self.rows):,} rows." if len(self.rows) > limit else ""
         return replace(self, rows=self.rows[:limit], notes=(cut, *self.notes[:limit]))
 
     def lines(self, width: int = MAX_TABLE_WIDTH) -> list[str]:

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from datetime import datetime
 
 from confman_tui.checks.reads.availability import Basis, NodeAvailability
+from confman_tui.core.plural import plural_s
 from confman_tui.core.protocol_names import ETCD_PROTOCOLS, protocol_line
 from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.load.run_model import CAUSE_TEXT, Cause, NodeOutcome
@@ -75,7 +76,7 @@ def unsent_requests_note(result: ScenarioResult) -> str:
 
 def users_note(result: ScenarioResult) -> str:
     """Name the scenario and its user count if the count was overridden."""
-    return f"{result.scenario} with {result.users:,} user{'s' * (result.users != 1)}" if result.scenario else ""
+    return f"{result.scenario} with {result.users:,} user{plural_s(result.users)}" if result.scenario else ""
 
 
 def payload_kind_note(result: ScenarioResult) -> str:
@@ -206,7 +207,7 @@ def system_caveat_lines(results: Sequence[ScenarioResult], *, verbose: bool = Tr
 
 
 def unverified_writes_note(result: ScenarioResult) -> str:
-    return "writes not verified" * (result.verification is None and result.outcome.writes_ok > 0)
+    return "writes not verified" if result.verification is None and result.outcome.writes_ok > 0 else ""
 
 
 def run_warnings(result: ScenarioResult) -> list[str]:
@@ -222,7 +223,7 @@ def read_back_note(result: ScenarioResult) -> str:
         return ""
     warm = v.acknowledged - v.by_probe - counted if result.warmup_s and not result.repeats else 0
     more = [f"{count:,} {kind} writes" for count, kind in ((v.by_probe, "probe"), (warm, "warm-up")) if count > 0]
-    return f"the acknowledged writes include {' and '.join(more)}" * bool(more)
+    return f"the acknowledged writes include {' and '.join(more)}" if more else ""
 
 
 def read_outage_text(availability: NodeAvailability, *, load_reads: bool = True) -> str:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from itertools import groupby
 
+from confman_tui.core.plural import plural_s
 from confman_tui.load.metrics.failure_rows import failure_rows
 from confman_tui.results.formatting import milliseconds, one_line, per_cent, rate, three_digits, wrap_for_terminal
 from confman_tui.results.metrics import further_metric_texts
@@ -122,7 +123,7 @@ def _generator_bound_lines(results: Sequence[ScenarioResult], *, line_per_scenar
         return [f"▲ {generator_bound_line(name, limit)}" for name, limit in bound]
     advice = max((limit for _, limit in bound), key=lambda limit: limit.seconds).advice
     names = ", ".join(name for name, _ in bound)
-    return [f"▲ {names}: generator-bound, not the cluster's limit" + f"; try {advice}" * bool(advice)]
+    return [f"▲ {names}: generator-bound, not the cluster's limit" + (f"; try {advice}" if advice else "")]
 
 
 def measurement_notes(results: Sequence[ScenarioResult]) -> list[str]:
@@ -180,4 +181,4 @@ def _read_write_ratio_lines(results: Sequence[ScenarioResult]) -> list[str]:
 
 
 def _user_count_text(result: ScenarioResult) -> str:
-    return f"{result.users} user{'s' * (result.users != 1)}"
+    return f"{result.users} user{plural_s(result.users)}"

@@ -123,7 +123,7 @@ def warmup_comparison_table(result: ScenarioResult) -> Table:
 
 def repeats_table(result: ScenarioResult) -> Table:
     rows = [
-        (f"run {run.number}{' (stopped)' * run.stopped_early}", *cells, count(run.failures))
+        (f"run {run.number}{' (stopped)' if run.stopped_early else ''}", *cells, count(run.failures))
         for run in repetitions_of(result)
         for cells in [[format_metric(name, getattr(run, name)) for name in METRIC_LABELS]]
     ]
@@ -239,9 +239,9 @@ def verification_table(v: Verification | None, name_of: NodeNamer = node_display
         ("lost", (v.conclusive or v.failed) and count(v.lost), "bad" if v.lost else "good"),
         ("unreadable", v.unreadable and f"{v.unreadable:,} of the lost (no node can return them)", "bad"),
         ("diverged", v.diverged and f"{v.diverged:,} (permanently different on one node)", "bad"),
-        ("phantom", v.phantom and f"{v.phantom:,} (refused, but there{f'; {v.late:,} late' * bool(v.late)})", "bad"),
+        ("phantom", v.phantom and f"{v.phantom:,} (refused, but there{f'; {v.late:,} late' if v.late else ''})", "bad"),
         ("stale", v.stale and f"{v.stale:,} (different for less than 5 s)", "warn"),
-        ("acknowledged", count(v.acknowledged) + f" ({v.by_probe:,} probe writes)" * bool(v.by_probe)),
+        ("acknowledged", count(v.acknowledged) + (f" ({v.by_probe:,} probe writes)" if v.by_probe else "")),
         ("read back", f"{v.checked:,} in {seconds(v.seconds)}"),
         ("rejected", count(v.refused)),
         ("indeterminate", f"{v.unknown:,}, {v.recovered:,} applied"),
@@ -250,7 +250,10 @@ def verification_table(v: Verification | None, name_of: NodeNamer = node_display
         ("not read back", v.unread, "warn"),
         ("checked without", ", ".join(f"{name_of(one.node)} ({one.why})" for one in v.without), "warn"),
         *broken,
-        notes=(v.note if v.conclusive else "", f"{more:,} more such writes are in the run's _lost.csv." * (more > 0)),
+        notes=(
+            v.note if v.conclusive else "",
+            (f"{more:,} more such writes are in the run's _lost.csv." if more > 0 else ""),
+        ),
     )
 
 

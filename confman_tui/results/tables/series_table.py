@@ -6,6 +6,7 @@ from __future__ import annotations
 from itertools import pairwise
 
 from confman_tui.core.errors import Reason
+from confman_tui.core.plural import plural_s
 from confman_tui.results.capacity import Capacity, TrialOutcome
 from confman_tui.results.formatting import milliseconds, rate, wrap_for_terminal
 from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
@@ -60,7 +61,7 @@ def series_headline_metrics(series: RunSeries) -> list[HeadlineMetric]:
 def _knee_summary(series: RunSeries) -> HeadlineMetric:
     points, knee = usable_points(series), knee_of(series)
     if len(points) < MIN_KNEE_POINTS:
-        whole = f"{len(points) or 'no'} whole step{'s' * (len(points) != 1)}"
+        whole = f"{len(points) or 'no'} whole step{plural_s(len(points))}"
         bound = sum(any(one.generator_bound is not None for one in point.results) for point in series.points)
         whole += f", since the generator was the limit of {bound}" if bound else ""
         return HeadlineMetric(HeadlineTopic.OTHER, f"no knee: {whole}, and a bend shows with {MIN_KNEE_POINTS} or more")
@@ -218,7 +219,7 @@ def highest_sustained_rate_summary(series: RunSeries) -> HeadlineMetric:
     kept_up: list[str] = []
     for offered, result in steps:
         if result.outcome.failures or fell_behind(result, series.step_s, idle_s):
-            failed = f", {result.outcome.failures:,} failed" * bool(result.outcome.failures)
+            failed = f", {result.outcome.failures:,} failed" if result.outcome.failures else ""
             clauses = [*kept_up, f"{offered:,}/s achieved {rate(median_of(result, 'rps'))} req/s{failed}"]
             return HeadlineMetric(HeadlineTopic.THROUGHPUT, "; ".join(clauses), clauses[0])
         kept_up = [f"keeps up with {offered:,} req/s at p99 {milliseconds(median_of(result, 'p99_us'))} ms"]

@@ -95,13 +95,15 @@ class Threshold:
         before = f"{self.scenario}: " if self.scenario is not None else ""
         window = f"[{self.window_s}s]" if self.window_s is not None else ""
         number = format(self.amount.normalize(), "f")
-        return f"{before}{self.aggregate_name}{window}{self.operator}{number}{self.unit}{' abort' * self.abort}"
+        return (
+            f"{before}{self.aggregate_name}{window}{self.operator}{number}{self.unit}{' abort' if self.abort else ''}"
+        )
 
     @property
     def aggregate_name(self) -> str:
         """The metric with its aggregation, such as ``write.p(99)``."""
         argument = f"({self.percent:.7g})" if self.percent is not None else ""
-        name = f"{{name:{self.request}}}" * bool(self.request)
+        name = f"{{name:{self.request}}}" if self.request else ""
         return f"{self.metric}{name}.{self.aggregation}{argument}"
 
     @property

@@ -64,7 +64,7 @@ def current_value_text(threshold: ThresholdResult) -> str:
 
 def threshold_state_text(threshold: ThresholdResult) -> str:
     why = f" ({one_line(threshold.why)})" if threshold.why else ""
-    return f"{'failed at ' * (threshold.state is ThresholdState.FAILED)}{current_value_text(threshold)}{why}"
+    return f"{'failed at ' if threshold.state is ThresholdState.FAILED else ''}{current_value_text(threshold)}{why}"
 
 
 def threshold_line(threshold: ThresholdResult) -> str:

@@ -13,6 +13,7 @@ from itertools import takewhile
 from confman_tui.cluster.elections import Election, ElectionCause, Fault, WriteWindow
 from confman_tui.cluster.states import Fact
 from confman_tui.cluster.watch_summary import WatchSummary
+from confman_tui.core.plural import plural_s
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.stream_records import StreamSample, append_bounded
 from confman_tui.load.metrics.saturation import GeneratorBound
@@ -353,7 +354,7 @@ def recovery_impact_text(recovery: NodeRecovery) -> str:
     if recovery.dip_s:
         parts.append(f"writes at {100 * (recovery.dip_share or 0.0):.0f} % for {recovery.dip_s:.1f} s")
     if recovery.writes_failed:
-        parts.append(f"{recovery.writes_failed:,} write{'s' * (recovery.writes_failed != 1)} failed")
+        parts.append(f"{recovery.writes_failed:,} write{plural_s(recovery.writes_failed)} failed")
     if recovery.election_s is not None:
         parts.append(f"leader lost again after {recovery.election_s:.2f} s")
     return ", ".join(parts)

@@ -74,8 +74,8 @@ class ConnectionLimit:
             )
         if plan.users > max_users:
             raise UsageError(
-                f"{plan.users:,} users would exceed a node's limit of {self}{' during the fault' * stalls} and lock "
-                f"out other clients on this machine: use at most {max_users:,}, or raise the limit"
+                f"{plan.users:,} users would exceed a node's limit of {self}{' during the fault' if stalls else ''} "
+                f"and lock out other clients on this machine: use at most {max_users:,}, or raise the limit"
             )
         if plan.users > safe:
             return f"if the leader stalls, more than {safe:,} users can exceed a node's limit of {self}"

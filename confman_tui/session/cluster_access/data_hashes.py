@@ -26,7 +26,9 @@ async def with_data_compared(
     """Compare the members' data hashes and return the new health, with the reason for anything not compared."""
     signs, tracker = signs_of(cluster.system), cluster.monitor.health.tracker
     if signs is None or signs.data_hash is None:
-        return replace(health, data_not_compared=f"data ({cluster.system.facts.title} has no hashes)" * user_requested)
+        return replace(
+            health, data_not_compared=(f"data ({cluster.system.facts.title} has no hashes)" if user_requested else "")
+        )
     if len(health.members) < 2 or health.contradictions:
         return health
     if not user_requested and any((member.db_bytes or 0) >= MAX_AUTO_HASH_BYTES for member in health.members):
@@ -82,7 +84,7 @@ async def compare_and_describe(cluster: ClusterConnection) -> str:
     differ = len(set(hashes.values())) > 1
     if not differ and len(set(earlier.values())) > 1 and not earlier.keys() <= hashes.keys():
         agreement.hashes = earlier
-    compared = f"the data hashes of {', '.join(hashes)} {'differ' if differ else 'are equal'}" * bool(hashes)
+    compared = f"the data hashes of {', '.join(hashes)} {'differ' if differ else 'are equal'}" if hashes else ""
     return "; ".join(filter(None, (compared, missing and f"not compared: {missing}")))
 
 

@@ -216,7 +216,11 @@ class Monitor:
             f"; leader {view.unconfigured_leader} is not among --nodes" if view.unconfigured_leader is not None else ""
         )
         local_limit = f"{self._why_polls_not_sent}; " if self._why_polls_not_sent else ""
-        slow = "; --poll-timeout gives slow nodes more time" * all(one.state is NodeState.SILENT for one in view.nodes)
+        slow = (
+            "; --poll-timeout gives slow nodes more time"
+            if all(one.state is NodeState.SILENT for one in view.nodes)
+            else ""
+        )
         return f"{local_limit}{term}{', '.join(parts)}{stranger}{slow}"
 
     async def wait_for(self, condition: Callable[[ClusterView], bool], timeout_s: float) -> bool:

@@ -133,7 +133,7 @@ def drill_verdict(
         )
     if verification is not None and (durability := durability_finding(verification).exit_reason):
         reasons.append(durability)
-    sentence = "; ".join([progress + " (stopped)" * stopped, *parts, _verification_text(verification)])
+    sentence = "; ".join([progress + (" (stopped)" if stopped else ""), *parts, _verification_text(verification)])
     return sentence, [replace(reason, text=f"{DRILL_NAME}: {reason.text}") for reason in reasons]
 
 

@@ -10,6 +10,7 @@ from typing import Protocol
 from confman_tui.checks.durability.late_phantoms import LatePhantomResult, RefusedWrites
 from confman_tui.core.clock import Clock
 from confman_tui.core.event_loop import sleep_or_until_set
+from confman_tui.core.plural import plural_s
 from confman_tui.history.log import OperationLog
 from confman_tui.history.write_verdict import BrokenKey
 from confman_tui.results.late_phantoms import drill_with_phantoms, result_with_phantoms, series_with_phantoms
@@ -63,7 +64,7 @@ class LateWriteCheck:
             self._report_phase(f"waiting {wait_s:.0f} s for late effects of rejected writes")
             await sleep_or_until_set(wait_s, self._user_quit)
         count = len(self._rejected_writes)
-        self._report_phase(f"{count:,} rejected write{'s' * (count != 1)} again, for late effects")
+        self._report_phase(f"{count:,} rejected write{plural_s(count)} again, for late effects")
         await self._reread_rejected_writes()
         self._rejected_writes = RefusedWrites()
         for name, keys in self._phantoms_by_run.items():

@@ -27,7 +27,7 @@ def timing_text(election_timeout_ms: Sequence[int] | None, heartbeat_ms: int | N
 
 def _milliseconds_parser(*, allow_zero: bool) -> Callable[[str], int]:
     seconds = values.seconds(
-        0.001, 10.0, f"{'0, or ' * allow_zero}1 ms to 10 s", default_unit="ms", allow_zero=allow_zero
+        0.001, 10.0, f"{'0, or ' if allow_zero else ''}1 ms to 10 s", default_unit="ms", allow_zero=allow_zero
     )
     return lambda text: round(seconds(text) * 1000)
 

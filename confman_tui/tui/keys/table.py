@@ -6,6 +6,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, replace
 from functools import cached_property, partial
 
+from confman_tui.core.plural import plural_s
 from confman_tui.settings.scenarios import CATALOGUE, WORKLOAD_HOTKEY, Scenario
 from confman_tui.settings.workload import OperationKind
 
@@ -40,7 +41,7 @@ _changing = partial(Action, changes_cluster=True)
 
 def describe_load(scenario: Scenario) -> str:
     """Describe a scenario's users, requests and duration, such as ``10 users, writes, 30 s``."""
-    return f"{scenario.users} user{'s' * (scenario.users != 1)}, {describe_mix(scenario)}, {scenario.duration_s:g} s"
+    return f"{scenario.users} user{plural_s(scenario.users)}, {describe_mix(scenario)}, {scenario.duration_s:g} s"
 
 
 def describe_mix(scenario: Scenario) -> str:

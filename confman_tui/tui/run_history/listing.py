@@ -150,7 +150,7 @@ def _run_name(row: RunRow, width: int) -> str:
         return fit(arrow + name + count, width)
     if row.series is not None and (value := step_setting_text(row.manifest, row.series)):
         name = f"{value} {name}" if row.series.kind == "sweep" else value
-    return fit("· " * bool(row.manifest.parent) + name, width)
+    return fit(("· " if row.manifest.parent else "") + name, width)
 
 
 def _verdict_cell(row: RunRow, width: int) -> str:

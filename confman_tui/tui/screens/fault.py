@@ -32,6 +32,6 @@ class PartitionDialog(ChoiceDialog[tuple[str, str]]):
 
     def __init__(self, nodes: Sequence[str], leader: str | None, names: Mapping[str, str]) -> None:
         links = combinations(sorted(nodes, key=lambda node: node != leader), 2)
-        labels = {node: name_of(node, names) + " (leader)" * (node == leader) for node in nodes}
+        labels = {node: name_of(node, names) + (" (leader)" if node == leader else "") for node in nodes}
         choices = tuple((f"{labels[node]} from {labels[peer]}", (node, peer)) for node, peer in links)
         super().__init__("partition", "Cut the Raft link between two nodes. All other links stay up.", choices)

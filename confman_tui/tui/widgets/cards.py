@@ -229,8 +229,8 @@ def _health_parts(frame: Frame, node: str, look: ThemeStyles) -> list[Part]:
     evidence = member.evidence
     signs = (
         evidence.conflict[0].replace("_", " ") if evidence.conflict else "",
-        "stalled" * (Problem.MEMBER_STALLED in problems),
-        f"cut from {', '.join(evidence.cut_from)}" * bool(evidence.cut_from),
+        ("stalled" if Problem.MEMBER_STALLED in problems else ""),
+        (f"cut from {', '.join(evidence.cut_from)}" if evidence.cut_from else ""),
     )
     return [
         *(Part(alarm, f"bold {look.alarm}") for alarm in (*(member.alarms or ()), *filter(None, signs))),

@@ -6,6 +6,7 @@ from confman_tui.clients.node_names import short_names
 from confman_tui.cluster.elections import DowntimeKind
 from confman_tui.cluster.states import STATE_TEXT, UNREACHABLE_STATES, ClusterView, NodeState
 from confman_tui.cluster.watch_summary import WatchSummary
+from confman_tui.core.plural import plural_s
 from confman_tui.load.metrics.saturation import CPU_LIMIT, GeneratorLimit, exceeded_limit
 from confman_tui.load.run_model import REFUSAL_CAUSES, SecondSample
 from confman_tui.results.tables.result_notes import read_routing_text
@@ -62,7 +63,7 @@ def writes_badge(frame: Frame, look: ThemeStyles) -> Part:
         why = f": writes {reason.kind}" if reason is not None and reason.kind is not DowntimeKind.NO_LEADER else ""
         return Part(f" ✕ WRITE DOWNTIME {lasted}{why} ", look.badge(look.alarm), 0, f" ✕ DOWNTIME {lasted} ", 4)
     if state.running_scenario is not None and (sample := state.sample) is not None and sample.still_stalled:
-        users = f"{sample.still_stalled:,} user{'s' * (sample.still_stalled != 1)}"
+        users = f"{sample.still_stalled:,} user{plural_s(sample.still_stalled)}"
         lasted = numbers.short_seconds(sample.client_stall_s or 0.0)
         return Part(f" ▲ client stall {lasted} · {users} ", look.badge(look.warn), 0, f" ▲ stall {lasted} ", 4)
     if state.last_ack is None or now - state.last_ack > MAX_ACK_AGE_S + 0.5:

@@ -29,7 +29,7 @@ def batch_parts(state: UiState, look: ThemeStyles) -> list[Part]:
         batch.results, () if whole else [ExitReason(EXIT_OK, "", Reason.STOPPED_EARLY)]
     )
     count = f"all {batch.ended_count}" if whole else f"{batch.ended_count} of {len(batch.names)}"
-    head = f"{verdict.verdict_glyph(found)} {count} scenarios" + ":" * (found.state is not State.PASSED)
+    head = f"{verdict.verdict_glyph(found)} {count} scenarios" + (":" if found.state is not State.PASSED else "")
     warned = found.state is State.PASSED_WITH_WARNINGS and whole
     short = f"{head} {'passed (warnings)' if warned else verdict_prefix(found)}"
     parts = [

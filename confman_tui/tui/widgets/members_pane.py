@@ -30,8 +30,8 @@ class MembersPane(FrameLines):
         if health.findings:
             worst, *others = health.findings
             more = (
-                f" (+{len(others)} more)" * bool(others) + f" · {shown_key('members', frame.state.keymap)} for advice"
-            )
+                f" (+{len(others)} more)" if others else ""
+            ) + f" · {shown_key('members', frame.state.keymap)} for advice"
             style = look.tone(SEVERITY_TONES[worst.severity])
             finding = Content.assemble((fit(worst.text, width - len(more) - 4), style), (more, look.dim))
         if not finding.is_same(self._finding):
