@@ -103,7 +103,7 @@ class BaseApp(CrashRecordingApp):
             # first, so that it is selected, and visible in a table that scrolls
             catalogue.insert(0, replace(self.options.workload, key=self.shown_key("workload")))
         state = initial_state(catalogue)
-        state.keymap = self.options.keymap
+        state.keymap, state.launches = self.options.keymap, self.options.launches
         state.watch_summary = WatchSummary() if self.options.read_only else None
         state.drill_row.scenario = replace(state.drill_row.scenario, key=self.shown_key("drill"))
         return state

@@ -52,6 +52,7 @@ def run_interactive(resolved: ResolvedSettings, make_demo: MakeDemo) -> int:
             locustfiles=settings.locustfile_scenarios,
             thresholds=settings.thresholds,
             max_rate=settings.max_rate,
+            launches=settings.launch_spec is not None,
             trial_s=settings.step_s if resolved.origins["step"].rank else CAPACITY_TRIAL_S,
             sweep_sizes=settings.entries,
             read_only=settings.command == WATCH,

@@ -36,6 +36,8 @@ class UiOptions:
     """``thresholds``, ``max_rate`` (req/s) and ``trial_s`` (seconds per trial) are the capacity search's defaults."""
     read_only: bool = False
     """Whether the TUI only monitors the cluster, as in ``confman-tui watch``."""
+    launches: bool = False
+    """Whether the cluster is that of ``--launch``, so that the demo cluster is not offered in its place."""
     ends_after_s: float | None = None
     """The TUI quits by itself after this many seconds; None for no limit."""
     quit_timeout_s: float = 5.0

@@ -5,7 +5,7 @@ import pytest
 from confman_tui.cluster.node_logs import LogLine
 from confman_tui.cluster.node_usage import NodeUsage
 from confman_tui.core.log_lines import LogLevel
-from confman_tui.session.events import NodesSampled
+from confman_tui.session.events import NodesSampled, Phase, PhaseChanged
 from confman_tui.tui.charts.axis import TimeAxis
 from confman_tui.tui.charts.inside_nodes import lane_marks, usage_plots
 from tests.support import screen_story
@@ -75,6 +75,16 @@ async def test_a_marked_line_is_on_its_nodes_lane_and_the_logs_follow_the_cursor
         assert "line 49." not in screen.text()
         await screen.press("escape")
         assert screen.app.dashboard.timeline.cursor_time is None
+
+
+async def test_a_launch_that_failed_is_not_offered_as_the_demo_cluster(tmp_path):
+    async with open_screen(tmp_path, found=False, launches=True) as screen:
+        await screen.emit(PhaseChanged(Phase.OFFLINE, START, "its node ended at once"))
+        await screen.drawn()
+        assert "try again" in screen.text()
+        assert "demo cluster" not in screen.text()
+        await screen.press("d")
+        assert screen.asked("start_demo") == []
 
 
 async def test_the_logs_need_nodes_of_ours_and_are_text_that_can_be_filtered(tmp_path):

@@ -9,7 +9,6 @@ import secrets
 import shlex
 import shutil
 import signal
-import socket
 import time
 from collections.abc import Sequence
 from pathlib import Path
@@ -27,6 +26,7 @@ from confman_tui.demo.processes.data_folder import DataFolder
 from confman_tui.demo.processes.node_exit import exit_reason, last_error
 from confman_tui.demo.processes.node_processes import NodeProcess, ProcessCluster
 from confman_tui.demo.processes.node_program import Program
+from confman_tui.demo.processes.readiness import accepts_connections, readiness_of
 from confman_tui.faults.control import EndedNode, FaultRefusedError
 from confman_tui.systems import SYSTEMS
 from confman_tui.systems.interface import System
@@ -162,7 +162,7 @@ class LaunchedCluster(ProcessCluster):
         """Start the setup command when it is due, and return whether it has succeeded or there is none."""
         if not self.spec.setup:
             return True
-        listening = all(map(_accepts_connections, self._surviving_urls())) if self._setup is None else True
+        listening = all(map(accepts_connections, self._surviving_urls())) if self._setup is None else True
         if self._setup is None and listening and (not self.spec.setup_needs_leader or super().wait_ready(0.0)):
             self._start_setup()
         if self._setup is None or (code := self._setup.exit_code) is None:
@@ -193,7 +193,7 @@ class LaunchedCluster(ProcessCluster):
         with self._lock:
             nodes = list(self._nodes.values())
         for node in nodes:
-            if not (status := self._poll_status(node.url)).ready:
+            if not (status := readiness_of(node.url, self.system, self._api_key)).ready:
                 return f"{node.url} {status.problem}; from its log: {last_error(node.folder / LOG_FILE)}"
         return "no node is the leader"
 
@@ -256,9 +256,3 @@ class LaunchedCluster(ProcessCluster):
 
 def _link_fault_error(kind: str) -> FaultRefusedError:
     return FaultRefusedError(f"{kind} needs a relay of Raft messages, which these launched nodes don't have")
-
-
-def _accepts_connections(url: str) -> bool:
-    with socket.socket() as probe:
-        probe.settimeout(0.5)
-        return probe.connect_ex((ports_of.HOST, int(url.rpartition(":")[2]))) == 0

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import atexit
 import contextlib
-import http.client
 import os
 import signal
 import subprocess
@@ -13,8 +12,7 @@ import time
 from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Literal, NamedTuple, Self
-from urllib.parse import urlsplit
+from typing import Literal, Self
 
 import psutil
 
@@ -28,19 +26,13 @@ from confman_tui.demo.processes import ports as ports_of
 from confman_tui.demo.processes.data_folder import DataFolder
 from confman_tui.demo.processes.node_exit import exit_reason, recovery_advice, short_exit_reason
 from confman_tui.demo.processes.process_tree import is_alive
+from confman_tui.demo.processes.readiness import readiness_of
 from confman_tui.demo.storage import disk
 from confman_tui.demo.storage.disk import DamagedError
 from confman_tui.faults.control import EndedNode, FaultRefusedError
 from confman_tui.faults.shutdown import track_shutdown
 from confman_tui.systems import CONFMAN
-from confman_tui.systems.interface import UNKNOWN_CLIENT, StatusError, System
-
-
-class NodeReadiness(NamedTuple):
-    ready: bool
-    leads: bool = False
-    problem: str = ""
-    """Why the node is not ready, worded to follow its URL."""
+from confman_tui.systems.interface import System
 
 
 @dataclass
@@ -191,33 +183,12 @@ class ProcessCluster:
         and UsageError if another program took a node's port."""
         end = time.monotonic() + deadline_s
         while True:
-            states = [self._poll_status(url) for url in self._surviving_urls()]
+            states = [readiness_of(url, self.system, self._api_key) for url in self._surviving_urls()]
             if all(state.ready for state in states) and any(state.leads for state in states):
                 return True
             if time.monotonic() >= end:
                 return False
             time.sleep(0.02)
-
-    def _poll_status(self, url: str) -> NodeReadiness:
-        reader, status = self.system.status_reader(), None
-        connection = http.client.HTTPConnection(urlsplit(url).netloc, timeout=0.5)
-        try:
-            while status is None:
-                request = reader.status_request
-                headers = {**self.system.headers(self._api_key), **dict(request.headers)}
-                connection.request(request.method, request.path, request.body, headers)
-                response = connection.getresponse()
-                body = response.read()
-                if self.system.outcome(response.status, body).meaning in UNKNOWN_CLIENT:
-                    return NodeReadiness(True, True)  # only the session can log in, or explain the refusal
-                status = reader.status(response.status, body)
-        except (OSError, http.client.HTTPException):
-            return NodeReadiness(False, problem="does not respond")
-        except StatusError as error:
-            return NodeReadiness(False, problem=str(error))
-        finally:
-            connection.close()
-        return NodeReadiness(status.ready, status.leads, f"is not ready ({status.detail or 'it knows no leader'})")
 
     def _surviving_urls(self) -> list[str]:
         """Return the URLs of the nodes that have not exited. Raises the same errors as `wait_ready`."""

@@ -68,6 +68,8 @@ def why_unavailable(action: str, context: KeyContext) -> str | None:
             return "There is nothing to stop."
         case "stop" if state.phase is Phase.STOPPING:
             return "It is already stopping, and waits for requests in flight."
+        case "demo" if state.launches:
+            return f"This is a launch of your own build; {shown_key('retry', state.keymap)} starts it again."
         case "demo" if state.phase is Phase.FINDING and _all_connections_refused(state):
             return None
         case "retry" | "demo" if state.phase is not Phase.OFFLINE:
@@ -135,7 +137,9 @@ def _why_load_action_unavailable(action: str, state: UiState) -> str | None:
         return f"No node is running; {shown_key('demo', state.keymap)} starts the demo cluster."
     if state.phase is Phase.OFFLINE:
         again, demo = shown_key("retry", state.keymap), shown_key("demo", state.keymap)
-        return f"There is no cluster; {again} tries again, {demo} starts the demo cluster."
+        return (
+            f"There is no cluster; {again} tries again{'' if state.launches else f', {demo} starts the demo cluster'}."
+        )
     if action.startswith(RUN_ACTION_PREFIX) or action in ("suite", "capacity", "workload"):
         return None  # while something else goes on, they wait for their turn
     if state.phase in (Phase.STARTING, Phase.FINDING):

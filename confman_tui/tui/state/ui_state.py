@@ -70,6 +70,8 @@ class UiState:
     """The rows of the results table, by scenario name."""
     drill_row: Row = field(default_factory=lambda: Row(DRILL_SCENARIO))
     keymap: Mapping[str, str] = field(default_factory=dict)
+    launches: bool = False
+    """Whether the cluster is that of ``--launch``."""
     is_replay: bool = False
     """Whether this is a replay. Keys that affect a cluster are then neither active nor shown."""
     watch_summary: WatchSummary | None = None
