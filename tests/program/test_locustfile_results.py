@@ -101,6 +101,21 @@ def test_overridden_values_are_named_once_and_no_secret_is_shown_or_saved(node, 
     assert not (tmp_path / "page.html").exists()
 
 
+@pytest.mark.parametrize(
+    ("text", "expected"),
+    [
+        (LOOKING.replace('"look")', '"look"); self.environment.runner.quit()'), (0, "marked", True)),
+        pytest.param(
+            LOOKING + "    events.init.add_listener(lambda **_: 1 / 0)", (1, "failed", False), marks=pytest.mark.slow
+        ),
+    ],
+    ids=["quit in a task", "exception in init"],
+)
+def test_a_file_ends_its_own_run(text, expected, node, tmp_path):
+    done, row = run_file(text, tmp_path, "--nodes", node.urls[0], "--users", "3", "--duration", "1h")
+    assert (done.returncode, row["state"], row["stopped_early"]) == expected, done.stderr
+
+
 SHAPE = """
     class Steps(LoadTestShape):
         def tick(self): return (3, 100) if self.get_run_time() < %g else None

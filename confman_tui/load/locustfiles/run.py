@@ -161,7 +161,7 @@ class LocustfileRun:
         while not self._stop_requested.wait(0.05) and now() < ends and len(self._stopping_workers) < len(readers):
             emitter.emit_complete()
         stopped_at = now()
-        shape_ended = bool(self._loaded.shape) and not self._stop_requested.is_set()
+        by_request = self._stop_requested.is_set()
         if stopped_at < ends:
             self._broadcast(EndRun())
         self._stop_requested.set()
@@ -170,9 +170,12 @@ class LocustfileRun:
         if self._fatal_error is not None:
             raise self._fatal_error
         ended = stopped_at if self._problems else emitter.ended
-        stopped_early = min(stopped_at, ended) < ends - 0.01 and not (shape_ended and not self._problems)
+        outcome = emitter.totals.outcome(max(ended, emitter.ended), stopped_early=min(stopped_at, ended) < ends - 0.01)
+        failed_to_begin = not outcome.requests and any(one.exit_code for one in self._exits)
+        is_complete = (self._loaded.shape or failed_to_begin) and not (by_request or self._problems)
         return replace(
-            emitter.totals.outcome(max(ended, emitter.ended), stopped_early=stopped_early),
+            outcome,
+            stopped_early=outcome.stopped_early and not is_complete,
             invalid="; ".join(self._problems[:3]),
             task_errors=self._merged_errors(),
             locustfile_exit_code=max((abs(one.exit_code) for one in self._exits if one.set_by_file), default=0),

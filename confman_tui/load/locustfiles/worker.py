@@ -36,6 +36,10 @@ from confman_tui.load.workers.protocol.messages import EndRun, UseTargets
 from confman_tui.systems import SYSTEMS
 from confman_tui.systems.request_kinds import read_test_of
 
+_INTERRUPTED_QUIT_S = 0.5
+"""A task that calls ``runner.quit()`` is killed within that call, and Locust would idle until the run's end. The quit
+is repeated once Locust has been cleaning up for this long without any user."""
+
 
 class LocustfileWorker:
     """Listens to one run of Locust. Its ``init`` listeners hold Locust back until the main process is ready."""
@@ -164,8 +168,13 @@ class LocustfileWorker:
                     self._stop_requested.set()
 
     def _tick_to_end(self, ends: float) -> None:
-        reporter = self._reporter
+        reporter, runner, alive_at = self._reporter, self._environment.runner, now()
         while True:
+            if runner.state != STATE_CLEANUP or runner.user_count:
+                alive_at = now()
+            elif now() - alive_at > _INTERRUPTED_QUIT_S:
+                alive_at = inf
+                self._stop_requested.set()
             due = min(reporter.next_tick_at(), ends)
             if self._stop_requested.wait(max(0.0, due - now())) or now() >= ends:
                 reporter.stop()
