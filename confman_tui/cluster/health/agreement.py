@@ -109,10 +109,7 @@ class ContradictionFinder:
                     serving_apart.update(pair)
             elif self._compare_revisions(one, other):
                 suspects.update(pair)
-        lists = {
-            name: (Problem.MEMBERS_DISAGREE, f"the member lists disagree: {text}")
-            for name, text in self.member_lists.compare(members, membership, now).items()
-        }
+        lists = self._member_list_conflicts(members, membership, now)
         # Two leaders that serve under contradicting lists are no momentary difference, and one finding is enough.
         (split if lists else suspects).update(serving_apart)
         return self._data_conflicts() | (_split_brain_conflicts(responding, split) or lists), suspects
@@ -130,6 +127,14 @@ class ContradictionFinder:
         if still_s >= FAILURE_GRACE_S:
             self._revisions[one.name, other.name] = one.vitals.applied_index, one.vitals.revision, other.vitals.revision
         return 0 < still_s < FAILURE_GRACE_S
+
+    def _member_list_conflicts(
+        self, members: Sequence[EndpointReports], membership: Membership, now: float
+    ) -> dict[str, Conflict]:
+        return {
+            name: (Problem.MEMBERS_DISAGREE, f"the member lists disagree: {text}")
+            for name, text in self.member_lists.compare(members, membership, now).items()
+        }
 
     def _data_conflicts(self) -> dict[str, Conflict]:
         pairs = {

@@ -322,32 +322,18 @@ class HealthTracker:
     ) -> MemberHealth:
         links, awaited = {}, []
         for peer in (voter for voter in voters if voter is not member):
-            ends = [
-                (one, self._reports.get(one.endpoint or "", EndpointReports(scraped=True))) for one in (member, peer)
-            ]
-            said = [
-                (
-                    own.is_connected_to(other.id, now, others.poll_failed_at),
-                    own.link_down_s(other.id, others.poll_failed_at),
-                )
-                for (_, own), (other, others) in (ends, ends[::-1])
-                if other.id and other.id != other.endpoint  # without a member list, the IDs are not known
-            ]
+            ends = [self._reports.get(one.endpoint or "", EndpointReports(scraped=True)) for one in (member, peer)]
+            said = _link_reports(member, peer, *ends, now=now)
             missed_s = [seconds for reaches, seconds in said if reaches is False]
             if {member.endpoint, peer.endpoint} in cut_links or max(missed_s, default=0.0) >= FAILURE_GRACE_S:
                 links[peer.name] = False
             elif not missed_s and any(reaches for reaches, _ in said):
                 links[peer.name] = True
             elif (
-                self._reports_links
-                and said
-                and any(not one.scraped or one.peers_first_listed_at < inf for _, one in ends)
+                self._reports_links and said and any(not one.scraped or one.peers_first_listed_at < inf for one in ends)
             ):
-                awaited += [peer.name] * (False not in (member.works, peer.works) and not (member.error or peer.error))
-        cut_from = tuple(name for name, is_up in links.items() if not is_up)
-        connected = False if cut_from else len(links) == len(voters) - 1 or None
-        evidence = replace(member.evidence, connected=connected, cut_from=cut_from, unconfirmed_links=tuple(awaited))
-        return replace(member, evidence=evidence)
+                awaited += [peer.name] if _may_work(member) and _may_work(peer) else []
+        return _with_links(member, links, len(voters) - 1, awaited)
 
     def _alarms_of(self, member: Member | None) -> tuple[str, ...]:
         return tuple(sorted(alarm.name for alarm in self._alarms if member and alarm.raft_id == member.raft_id))
@@ -376,3 +362,26 @@ def _error_text(node: NodeView) -> str:
     if node.state is NodeState.NOT_READY:
         return line(node.detail) or ("it has no vote" if node.names_leader else "it knows no leader")
     return line(node.detail or STATE_TEXT[node.state], 200)
+
+
+def _may_work(member: MemberHealth) -> bool:
+    return member.works is not False and not member.error
+
+
+def _link_reports(
+    member: MemberHealth, peer: MemberHealth, own: EndpointReports, peers: EndpointReports, *, now: float
+) -> list[tuple[bool | None, float]]:
+    """Return what each end says of the link between two members: whether it is up, and for how long it was down."""
+    return [
+        (near.is_connected_to(other.id, now, far.poll_failed_at), near.link_down_s(other.id, far.poll_failed_at))
+        for near, other, far in ((own, peer, peers), (peers, member, own))
+        if other.id and other.id != other.endpoint  # without a member list, the IDs are not known
+    ]
+
+
+def _with_links(member: MemberHealth, links: dict[str, bool], peer_count: int, awaited: list[str]) -> MemberHealth:
+    """Return the member with the evidence of its known ``links``, and the peers whose links are still unconfirmed."""
+    cut_from = tuple(name for name, is_up in links.items() if not is_up)
+    connected = False if cut_from else len(links) == peer_count or None
+    evidence = replace(member.evidence, connected=connected, cut_from=cut_from, unconfirmed_links=tuple(awaited))
+    return replace(member, evidence=evidence)

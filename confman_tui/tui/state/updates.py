@@ -207,22 +207,24 @@ def _add_late_writes(state: UiState, name: str, keys: Sequence[BrokenKey]) -> No
                 store_result(state, result.catalogue_name, result)
 
 
+def _start_run(state: UiState, event: ScenarioStarted) -> None:
+    name = state.running_scenario = event.name
+    state.rate = event.rate
+    state.last_result = None
+    if state.batch.finished:
+        state.batch = Batch()
+    state.thresholds = ()
+    if name in state.queued_scenarios:
+        state.queued_scenarios.remove(name)
+    if (row := state.row(name)) is None:
+        row = state.rows[name] = workload_row(event, state.keymap.get("workload", WORKLOAD_HOTKEY).split(",")[0])
+    row.start(event)
+
+
 def _apply_run_event(state: UiState, event: Event) -> None:
     match event:
-        case ScenarioStarted(name):
-            state.running_scenario = name
-            state.rate = event.rate
-            state.last_result = None
-            if state.batch.finished:
-                state.batch = Batch()
-            state.thresholds = ()
-            if name in state.queued_scenarios:
-                state.queued_scenarios.remove(name)
-            if (row := state.row(name)) is None:
-                row = state.rows[name] = workload_row(
-                    event, state.keymap.get("workload", WORKLOAD_HOTKEY).split(",")[0]
-                )
-            row.start(event)
+        case ScenarioStarted():
+            _start_run(state, event)
         case RunDeferred():
             state.deferred_run = event
             _mark_rows_queued(state, event.names)
