@@ -26,7 +26,8 @@ results.reports.drawing:picture tui.screens.fault tui.screens.sheet:Sheet
 def test_all_can_be_imported():
     """In a process of its own, since Locust patches the standard library."""
     released = {f"confman_tui.{name}" for name in NAMED.split()}
-    for module, *members in map(str.split, (STORED / "names-0.3.0.txt").read_text().splitlines()):
+    lines = [line for path in STORED.glob("names-[0-9]*.txt") for line in path.read_text().splitlines()]
+    for module, *members in map(str.split, lines):
         released |= {module, *(f"{module}:{member}" for member in members)}
     deleted = set((STORED / "names-deleted.txt").read_text().split())
     assert not [name for name in deleted if name.split(":")[0].split(".")[1] in ("cli", "systems")]
