@@ -142,3 +142,17 @@ def test_a_rate_limit_does_not_hide_a_real_outage(tmp_path):
             program.wait_end(240)
     (row,) = json.loads(program.output.read_text())["scenarios"]
     assert (len(row["elections"]), bool(row["outages"])) == (1, True), program.said()
+
+
+@pytest.mark.slow
+def test_a_watch_that_ends_blind_passes_no_threshold(demo, tmp_path):
+    with refusing_proxies(list(demo.urls)) as proxies:
+        flags = ["--for", "8s", "--poll-timeout", "5s", "--threshold", "elections.count<1", *proxies.flags]
+        watch = StartedProgram(["watch", "--headless", *flags], tmp_path)
+        try:
+            wait_for(lambda: "leads" in watch.output.read_text() + watch.said(), watch.said)
+            proxies.denies = True
+            assert watch.wait_end() == 3, watch.said()
+        finally:
+            watch.process.kill()
+    assert "the nodes refuse the polls" in watch.said()

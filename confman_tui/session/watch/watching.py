@@ -111,9 +111,11 @@ class WatchSession(Session):
 
     def _threshold_exit_reasons(self) -> Iterator[ExitReason]:
         # a cluster that is gone holds no elections, and must not pass for that
-        if self.cluster.monitor.view.leader is None and (
-            thresholds_for_watch(self.settings) or not self.watched.leader_ever_seen
-        ):
+        view = self.cluster.monitor.view
+        if view.leader_is_hidden or (view.majority_refuses and thresholds_for_watch(self.settings)):
+            text = f"the nodes refuse the polls: {self.cluster.monitor.describe_cluster_state()}"
+            yield ExitReason(EXIT_NO_CLUSTER, text, Reason("polls refused"))
+        elif view.leader is None and (thresholds_for_watch(self.settings) or not self.watched.leader_ever_seen):
             hint = "" if self.watched.leader_ever_seen else ignored_variables_hint(self.settings)
             yield ExitReason(
                 EXIT_NO_CLUSTER, f"no leader: {self.cluster.monitor.describe_cluster_state()}{hint}", Reason.NO_LEADER
