@@ -82,6 +82,10 @@ def test_every_flag_named_exists(page):
     foreign = {"--linters", "--hypothesis-profile", "--snapshot-update", "--host", "--quick", "--warm", "--rounds"}
     foreign |= {"--name", "--grace-period", "--enable-grpc-gateway", "--listen-client-http-urls"}  # etcd, kubectl
     foreign |= {"--force-new-cluster", "--max-concurrent-streams"}
+    if page.endswith("locustfiles.md"):
+        foreign |= {"--stop-timeout", "--config-users", "--spawn-rate", "--run-time", "--reset-stats", "--processes"}
+        foreign |= {"--master", "--worker", "--csv", "--html", "--print-stats", "--logfile", "--exit-code-on-error"}
+        foreign |= {"--list", "--show-task-ratio", "--show-task-ratio-json"}
     assert named <= {flag for setting in SETTINGS for flag in (setting.flag, setting.alias)} | others | foreign
 
 

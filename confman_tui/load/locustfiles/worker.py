@@ -36,9 +36,9 @@ from confman_tui.load.workers.protocol.messages import EndRun, UseTargets
 from confman_tui.systems import SYSTEMS
 from confman_tui.systems.request_kinds import read_test_of
 
-_INTERRUPTED_QUIT_S = 0.5
+_INTERRUPTED_QUIT_TICKS = 10
 """A task that calls ``runner.quit()`` is killed within that call, and Locust would idle until the run's end. The quit
-is repeated once Locust has been cleaning up for this long without any user."""
+is repeated once Locust has been cleaning up for this many ticks without any user; a time could pass in one stall."""
 
 
 class LocustfileWorker:
@@ -168,12 +168,10 @@ class LocustfileWorker:
                     self._stop_requested.set()
 
     def _tick_to_end(self, ends: float) -> None:
-        reporter, runner, alive_at = self._reporter, self._environment.runner, now()
+        reporter, runner, idle_ticks = self._reporter, self._environment.runner, 0
         while True:
-            if runner.state != STATE_CLEANUP or runner.user_count:
-                alive_at = now()
-            elif now() - alive_at > _INTERRUPTED_QUIT_S:
-                alive_at = inf
+            idle_ticks = idle_ticks + 1 if runner.state == STATE_CLEANUP and not runner.user_count else 0
+            if idle_ticks == _INTERRUPTED_QUIT_TICKS:
                 self._stop_requested.set()
             due = min(reporter.next_tick_at(), ends)
             if self._stop_requested.wait(max(0.0, due - now())) or now() >= ends:
