@@ -124,7 +124,7 @@ async def reach_the_end(board, opened):
     assert seen(board), board.text()
     box.scroll_home(animate=False)
     await board.pilot.pause()
-    for _ in range(100):
+    for _ in range(box.max_scroll_y):
         if box.scroll_target_y >= box.max_scroll_y:
             break
         await board.pilot._post_mouse_events([MouseScrollDown], box, offset=(2, box.size.height // 2))
