@@ -20,6 +20,7 @@ from confman_tui.cluster.states import Poll, PollKind
 from confman_tui.core.child_process.pipes import encode_message
 from confman_tui.core.clock import now
 from confman_tui.core.errors import ClusterError
+from confman_tui.core.secret import Secret, decode_secret
 from confman_tui.core.shared_times import SharedWriteTimes
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.observer.client import Observer
@@ -64,10 +65,10 @@ paces = st.builds(MonitoringIntervals, st.floats(0.01, 10), st.floats(0.01, 10),
 
 @given(st.lists(texts, min_size=1, max_size=9), texts, paces, st.floats(-1e9, 2e9))
 def test_options_survive_serialization(nodes, key, pace, offset):
-    options = ObserverOptions(tuple(nodes), key, pace, "abcdef", offset, 7)
+    options = ObserverOptions(tuple(nodes), Secret(key), pace, "abcdef", offset, 7)
     line = encode_message(options)
     assert line.count(b"\n") == 1
-    assert msgspec.json.decode(line, type=ObserverOptions) == options
+    assert msgspec.json.decode(line, type=ObserverOptions, dec_hook=decode_secret) == options
 
 
 def test_options_do_not_show_the_key():

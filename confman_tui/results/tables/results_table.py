@@ -158,9 +158,10 @@ def peak_throughput_lines(results: Sequence[ScenarioResult]) -> list[str]:
 
 
 def _successful_rps(result: ScenarioResult, read_or_write: str) -> float:
-    lasted = result.outcome.ended - result.outcome.started
-    done = result.outcome.reads_ok if read_or_write == "read" else result.outcome.writes_ok
-    return done / lasted if lasted > 0 else 0.0
+    """Return the successful reads or writes per second; of repeated runs, their share of the median."""
+    outcome = result.outcome
+    done = outcome.reads_ok if read_or_write == "read" else outcome.writes_ok
+    return (median_of(result, "rps") or 0.0) * done / (outcome.reads_ok + outcome.writes_ok) if done else 0.0
 
 
 def _read_write_ratio_lines(results: Sequence[ScenarioResult]) -> list[str]:

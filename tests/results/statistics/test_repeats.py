@@ -234,7 +234,8 @@ def test_a_summary_with_other_things_there_is_refused(tmp_path, name, value):
 
 def test_the_table_of_repeated_runs():
     lines = results_table([result_samples.repeated([100, 104, 96, 102, 98])]).splitlines()
-    assert lines[4:7] == [
+    assert any(line.startswith("peak read throughput: 100.0 req/s") for line in lines)
+    assert lines[5:8] == [
         "read-10u, 5 runs  median   min    max   mad   mean  95 % confidence      ±",
         "  req/s            100.0  96.0  104.0   2.0  100.0     96.1 … 103.9  3.9 %",
         "  p50 ms            3.00  3.00   3.00  0.00   3.00      3.00 … 3.00  0.0 %",
