@@ -30,7 +30,7 @@ def chart_steps(buckets: Sequence[SecondsBucket]) -> list[RequestStep]:
     if step_s is None:
         steps = [step for bucket in buckets for step in bucket.steps(fine=False)]
     else:
-        fine = (step for bucket in buckets for step in _slices_and_gaps(bucket))
+        fine = _slices_and_gaps(buckets)
         steps = [_merged([*same]) for _, same in groupby(fine, lambda one: (one.start + one.end) / 2 // step_s)]
     shortest_s, joined = 0.9 * (step_s or 0.5), list[RequestStep]()
     for step in steps:
@@ -41,23 +41,24 @@ def chart_steps(buckets: Sequence[SecondsBucket]) -> list[RequestStep]:
     return joined
 
 
-def _slices_and_gaps(bucket: SecondsBucket) -> Iterator[RequestStep]:
-    """Yield the bucket's slices, and empty steps for the times in which no request ended."""
-    at = bucket.start
-    for step in (*bucket.steps(fine=True), RequestStep(bucket.end, bucket.end, 0, 0, {})):
+def _slices_and_gaps(buckets: Sequence[SecondsBucket]) -> Iterator[RequestStep]:
+    """Yield the slices in order of time, and empty steps for the times in which no request ended. A late worker's
+    slices are in a later bucket than their time."""
+    at, last = buckets[0].start, buckets[-1].end
+    slices = [step for bucket in buckets if bucket.ok or bucket.failed for step in bucket.steps(fine=True)]
+    for step in (*sorted(slices, key=lambda one: one.start), RequestStep(last, last, 0, 0, {})):
         while at < step.start - 1e-3:
             end = min((round(at * SLICES_PER_S, 2) // 1 + 1) * _SLICE_S, step.start)
             yield RequestStep(at, end, 0, 0, {})
             at = end
         if step.start < step.end:
-            yield step._replace(start=at, end=max(at, step.end))
+            yield step
             at = max(at, step.end)
 
 
 def _merged(steps: Sequence[RequestStep]) -> RequestStep:
+    end = max(step.end for step in steps)
     failed = sum((Counter(step.failed) for step in steps), Counter[Cause]())
     latencies = zip(*((step.p50_us, step.p95_us, step.p99_us, step.max_us) for step in steps), strict=True)
     counts = sum(step.reads_ok for step in steps), sum(step.writes_ok for step in steps), failed
-    return RequestStep(
-        steps[0].start, steps[-1].end, *counts, *(max(filter(None, same), default=None) for same in latencies)
-    )
+    return RequestStep(steps[0].start, end, *counts, *(max(filter(None, same), default=None) for same in latencies))

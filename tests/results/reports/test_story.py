@@ -121,6 +121,19 @@ def test_recorded_slices_put_an_outage_where_it_was(minute):
     assert max(y for _, y in throughput_graph(data).lines[0].points) < 220
 
 
+def test_requests_that_a_worker_reported_late_are_drawn_at_their_time(minute):
+    start, events = minute.rows[0].at, RunTimeline()
+    first, second, third = samples_of(start, 3, [(start + n / 200, "PUT", 5, None) for n in range(600)])
+    reported = (first.slices, (), second.slices + third.slices)
+    events.sliced_seconds = [SlicedSecond(start + n, slices) for n, slices in enumerate(reported)]
+    rows = [
+        replace(minute.rows[0], start=start + n, end=start + n + 1, ok=ok, writes_ok=ok, failed={})
+        for n, ok in enumerate((200, 0, 400))
+    ]
+    graph = throughput_graph(time_chart_data(Timeline(tuple(rows)), events, (), ()))
+    assert all(180 < y < 220 for _, y in graph.lines[0].points)
+
+
 def test_no_rows_give_no_chart_data():
     assert time_chart_data(Timeline(), RunTimeline(), (), ()) is None
 
