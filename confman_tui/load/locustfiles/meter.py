@@ -35,6 +35,8 @@ OTHER = "(other)"
 UNKNOWN_NODE = "elsewhere"
 """The node of a request whose URL has none of the cluster's addresses."""
 _MAX_LATENCY_MS = 1e9
+_REFUSAL_BY_STATUS = {401: Cause.DENIED, 403: Cause.DENIED, 429: Cause.THROTTLED}
+"""These fail a locustfile's run, as under Locust, but they are no stall of the cluster's clients."""
 _OUTAGE_CAUSES = frozenset((Cause.REFUSED, Cause.RESET, Cause.TIMEOUT))
 
 
@@ -128,14 +130,17 @@ class Meter:
         else:
             took_us = int(took_ms * 1000)
             counts.latencies[took_us] = counts.latencies.get(took_us, 0) + 1
-        self._track_stall(took_ms or 0.0, node, failed=failure is not None)
+        refusal = _REFUSAL_BY_STATUS.get(getattr(response, "status_code", 0)) if failure is not None else None
+        self._track_stall(took_ms or 0.0, node, refusal, failed=failure is not None)
 
-    def _track_stall(self, took_ms: float, node: str, *, failed: bool) -> None:
+    def _track_stall(self, took_ms: float, node: str, refusal: Cause | None, *, failed: bool) -> None:
         at = self.last_request_at = now()
         if (number := self.user_numbers.get(getcurrent())) is None:
             return
         self.stalls.on_request_sent(number, at - took_ms / 1000)
-        if failed:
+        if refusal is not None:
+            self.stalls.on_refusal(number, at, refusal)
+        elif failed:
             self.stalls.on_failure(number)
             self.stalls.begin_think_time(number, at)
         else:

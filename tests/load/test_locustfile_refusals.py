@@ -1,0 +1,21 @@
+"""A locustfile's throttled or denied request is a failure of the run, but says nothing about the cluster."""
+
+from types import SimpleNamespace
+
+import pytest
+from gevent import getcurrent
+
+from confman_tui.core.clock import now
+from confman_tui.load.locust_support.locust_setup import prepare_locust
+
+
+@pytest.mark.parametrize(("status", "stalled"), [(401, []), (403, []), (429, []), (500, [0])])
+def test_only_a_failure_of_the_cluster_stalls_a_user(status, stalled):
+    prepare_locust()
+    from confman_tui.load.locustfiles.meter import Meter
+
+    meter = Meter(lambda request: True, ())
+    meter.user_numbers[getcurrent()] = 0
+    meter.on_request("GET", "read", 5.0, 0, RuntimeError("failed"), response=SimpleNamespace(status_code=status))
+    second, _ = meter.close_second(now(), 1, 0.0)
+    assert (second.requests, sum(second.failures.values()), second.stalled) == (1, 1, stalled)
