@@ -1,0 +1,106 @@
+"""Which nodes are read back, and when the reading ends."""
+
+import asyncio
+import json
+from types import SimpleNamespace
+
+import pytest
+
+from confman_tui.checks.durability import replicas
+from confman_tui.checks.durability.finding import durability_finding
+from confman_tui.checks.durability.late_phantoms import RefusedWrites
+from confman_tui.checks.durability.replicas import ReplicaReader
+from confman_tui.checks.durability.verification import verify
+from confman_tui.clients.client import ClusterClient
+from confman_tui.history.operation import Kind, Operation
+from confman_tui.history.write_outcome import WriteOutcome, value_digest
+from confman_tui.systems.interface import Access
+from tests.support.operations import log_of, put
+
+A, B, C, D = NODES = tuple(f"http://127.0.0.1:{port}" for port in (1, 2, 3, 4))
+
+
+async def test_a_replica_is_read_only_once_it_has_applied_what_was_committed(monkeypatch):
+    stop, asked = asyncio.Event(), []
+    indexes = {A: [50], B: [40, 50], C: [47]}
+
+    async def invoke(node, *_):
+        asked.append(node)
+        if asked.count(C) > 3:
+            stop.set()
+        left = indexes.get(node, [None])
+        index = left.pop(0) if len(left) > 1 else left[0]
+        raft = {} if index is None else {"raft": {"commit_index": str(index), "applied_index": str(index)}}
+        return SimpleNamespace(body=json.dumps({"Stats": raft}).encode())
+
+    monkeypatch.setattr(replicas, "_POLL_S", 0)
+    async with ClusterClient("", nodes=NODES, access=Access("consul")) as client:
+        monkeypatch.setattr(client, "invoke", invoke)
+        monkeypatch.setattr(client, "get_entry", lambda *_, local: local)
+        monkeypatch.setattr(client, "each_entry", lambda *_, local: local)
+        reader = ReplicaReader(client)
+        behind = await reader.catch_up(NODES, 60.0, stop)
+        assert [(one.node, one.why) for one in behind] == [(C, "3 log entries behind")]
+        assert [reader.get_entry(node, "space", "key", 1) for node in NODES] == [True, True, False, False]
+        assert [reader.each_entry(node, "space") for node in NODES] == [True, True, False, False]
+
+
+@pytest.mark.parametrize(("system", "unread"), [("consul", ["its applied index is unknown"]), ("etcd", [])])
+async def test_a_replica_whose_answer_says_nothing_is_not_counted(monkeypatch, system, unread):
+    stop = asyncio.Event()
+
+    async def invoke(*_):
+        stop.set()
+        return SimpleNamespace(body=b"[]")
+
+    async with ClusterClient("", nodes=[A], access=Access(system)) as client:
+        monkeypatch.setattr(client, "invoke", invoke)
+        assert [one.why for one in await ReplicaReader(client).catch_up([A], 60.0, stop)] == unread
+
+
+class Store:
+    """Holds 120 keys, and calls ``at_key`` with the number of each that it lists."""
+
+    def __init__(self, at_key=lambda number: None):
+        self.at_key = at_key
+
+    async def each_entry(self, node, namespace):
+        for number in range(120):
+            self.at_key(number)
+            yield SimpleNamespace(key=f"key-{number:012x}", value="value")
+
+
+def written(refused=()):
+    outcomes = [WriteOutcome.REFUSED if number in refused else WriteOutcome.ACKNOWLEDGED for number in range(120)]
+    digest = value_digest("value")
+    return log_of(*(put("space", f"key-{at:012x}", digest, at, at + 0.5, A, one) for at, one in enumerate(outcomes)))
+
+
+async def test_a_long_listing_shows_its_progress():
+    progress = []
+    result = await verify(Store(), written(), [A, B], progress=lambda done, _: progress.append(done))
+    assert (result.passed, progress[:3]) == (True, [50, 100, 120])
+
+
+async def test_a_stop_within_a_listing_passes_nothing_and_loses_nothing():
+    stop = asyncio.Event()
+    result = await verify(Store(lambda number: number == 10 and stop.set()), written(), [A], stop=stop)
+    assert (result.lost, result.checked, result.unread) == (0, 50, 70)
+    assert durability_finding(result).status == "inconclusive"
+
+
+async def test_a_phantom_is_handed_on_by_name():
+    phantoms = set()
+    result = await verify(Store(), written(refused={7}), [A], reread_s=0.0, phantoms=phantoms)
+    assert (result.phantom, phantoms) == (1, {f"space/key-{7:012x}"})
+
+
+async def test_writes_that_were_not_read_back_do_not_pass():
+    finding = durability_finding(await verify(Store(), written(), [A], mode="off"))
+    assert (finding.status, finding.summary) == ("warning", "not verified (--verify off)")
+
+
+async def test_a_refused_delete_can_not_appear_late():
+    late = RefusedWrites()
+    await late.add_run("run", log_of(Operation(Kind.DELETE, "space", "k", 0, 1, 2, A, WriteOutcome.REFUSED)), 1, 0, ())
+    assert (len(late), late.unread_count) == (0, 0)
