@@ -260,7 +260,7 @@ async def test_e_starts_the_drill_and_v_shows_it(tmp_path):
         assert isinstance(board.app.screen, RoundsDialog), "the verdict opens by itself"
         await board.drawn()
         text = board.text()
-        assert "passed: 2 of 3 rounds checked, write downtime median" in text
+        assert "passed · 2 of 3 rounds checked" in text
         assert "inconclusive: too few writes" in text
         await board.press("escape", "v")
         assert isinstance(board.app.screen, RoundsDialog)
