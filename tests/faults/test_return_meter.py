@@ -230,3 +230,15 @@ def test_a_node_that_never_answers_is_given_up():
     story.tick(AT + STEPS_LIMIT_S + 1)
     assert story.returned[0].answers_s is None
     assert story.returned[0].total_s is None
+
+
+@pytest.mark.parametrize("changed", [False, True])
+def test_fewer_writers_during_the_return_are_no_dip(changed):
+    story = Story()
+    story.caught_up()
+    if changed:
+        story.meter.load_changed(AT + 0.1)
+    story.run(AT + 0.15 + ATTRIBUTION_WINDOW_S + 5, slow=(AT + 0.1, AT + 1.1))
+    costs = story.returned[-1]
+    assert costs.over
+    assert costs.dip_s is None if changed else costs.dip_s > 0
