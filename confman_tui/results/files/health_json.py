@@ -32,7 +32,7 @@ def health_finding_document(finding: HealthFinding) -> dict[str, Any]:
 def _member_document(member: MemberHealth, has_vote: bool | None) -> dict[str, Any]:
     return {
         **copied_fields(member, "name", "endpoint", "role", "term", "lag_entries", "db_in_use_bytes"),
-        **copied_fields(member, "quota_bytes"),
+        "quota_bytes": member.quota_bytes,
         "voter": has_vote,
         "id": member.id or None,
         "version": member.version or None,

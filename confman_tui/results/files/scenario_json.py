@@ -11,6 +11,7 @@ from typing import Any
 from confman_tui.clients.metrics.activity import Durations
 from confman_tui.cluster.elections import cause_counts
 from confman_tui.cluster.polling_mode import MonitoringLoad
+from confman_tui.core.percentiles import PERCENTILES
 from confman_tui.load.metrics.generator_use import GAUGES, GeneratorUse
 from confman_tui.load.run_model import Cause, NodeOutcome, OperationOutcome
 from confman_tui.results.files.election_files import (
@@ -39,18 +40,15 @@ def scenario_document(result: ScenarioResult) -> dict[str, Any]:
     """Serialize a result for ``--json`` and ``_summary.json``. Latencies (µs) and ``rps`` count successes only."""
     outcome = result.outcome
     return {
-        **copied_fields(result, "name", "request_timeout_s", "fsync", "protocol", "routing", "fault_schedule"),
-        **copied_fields(result, "files", "tier", "payload_kind", "workload", "reads", "note", "run_id"),
-        **copied_fields(result, "written_bytes", "strict", "strict_reads", "remarks", "troubles"),
+        "name": result.name,
         "scenario": result.catalogue_name,
         "users": result.users or None,
         "duration_s": rounded(result.duration_s, 3),
         "entries_before": result.entries_before if result.entries_before >= 0 else None,
-        **copied_fields(outcome, "requests", "failures", "p50_us", "p95_us", "p99_us", "p999_us", "max_us"),
-        **copied_fields(outcome, "reads_ok", "writes_ok", "p90_us", "p9999_us", "per_node", "redirected"),
-        **copied_fields(outcome, "redirect_p50_us", "redirect_max_us", "error_texts", "stopped_early"),
+        **copied_fields(outcome, "requests", "failures"),
         "failures_by_cause": {str(cause): outcome.failures_by_cause.get(cause, 0) for cause in Cause},
         "rps": rounded(outcome.rps, 3),
+        **copied_fields(outcome, *(percentile.field for percentile in PERCENTILES)),
         "client_stall_s": result.stall and result.stall.seconds,
         "stalled_users": result.stall.users if result.stall else 0,
         "faults": to_json(result.faults, 3),
@@ -64,6 +62,11 @@ def scenario_document(result: ScenarioResult) -> dict[str, Any]:
         "availability": to_json(result.availability, 3),
         "verification": verification_document(result.verification),
         "reads_verdict": reads_document(result.reads_verdict),
+        **copied_fields(result, "files", "tier", "workload", "payload_kind", "protocol", "routing", "reads", "fsync"),
+        **copied_fields(result, "request_timeout_s", "fault_schedule", "note", "run_id", "written_bytes"),
+        **copied_fields(result, "strict", "strict_reads", "remarks", "troubles"),
+        **copied_fields(outcome, "reads_ok", "writes_ok", "per_node", "error_texts", "stopped_early"),
+        **copied_fields(outcome, "redirected", "redirect_p50_us", "redirect_max_us"),
         "payload_bytes": result.payload_bytes or None,
         "read_rps": _requests_per_second(outcome.reads_ok, result),
         "write_rps": _requests_per_second(outcome.writes_ok, result),
@@ -137,7 +140,7 @@ def _node_document(node: NodeOutcome, result: ScenarioResult) -> dict[str, Any]:
     """Serialize the request metrics of a node or member, without its name."""
     return {
         **copied_fields(node, "requests", "failed", "reads", "writes", "reads_failed", "writes_failed", "p50_us"),
-        **copied_fields(node, "p99_us"),
+        "p99_us": node.p99_us,
         "rps": _requests_per_second(node.ok, result),
     }
 
