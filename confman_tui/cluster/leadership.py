@@ -98,8 +98,8 @@ class LeaderTracker:
         """Admit a poll that was sent after its node's last one; count any other as dropped, and return False. Several
         drops in a row mean that the clock has jumped back: the poll is then admitted, and stored times are reset."""
         node = self.nodes[poll.node]
-        if node.poll is None or poll.sent > node.poll.sent:
-            node.last_dropped_poll, node.consecutive_drops = None, 0
+        if node.last_sent is None or poll.sent > node.last_sent:
+            node.last_sent, node.last_dropped_poll, node.consecutive_drops = poll.sent, None, 0
             return True
         follows = (
             node.last_dropped_poll is not None
@@ -110,7 +110,7 @@ class LeaderTracker:
         node.last_dropped_poll = poll
         if node.consecutive_drops < _CLOCK_STEP_POLLS:
             return False
-        node.last_dropped_poll, node.consecutive_drops = None, 0
+        node.last_sent, node.last_dropped_poll, node.consecutive_drops = poll.sent, None, 0
         self.proven_since = min(self.proven_since, poll.sent)
         self._proof_received_at = min(self._proof_received_at, poll.sent)
         self.leader_since = min(self.leader_since, poll.sent)

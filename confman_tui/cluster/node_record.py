@@ -39,6 +39,8 @@ class NodeRecord:
     """Since when the node has reported the next leader together with the previous leader's term."""
     failing_since: float | None = None
     """When the first of its consecutive failed polls ended; None while it responds."""
+    last_sent: float | None = None
+    """When the latest poll that arrived in order was sent, even if the node refused it."""
     last_dropped_poll: Poll | None = None
     consecutive_drops: int = 0
     refusal: PollKind | None = None

@@ -97,12 +97,12 @@ class ViewMachine:
         of order, or reports the next leader with the old term, as etcd does for a moment."""
         known = self._record
         self.changed = False
-        if (node := known.nodes.get(poll.node)) is None:
+        if (node := known.nodes.get(poll.node)) is None or not known.admit_in_order(poll):
             return ()
         self._facts = []
         if poll.kind.is_refusal:
             self._apply_refusal(node, poll)
-        elif known.admit_in_order(poll) and not known.is_premature(poll):
+        elif not known.is_premature(poll):
             self._apply_observation(node, poll)
         else:
             return ()

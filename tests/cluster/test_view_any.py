@@ -4,7 +4,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from confman_tui.cluster.states import FactKind, NodeState, Poll, PollKind
+from confman_tui.cluster.states import REFUSAL_STATES, FactKind, NodeState, Poll, PollKind
 from confman_tui.cluster.view import ViewMachine
 from tests.support.timelines import NODES
 
@@ -56,7 +56,9 @@ def leaders(view):
 
 def check_step(before, after, facts):
     """What must hold of one step, whatever was fed."""
-    assert leaders(after) == ([] if after.leader is None else [after.leader])
+    # a refusal hides a leader's state, but is no loss of the leader
+    shown = after.leader is not None and after.node(after.leader).state not in REFUSAL_STATES
+    assert leaders(after) == ([after.leader] if shown else [])
     assert (after.leader is None) == (after.leader_since is None)
     changes = [(fact.kind, fact.node) for fact in facts]
     assert len(set(changes)) == len(changes)
