@@ -11,7 +11,7 @@ from tests.support.stock_command import stock_command
 ROOT = Path(__file__).resolve().parents[1]
 SHORTEST = {
     "booking --writes 2000 --pairs 1 --engine-pairs 1 --seconds 0.3": "limit 600 MB",
-    "graph_cost": "worst part",
+    "graph_cost": "worst median",
     "locustfile --repeat 1 --seconds 1": "median ratio",
     "memory --seconds 3 --verify 100 mixed": "checked): bound",
     "observer_effect --repeat 1 --seconds 1 --delays 0 --sides stock,engine,unkept": "unkept    rps",

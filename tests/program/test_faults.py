@@ -63,9 +63,9 @@ def test_each_outage_has_its_own_cause_and_time_in_all_views(tmp_path):
     for outage, fault, gap in zip(outages, (faults[0], faults[2]), story.downtime_spans, strict=True):
         assert abs(outage.start - fault.at) <= outage.uncertainty_s + 0.05
         assert gap.start_s + story.origin == pytest.approx(outage.start, abs=0.001)
-        length = f"{outage.seconds:.2f} ± {outage.uncertainty_s:.2f} s"
-        assert f"write downtime {length}; {fault.text}" in report
-        assert f"write downtime {length}; {fault.text}" in " ".join(done.stdout.split())
+        line = f"write downtime {outage.seconds:.2f} ± {outage.uncertainty_s:.2f} s; {outage.reason.text}; {fault.text}"
+        assert line in report
+        assert line in " ".join(done.stdout.split())
     shown = load_graph_data(RunStore(tmp_path / "results").find(held.id), data.result, threading.Event()).history
     for outage in outages:
         under_cursor = shown.moment_at(outage.start + 0.05, outage.end + 1).outage

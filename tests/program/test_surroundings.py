@@ -82,7 +82,7 @@ def test_the_tui_follows_the_window_and_exits_130_when_it_closes(tmp_path):
 def test_a_headless_run_exits_130_when_its_terminal_closes(tmp_path):
     program = TerminalProgram([*SHORT_RUN[:-1], "60"], tmp_path)
     try:
-        program.wait_shows("write-1u started")
+        program.wait_shows("req/s")
         program.hang_up()
         assert program.wait_end() == 130
     finally:
