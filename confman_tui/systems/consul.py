@@ -65,6 +65,8 @@ _OUTCOME_BY_STATUS: Final = {
     413: Outcome(Meaning.REJECTED, True),
     429: Outcome(Meaning.THROTTLED, True),
 }
+_AUTOPILOT_HEALTH: Final = re.compile(rb'\s*\{\s*"Healthy"')
+"""The start of autopilot's report, which comes with the status 429 while a server is unhealthy."""
 _ERROR_MEANINGS: Final = (
     ("ACL not found", Meaning.LOGIN, True),
     ("Permission denied", Meaning.FORBIDDEN, True),
@@ -226,6 +228,8 @@ class Consul:
         text = line((body or b"")[:200].decode("utf-8", "replace"), 100)
         if code == 404 and not text:
             return Outcome(Meaning.MISSING, False)
+        if code == 429 and _AUTOPILOT_HEALTH.match(body or b""):
+            return Outcome(Meaning.DONE, False)
         if code == 429 and "concurrent connections" in text:
             text = f"too many connections from this address ({self.facts.connection_limit_setting})"
         if code == 413:

@@ -159,3 +159,15 @@ def test_a_list_of_servers_that_is_refused_is_not_needed_and_not_asked_for_again
     polls = [poll(reader, {**healthy(), SERVERS: answer}) for _ in range(100)]
     assert all(status.ready for status, _ in polls)
     assert sum(SERVERS in asked for _, asked in polls) == 1
+
+
+@pytest.mark.parametrize(
+    ("body", "meaning"),
+    [
+        (b'{"Healthy":false,"FailureTolerance":0,"Servers":[]}', Meaning.DONE),
+        (b'{\n    "Healthy": false', Meaning.DONE),
+        (b"rate limit exceeded", Meaning.THROTTLED),
+    ],
+)
+def test_autopilots_report_of_an_unhealthy_server_is_no_throttling(body, meaning):
+    assert CONSUL.outcome(429, body).meaning is meaning
