@@ -94,6 +94,8 @@ async def test_on_the_screen_a_killed_leader_is_followed_by_another_and_comes_ba
             assert state.config is not None
             assert state.config.system.startswith("etcd 3.")
             assert {"isolate", "mute"}.intersection(state.config.faults) == {"isolate"}
+            # until every member is seen to work, a kill must be confirmed
+            await until(lambda: state.health is not None and state.health.tolerates == 1, "a spare member")
             before = leader()
             await pilot.press("2", "k")
             await until(lambda: leader() not in (None, before), "another leader")
