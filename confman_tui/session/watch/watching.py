@@ -101,7 +101,7 @@ class WatchSession(Session):
             finding, word = seen.finding, Reason(seen.finding.kind.replace("_", " "))
             brief = not seen.active and seen.seconds < seen.times * LONGEST_ELECTION_S
             passing = brief and finding.kind in (Problem.NO_LEADER, Problem.MEMBER_NOT_READY)
-            text = finding.text + ", since cleared" * seen.cleared
+            text = finding.text + (", since cleared" if seen.cleared else "")
             if finding.kind is Problem.ALARM and finding.severity is Severity.CRITICAL:
                 yield ExitReason(EXIT_UNHEALTHY, text, Reason(f"{finding.subject} alarm"))
             elif finding.kind in CONTRADICTIONS:
