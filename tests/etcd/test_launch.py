@@ -9,6 +9,7 @@ import pytest
 from confman_tui.cli import make_demo
 from confman_tui.settings import resolve
 from tests.support.launches import check_manual_file_survives_a_kill
+from tests.support.needed_programs import missing
 from tests.support.waiting import DEADLINE_S, wait_for
 
 pytestmark = pytest.mark.etcd
@@ -20,7 +21,7 @@ def test_the_manuals_file_starts_a_plugins_store_that_comes_back(tmp_path):
 
 def test_a_variable_replaces_our_flag_and_a_snapshot_is_marked(monkeypatch):
     if (program := shutil.which("etcd")) is None:
-        pytest.skip("no etcd on the PATH")
+        missing("no etcd on the PATH")
     monkeypatch.setenv("ETCD_NAME", "meant for another etcd")
     variables = ["ETCD_HEARTBEAT_INTERVAL=77", "ETCD_SNAPSHOT_COUNT=3"]
     settings = resolve("status", {"launch": program, "launch-env": variables, "demo-nodes": "1"}, {}).settings

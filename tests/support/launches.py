@@ -8,10 +8,9 @@ import shutil
 import sys
 from pathlib import Path
 
-import pytest
-
 from confman_tui.cli import make_demo
 from confman_tui.settings import resolve
+from tests.support.needed_programs import missing
 from tests.support.plugins import EXAMPLE
 from tests.support.program import runs
 from tests.support.waiting import DEADLINE_S
@@ -75,7 +74,7 @@ def confman_build(folder: Path) -> tuple[Path, str]:
 def check_manual_file_survives_a_kill(folder: Path, name: str, program: str) -> None:
     """Start the cluster of one of the manual's files, kill and restart a node, and check that nothing is left."""
     if shutil.which(program) is None:
-        pytest.skip(f"no {program} on the PATH")
+        missing(f"no {program} on the PATH")
     write_manual_files(folder)
     with make_demo(resolve("status", {"launch": str(folder / name)}, {}).settings) as cluster:
         assert cluster.wait_ready(DEADLINE_S)
