@@ -21,6 +21,7 @@ pytestmark = pytest.mark.heavy
 
 PROBE_S = 0.1
 """The probe's interval."""
+POLL_TIMEOUT_S = 0.39
 
 
 def assert_same(document, report, rounds, home):
@@ -37,7 +38,8 @@ def assert_same(document, report, rounds, home):
     for row, gap in zip(document["rounds"], gaps, strict=True):
         most = tolerance(PROBE_S, row["uncertainty_s"], gap["uncertainty"])
         assert row["without_writes_s"] == pytest.approx(gap["seconds"], abs=most), (measured, seen)
-        assert row["detect_s"] <= max(row["agree_s"], row["first_write_s"])
+        # One poll may show both the loss and the agreement, which counts from its sending and not from its response.
+        assert row["detect_s"] <= max(row["agree_s"], row["first_write_s"]) + POLL_TIMEOUT_S
         # A paused leader's silence is known when a poll has waited for it in vain.
         assert row["detect_s"] >= (0.3 if row["fault"] == "pause" else 0.0)
         assert row["agree_s"] >= row["claim_s"]
