@@ -97,11 +97,17 @@ async def _resolve(cluster: ClusterConnection, settings: Settings, target: str) 
     leader = await _find_leader(cluster, settings)
     if target == "leader":
         return leader
-    await cluster.monitor.wait_for_conclusive_health()
-    for node in cluster.monitor.view.nodes:
-        if node.state is NodeState.FOLLOWER:
-            return node.node
-    raise UsageError(f"there is no follower: {cluster.monitor.describe_cluster_state()}")
+    monitor = cluster.monitor
+    await monitor.wait_for_conclusive_health()
+    # just after an election, the others may not have heard from the new leader
+    await monitor.wait_for(lambda view: bool(_followers(view)) or set(view.responding) <= {leader}, settings.wait_s)
+    if followers := _followers(monitor.view):
+        return followers[0]
+    raise UsageError(f"there is no follower: {monitor.describe_cluster_state()}")
+
+
+def _followers(view: ClusterView) -> list[str]:
+    return [node.node for node in view.nodes if node.state is NodeState.FOLLOWER]
 
 
 async def _inject(cluster: ClusterConnection, settings: Settings, kind: FaultKind, node: str) -> FaultCycle:
