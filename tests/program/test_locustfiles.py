@@ -81,8 +81,9 @@ def test_classes_listeners_and_imports_work_in_several_workers(node, tmp_path):
     write(
         tmp_path,
         """
-        import uuid
+        import threading, uuid
         from beside import NAME
+        has_napped = threading.Event()
         for event in ("init", "test_start", "test_stop", "quitting"):
             getattr(events, event).add_listener(lambda event=event, **_: print("fired", event))
         print("key", os.environ["BENCH_API_KEY"])
@@ -95,9 +96,12 @@ def test_classes_listeners_and_imports_work_in_several_workers(node, tmp_path):
             def nap(self):
                 with self.environment.events.request.measure("READ", NAME):
                     time.sleep(0.1)
+                has_napped.set()
 
         class Fast(FastHttpUser):
             host = "http://127.0.0.1:1"
+            def on_start(self):
+                has_napped.wait()  # or its own names may use up the rows first
             def on_stop(self):
                 print("stopped")
             @task
