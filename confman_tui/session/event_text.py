@@ -282,7 +282,7 @@ def _scenario_started_text(event: ScenarioStarted) -> str:
     people = "1 user" if event.users == 1 else f"{event.users} users"
     if event.rate is not None:
         people += f", {formatting.format_target_rate(event.rate)}"
-    span = "until stopped" if event.duration_s is None else f"{event.duration_s:.0f} s"
+    span = "until stopped" if event.duration_s is None else f"{round(event.duration_s, 1):g} s"
     parts = [people, span, f"{formatting.count(event.entries_before)} keys"]
     parts += [routing] if (routing := read_routing_text(event.reads)) else []
     parts += [event.step] if event.step else []
