@@ -8,9 +8,11 @@ greatest. A *median* (of runs, of a drill's rounds) differs: for an even count, 
 from __future__ import annotations
 
 from bisect import bisect_left
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import dataclass, fields
+from functools import cache, partial
 from itertools import accumulate
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 _UNITS_PER_PERCENT = 10_000
 """Scales percents to integers (99.9999 is the finest), because floating point would make some ranks off by one."""
@@ -32,6 +34,74 @@ PERCENTILES = (
     *(Percentile(f"p{one:g}", one, f"p{one:g}_us".replace(".", "")) for one in (50.0, 90.0, 95.0, 99.0, 99.9, 99.99)),
     Percentile("max", 100.0, "max_us"),
 )
+
+
+PercentileFields = dict[str, Any]
+"""Latencies in µs by field name, to pass as keywords to a class that has those percentiles."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class MedianAndTail:
+    """The latencies of successful requests in µs; None without any. A record has percentiles by deriving from this
+    class or a fuller one, so that saved runs hold them beside the record's own fields."""
+
+    p50_us: int | None
+    p99_us: int | None
+
+    @classmethod
+    @cache
+    def _own_percentiles(cls) -> tuple[Percentile, ...]:
+        names = {item.name for item in fields(cls)}
+        return tuple(one for one in PERCENTILES if one.field in names)
+
+    @classmethod
+    def percentiles_from(cls, latencies_at: Callable[[Sequence[float]], Iterable[int | None]]) -> PercentileFields:
+        """Return this class's percentiles, given a function from a list of percents to their latencies."""
+        own = cls._own_percentiles()
+        return {one.field: us for one, us in zip(own, latencies_at([one.percent for one in own]), strict=True)}
+
+    @classmethod
+    def percentiles_of(cls, counts: Mapping[int, int]) -> PercentileFields:
+        """Return this class's percentiles of a histogram that maps latencies to counts; None if it is empty."""
+        return cls.percentiles_from(partial(histogram_percentiles, counts)) if counts else cls.no_percentiles()
+
+    @classmethod
+    def no_percentiles(cls) -> PercentileFields:
+        return cls.percentiles_named(lambda name: None)
+
+    @classmethod
+    def percentiles_named(cls, latency_of: Callable[[str], int | None]) -> PercentileFields:
+        """Return this class's percentiles, given a function from a field's name to its latency."""
+        return {one.field: latency_of(one.field) for one in cls._own_percentiles()}
+
+    @classmethod
+    def percentiles_in(cls, record: MedianAndTail) -> PercentileFields:
+        """Copy this class's percentiles from a record that has at least those."""
+        return cls.percentiles_named(partial(getattr, record))
+
+    @classmethod
+    def highest_percentiles(cls, records: Sequence[MedianAndTail]) -> PercentileFields:
+        """Return each percentile's highest value among the records, which bounds that of their requests together."""
+        return cls.percentiles_named(
+            lambda name: max((us for record in records if (us := getattr(record, name)) is not None), default=None)
+        )
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Percentiles(MedianAndTail):
+    """The percentiles that graphs and tables show."""
+
+    p95_us: int | None
+    max_us: int | None
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class AllPercentiles(Percentiles):
+    """Every one of `PERCENTILES`, for a whole run."""
+
+    p90_us: int | None
+    p999_us: int | None
+    p9999_us: int | None
 
 
 def nearest_rank(percent: float, count: int) -> int:

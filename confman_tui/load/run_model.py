@@ -8,10 +8,10 @@ from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from pathlib import Path
-from typing import NamedTuple
 
 from confman_tui.clients.tls import DEFAULT_TLS_OPTIONS, TlsOptions
 from confman_tui.core.local_limits import LocalLimit
+from confman_tui.core.percentiles import AllPercentiles, MedianAndTail, Percentiles
 from confman_tui.core.secret import Secret
 from confman_tui.settings.options.run_parameters import RunParameters
 from confman_tui.settings.scenarios import REQUEST_TIMEOUT_S, ReadRouting, Routing, Target
@@ -139,20 +139,21 @@ class RunPlan(RunParameters):
 
 
 @dataclass(frozen=True, slots=True)
-class OperationSample:
+class OperationSample(MedianAndTail):
     """The requests of one kind that ended within one second."""
 
     ok: int
     failed: int
-    p50_us: int | None = None
-    p99_us: int | None = None
     latencies: Mapping[int, int] = field(default_factory=dict, compare=False, repr=False)
     """The number of successful requests by latency in µs. Empty after `SecondSample.compacted`."""
 
     @classmethod
-    def merged(cls, parts: Collection[OperationSample]) -> OperationSample:
-        latencies = merged_latencies(part.latencies for part in parts)
-        return cls(sum(part.ok for part in parts), sum(part.failed for part in parts), latencies=latencies)
+    def merged(cls, parts: Collection[OperationSample], latencies: Mapping[int, int] | None = None) -> OperationSample:
+        """Add up samples, without percentiles. Pass their merged ``latencies`` if these are at hand."""
+        if latencies is None:
+            latencies = merged_latencies(part.latencies for part in parts)
+        ok, failed = sum(part.ok for part in parts), sum(part.failed for part in parts)
+        return cls(ok, failed, latencies, **cls.no_percentiles())
 
 
 def merged_latencies(parts: Iterable[Mapping[int, int]]) -> Mapping[int, int]:
@@ -169,7 +170,8 @@ def merged_latencies(parts: Iterable[Mapping[int, int]]) -> Mapping[int, int]:
 SLICES_PER_S = 10
 
 
-class Slice(NamedTuple):
+@dataclass(frozen=True, slots=True)
+class Slice(Percentiles):
     """The requests that ended within 100 ms, for graphs. Percentiles are up to 3 % too low, and are shared with
     neighbouring slices where one has too few requests. Two samples may each hold a part of the same slice."""
 
@@ -178,16 +180,12 @@ class Slice(NamedTuple):
     reads_ok: int
     writes_ok: int
     failed: Mapping[Cause, int]
-    p50_us: int | None = None
-    p95_us: int | None = None
-    p99_us: int | None = None
-    max_us: int | None = None
 
 
 @dataclass(frozen=True, slots=True)
-class SecondSample:
-    """The exact metrics of the requests that ended within one second of a run, [start, end). Latencies are of the
-    successful requests, and None without any. ``per_node`` counts the requests by node."""
+class SecondSample(Percentiles):
+    """The exact metrics of the requests that ended within one second of a run, [start, end).
+    ``per_node`` counts the requests by node."""
 
     start: float
     end: float
@@ -195,10 +193,6 @@ class SecondSample:
     reads_ok: int
     writes_ok: int
     failed: Mapping[Cause, int]
-    p50_us: int | None
-    p95_us: int | None
-    p99_us: int | None
-    max_us: int | None
     in_flight: int
     oldest_in_flight_s: float
     per_node: Mapping[str, int]
@@ -249,9 +243,7 @@ class SecondSample:
     def combined(self, kinds: Collection[OperationKind]) -> OperationSample:
         """Return the sum of this second's samples of the given kinds of operation."""
         parts = [part for kind, part in self.operations.items() if kind in kinds]
-        every = len(parts) == len(self.operations)
-        latencies = self.latencies if every else merged_latencies(part.latencies for part in parts)
-        return OperationSample(sum(part.ok for part in parts), sum(part.failed for part in parts), latencies=latencies)
+        return OperationSample.merged(parts, self.latencies if len(parts) == len(self.operations) else None)
 
     def compacted(self) -> SecondSample:
         """Return a copy that takes less memory: it has no per-operation latencies and no list of stalled users."""
@@ -269,16 +261,14 @@ class SecondSample:
 
 
 @dataclass(frozen=True, slots=True)
-class OpeningSeconds:
+class OpeningSeconds(MedianAndTail):
     """The metrics of a run's first seconds, when connections are set up and the server warms up. The fields that start
     with ``rest_`` describe the remainder of the run."""
 
     seconds: float
     ok: int
     failures: int
-    p50_us: int | None
-    p99_us: int | None
-    max_us: int | None
+    max_us: int | None = field(kw_only=True)
     left_out: bool
     """Whether the run's totals exclude these seconds, which they do only if a warm-up was configured."""
     rest_rps: float
@@ -292,32 +282,23 @@ class OpeningSeconds:
 
 
 @dataclass(frozen=True, slots=True)
-class UncorrectedLatencies:
+class UncorrectedLatencies(AllPercentiles):
     """An open loop's latencies from each request's actual start: not corrected for coordinated omission."""
 
-    p50_us: int | None
-    p90_us: int | None
-    p95_us: int | None
-    p99_us: int | None
-    p999_us: int | None
-    p9999_us: int | None
-    max_us: int | None
     histogram: str
     """Encoded like `RunOutcome.histogram`."""
 
 
 @dataclass(frozen=True, slots=True)
-class NodeOutcome:
+class NodeOutcome(MedianAndTail):
     """The totals of a run's requests to one node. A redirected request counts, with its whole latency, for the node
-    that it was first sent to. Percentiles are of the successful requests, and None without any."""
+    that it was first sent to."""
 
     node: str
     reads_ok: int
     writes_ok: int
     reads_failed: int
     writes_failed: int
-    p50_us: int | None
-    p99_us: int | None
 
     @property
     def ok(self) -> int:
@@ -341,16 +322,12 @@ class NodeOutcome:
 
 
 @dataclass(frozen=True, slots=True)
-class OperationOutcome:
-    """A run's requests of one kind. Latencies are of the successful ones, and None without any."""
+class OperationOutcome(Percentiles):
+    """A run's requests of one kind."""
 
     ok: int
     failures: int
-    p50_us: int | None
-    p95_us: int | None
-    p99_us: int | None
-    p999_us: int | None
-    max_us: int | None
+    p999_us: int | None = field(kw_only=True)
     histogram: str
     """Encoded like `RunOutcome.histogram`."""
 
@@ -369,7 +346,7 @@ class TaskError:
 
 
 @dataclass(frozen=True, slots=True)
-class RunOutcome:
+class RunOutcome(AllPercentiles):
     """The totals of one run. Latencies count from each request's intended start (closed loop: actual start).
     ``per_node`` counts the requests by node, and ``redirected`` those that followed a redirect."""
 
@@ -382,13 +359,6 @@ class RunOutcome:
     """The number of failures by normalised error text, which has no key or URL path in it."""
     reads_ok: int
     writes_ok: int
-    p50_us: int | None
-    p90_us: int | None
-    p95_us: int | None
-    p99_us: int | None
-    p999_us: int | None
-    p9999_us: int | None
-    max_us: int | None
     histogram: str
     """HdrHistogram of successful requests (1 µs to 60 s, 3 digits), its V2 encoding in base64."""
     read_histogram: str

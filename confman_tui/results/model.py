@@ -15,6 +15,7 @@ from confman_tui.cluster.node_usage import NodeResources
 from confman_tui.cluster.polling_mode import MonitoringLoad
 from confman_tui.cluster.states import Fact
 from confman_tui.core.errors import ExitReason, exit_code_of
+from confman_tui.core.percentiles import Percentiles
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import Verification
@@ -65,7 +66,7 @@ class Spread:
 
 
 @dataclass(frozen=True, slots=True)
-class Repetition:
+class Repetition(Percentiles):
     """One repeat of a scenario. ``rps`` counts only successes; ``entries_before``: keys stored at its start."""
 
     number: int
@@ -75,10 +76,6 @@ class Repetition:
     requests: int
     failures: int
     rps: float
-    p50_us: int | None
-    p95_us: int | None
-    p99_us: int | None
-    max_us: int | None
     stopped_early: bool
     """Whether the run was stopped before its end, which excludes it from the statistics over the repeats."""
     client_stall_s: float | None = None

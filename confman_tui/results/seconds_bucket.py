@@ -5,12 +5,14 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
-from typing import NamedTuple, Self
+from typing import Self
 
+from confman_tui.core.percentiles import Percentiles
 from confman_tui.load.run_model import SLICES_PER_S, Cause, SecondSample, Slice
 
 
-class RequestStep(NamedTuple):
+@dataclass(frozen=True, slots=True)
+class RequestStep(Percentiles):
     """The requests that ended in [start, end), which a graph draws as one level: a `Slice` or a `SecondsBucket`."""
 
     start: float
@@ -18,26 +20,18 @@ class RequestStep(NamedTuple):
     reads_ok: int
     writes_ok: int
     failed: Mapping[Cause, int]
-    p50_us: int | None = None
-    p95_us: int | None = None
-    p99_us: int | None = None
-    max_us: int | None = None
 
 
 @dataclass(frozen=True, slots=True)
-class SecondsBucket:
-    """Counts of successful (``ok``) and failed requests, and latencies, of one scenario. Times are epoch seconds."""
+class SecondsBucket(Percentiles):
+    """Counts of successful (``ok``) and failed requests of one scenario, and the highest per-second value of each
+    percentile. Times are epoch seconds."""
 
     start: float
     end: float
     ok: int
     writes_ok: int
     failed: Mapping[Cause, int]
-    p50_us: int | None
-    """The highest per-second value, as for the other percentiles; None if no request succeeded."""
-    p95_us: int | None
-    p99_us: int | None
-    max_us: int | None
     scenario: str = ""
     slices: tuple[Slice, ...] = ()
     """When the requests ended; empty if that is unknown, or after merging."""
@@ -57,21 +51,20 @@ class SecondsBucket:
     @staticmethod
     def from_sample(sample: SecondSample, scenario: str) -> SecondsBucket:
         counts = sample.ok, sample.writes_ok, {cause: count for cause, count in sample.failed.items() if count}
-        latencies = sample.p50_us, sample.p95_us, sample.p99_us, sample.max_us
-        return SecondsBucket(sample.start, sample.end, *counts, *latencies, scenario, sample.slices)
+        percentiles = Percentiles.percentiles_in(sample)
+        return SecondsBucket(sample.start, sample.end, *counts, scenario, sample.slices, **percentiles)
 
     def steps(self, *, fine: bool) -> list[RequestStep]:
         """Return the slices if ``fine`` is set and they are known, else the whole bucket. A slice that the bucket
         shares with its neighbour is cut to the bucket's part."""
         if not (fine and self.slices):
-            latencies = self.p50_us, self.p95_us, self.p99_us, self.max_us
-            return [RequestStep(self.start, self.end, self.reads_ok, self.writes_ok, self.failed, *latencies)]
+            return [_step(self.start, self.end, self)]
         steps = []
         for part in self.slices:
             start, end = part.number / SLICES_PER_S, (part.number + 1) / SLICES_PER_S
             if start < self.end and self.start < end:
                 start, end = max(start, self.start), min(end, self.end)
-            steps.append(RequestStep(start, end, *part[1:]))
+            steps.append(_step(start, end, part))
         return steps
 
     def merged_with(self, later: Self) -> Self:
@@ -81,15 +74,10 @@ class SecondsBucket:
             ok=self.ok + later.ok,
             writes_ok=self.writes_ok + later.writes_ok,
             failed=Counter(self.failed) + Counter(later.failed) if later.failed else self.failed,
-            p50_us=_max_ignoring_none(self.p50_us, later.p50_us),
-            p95_us=_max_ignoring_none(self.p95_us, later.p95_us),
-            p99_us=_max_ignoring_none(self.p99_us, later.p99_us),
-            max_us=_max_ignoring_none(self.max_us, later.max_us),
             slices=(),
+            **Percentiles.highest_percentiles((self, later)),
         )
 
 
-def _max_ignoring_none(first: int | None, second: int | None) -> int | None:
-    if first is None:
-        return second
-    return first if second is None else max(first, second)
+def _step(start: float, end: float, part: Slice | SecondsBucket) -> RequestStep:
+    return RequestStep(start, end, part.reads_ok, part.writes_ok, part.failed, **Percentiles.percentiles_in(part))

@@ -32,7 +32,23 @@ PLAN = RunPlan(
     keys=(("bench-a", "k"),),
     api_key="secret",
 )
-IDLE = SecondSample(0.0, 1.0, 10, 100, 0, {}, 1000, 2000, 3000, 4000, 3, 0.01, {}, engine_cpu=0.2, hub_lag_s=0.001)
+IDLE = SecondSample(
+    0.0,
+    1.0,
+    10,
+    100,
+    0,
+    {},
+    3,
+    0.01,
+    {},
+    p50_us=1000,
+    p95_us=2000,
+    p99_us=3000,
+    max_us=4000,
+    engine_cpu=0.2,
+    hub_lag_s=0.001,
+)
 BUSY = replace(IDLE, engine_cpu=0.97)
 LATE = replace(IDLE, hub_lag_s=0.045)
 WATCHED = GeneratorSample(1.0, 1.0, 0.6, 1.2, 0.001, None)

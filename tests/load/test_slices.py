@@ -34,7 +34,8 @@ def slices(second):
 
 def test_a_request_counts_for_the_slice_in_which_it_ended():
     found = slices(counted([(0.05, "GET", 1, None), (0.06, "PUT", 1, None), (0.75, "PUT", 9, Cause.REFUSED)]))
-    assert {number: one[1:4] for number, one in found.items()} == {0: (1, 1, {}), 7: (0, 0, {Cause.REFUSED: 1})}
+    counts = {number: (one.reads_ok, one.writes_ok, one.failed) for number, one in found.items()}
+    assert counts == {0: (1, 1, {}), 7: (0, 0, {Cause.REFUSED: 1})}
     assert found[7].p50_us is None
 
 

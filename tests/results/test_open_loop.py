@@ -14,7 +14,9 @@ from confman_tui.results.model import RateChange
 from confman_tui.results.tables.results_table import results_table
 from tests.support import result_samples
 
-ACTUAL = UncorrectedLatencies(1_010, 1_500, 2_140, 5_160, 13_000, 23_000, 27_800, "SElTVB==")
+ACTUAL = UncorrectedLatencies(
+    "SElTVB==", p50_us=1_010, p90_us=1_500, p95_us=2_140, p99_us=5_160, p999_us=13_000, p9999_us=23_000, max_us=27_800
+)
 
 
 def open_loop(**changes):
@@ -56,7 +58,7 @@ def test_a_closed_loop_has_no_such_fields():
 
 
 def test_a_run_without_any_success_is_still_an_open_loop():
-    nothing = UncorrectedLatencies(None, None, None, None, None, None, None, "")
+    nothing = UncorrectedLatencies("", **UncorrectedLatencies.no_percentiles())
     result = open_loop(outcome=result_samples.outcome(uncorrected=nothing, p50_us=None))
     document = scenario_document(result)
     assert document["uncorrected"]["p99_us"] is None

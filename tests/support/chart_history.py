@@ -18,7 +18,7 @@ from confman_tui.session import events
 NODES = ("http://127.0.0.1:6100", "http://127.0.0.1:6200", "http://127.0.0.1:6300")
 T0 = 1_800_000_000.0
 
-SAMPLE = SecondSample(T0, T0 + 1, 1, 0, 10, {}, 100, 200, 300, 400, 0, 0.0, {}, 0.0, 0.0)
+SAMPLE = SecondSample(T0, T0 + 1, 1, 0, 10, {}, 0, 0.0, {}, 0.0, 0.0, p50_us=100, p95_us=200, p99_us=300, max_us=400)
 
 
 def view(at: float, *states: NodeState, leader: str | None = None, term: int = 6, since: float = T0) -> ClusterView:
@@ -195,9 +195,22 @@ class Feed:
         gauss = self._random.gauss
         ok = max(0, round(gauss(205, 9)))
         sample = SecondSample(
-            at - 1, at, 10, 0, ok, {}, round(gauss(36_000, 1500)), round(gauss(70_000, 4000)),
-            round(gauss(105_000, 9000)), round(gauss(150_000, 20_000)), 10, 0.1, {NODES[0]: ok}, 0.2, 0.001,
-        )  # fmt: skip
+            at - 1,
+            at,
+            10,
+            0,
+            ok,
+            {},
+            10,
+            0.1,
+            {NODES[0]: ok},
+            0.2,
+            0.001,
+            p50_us=round(gauss(36_000, 1500)),
+            p95_us=round(gauss(70_000, 4000)),
+            p99_us=round(gauss(105_000, 9000)),
+            max_us=round(gauss(150_000, 20_000)),
+        )
         if self._leader is None:
             causes = (Cause.REFUSED, Cause.NO_LEADER) if self._rounds % 3 else (Cause.TIMEOUT,)
             failed = {cause: 30 + self._random.randrange(60) for cause in causes}
@@ -209,7 +222,7 @@ class Feed:
 
 def _result(name: str, start: float, end: float) -> ScenarioResult:
     outcome = RunOutcome(
-        start, end, 6000, 12, {Cause.REFUSED: 12}, {}, 0, 5988, 36_000, 60_000, 70_000, 105_000, 140_000, 150_000,
-        160_000, "", "", "", {}, 0, (), False,
+        start, end, 6000, 12, {Cause.REFUSED: 12}, {}, 0, 5988, "", "", "", {}, 0, (), False,
+        p50_us=36_000, p90_us=60_000, p95_us=70_000, p99_us=105_000, p999_us=140_000, p9999_us=150_000, max_us=160_000,
     )  # fmt: skip
     return ScenarioResult(name, "small", 10, end - start, 1024, 100, outcome, (), None, ())

@@ -140,8 +140,8 @@ def figures(took: Counter[int], reads: int, writes: int, seconds: int = 60, **ch
     found = percentiles_us(held, percents)
     encoded = encode(held.histogram())
     by_node = (
-        NodeOutcome(NODES[0], reads, writes // 3, 0, 77, 2_100, 9_000),
-        NodeOutcome(NODES[1], 0, writes - writes // 3, 0, 9, 2_400, 9_900),
+        NodeOutcome(NODES[0], reads, writes // 3, 0, 77, p50_us=2_100, p99_us=9_000),
+        NodeOutcome(NODES[1], 0, writes - writes // 3, 0, 9, p50_us=2_400, p99_us=9_900),
     )
     totals = outcome(
         ended=START + seconds,

@@ -123,8 +123,8 @@ def outcome(**changes: Any) -> RunOutcome:
         files=(),
         stopped_early=False,
         by_node=(
-            NodeOutcome(NODES[0], 0, 494, 0, 6, 30_000, 90_111),
-            NodeOutcome(NODES[1], 0, 826, 0, 6, 36_000, 120_222),
+            NodeOutcome(NODES[0], 0, 494, 0, 6, p50_us=30_000, p99_us=90_111),
+            NodeOutcome(NODES[1], 0, 826, 0, 6, p50_us=36_000, p99_us=120_222),
         ),
     )
     return replace(base, **changes)
@@ -132,16 +132,19 @@ def outcome(**changes: Any) -> RunOutcome:
 
 def through_balancer() -> RunOutcome:
     """A run through one load balancer, with some requests that got no response."""
-    members = (NodeOutcome("", 0, 0, 0, 12, None, None), NodeOutcome("n1", 0, 1320, 0, 0, 30_000, 90_111))
+    members = (
+        NodeOutcome("", 0, 0, 0, 12, p50_us=None, p99_us=None),
+        NodeOutcome("n1", 0, 1320, 0, 0, p50_us=30_000, p99_us=90_111),
+    )
     return outcome(by_member=members)
 
 
 def read_by_node() -> RunOutcome:
     """A run in which the first node was read from three times as often as the last, which failed now and then."""
     by_node = (
-        NodeOutcome(NODES[0], 900, 0, 0, 0, 2_000, 9_000),
-        NodeOutcome(NODES[1], 0, 40, 0, 0, 30_000, 60_000),
-        NodeOutcome(NODES[2], 290, 0, 10, 0, 4_000, 12_000),
+        NodeOutcome(NODES[0], 900, 0, 0, 0, p50_us=2_000, p99_us=9_000),
+        NodeOutcome(NODES[1], 0, 40, 0, 0, p50_us=30_000, p99_us=60_000),
+        NodeOutcome(NODES[2], 290, 0, 10, 0, p50_us=4_000, p99_us=12_000),
     )
     counts = {"requests": 1240, "failures": 10, "failures_by_cause": {Cause.REFUSED: 10}, "reads_ok": 1190}
     return outcome(by_node=by_node, per_node={held.node: held.requests for held in by_node}, writes_ok=40, **counts)

@@ -94,14 +94,15 @@ def outcome(started: float, ended: float, *, failures: int = 0, requests: int = 
     encoded = histogram.encode().decode()
     half = requests // 2
     by_node = (
-        NodeOutcome(NODES[0], 0, half - failures, 0, failures, 36_100, 101_000),
-        NodeOutcome(NODES[1], 0, requests - half, 0, 0, 40_300, 131_000),
+        NodeOutcome(NODES[0], 0, half - failures, 0, failures, p50_us=36_100, p99_us=101_000),
+        NodeOutcome(NODES[1], 0, requests - half, 0, 0, p50_us=40_300, p99_us=131_000),
     )
     return RunOutcome(
         started, ended, requests, failures, {Cause.REFUSED: failures} if failures else {},
         {"ConnectionRefusedError(111, 'Connection refused')": failures} if failures else {},
-        0, requests - failures, 38_200, 61_000, 71_500, 120_300, 410_000, 1_610_000, 1_630_000,
-        encoded, "", encoded, {NODES[0]: half, NODES[1]: requests - half}, 4, (), False, by_node=by_node,
+        0, requests - failures, encoded, "", encoded, {NODES[0]: half, NODES[1]: requests - half}, 4, (), False,
+        by_node=by_node, p50_us=38_200, p90_us=61_000, p95_us=71_500, p99_us=120_300, p999_us=410_000,
+        p9999_us=1_610_000, max_us=1_630_000,
     )  # fmt: skip
 
 
@@ -118,11 +119,23 @@ def sample(at: float, rate: int, *, failed: int = 0, slow: int = 0) -> SecondSam
     """One second of a run, with a little unrest that repeats."""
     wobble = int(at) * 37 % 17
     return SecondSample(
-        at, at + 1, 10, 0, rate + wobble if rate else 0, {Cause.REFUSED: failed} if failed else {},
-        36_000 + 300 * wobble if rate else None, 66_000 + 500 * wobble if rate else None,
-        110_000 + 900 * wobble if rate else None, 160_000 + 2000 * wobble + slow if rate else None,
-        10, 0.03, {NODES[0]: rate}, 0.31, 0.0004, latencies=_latencies(rate + wobble, wobble) if rate else {},
-    )  # fmt: skip
+        at,
+        at + 1,
+        10,
+        0,
+        rate + wobble if rate else 0,
+        {Cause.REFUSED: failed} if failed else {},
+        10,
+        0.03,
+        {NODES[0]: rate},
+        0.31,
+        0.0004,
+        p50_us=36_000 + 300 * wobble if rate else None,
+        p95_us=66_000 + 500 * wobble if rate else None,
+        p99_us=110_000 + 900 * wobble if rate else None,
+        max_us=160_000 + 2000 * wobble + slow if rate else None,
+        latencies=_latencies(rate + wobble, wobble) if rate else {},
+    )
 
 
 def _latencies(requests: int, wobble: int) -> dict[int, int]:

@@ -125,7 +125,16 @@ async def test_the_details_show_both_while_it_runs_and_afterwards(tmp_path):
         done = screen_story.result("write-10u", 256, at, at + 15)
         outcome = replace(
             done.outcome,
-            uncorrected=UncorrectedLatencies(2_000, 3_000, 4_000, 12_300, 50_000, 60_000, 70_000, ""),
+            uncorrected=UncorrectedLatencies(
+                "",
+                p50_us=2_000,
+                p90_us=3_000,
+                p95_us=4_000,
+                p99_us=12_300,
+                p999_us=50_000,
+                p9999_us=60_000,
+                max_us=70_000,
+            ),
             not_started=45,
             schedule_lag_s=1.25,
             redirect_p50_us=452,

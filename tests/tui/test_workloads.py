@@ -24,7 +24,8 @@ async def test_a_chosen_preset_gets_a_row_with_live_results_per_operation(tmp_pa
         assert board.asked("run_scenarios") == [("run_scenarios", ("ycsb-a",))]
         at = board.clock.now
         sample = replace(
-            result_samples.sample(), operations={OperationKind.OVERWRITE: OperationSample(7, 0, 1000, 43_200)}
+            result_samples.sample(),
+            operations={OperationKind.OVERWRITE: OperationSample(7, 0, p50_us=1000, p99_us=43_200)},
         )
         await board.emit(PhaseChanged(Phase.RUNNING, at), ScenarioStarted("ycsb-a", at, 10, 30.0, 100, 1000))
         await board.emit(SampleRecorded("ycsb-a", sample, None, 1))

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from confman_tui.core.percentiles import histogram_percentiles
 from confman_tui.load.metrics.second_counts import SecondCounts, SliceCounts, add_counts
 from confman_tui.load.run_model import SLICES_PER_S, Slice, merged_latencies
 
@@ -23,12 +22,12 @@ def slices_of(second: SecondCounts) -> tuple[Slice, ...]:
         add_counts(whole.latencies, part.latencies)
     if sum(part.requests for part in by_number.values()) != second.requests:
         return ()
-    percentiles: dict[int, list[int]] = {}
+    percentiles = dict.fromkeys(by_number, Slice.no_percentiles())
     for group in _percentile_groups(by_number):
         latencies = merged_latencies(by_number[number].latencies for number in group)
-        percentiles |= dict.fromkeys(group, histogram_percentiles(latencies, (50, 95, 99, 100)))
+        percentiles |= dict.fromkeys(group, Slice.percentiles_of(latencies))
     return tuple(
-        Slice(number, part.reads_ok, part.writes_ok, part.failed, *percentiles.get(number, ()))
+        Slice(number, part.reads_ok, part.writes_ok, part.failed, **percentiles[number])
         for number, part in sorted(by_number.items())
     )
 

@@ -4,10 +4,9 @@ from __future__ import annotations
 
 from collections import Counter, defaultdict, deque
 from collections.abc import Collection, Mapping
-from dataclasses import asdict
 
 from confman_tui.cluster.polling_mode import late_write_s
-from confman_tui.core.percentiles import histogram_percentiles
+from confman_tui.core.percentiles import MedianAndTail, PercentileFields, histogram_percentiles
 from confman_tui.load.metrics.histogram import LatencyCounts, encode, percentiles_us
 from confman_tui.load.metrics.second_counts import (
     NO_NODE,
@@ -38,7 +37,6 @@ MAX_OPENING_SHARE = 0.4
 """The opening seconds are not reported separately if they exceed this share of the run."""
 _RECENT_SECONDS = 3
 """`RunTotals.stall_threshold_s` is derived from the highest p99 latency of this many recent seconds."""
-_RUN_PERCENTS = (50.0, 90.0, 95.0, 99.0, 99.9, 99.99)
 
 
 class _SumsByNode:
@@ -91,8 +89,8 @@ class _SumsByNode:
     def _outcome_of_node(self, node: str) -> NodeOutcome:
         reads_ok, reads_failed = self.counts_of(READ_KINDS, node)
         writes_ok, writes_failed = self.counts_of(WRITE_KINDS, node)
-        percents = percentiles_us(self.latencies_of(node=node), (50.0, 99.0))
-        return NodeOutcome(node, reads_ok, writes_ok, reads_failed, writes_failed, *percents.values())
+        percentiles = _percentiles(NodeOutcome, self.latencies_of(node=node))
+        return NodeOutcome(node, reads_ok, writes_ok, reads_failed, writes_failed, **percentiles)
 
 
 class _SummedSecondCounts:
@@ -185,13 +183,13 @@ class RunTotals:
         self._add_to_totals(second, opening=opening)
         sent = second.by_operation()
         latencies = merged_latencies(counts.latencies for counts in sent.values())
-        p50, p95, p99, greatest = histogram_percentiles(latencies, (50, 95, 99, 100)) if latencies else [None] * 4
-        known = (p50, p99) if len(sent) == 1 else None
+        percentiles = SecondSample.percentiles_of(latencies)
+        known = OperationSample.percentiles_named(percentiles.get) if len(sent) == 1 else None
         operations = {kind: _operation_sample(counts, known) for kind, counts in sent.items()}
         reads = [part for kind, part in operations.items() if kind in READ_KINDS]
         writes = [part for kind, part in operations.items() if kind in WRITE_KINDS]
         actual = histogram_percentiles(second.uncorrected, (50, 99, 100)) if second.uncorrected else [None] * 3
-        if p99 is not None:
+        if (p99 := percentiles["p99_us"]) is not None:
             self._recent_p99_us.append(p99)
             self.stall_threshold_s = late_write_s(max(self._recent_p99_us) / 1e6)
         causes, texts = _failures_by_cause_and_text(second.failures)
@@ -202,10 +200,7 @@ class RunTotals:
             reads_ok=sum(part.ok for part in reads),
             writes_ok=sum(part.ok for part in writes),
             failed=causes,
-            p50_us=p50,
-            p95_us=p95,
-            p99_us=p99,
-            max_us=greatest,
+            **percentiles,
             in_flight=second.in_flight,
             oldest_in_flight_s=second.oldest_in_flight_s,
             per_node={node: count for node, count in request_counts(second.by_node).items() if node != NO_NODE},
@@ -259,7 +254,8 @@ class RunTotals:
             error_texts=texts,
             reads_ok=reads_ok,
             writes_ok=writes_ok,
-            **asdict(_uncorrected_percentiles(whole)),
+            **_percentiles(RunOutcome, whole),
+            histogram=encode(whole.histogram()),
             read_histogram=encode(reads.histogram()),
             write_histogram=encode(writes.histogram()),
             per_node={node_outcome.node: node_outcome.requests for node_outcome in by_node},
@@ -271,7 +267,7 @@ class RunTotals:
             redirect_p50_us=percentiles_us(sums.redirects, (50.0,))[50.0],
             redirect_max_us=sums.redirects.max_us,
             opening=self._opening_metrics(ended, is_warmup=left_out),
-            uncorrected=_uncorrected_percentiles(sums.uncorrected) if self._open_loop else None,
+            uncorrected=_uncorrected_latencies(sums.uncorrected) if self._open_loop else None,
             not_started=self._not_started,
             schedule_lag_s=sums.schedule_lag_s,
             by_node=by_node,
@@ -290,14 +286,12 @@ class RunTotals:
         if seconds <= 0 or rest_s <= 0 or (not is_warmup and seconds > MAX_OPENING_SHARE * (seconds + rest_s)):
             return None
         first, rest = self._opening_sums.nodes.latencies_of(), self._after_opening.nodes.latencies_of()
-        first_percents, rest_percents = (percentiles_us(counts, (50.0, 99.0)) for counts in (first, rest))
+        rest_percents = percentiles_us(rest, (50.0, 99.0))
         return OpeningSeconds(
             seconds=seconds,
             ok=self._opening_sums.nodes.ok.total(),
             failures=self._opening_sums.nodes.failed.total(),
-            p50_us=first_percents[50.0],
-            p99_us=first_percents[99.0],
-            max_us=first.max_us,
+            **_percentiles(OpeningSeconds, first),
             left_out=is_warmup,
             rest_rps=self._after_opening.nodes.ok.total() / rest_s,
             rest_p50_us=rest_percents[50.0],
@@ -305,16 +299,18 @@ class RunTotals:
         )
 
 
+def _percentiles(kind: type[MedianAndTail], counts: LatencyCounts) -> PercentileFields:
+    return kind.percentiles_from(counts.nearest_ranks) if counts.total else kind.no_percentiles()
+
+
 def _operation_outcome(counts: LatencyCounts, ok: int, failed: int) -> OperationOutcome:
-    p50, p95, p99, p999 = percentiles_us(counts, (50.0, 95.0, 99.0, 99.9)).values()
-    return OperationOutcome(ok, failed, p50, p95, p99, p999, counts.max_us, encode(counts.histogram()))
+    return OperationOutcome(ok, failed, encode(counts.histogram()), **_percentiles(OperationOutcome, counts))
 
 
-def _operation_sample(counts: OperationCounts, p50_and_p99: tuple[int | None, int | None] | None) -> OperationSample:
-    """Return one operation's sample. Pass ``p50_and_p99`` if already computed, to save sorting on the load thread."""
-    latencies = counts.latencies
-    p50, p99 = p50_and_p99 or (histogram_percentiles(latencies, (50, 99)) if latencies else (None, None))
-    return OperationSample(counts.ok, counts.failed, p50, p99, latencies)
+def _operation_sample(counts: OperationCounts, known: PercentileFields | None) -> OperationSample:
+    """Return one operation's sample. Pass its percentiles if they are ``known``, to save sorting on the load thread."""
+    percentiles = known or OperationSample.percentiles_of(counts.latencies)
+    return OperationSample(counts.ok, counts.failed, counts.latencies, **percentiles)
 
 
 def _failures_by_cause_and_text(failures: Mapping[FailureKey, int]) -> tuple[dict[Cause, int], dict[str, int]]:
@@ -326,6 +322,5 @@ def _failures_by_cause_and_text(failures: Mapping[FailureKey, int]) -> tuple[dic
     return causes, texts
 
 
-def _uncorrected_percentiles(counts: LatencyCounts) -> UncorrectedLatencies:
-    p50, p90, p95, p99, p999, p9999 = percentiles_us(counts, _RUN_PERCENTS).values()
-    return UncorrectedLatencies(p50, p90, p95, p99, p999, p9999, counts.max_us, encode(counts.histogram()))
+def _uncorrected_latencies(counts: LatencyCounts) -> UncorrectedLatencies:
+    return UncorrectedLatencies(encode(counts.histogram()), **_percentiles(UncorrectedLatencies, counts))

@@ -11,7 +11,7 @@ from typing import Any
 from confman_tui.clients.metrics.activity import Durations
 from confman_tui.cluster.elections import cause_counts
 from confman_tui.cluster.polling_mode import MonitoringLoad
-from confman_tui.core.percentiles import PERCENTILES
+from confman_tui.core.percentiles import PERCENTILES, AllPercentiles
 from confman_tui.load.metrics.generator_use import GAUGES, GeneratorUse
 from confman_tui.load.run_model import Cause, NodeOutcome, OperationOutcome
 from confman_tui.results.files.election_files import (
@@ -156,10 +156,8 @@ def _node_fields(document: Mapping[str, Any]) -> dict[str, Any]:
 def _open_loop_document(result: ScenarioResult) -> dict[str, Any]:
     """Serialize the open-loop fields. ``uncorrected`` latencies count from the actual, not scheduled, send time."""
     outcome = result.outcome
-    uncorrected = to_json(outcome.uncorrected)
-    if uncorrected is not None:
-        # the histogram is stored with the others
-        del uncorrected["histogram"]
+    # its histogram is stored with the others
+    uncorrected = outcome.uncorrected and AllPercentiles.percentiles_in(outcome.uncorrected)
     is_open = result.rate is not None or uncorrected is not None
     return {
         "rate": result.rate,

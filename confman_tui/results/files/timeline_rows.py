@@ -129,7 +129,7 @@ def _parse_row(cells: Row) -> TimelineRow:
     ok = (number("reads_ok") or 0) + writes_ok
     return TimelineRow(
         *(start, start + 1.0, ok, writes_ok, failed),
-        *(number("p50_us"), number("p95_us"), number("p99_us"), number("max_us")),
+        **TimelineRow.percentiles_named(number),
         users=number("users") or 0,
         leader=one_line(cells.get("leader") or "", 120) or None,
         term=number("term"),

@@ -46,19 +46,22 @@ def _slices_and_gaps(buckets: Sequence[SecondsBucket]) -> Iterator[RequestStep]:
     slices are in a later bucket than their time."""
     at, last = buckets[0].start, buckets[-1].end
     slices = [step for bucket in buckets if bucket.ok or bucket.failed for step in bucket.steps(fine=True)]
-    for step in (*sorted(slices, key=lambda one: one.start), RequestStep(last, last, 0, 0, {})):
+    for step in (*sorted(slices, key=lambda one: one.start), _empty_step(last, last)):
         while at < step.start - 1e-3:
             end = min((round(at * SLICES_PER_S, 2) // 1 + 1) * _SLICE_S, step.start)
-            yield RequestStep(at, end, 0, 0, {})
+            yield _empty_step(at, end)
             at = end
         if step.start < step.end:
             yield step
             at = max(at, step.end)
 
 
+def _empty_step(start: float, end: float) -> RequestStep:
+    return RequestStep(start, end, 0, 0, {}, **RequestStep.no_percentiles())
+
+
 def _merged(steps: Sequence[RequestStep]) -> RequestStep:
     end = max(step.end for step in steps)
     failed = sum((Counter(step.failed) for step in steps), Counter[Cause]())
-    latencies = zip(*((step.p50_us, step.p95_us, step.p99_us, step.max_us) for step in steps), strict=True)
     counts = sum(step.reads_ok for step in steps), sum(step.writes_ok for step in steps), failed
-    return RequestStep(steps[0].start, end, *counts, *(max(filter(None, same), default=None) for same in latencies))
+    return RequestStep(steps[0].start, end, *counts, **RequestStep.highest_percentiles(steps))

@@ -42,13 +42,10 @@ def repetition_of(result: ScenarioResult, number: int = 1) -> Repetition:
         requests=outcome.requests,
         failures=outcome.failures,
         rps=outcome.rps,
-        p50_us=outcome.p50_us,
-        p95_us=outcome.p95_us,
-        p99_us=outcome.p99_us,
-        max_us=outcome.max_us,
         stopped_early=outcome.stopped_early,
         client_stall_s=outcome.client_stall_s,
         stalled_users=outcome.stalled_users,
+        **Repetition.percentiles_in(outcome),
     )
 
 

@@ -105,7 +105,16 @@ _KEYS = {
 def _with_everything():
     """A result in which every part of the model is there, and every figure survives rounding."""
     outcome = result_samples.outcome(
-        uncorrected=UncorrectedLatencies(1_010, 1_500, 2_140, 5_160, 13_000, 23_000, 27_800, "SElTVB=="),
+        uncorrected=UncorrectedLatencies(
+            "SElTVB==",
+            p50_us=1_010,
+            p90_us=1_500,
+            p95_us=2_140,
+            p99_us=5_160,
+            p999_us=13_000,
+            p9999_us=23_000,
+            max_us=27_800,
+        ),
         opening=result_samples.opening(),
         not_started=45,
         schedule_lag_s=1.25,

@@ -36,8 +36,8 @@ def second(number, writes=(), reads=(), failed=0, **changes):
         failed={Cause.TIMEOUT: failed} if failed else {},
         latencies=Counter([*writes, *reads]),
         operations={
-            OperationKind.GET: OperationSample(len(reads), 0, latencies=Counter(reads)),
-            OperationKind.PUT: OperationSample(len(writes), failed, latencies=Counter(writes)),
+            OperationKind.GET: OperationSample(len(reads), 0, Counter(reads), p50_us=None, p99_us=None),
+            OperationKind.PUT: OperationSample(len(writes), failed, Counter(writes), p50_us=None, p99_us=None),
         },
     )
     return replace(plain, **changes)  # type: ignore[arg-type]

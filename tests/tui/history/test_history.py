@@ -31,8 +31,8 @@ buckets = st.builds(
 
 def chain(parts):
     return [
-        SecondsBucket(T0 + i, T0 + i + 1, ok, ok, failed, *[latency] * 4, scenario)
-        for i, (ok, failed, latency, scenario) in enumerate(parts)
+        SecondsBucket(T0 + i, T0 + i + 1, ok, ok, failed, scenario, p50_us=us, p95_us=us, p99_us=us, max_us=us)
+        for i, (ok, failed, us, scenario) in enumerate(parts)
     ]
 
 
