@@ -78,7 +78,7 @@ def main(argv: Sequence[str] | None = None) -> int:
             _check_thresholds(resolved)
             write_result(resolved.explain())
             return errors.EXIT_OK
-        return _run_experiment(resolved, parsed.flags) if parsed.command == AB else _run(resolved)
+        return _run_experiment(resolved, parsed.flags) if parsed.command == AB else _run(resolved, parsed.flags)
     except errors.ConfmanTuiError as error:
         print(f"confman-tui: {error}", file=sys.stderr)
         return error.exit_code
@@ -141,7 +141,7 @@ def check_settings(resolved: ResolvedSettings) -> None:
         check_locustfiles(settings)
 
 
-def _run(resolved: ResolvedSettings) -> int:
+def _run(resolved: ResolvedSettings, flags: Flags) -> int:
     """Run the front end for the command. Front ends are slow to import, so only the chosen one is imported."""
     settings = resolved.settings
     check_settings(resolved)
@@ -186,7 +186,7 @@ def _run(resolved: ResolvedSettings) -> int:
         return run_replay(resolved)
     from confman_tui.tui.interactive import run_interactive
 
-    return run_interactive(resolved, make_demo)
+    return run_interactive(resolved, make_demo, partial(_plan_experiment_of_form, flags))
 
 
 def checked_experiment_plan(resolved: ResolvedSettings, flags: Flags, environ: Mapping[str, str]) -> ExperimentPlan:
@@ -198,6 +198,14 @@ def checked_experiment_plan(resolved: ResolvedSettings, flags: Flags, environ: M
         check_settings(side)
         _check_threads_for(side.settings)
     return plan
+
+
+def _plan_experiment_of_form(dashboard_flags: Flags, texts: Mapping[str, str]) -> ExperimentPlan:
+    from confman_tui.session.experiment.plan import command_line_of_form
+
+    flags, specs = command_line_of_form(texts, dashboard_flags)
+    resolved = resolve(AB, flags, os.environ, config_file(), themes.last_chosen_theme(), specs)
+    return checked_experiment_plan(resolved, flags, os.environ)
 
 
 def _run_experiment(resolved: ResolvedSettings, flags: Flags) -> int:

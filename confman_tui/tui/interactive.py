@@ -18,6 +18,7 @@ from confman_tui.tui.terminal.restoring import terminal_restorer
 
 if TYPE_CHECKING:
     from confman_tui.tui.app import ConfmanApp
+    from confman_tui.tui.start_options import PlanExperiment
 
 SESSION_JOIN_TIMEOUT_S = 8.0
 """Longest wait for the session's thread after the TUI has closed; more than the session's own shutdown timeouts."""
@@ -27,8 +28,11 @@ DEMO_SHUTDOWN_TIMEOUT_S = 0.6
 """Longest wait for the end of the demo cluster's processes when the session did not end."""
 
 
-def run_interactive(resolved: ResolvedSettings, make_demo: MakeDemo) -> int:
-    """Run the TUI until the user quits, a signal arrives or the terminal closes; return the exit code."""
+def run_interactive(
+    resolved: ResolvedSettings, make_demo: MakeDemo, plan_experiment: PlanExperiment | None = None
+) -> int:
+    """Run the TUI until the user quits, a signal arrives or the terminal closes, and then the experiment that the user
+    has started, if any. Return the exit code."""
     # Before the app, and on the main thread: importing Locust registers a signal handler.
     prepare_locust()
     from confman_tui.tui.app import ConfmanApp
@@ -53,6 +57,8 @@ def run_interactive(resolved: ResolvedSettings, make_demo: MakeDemo) -> int:
             thresholds=settings.thresholds,
             max_rate=settings.max_rate,
             launches=settings.launch_spec is not None,
+            launch=settings.launch or "",
+            plan_experiment=plan_experiment,
             trial_s=settings.step_s if resolved.origins["step"].rank else CAPACITY_TRIAL_S,
             sweep_sizes=settings.entries,
             read_only=settings.command == WATCH,
@@ -89,7 +95,12 @@ def run_interactive(resolved: ResolvedSettings, make_demo: MakeDemo) -> int:
         # without waiting for its thread
         sys.stderr.flush()
         os._exit(code)
-    return code
+    if app.next_experiment is None or app.quit_without_waiting or code in (errors.EXIT_INTERRUPTED, errors.EXIT_CRASH):
+        return code
+    from confman_tui.tui.experiment.app import run_live_experiment
+
+    experiment_code = run_live_experiment(app.next_experiment, make_demo)
+    return code or experiment_code
 
 
 def _final_exit_code(app: ConfmanApp, session: SessionThread, *, session_ended: bool) -> int:

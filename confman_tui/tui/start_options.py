@@ -9,8 +9,12 @@ from types import MappingProxyType
 
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.core import clock
+from confman_tui.session.experiment.plan import ExperimentPlan
 from confman_tui.settings.options.load import CAPACITY_TRIAL_S
 from confman_tui.settings.scenarios import Scenario
+
+PlanExperiment = Callable[[Mapping[str, str]], ExperimentPlan]
+"""Takes the experiment form's texts by field name. Raises UsageError."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,6 +42,9 @@ class UiOptions:
     """Whether the TUI only monitors the cluster, as in ``confman-tui watch``."""
     launches: bool = False
     """Whether the cluster is that of ``--launch``, so that the demo cluster is not offered in its place."""
+    launch: str = ""
+    """The SPEC of ``--launch``, which the experiment form offers as side A."""
+    plan_experiment: PlanExperiment | None = None
     ends_after_s: float | None = None
     """The TUI quits by itself after this many seconds; None for no limit."""
     quit_timeout_s: float = 5.0

@@ -8,7 +8,7 @@ import pytest
 from confman_tui import api
 from confman_tui.results.store.run_store import RunStore
 from tests.support.program import StartedProgram, run
-from tests.support.terminal import TerminalProgram
+from tests.support.terminal import SCREEN_DEMO, TerminalProgram
 from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.heavy
@@ -104,3 +104,25 @@ def test_a_locustfile_and_a_scenario_in_each_sample(tmp_path):
     assert done.returncode == 0, done.stderr
     compared = json.loads(done.stdout)["comparisons"]
     assert [(one["name"], len(one["metrics"][0]["new_values"])) for one in compared] == [("read-1u", 3), ("own", 3)]
+
+
+def test_a_key_closes_the_dashboard_and_starts_an_experiment(tmp_path):
+    short = {"CONFMAN_BENCH_DURATION": "0.5", "CONFMAN_BENCH_PAIRS": "3"}
+    program = TerminalProgram([*SCREEN_DEMO, "--demo-nodes", "1", "--label", "by key"], tmp_path, **short)
+    try:
+        program.wait_idle()
+        program.press("X")
+        program.wait_shows("demo-rtt=0,20ms")
+        program.press("\r")
+        wait_for(lambda: saved(tmp_path).get("a"), program.said, LONG_S)
+        program.press("s")
+        assert program.wait_end() == 0
+        program.wait_restored()
+        program.assert_nothing_left()
+    finally:
+        program.end()
+    store = RunStore(tmp_path / "results")
+    experiment = store.find("latest")
+    assert (experiment.manifest.label, saved(tmp_path)["planned_pairs"]) == ("by key", 3)
+    assert saved(tmp_path)["b"] == "the demo cluster with demo-rtt=20ms"
+    assert {len(sample.manifest.cluster.nodes) for sample in store.steps(experiment)} == {1}

@@ -1,4 +1,4 @@
-"""Turns the command line of ``confman-tui ab`` into the settings of its two sides."""
+"""Turns the command line of ``confman-tui ab``, or the dashboard's form, into the settings of its two sides."""
 
 from __future__ import annotations
 
@@ -22,6 +22,8 @@ from confman_tui.systems.launch import is_secret_name
 DEMO_WARMUP_S = 2.0
 _START_AND_STOP_S, _VERIFY_S, _DRILL_ROUND_S = 6.0, 1.5, 15.0
 """Rough times for the first estimate; later ones use the samples' own."""
+_SESSION_FLAGS = ("config", "output-dir", "label", "theme")
+_CLUSTER_FLAGS = ("system", "etcd", "launch-env", "api-key", *VARIABLE_FLAGS)
 _USAGE = f"{PROGRAM} {AB} takes two SPECs, or one SPEC or --demo with --vary NAME=V1,V2"
 
 
@@ -88,6 +90,21 @@ def plan_experiment(resolved: ResolvedSettings, flags: Flags, environ: Mapping[s
         fail_on_worse=settings.fail_on == "worse",
     )
     return ExperimentPlan(settings, sides, experiment)
+
+
+def command_line_of_form(texts: Mapping[str, str], dashboard_flags: Flags) -> tuple[Flags, tuple[str, ...]]:
+    """Return the flags and SPECs of ``ab`` for the form's fields: ``A``, ``B`` and flags by name. An empty A is the
+    demo cluster. The flags that describe the dashboard's own cluster carry over if A is that one. Raises UsageError."""
+    typed = {name: text.strip() for name, text in texts.items() if text.strip()}
+    a, b = typed.pop("A", ""), typed.pop("B", "")
+    if (b and not a) or bool(b) == ("vary" in typed):
+        raise UsageError("give either two SPECs as A and B, or a variable to vary on A")
+    is_own_cluster = a == dashboard_flags.get("launch", "") and bool(a or dashboard_flags.get("demo"))
+    kept = {*_SESSION_FLAGS, *(_CLUSTER_FLAGS if is_own_cluster else ())} - {typed.get("vary", "").partition("=")[0]}
+    flags = {name: value for name, value in dashboard_flags.items() if name in kept} | typed
+    if "scenario" in typed:
+        flags["scenario"] = [typed["scenario"]]
+    return flags if a else {**flags, "demo": True}, tuple(filter(None, (a, b)))
 
 
 def _shared_flags(resolved: ResolvedSettings, flags: Flags, command: str) -> Flags:

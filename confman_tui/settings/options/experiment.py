@@ -9,6 +9,7 @@ from functools import partial
 from confman_tui.settings import values
 from confman_tui.settings.setting import AB, setting
 
+DEFAULT_PAIRS = 8
 DEFAULT_SCENARIO = "write-stress-10u"
 """It has no think time, so its throughput can show a gain."""
 VARIABLE_FLAGS = ("demo-nodes", "demo-election-timeout", "demo-heartbeat", "demo-rtt", "demo-fsync")
@@ -61,5 +62,5 @@ class ExperimentOptions:
         frozenset({AB}),
         "pairs of samples, 3 to 500; more pairs detect smaller changes",
         values.integer_parser(3, 500),
-        "8",
+        str(DEFAULT_PAIRS),
     )

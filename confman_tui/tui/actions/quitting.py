@@ -1,4 +1,4 @@
-"""Quitting: after a confirmation, on a signal, immediately, or when the session takes too long to end."""
+"""Quitting: after a confirmation, for an experiment, on a signal, immediately, or when the session takes too long."""
 
 from __future__ import annotations
 
@@ -11,10 +11,12 @@ from confman_tui.results.overview.terminal_summary import drill_on_terminal, run
 from confman_tui.results.tables.terminal import PLAIN, terminal_of
 from confman_tui.session.commands import SessionCommands
 from confman_tui.session.events import Phase, ProgressMade
+from confman_tui.session.experiment.plan import ExperimentPlan
 from confman_tui.tui.base_app import BaseApp
 from confman_tui.tui.lag import LagMeter
 from confman_tui.tui.screens.confirm import ConfirmDialog
 from confman_tui.tui.screens.dialog import Dialog
+from confman_tui.tui.screens.forms import ExperimentForm
 from confman_tui.tui.start_options import UiOptions
 from confman_tui.tui.text import clean
 
@@ -27,6 +29,8 @@ class QuitActions(BaseApp):
     skipped_cleanup = ""
     """Describes the cleanup that `quit_now` left undone; empty if there is none."""
     signal_exit_code: int | None = None
+    next_experiment: ExperimentPlan | None = None
+    """What runs once the dashboard has closed."""
     _last_progress_event: ProgressMade | None = None
     _last_cleanup_progress_at = float("-inf")
 
@@ -83,6 +87,17 @@ class QuitActions(BaseApp):
         else:
             self.pop_screen()
 
+    def action_experiment(self) -> None:
+        """Open the form of an experiment. The session ends first, so that no other cluster or poll disturbs it."""
+
+        def on_chosen(plan: ExperimentPlan | None) -> None:
+            if plan is not None:
+                self.next_experiment = plan
+                self.begin_quit()
+
+        if self.options.plan_experiment is not None:
+            self.push_screen(ExperimentForm(self.options.plan_experiment, self.options.launch), on_chosen)
+
     def begin_quit(self) -> None:
         """Ask the session to clean up and end, and return to the dashboard meanwhile."""
         if self.quit_started_at is not None:
@@ -116,6 +131,6 @@ class QuitActions(BaseApp):
         reasons = self.state.exit_reasons
         if self.signal_exit_code is not None:
             reasons.add(self.signal_exit_code, "interrupted", printed=True)
-        if not self.state.cluster_found:
+        if not self.state.cluster_found and self.next_experiment is None:
             reasons.add(EXIT_NO_CLUSTER, "no cluster was found", printed=True)
         self.exit(self.state.exit_code)

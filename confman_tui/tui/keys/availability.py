@@ -68,6 +68,8 @@ def why_unavailable(action: str, context: KeyContext) -> str | None:
             return "There is nothing to stop."
         case "stop" if state.phase is Phase.STOPPING:
             return "It is already stopping, and waits for requests in flight."
+        case "experiment" if state.running_scenario is not None:
+            return f"An experiment closes the dashboard; {shown_key('stop', state.keymap)} first stops the run."
         case "demo" if state.launches:
             return f"This is a launch of your own build; {shown_key('retry', state.keymap)} starts it again."
         case "demo" if state.phase is Phase.FINDING and _all_connections_refused(state):

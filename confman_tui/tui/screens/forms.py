@@ -1,4 +1,4 @@
-"""Dialogs with input fields: for a drill, a sweep, a capacity search and the settings of the next runs."""
+"""Dialogs with input fields: for a drill, a sweep, a capacity search, an experiment and the next runs' settings."""
 
 from __future__ import annotations
 
@@ -11,16 +11,20 @@ from textual.content import Content
 from textual.widgets import Button, Input, Label, OptionList, Static
 from textual.widgets.option_list import Option
 
+from confman_tui.core.errors import UsageError
 from confman_tui.results.thresholds.grammar import parse
 from confman_tui.results.thresholds.objective import DEFAULT_LATENCY_THRESHOLD, applies_to_trials
 from confman_tui.session.events import ConfigurationChanged
+from confman_tui.session.experiment.plan import ExperimentPlan
 from confman_tui.settings import Settings, from_fields
 from confman_tui.settings.fault_kinds import ROLLING_RESTART
+from confman_tui.settings.options.experiment import DEFAULT_PAIRS, DEFAULT_SCENARIO
 from confman_tui.settings.options.run_parameters import EDITABLE_PARAMETERS
 from confman_tui.settings.scenarios import Scenario
 from confman_tui.tui.keys.table import describe_mix
 from confman_tui.tui.screens.dialog import Box, Dialog, Result
 from confman_tui.tui.screens.fault import FAULT_DESCRIPTIONS
+from confman_tui.tui.start_options import PlanExperiment
 
 _ELECTION_DRILL_DESCRIPTION = (
     "Each round injects this fault on the leader under write load, waits for a new leader and undoes it."
@@ -204,3 +208,31 @@ class CapacityDialog(FormDialog[CapacityChoice]):
         if typed.thresholds and not usable:
             raise ValueError(f"{scenario.name} has no results for {typed.thresholds[0]}")
         return CapacityChoice(scenario.name, typed.thresholds, typed.step_s, typed.max_rate)
+
+
+class ExperimentForm(FormDialog[ExperimentPlan]):
+    """The form that starts what ``confman-tui ab`` does. Each field accepts what its argument or flag accepts."""
+
+    SUBMIT_LABEL = "start the experiment"
+
+    def __init__(self, plan_experiment: PlanExperiment, launch: str) -> None:
+        super().__init__()
+        self._plan_experiment, self._launch = plan_experiment, launch
+
+    def compose(self) -> ComposeResult:
+        with Box("did my change help?", "tab · enter · esc"):
+            about = "Closes the dashboard, then measures A and B in turn, on new local clusters."
+            yield Static(about, id="about", markup=False)
+            yield from self.compose_field("A", self._launch, "a SPEC of --launch", "the demo cluster")
+            yield from self.compose_field("B", "", "another SPEC, or:")
+            yield from self.compose_field("vary", "" if self._launch else "demo-rtt=0,20ms", "NAME=V1,V2 on A")
+            yield from self.compose_field("scenario", "", "", DEFAULT_SCENARIO)
+            yield from self.compose_field("duration", "", "of each sample", "per scenario")
+            yield from self.compose_field("pairs", "", "3 to 500", str(DEFAULT_PAIRS))
+            yield from self.compose_buttons()
+
+    def read_form(self) -> ExperimentPlan:
+        try:
+            return self._plan_experiment({str(field.id): field.value for field in self.query(Input)})
+        except UsageError as error:
+            raise ValueError(str(error)) from None
