@@ -8,7 +8,7 @@ from confman_tui.clients.metrics.activity import HealthMetrics, NodeScrape
 from confman_tui.cluster.health.record import HealthRecord
 from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.results.tables.health_tables import findings_history_table
-from confman_tui.session.events import Event, FactObserved
+from confman_tui.session.events import ClusterChanged, Event, FactObserved
 from confman_tui.session.monitors.health_monitor import HealthMonitor
 from confman_tui.systems.etcd_health import LIMITS
 from confman_tui.systems.vitals import Alarm, Vitals
@@ -109,3 +109,11 @@ def test_events_from_before_the_member_list_was_read_get_member_names():
     for event in assessed(100.0):
         apply(state, event, 100.0)
     assert state.log.lines[0].text == "n1 leads, term 2"
+
+
+@pytest.mark.heavy
+async def test_no_card_says_follower_while_the_leader_matches_no_member(tmp_path):
+    async with open_screen(tmp_path) as board:
+        await board.emit(ClusterChanged(replace(view_of("fff", board.clock.now), leader="a stranger"), 0.0))
+        await board.drawn()
+        assert board.text().count("role unknown") == 3, board.text()

@@ -86,6 +86,8 @@ class NodeCard(Lines):
     def _update_tooltip(self, frame: Frame) -> None:
         view = self._node_view(frame)
         tooltip = f"{clean(self.node, 80)}: {STATE_TEXT[view.state]} ({STATE_HELP[view.state]})"
+        if _has_unknown_role(view, frame):
+            tooltip = f"{clean(self.node, 80)}: it names a leader that matches no member, and may be that leader itself"
         if why := _failure_text(frame, view):
             tooltip += f". {why}"
         if str(self.tooltip) != tooltip:
@@ -126,7 +128,7 @@ class NodeCard(Lines):
             return self._full_card_lines(frame, view, width, height, look)
         color = f"bold {look.state(view.state)}"
         if self.card_style is CardStyle.CHIP:
-            glyph, word = STATE_GLYPHS[view.state], STATE_TEXT[view.state]
+            glyph, word = STATE_GLYPHS[view.state], _state_text(view, frame)
             if (crash := frame.state.crashed_nodes.get(self.node)) is not None and crash.word:
                 word = clean(crash.word, 40)
             name = name_of(self.node, frame.state.names)
@@ -185,8 +187,17 @@ def _failure_text(frame: Frame, view: NodeView) -> str:
     return clean(notice.word if notice is not None else view.detail, 300)
 
 
+def _has_unknown_role(view: NodeView, frame: Frame) -> bool:
+    cluster = frame.state.view
+    return view.state is NodeState.FOLLOWER and cluster is not None and cluster.unidentified_leader is not None
+
+
+def _state_text(view: NodeView, frame: Frame) -> str:
+    return "role unknown" if _has_unknown_role(view, frame) else STATE_TEXT[view.state]
+
+
 def _heading(view: NodeView, frame: Frame) -> str:
-    word = _STATE_LABEL_OVERRIDES.get(view.state, STATE_TEXT[view.state])
+    word = _STATE_LABEL_OVERRIDES.get(view.state, _state_text(view, frame))
     return f"{STATE_GLYPHS[view.state]} {name_of(view.node, frame.state.names)}  {word}"
 
 
