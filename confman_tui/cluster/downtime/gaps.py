@@ -54,8 +54,9 @@ class WriteStream:
     """Takes starts and acknowledgements of writes, and finds the windows of write downtime.
 
     A gap between acknowledgements is a downtime window if it exceeds both 300 ms and 3 times the median gap
-    (`UsualGap`), and its lower bound (`outage_bounds`) is above zero. For the median, gaps of 20 ms or more are timed
-    from their first write attempt: otherwise, with one probe a second, an outage of two seconds would look normal.
+    (`UsualGap`), and its lower bound (`outage_bounds`) is above zero or it holds an election that polls could not
+    follow. For the median, gaps of 20 ms or more are timed from their first write attempt: otherwise, with one probe a
+    second, an outage of two seconds would look normal.
 
     Idle time is not downtime. A window normally begins at the last acknowledgement. It begins at the next attempt if
     the load was idle (for longer than the threshold, or 5 s) or nothing was acknowledged yet, unless a write was in
@@ -313,6 +314,9 @@ class WriteStream:
                 replace(beginning, latest=max(begin, lost), cold=False), acked_at, sent_at, node, earlier
             )
             counts = bounds.proven
+        if not counts and self.usual_gap.exceeds_threshold(acked_at - (self._first_attempt_in_gap or acked_at)):
+            # Its lower bound is unknown, but to report no downtime would hide the election.
+            counts = self.evidence.is_unseen_election(node, begin, acked_at)
         gap = Gap(begin, acked_at, bounds, self._starts_in_gap, counts)
         self.history.add_gap(gap)
         if not counts:

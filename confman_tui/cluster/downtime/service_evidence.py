@@ -71,6 +71,17 @@ class ServiceEvidence:
                 found.append(after[0])
         return min(found, default=None)
 
+    def is_unseen_election(self, node: str, since: float, until: float) -> bool:
+        """Return whether polls showed the leader's loss in this period, but nothing of ``node`` from then on, as when a
+        rate limit refuses them. No poll can then tell when that node began to accept writes."""
+        losses = [
+            lost
+            for other, polls in self._polls_by_node.items()
+            for (_, led), (lost, still) in pairwise(polls)
+            if other != node and led and not still and since <= lost <= until
+        ]
+        return bool(losses) and not any(min(losses) <= at <= until for at, _ in self._polls_by_node.get(node, ()))
+
     def trouble_since(self, since: float) -> bool:
         """Return whether a write has failed or a leader was lost since about the time ``since``."""
         failed = any(starts[-1] >= since for starts in self._failed_writes_by_node.values())

@@ -628,3 +628,26 @@ def test_a_lost_leader_is_downtime_even_if_writes_usually_take_as_long(failed_po
         stream.evidence.record_poll(at, at, "a", leads=not 151 <= tenth < 151 + failed_polls)
         stream.evidence.record_poll(at, at, "b", leads=tenth >= 164 and failed_polls > 1)
     assert [round(window.seconds, 1) for window in stream.drain(EPOCH + 30).closed] == [1.4] * (failed_polls > 1)
+
+
+@pytest.mark.parametrize(
+    ("leader_dies", "throttled", "found"), [(True, False, 1), (False, False, 0), (True, True, 0)], ids=str
+)
+def test_an_election_is_downtime_even_if_the_polls_of_the_next_leader_are_refused(leader_dies, throttled, found):
+    """The writes to the survivors hang, so none fails in time to show that those accepted nothing."""
+    stream = WriteStream()
+    for write in steady(EPOCH, EPOCH + 10, 0.02):
+        stream.started(write.start)
+        stream.acknowledged(write.ack, write.start, None, "b")
+    for write in failing(EPOCH + 10, EPOCH + 12, 0.02):
+        stream.started(write.start)
+        if throttled:
+            stream.withdraw_start(write.start)
+    stream.evidence.record_poll(EPOCH + 8, EPOCH + 8, "a", leads=True)
+    stream.evidence.record_poll(EPOCH + 8, EPOCH + 8, "b", leads=False)
+    stream.evidence.record_poll(EPOCH + 10.5, EPOCH + 10.5, "a", leads=not leader_dies)
+    stream.started(EPOCH + 12)
+    stream.acknowledged(EPOCH + 12.005, EPOCH + 12, None, "b")
+    windows = stream.drain(EPOCH + 13).closed
+    assert len(windows) == found
+    assert all(one.seconds - one.uncertainty_s <= 0.01 < 2 < one.seconds + one.uncertainty_s for one in windows)
