@@ -10,7 +10,7 @@ import pytest
 from tests.support import paused_etcd
 from tests.support.program import run
 
-pytestmark = [pytest.mark.etcd, pytest.mark.slow]
+pytestmark = [pytest.mark.etcd, pytest.mark.slow, pytest.mark.alone]
 
 SAMPLE_S = os.environ.get("AB_SAMPLE_SECONDS", "3")
 

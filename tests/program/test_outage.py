@@ -55,6 +55,7 @@ def compare(document, report, seconds):
 
 
 @pytest.mark.slow
+@pytest.mark.alone
 @pytest.mark.timeout(ROUNDS * 30 + 180)
 @pytest.mark.parametrize("fault", ["kill", "pause", "isolate"])
 def test_the_observers_gap_lies_within_what_the_drill_reports(fault, tmp_path):

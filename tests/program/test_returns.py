@@ -56,6 +56,7 @@ def seen_by(report, node, at):
 
 
 @pytest.mark.slow
+@pytest.mark.alone
 @pytest.mark.timeout(ROUNDS * 40 + 180)
 @pytest.mark.parametrize("fault", ["kill", "pause", "isolate"])
 def test_each_step_of_a_return_is_when_the_observer_saw_it(fault, tmp_path):
