@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 
 from confman_tui.cli import main
+from confman_tui.settings.launch_file import load_launch
 
 STORED = Path(__file__).parent.parent / "data" / "stored"
 
@@ -86,6 +87,24 @@ def test_a_locustfile_and_a_partition_of_0_4_0(tmp_path, said):
     for run, shown in (("shop", "GET browse"), ("write-1u", "partition")):
         assert shown in said("report", run, "--format", "markdown", *where)
         assert "durability passed" in said("check", run, *where)
+
+
+def test_an_experiment_and_a_run_with_node_logs_of_0_5_0(tmp_path, said):
+    where = ("--output-dir", str(shutil.copytree(STORED / "results-6", tmp_path / "results")))
+    listed = json.loads(said("runs", "--json", *where))
+    assert "problems" not in listed
+    (experiment,) = [run["id"] for run in listed["runs"] if run["kind"] == "experiment"]
+    assert "no difference shown, after 3 pairs" in said("runs", "show", experiment, *where)
+    assert "demo-fsync=yes" in said("report", experiment, "--format", "markdown", *where)
+    assert "0.32" in said("report", "mixed-10u", "--format", "markdown", *where)
+    assert "durability passed" in said("check", "mixed-10u", *where)
+
+
+def test_a_launch_file_of_0_5_0(tmp_path, monkeypatch):
+    (tmp_path / "consul").touch(0o755)
+    monkeypatch.setenv("PATH", str(tmp_path))
+    spec = load_launch(str(STORED / "launch-1.toml"))
+    assert (spec.system, spec.nodes, spec.ports, dict(spec.env)) == ("consul", 3, ("raft", "serf"), {"GOGC": "100"})
 
 
 def test_settings_of_0_2_0_may_bind_keys_that_later_versions_use(tmp_path, said):
