@@ -101,6 +101,7 @@ async def write_steadily(urls, acknowledged, stop):
 
 
 @pytest.mark.slow
+@pytest.mark.alone
 def test_ten_isolation_rounds_agree_with_an_independent_writer(tmp_path):
     acknowledged, stop = [], threading.Event()
     with api.demo(system="etcd") as cluster:
