@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
 
-from confman_tui.cluster.health.model import ClusterHealth, MemberHealth, Problem, Role
+from confman_tui.cluster.health.model import ClusterHealth, MemberHealth, Problem, Role, Severity
 from confman_tui.cluster.health.record import HealthRecord
 from confman_tui.cluster.states import ClusterView, NodeState
 from confman_tui.history.finding import Finding, FindingStatus
@@ -57,7 +57,7 @@ def gray_failures(record: HealthRecord) -> Iterator[tuple[str, str]]:
     for seen in record.seen:
         kind, text = seen.finding.kind, seen.finding.text + ("" if seen.active else ", since cleared")
         if kind is Problem.NOT_OBSERVED and seen.finding.subject:
-            yield "polls refused", text
+            yield "serving not checked" if seen.finding.severity is Severity.INFO else "polls refused", text
         elif kind is Problem.LINK_DOWN or (not seen.active and kind in (Problem.MEMBER_STALLED, Problem.NOT_SERVING)):
             yield kind.replace("_", " "), text
 
