@@ -43,8 +43,8 @@ async def test_it_opens_with_its_answer_and_the_arrows_choose_the_metric(tmp_pat
         await board.press("h")
         await until(lambda: "B is worse" in board.text(), "the row")
         await board.press("enter")
-        await until(lambda: isinstance(board.app.screen, ExperimentDialog) and "●" in board.text(), "the dialog")
-        for words in ("B is worse than A in throughput", "B: [red]new", "throughput req/s of each sample"):
-            assert words in board.text()
+        expected = ("B is worse than A in throughput", "B: [red]new", "throughput req/s of each sample")
+        await until(lambda: all(words in board.text() for words in expected), "the dialog")
+        assert isinstance(board.app.screen, ExperimentDialog)
         await board.press("right")
         await until(lambda: "p50 ms of each sample" in board.text(), "the next metric")
