@@ -26,7 +26,7 @@ class Gap:
     intended: int
     """The number of writes started within the gap."""
     is_downtime: bool
-    """Whether the cluster provably accepted no writes, either for unusually long or after losing its leader."""
+    """Whether the cluster accepted no writes, either provably for unusually long or after losing its leader."""
     longest_wait: float = 0.0
 
     @property

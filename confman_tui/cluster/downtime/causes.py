@@ -43,7 +43,7 @@ class DowntimeExplainer:
     def explain(self, window: WriteWindow, now: float) -> WriteWindow:
         """Return the window with its reason. Pass finished windows in order, so that slow ones can be joined."""
         end = window.end or now
-        reason = self._reason(window.start, end)
+        reason = window.reason or self._reason(window.start, end)
         if reason is not None and reason.kind is DowntimeKind.SLOW:
             continues = not reason.after_election and window.start - self._last_slow_end < end - window.start
             reason = replace(reason, continues=continues)

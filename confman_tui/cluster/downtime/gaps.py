@@ -16,7 +16,7 @@ from operator import sub
 from confman_tui.cluster.downtime.ack_history import AckHistory, Gap
 from confman_tui.cluster.downtime.outage_bounds import DowntimeEstimate, OutageBounds
 from confman_tui.cluster.downtime.usual_gap import MIN_WINDOW_S, UsualGap
-from confman_tui.cluster.elections import WriteWindow
+from confman_tui.cluster.elections import DowntimeKind, DowntimeReason, WriteWindow
 
 SLOTS_PER_SECOND = 20
 IDLE_S = 5.0
@@ -29,6 +29,8 @@ _MIN_RECORDED_GAP_S = 0.02
 _MIN_ACKS_PER_BATCH = 16
 _START_CALLBACK_INTERVAL_S = 0.005
 _MAX_WINDOWS = 256
+_RARE_POLLS_S = 30.0
+"""How long polls may stay away after one was refused."""
 
 
 _Ack = tuple[float, float, float, str]
@@ -96,6 +98,8 @@ class WriteStream:
         self._attempt_spacing_s = 0.0
         self._starts_in_gap = 0
         self._windows: deque[Gap] = deque(maxlen=_MAX_WINDOWS)
+        self._unproven_gaps: list[Gap] = []
+        """Recent long gaps with unanswered writes, of which the polls could prove nothing because they were refused."""
 
     def started(self, at: float) -> None:
         """Report the start of a write, from any thread."""
@@ -145,13 +149,15 @@ class WriteStream:
         self._pending_acks.sort()
         self._pending_starts.sort()
         self.evidence.process_reports()
-        closed = list(self._process_until(now - self.late_report_wait_s))
+        closed = [gap.to_write_window() for gap in self._process_until(now - self.late_report_wait_s)]
+        if self._unproven_gaps:
+            closed += self._windows_of_unseen_elections(now)
         self.history.forget_old(now)
         return WriteActivity(
             at=now,
             counts=tuple((slot / SLOTS_PER_SECOND, slots[slot]) for slot in sorted(slots)),
             open_window=self._window_in_progress(now),
-            closed=tuple(gap.to_write_window() for gap in closed),
+            closed=tuple(closed),
             retracted=retracted,
         )
 
@@ -314,17 +320,28 @@ class WriteStream:
                 replace(beginning, latest=max(begin, lost), cold=False), acked_at, sent_at, node, earlier
             )
             counts = bounds.proven
-        if not counts and self.usual_gap.exceeds_threshold(acked_at - (self._first_attempt_in_gap or acked_at)):
-            # Its lower bound is unknown, but to report no downtime would hide the election.
-            counts = self.evidence.is_unseen_election(node, begin, acked_at)
         gap = Gap(begin, acked_at, bounds, self._starts_in_gap, counts)
         self.history.add_gap(gap)
         if not counts:
+            waited_s = acked_at - (self._first_attempt_in_gap or acked_at)
+            if self.usual_gap.exceeds_threshold(waited_s) and self.evidence.poll_refused_at > begin - _RARE_POLLS_S:
+                self._unproven_gaps.append(gap)
             return None
         if self._windows and self._windows[-1].end is None and self._windows[-1].start >= begin:
             self._windows.pop()  # abandoned too early: a write was in flight all the time
         self._windows.append(gap)
         return gap
+
+    def _windows_of_unseen_elections(self, now: float) -> list[WriteWindow]:
+        """Count the unproven gaps in which the leader turns out to have changed. Their lower bound stays at zero, but
+        to report no downtime would hide the election's effect only because polls were refused."""
+        gaps = [gap for gap in self._unproven_gaps if now - gap.start - gap.duration_s < _RARE_POLLS_S]
+        found = [gap for gap in gaps if self.evidence.leader_changed_during(gap.start, gap.start + gap.duration_s)]
+        self._unproven_gaps = [gap for gap in gaps if gap not in found]
+        for gap in found:
+            gap.is_downtime = True
+        self._windows = deque(sorted((*self._windows, *found), key=lambda gap: gap.start), maxlen=_MAX_WINDOWS)
+        return [replace(gap.to_write_window(), reason=DowntimeReason(DowntimeKind.NO_LEADER)) for gap in found]
 
     def _update_longest_waits(self, at: float, scheduled_at: float) -> None:
         """Raise ``longest_wait`` to this write's latency in each downtime window that ended after ``scheduled_at``."""

@@ -27,6 +27,8 @@ class ServiceEvidence:
         self._failed_writes_by_node: dict[str, deque[float]] = {}
         self._polls_by_node: dict[str, deque[tuple[float, bool]]] = {}
         self._failed_write_times: deque[float] = deque(maxlen=_MAX_FAILURES)
+        self.poll_refused_at = float("-inf")
+        """When a poll was last throttled or denied. Polls are then too rare to show when a node began to lead."""
 
     def record_failed_write(self, started: float, node: str) -> None:
         """Record that a write sent to ``node`` at time ``started`` was not acknowledged."""
@@ -71,16 +73,10 @@ class ServiceEvidence:
                 found.append(after[0])
         return min(found, default=None)
 
-    def is_unseen_election(self, node: str, since: float, until: float) -> bool:
-        """Return whether polls showed the leader's loss in this period, but nothing of ``node`` from then on, as when a
-        rate limit refuses them. No poll can then tell when that node began to accept writes."""
-        losses = [
-            lost
-            for other, polls in self._polls_by_node.items()
-            for (_, led), (lost, still) in pairwise(polls)
-            if other != node and led and not still and since <= lost <= until
-        ]
-        return bool(losses) and not any(min(losses) <= at <= until for at, _ in self._polls_by_node.get(node, ()))
+    def leader_changed_during(self, since: float, until: float) -> bool:
+        """Return whether this period overlaps the time between one leader's last poll and the next leader's first."""
+        leaders = sorted((at, node) for node, polls in self._polls_by_node.items() for at, leads in polls if leads)
+        return any(old != new and last <= until and since <= first for (last, old), (first, new) in pairwise(leaders))
 
     def trouble_since(self, since: float) -> bool:
         """Return whether a write has failed or a leader was lost since about the time ``since``."""

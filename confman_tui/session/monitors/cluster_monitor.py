@@ -307,7 +307,7 @@ class Monitor:
             self._certificate_errors_by_node.pop(poll.node, None)
         facts = self.view_machine.apply(poll)
         if poll.kind.is_refusal:
-            self._refused_at = poll.answered
+            self._refused_at = self.recorder.stream.evidence.poll_refused_at = poll.answered
         else:
             self.recorder.stream.evidence.record_poll(poll.sent, poll.answered, poll.node, poll.role == "leader")
         view = self.view

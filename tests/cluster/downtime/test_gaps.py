@@ -631,9 +631,9 @@ def test_a_lost_leader_is_downtime_even_if_writes_usually_take_as_long(failed_po
 
 
 @pytest.mark.parametrize(
-    ("leader_dies", "throttled", "found"), [(True, False, 1), (False, False, 0), (True, True, 0)], ids=str
+    ("next_leader", "writes_throttled", "found"), [("b", False, 1), ("a", False, 0), ("b", True, 0)]
 )
-def test_an_election_is_downtime_even_if_the_polls_of_the_next_leader_are_refused(leader_dies, throttled, found):
+def test_an_election_is_downtime_even_if_its_polls_are_refused(next_leader, writes_throttled, found):
     """The writes to the survivors hang, so none fails in time to show that those accepted nothing."""
     stream = WriteStream()
     for write in steady(EPOCH, EPOCH + 10, 0.02):
@@ -641,13 +641,15 @@ def test_an_election_is_downtime_even_if_the_polls_of_the_next_leader_are_refuse
         stream.acknowledged(write.ack, write.start, None, "b")
     for write in failing(EPOCH + 10, EPOCH + 12, 0.02):
         stream.started(write.start)
-        if throttled:
+        if writes_throttled:
             stream.withdraw_start(write.start)
     stream.evidence.record_poll(EPOCH + 8, EPOCH + 8, "a", leads=True)
-    stream.evidence.record_poll(EPOCH + 8, EPOCH + 8, "b", leads=False)
-    stream.evidence.record_poll(EPOCH + 10.5, EPOCH + 10.5, "a", leads=not leader_dies)
+    stream.evidence.poll_refused_at = EPOCH + 9
     stream.started(EPOCH + 12)
     stream.acknowledged(EPOCH + 12.005, EPOCH + 12, None, "b")
-    windows = stream.drain(EPOCH + 13).closed
-    assert len(windows) == found
+    assert stream.drain(EPOCH + 13).closed == ()
+    stream.evidence.record_poll(EPOCH + 14, EPOCH + 14, next_leader, leads=True)
+    windows = stream.drain(EPOCH + 15).closed
+    assert [one.reason.kind for one in windows] == ["no_leader"] * found
+    assert (len(stream.windows), stream.drain(EPOCH + 16).closed) == (found, ())
     assert all(one.seconds - one.uncertainty_s <= 0.01 < 2 < one.seconds + one.uncertainty_s for one in windows)
