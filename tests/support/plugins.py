@@ -110,8 +110,8 @@ class OddStore:
             return 204, None
         self.largest_batch = max(self.largest_batch, len(call["put"]))
         for key, value in call["put"].items():
-            # Unlike seeded keys, those of the load have a counter that begins with zeros.
-            action = self.on_load_write(key) if re.search(r"-\d{3}/key-.{5}000", key) else "store"
+            # Seeded keys are random. The first keys of the load have a counter that begins with five zeros.
+            action = self.on_load_write(key) if re.search(r"-\d{3}/key-.{5}00000", key) else "store"
             if action == "error":
                 return 200, {"error": "not committed"}
             if action == "store":
