@@ -13,7 +13,6 @@ from tests.support.etcd_members import etcd_members
 from tests.support.hanging_disk import hanging
 from tests.support.health import events_of, status_of
 from tests.support.program import StartedProgram, run
-from tests.support.server_ports import server_port
 from tests.support.waiting import DEADLINE_S, wait_for
 
 pytestmark = pytest.mark.etcd
@@ -102,28 +101,20 @@ def test_diverged_data_is_found_by_hashes_and_by_revisions(tmp_path):
     assert "revisions" in json.loads(done.stdout.splitlines()[-1])["reasons"][0]
 
 
-def test_a_member_that_was_forced_to_be_a_new_cluster_is_a_split_brain(tmp_path, monkeypatch):
+def test_a_member_that_was_forced_to_be_a_new_cluster_is_a_split_brain(tmp_path):
     with etcd_members() as cluster:
         rogue = cluster.followers()[0]
-        rogue.kill()
-        rogue.peer_url = f"http://127.0.0.1:{server_port()}"
-        with monkeypatch.context() as patched:
-            patched.setenv("ETCD_FORCE_NEW_CLUSTER", "true")
-            rogue.start([rogue])
+        cluster.force_new_cluster(rogue)
         cluster.call(rogue, "kv/put", key="YQ==")
         code, status = status_of(cluster.urls, tmp_path)
     assert (code, kinds(status)[0], status["failure_tolerance"]) == (14, "split_brain", 0)
 
 
-def test_a_forced_new_cluster_is_refused_although_the_other_half_has_no_quorum(tmp_path, monkeypatch):
+def test_a_forced_new_cluster_is_refused_although_the_other_half_has_no_quorum(tmp_path):
     with etcd_members() as cluster:
         rogue, dead, _ = cluster.members
-        rogue.kill()
         dead.kill()
-        rogue.peer_url = f"http://127.0.0.1:{server_port()}"
-        with monkeypatch.context() as patched:
-            patched.setenv("ETCD_FORCE_NEW_CLUSTER", "true")
-            rogue.start([rogue])
+        cluster.force_new_cluster(rogue)
         cluster.call(rogue, "kv/put", key="YQ==")
         code, status = status_of(cluster.urls, tmp_path)
         assert (code, kinds(status)[0]) == (14, "members_disagree")

@@ -1,7 +1,6 @@
 """Runs on real clusters that are split, or have a member that does not work."""
 
 import json
-import subprocess
 from contextlib import contextmanager
 
 import pytest
@@ -11,7 +10,6 @@ from tests.support.etcd_members import etcd_members
 from tests.support.fault_runs import document_of
 from tests.support.health import events_of
 from tests.support.program import StartedProgram, run
-from tests.support.server_ports import server_port
 from tests.support.services import services
 from tests.support.waiting import DEADLINE_S, wait_for
 
@@ -29,11 +27,7 @@ def test_every_command_that_writes_refuses_a_split_brain(tmp_path):
     with etcd_members() as cluster:
         alone, other, _ = cluster.members
         cluster.move_leader(other)
-        alone.kill()
-        arguments = [word.replace(alone.peer_url, f"http://127.0.0.1:{server_port()}") for word in alone.process.args]
-        arguments = [word for word in arguments if not word.startswith(("--initial", "--strict"))]
-        alone.process = subprocess.Popen([*arguments, "--force-new-cluster"], stderr=subprocess.DEVNULL)
-        cluster.call(alone, "kv/range", key="AA==")
+        cluster.force_new_cluster(alone)
         for command in ("--headless", "drill --allow-faults", "clean --yes"):
             done = run([*command.split(), "--nodes", ",".join(cluster.urls)], tmp_path, CONFMAN_BENCH_POLL_TIMEOUT="2s")
             assert (done.returncode, "split brain" in done.stderr) == (2, True), (command, done.stderr)

@@ -1,5 +1,6 @@
 """Real etcd clusters on free loopback ports whose membership a test can change."""
 
+import signal
 import subprocess
 import tempfile
 from contextlib import contextmanager
@@ -19,7 +20,7 @@ class EtcdMember:
         self.name, self.folder = name, folder
         self.url, self.peer_url = (f"http://127.0.0.1:{server_port()}" for _ in range(2))
 
-    def start(self, members, state="new"):
+    def start(self, members, state="new", *flags):
         options = {
             "name": self.name,
             "data-dir": self.folder / self.name,
@@ -32,7 +33,7 @@ class EtcdMember:
             "strict-reconfig-check": "false",  # or each change waits until all have been connected for 5 s
         }
         with (self.folder / f"{self.name}.log").open("a") as log:
-            command = ["etcd", *(f"--{name}={value}" for name, value in options.items())]
+            command = ["etcd", *(f"--{name}={value}" for name, value in options.items()), *flags]
             self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
     def kill(self):
@@ -100,6 +101,19 @@ class EtcdMembers:
         other = next(one for one in self.members if one is not member)
         self.call(other, "cluster/member/remove", ID=self.id_of(member))
         self.members.remove(member)
+
+    def force_new_cluster(self, member):
+        """Restart a member as a cluster of its own. That cuts its log short, and a heartbeat of its old leader before
+        it has dropped its peers would make it panic, so the others are paused until it serves."""
+        member.kill()
+        member.peer_url = f"http://127.0.0.1:{server_port()}"
+        others = [one.process for one in self.members if one is not member]
+        for other in others:
+            other.send_signal(signal.SIGSTOP)
+        member.start([member], "new", "--force-new-cluster")
+        self.call(member, "kv/range", key="AA==")
+        for other in others:
+            other.send_signal(signal.SIGCONT)
 
     def key_count(self):
         return int(self.call(self.leader(), "kv/range", key="AA==", range_end="AA==", count_only=True).get("count", 0))
