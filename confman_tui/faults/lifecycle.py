@@ -13,7 +13,7 @@ from enum import Enum, auto
 
 from confman_tui.cluster.caught_up import why_behind
 from confman_tui.cluster.elections import DowntimeReason, Fault
-from confman_tui.cluster.states import NO_RESPONSE_STATES, ClusterView, NodeState
+from confman_tui.cluster.states import NO_RESPONSE_STATES, REFUSAL_STATES, ClusterView, NodeState, NodeView
 from confman_tui.settings.fault_kinds import FaultKind
 
 EFFECT_WITHIN_S = 5.0
@@ -49,6 +49,13 @@ class FaultTimeLimits:
     """How long a node may take to catch up, and then as long again to regain its vote (``--wait``)."""
     election_timeout_s: float = 3.0
     """The system's longest election timeout. A cut link becomes visible in polls only after this time."""
+
+
+def _is_seen_behind(view: ClusterView, node: NodeView) -> bool:
+    """Return whether polls show that a node is out of the cluster. A refused poll or a short silence does not."""
+    if node.state in NO_RESPONSE_STATES:
+        return node.state is NodeState.REFUSED or view.at - (node.since or view.at) >= _CONFIRMING_SILENCE_S
+    return node.state not in REFUSAL_STATES and bool(why_behind(view, node))
 
 
 @dataclass(slots=True, eq=False)
@@ -207,20 +214,13 @@ class FaultCycle:
 
     def _effect_visible_since(self, view: ClusterView) -> float | None:
         node = view.node(self.node)
-        since = node.since or view.at
         replaced = self.was_leader and view.leader not in (None, self.node)
         if node.state in NO_RESPONSE_STATES:
-            return (
-                since
-                if node.state is NodeState.REFUSED or replaced or view.at - since >= _CONFIRMING_SILENCE_S
-                else None
-            )
-        if self.fault.peer and (replaced or (view.leader and why_behind(view, view.node(self.fault.peer)))):
+            return (node.since or view.at) if replaced or _is_seen_behind(view, node) else None
+        if self.fault.peer and (replaced or (view.leader and _is_seen_behind(view, view.node(self.fault.peer)))):
             return view.at
-        cut_off = (
-            self.fault.kind.affects_links and (self.was_leader or view.leader is not None) and why_behind(view, node)
-        )
-        return view.at if cut_off else None
+        shows_a_cut = self.fault.kind.affects_links and (self.was_leader or view.leader is not None)
+        return view.at if shows_a_cut and (replaced or _is_seen_behind(view, node)) else None
 
     def _mark_no_effect(self) -> FaultTransition:
         command = self.fault.command

@@ -1,9 +1,12 @@
-"""When a node counts as recovered."""
+"""When a fault counts as confirmed, and its node as recovered."""
 
 from dataclasses import replace
 
+import pytest
+
 from confman_tui.cluster.elections import Fault, FaultKind
-from confman_tui.cluster.states import Poll, PollKind
+from confman_tui.cluster.fault_command import FaultCommand
+from confman_tui.cluster.states import NodeState, NodeView, Poll, PollKind
 from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.quorum import quorum_risk
 from confman_tui.systems.vitals import Vitals
@@ -49,3 +52,25 @@ def test_a_voter_must_get_its_vote_back():
         assert (cycle.caught_up_at, cycle.recovered_at, cycle.overdue_reason) == (120.0, None, overdue)
     log.observe(view_of(NODES, NODES, 152.0))
     assert (cycle.recovered_at, cycle.overdue_reason) == (152.0, "")
+
+
+def with_node(view, node, state, since):
+    return replace(view, nodes=tuple(NodeView(node, state, since) if one.node == node else one for one in view.nodes))
+
+
+@pytest.mark.parametrize(
+    ("state", "for_s", "confirmed"),
+    [
+        (NodeState.NOT_READY, 0.1, True),
+        (NodeState.SILENT, 1.5, True),
+        (NodeState.SILENT, 0.4, False),
+        (NodeState.THROTTLED, 1.5, False),
+        (NodeState.DENIED, 1.5, False),
+    ],
+)
+@pytest.mark.parametrize(("kind", "node", "peer"), [(FaultKind.PARTITION, A, C), (FaultKind.ISOLATE, C, "")])
+def test_a_late_or_refused_poll_does_not_confirm_a_cut_link(kind, node, peer, state, for_s, confirmed):
+    log = FaultLog(view_of(NODES, NODES, 100.0))
+    log.record(Fault(kind, node, 100.0, command=FaultCommand("cut", 100.1), peer=peer))
+    log.observe(with_node(view_of(NODES, NODES, 102.0), C, state, 102.0 - for_s))
+    assert log.cycles[0].confirmed_by == ("polls" if confirmed else "")
