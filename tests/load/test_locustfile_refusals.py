@@ -9,8 +9,11 @@ from confman_tui.core.clock import now
 from confman_tui.load.locust_support.locust_setup import prepare_locust
 
 
-@pytest.mark.parametrize(("status", "stalled"), [(401, []), (403, []), (429, []), (500, [0])])
-def test_only_a_failure_of_the_cluster_stalls_a_user(status, stalled):
+@pytest.mark.parametrize(
+    ("status", "cause", "stalled"),
+    [(401, "denied", []), (403, "denied", []), (429, "throttled", []), (500, "error_status", [0])],
+)
+def test_a_refusal_has_its_own_cause_and_stalls_no_user(status, cause, stalled):
     prepare_locust()
     from confman_tui.load.locustfiles.meter import Meter
 
@@ -18,4 +21,4 @@ def test_only_a_failure_of_the_cluster_stalls_a_user(status, stalled):
     meter.user_numbers[getcurrent()] = 0
     meter.on_request("GET", "read", 5.0, 0, RuntimeError("failed"), response=SimpleNamespace(status_code=status))
     second, _ = meter.close_second(now(), 1, 0.0)
-    assert (second.requests, sum(second.failures.values()), second.stalled) == (1, 1, stalled)
+    assert (second.requests, [found for _, found, _ in second.failures], second.stalled) == (1, [cause], stalled)

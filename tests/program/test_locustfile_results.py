@@ -59,6 +59,12 @@ def test_a_fault_excuses_only_the_requests_that_fail_during_it(text, exit_code, 
     assert (done.returncode, row["failures_by_cause"]["refused"] > 0) == (exit_code, True), done.stderr
 
 
+def test_a_denied_request_has_its_own_cause_and_still_fails_the_run(node, tmp_path):
+    text = LOOKING + '        def on_start(self): self.client.put(ABSENT, json={"value": "without a key"})\n'
+    done, row = run_file(text, tmp_path, *briefly(node))
+    assert (done.returncode, row["failures"], row["failures_by_cause"]["denied"]) == (1, 1, 1), done.stderr
+
+
 def test_a_request_has_only_the_latency_and_node_that_it_reports(node, tmp_path):
     text = """
     class Client(User):

@@ -19,7 +19,7 @@ from confman_tui.load.locustfiles.protocol import hide_secrets
 from confman_tui.load.metrics.recorder import Recorder
 from confman_tui.load.metrics.second_counts import MAX_TEXT_LENGTH, NO_NODE, OperationCounts, SecondCounts
 from confman_tui.load.metrics.stalls import StallMeter
-from confman_tui.load.run_model import Cause
+from confman_tui.load.run_model import REFUSAL_CAUSES, Cause
 from confman_tui.load.schedule import Schedule
 from confman_tui.load.targets import Targets
 from confman_tui.load.transport.failures import RequestFailure, failure_from_error
@@ -36,7 +36,7 @@ UNKNOWN_NODE = "elsewhere"
 """The node of a request whose URL has none of the cluster's addresses."""
 _MAX_LATENCY_MS = 1e9
 _REFUSAL_BY_STATUS = {401: Cause.DENIED, 403: Cause.DENIED, 429: Cause.THROTTLED}
-"""These fail a locustfile's run, as under Locust, but they are no stall of the cluster's clients."""
+"""These fail a locustfile's run, as under Locust, but they say nothing about the cluster."""
 _OUTAGE_CAUSES = frozenset((Cause.REFUSED, Cause.RESET, Cause.TIMEOUT))
 
 
@@ -130,21 +130,20 @@ class Meter:
         else:
             took_us = int(took_ms * 1000)
             counts.latencies[took_us] = counts.latencies.get(took_us, 0) + 1
-        refusal = _REFUSAL_BY_STATUS.get(getattr(response, "status_code", 0)) if failure is not None else None
-        self._track_stall(took_ms or 0.0, node, refusal, failed=failure is not None)
+        self._track_stall(took_ms or 0.0, node, failure)
 
-    def _track_stall(self, took_ms: float, node: str, refusal: Cause | None, *, failed: bool) -> None:
+    def _track_stall(self, took_ms: float, node: str, failure: RequestFailure | None) -> None:
         at = self.last_request_at = now()
         if (number := self.user_numbers.get(getcurrent())) is None:
             return
         self.stalls.on_request_sent(number, at - took_ms / 1000)
-        if refusal is not None:
-            self.stalls.on_refusal(number, at, refusal)
-        elif failed:
+        if failure is None:
+            self.stalls.on_success(number, at, node)
+        elif failure.cause in REFUSAL_CAUSES:
+            self.stalls.on_refusal(number, at, failure.cause)
+        else:
             self.stalls.on_failure(number)
             self.stalls.begin_think_time(number, at)
-        else:
-            self.stalls.on_success(number, at, node)
 
     def _system_reads(self, request_type: Any, path: Any, response: Any) -> bool:
         """Return whether the system knows the request as a read. Without a URL, ``path`` is the request's name."""
@@ -174,7 +173,10 @@ class Meter:
         if isinstance(status, int) and status >= 300:
             message = f": {self.sanitize(error)}" if isinstance(error, CatchResponseError) else ""
             host = self._node_names.get(node, "an unknown host" if node is NO_NODE else "another host")
-            failure = RequestFailure(Cause.ERROR_STATUS, f"{status} from {host}{message}"[:MAX_TEXT_LENGTH])
+            failure = RequestFailure(
+                _REFUSAL_BY_STATUS.get(status, Cause.ERROR_STATUS), f"{status} from {host}{message}"
+            )
+            failure.text = failure.text[:MAX_TEXT_LENGTH]
         elif isinstance(cause, BaseException):
             failure = failure_from_error(cause)
         else:
