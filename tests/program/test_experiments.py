@@ -26,7 +26,9 @@ def test_an_experiment_from_python_is_one_saved_run_with_a_new_cluster_for_each_
     flags = {"demo_election_timeout": "150-300", "demo_nodes": 1, "warmup": 1, "duration": "0.5s", "pairs": 3}
     result = api.ab(demo=True, vary="demo-fsync=no,yes", output_dir=tmp_path, label="fsync", report="junit", **flags)
     assert result.passed, result.summary
-    assert result.verdict in ("no difference shown", "worse")
+    throughput = result.json["comparisons"][0]["metrics"][0]
+    assert (len(throughput["old_values"]), len(throughput["new_values"])) == (3, 3)
+    assert throughput["p"] is not None, "it was tested; the verdict itself is wrong by chance in up to 5 %"
     assert result.log[0].startswith("3 pairs of write-stress-10u, with 1 s of warm-up on each new cluster: about ")
     assert result.summary.startswith(result.json["answer"])
     store = RunStore(tmp_path)
