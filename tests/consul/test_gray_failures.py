@@ -39,7 +39,7 @@ def test_voters_are_counted_without_the_permission_to_list_them(tmp_path):
         def create(kind, **body):
             return cluster.http.put(f"{leader}/v1/acl/{kind}", json=body)
 
-        wait_for(lambda: create("policy", Name="agent", Rules='agent_prefix "" { policy = "read" }').is_success)
+        create("policy", Name="agent", Rules='agent_prefix "" { policy = "read" }').raise_for_status()
         token = create("token", Policies=[{"Name": "agent"}]).json()["SecretID"]
         wait_for(lambda: cluster.http.get(f"{follower}/v1/agent/self", headers={"X-Consul-Token": token}).is_success)
         done = run(["status", "--nodes", f"{leader},{follower}"], tmp_path, CONFMAN_BENCH_API_KEY=token)

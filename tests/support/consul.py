@@ -121,6 +121,9 @@ class ConsulCluster:
             return all(server.name in voters for server in self.servers if server.running)
 
         wait_for(all_vote, self._log_tails)
+        if "acl" in self._config:  # they start to work some time after the first election, on each server by itself
+            running = [server for server in self.servers if server.running]
+            wait_for(lambda: all(self._get(server, "acl/policies") for server in running), self._log_tails)
 
     def keys(self, prefix: str = "") -> list[str]:
         response = self.http.get(f"{self.leader().url}/v1/kv/{prefix}?keys&consistent")
