@@ -20,7 +20,7 @@ jobs:
     # Every week, and when started by hand, the slow tests run instead.
     name: Linux
     runs-on: ubuntu-latest
-    timeout-minutes: ${{ (github.event_name == 'push' || github.event_name == 'pull_request') && 60 || 180 }}
+    timeout-minutes: ${{ (github.event_name == 'push' || github.event_name == 'pull_request') && 90 || 180 }}
     steps:
       - uses: actions/checkout@v4
       # .ci/run takes the last as python3, and the newest for a second round.
