@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Callable
+from functools import partial
 from pathlib import Path, PurePath
 from typing import ClassVar
 
@@ -41,6 +43,10 @@ class PageViewer(MarkdownViewer):
         super().__init__(open_links=False)
         self.topic = ""
         self._back_stack: list[tuple[str, float]] = []
+        self._pending_scroll: Callable[[], object] | None = None
+
+    def on_mount(self) -> None:
+        self.screen.screen_layout_refresh_signal.subscribe(self, lambda _: self._scroll_if_laid_out())
 
     async def go(self, location: str | PurePath) -> None:
         page, _, anchor = str(location).partition("#")
@@ -48,30 +54,41 @@ class PageViewer(MarkdownViewer):
         if topic not in docs.topics():
             self.notify(str(location), title="Not in the manual", markup=False)
             return
-        if self.topic:
-            self._back_stack.append((self.topic, self.scroll_y))
-        await self._open_page(topic, 0)
-        self.call_after_refresh(self.document.goto_anchor, anchor)
+        self._remember_position()
+        await self._open_page(topic, partial(self.document.goto_anchor, anchor))
 
     async def go_to_heading(self, topic: str, number: int) -> None:
         """Open a page at the heading with this number, from 0."""
-        await self.go(topic)
-        if number:
-            self.call_after_refresh(self._scroll_to_heading, number)
+        self._remember_position()
+        await self._open_page(topic, partial(self._scroll_to_heading, number) if number else None)
 
     def _scroll_to_heading(self, number: int) -> None:
         for *_, block_id in self.document.table_of_contents[number : number + 1]:
-            self.scroll_to_widget(self.document.query_one(f"#{block_id}"), top=True, animate=False)
+            self.scroll_to_widget(self.document.query_one(f"#{block_id}"), top=True, animate=False, immediate=True)
+
+    def _remember_position(self) -> None:
+        if self.topic:
+            self._back_stack.append((self.topic, self.scroll_y))
 
     async def back(self) -> None:
         if self._back_stack:
-            await self._open_page(*self._back_stack.pop())
+            topic, scroll_y = self._back_stack.pop()
+            await self._open_page(topic, partial(self.scroll_to, y=scroll_y, animate=False, immediate=True))
 
-    async def _open_page(self, topic: str, scroll_y: float) -> None:
+    async def _open_page(self, topic: str, scroll: Callable[[], object] | None) -> None:
+        self._pending_scroll = None
         if topic != self.topic:
             self.topic = topic
             await self.document.update(compact_tables(docs.read_page(topic)))
-        self.scroll_to(y=scroll_y, animate=False)
+        self.scroll_to(y=0, animate=False, immediate=True)
+        self._pending_scroll = scroll
+        self._scroll_if_laid_out()
+
+    def _scroll_if_laid_out(self) -> None:
+        """The next refresh may come before a new page's layout, and scrolling then does nothing."""
+        if self._pending_scroll and 0 < self.document.children[-1].virtual_region.bottom <= self.virtual_size.height:
+            scroll, self._pending_scroll = self._pending_scroll, None
+            scroll()
 
 
 class ManualScreen(ScreenUnderDialogs[None], ModalScreen[None]):
