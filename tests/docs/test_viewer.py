@@ -107,3 +107,15 @@ async def test_the_viewer_opens_at_a_section(small_manual):
     app = ManualApp("faults", heading_number=1)
     async with app.run_test(size=(80, 24)):
         await shown(app, "the top")
+
+
+async def test_a_section_is_reached_although_its_page_is_laid_out_late(small_manual):
+    app, refreshes = ManualApp("index"), []
+    async with app.run_test(size=(80, 24)):
+        await shown(app, "Manual")
+        with app.batch_update():
+            await app.screen.viewer.go_to_heading("faults", 1)
+            app.screen.viewer.call_after_refresh(refreshes.append, True)
+            await until(lambda: refreshes, "a refresh without a layout")
+        app.screen.refresh()
+        await shown(app, "the top")
