@@ -80,7 +80,7 @@ class PageViewer(MarkdownViewer):
         if topic != self.topic:
             self.topic = topic
             await self.document.update(compact_tables(docs.read_page(topic)))
-            self.screen.refresh()  # the end of the update's batch does not wake the screen
+            self.screen.refresh()  # Textual may not redraw by itself after the update
         self.scroll_to(y=0, animate=False, immediate=True)
         self._pending_scroll = scroll
         self._scroll_if_laid_out()
