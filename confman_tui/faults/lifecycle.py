@@ -52,7 +52,7 @@ class FaultTimeLimits:
 
 
 def _is_seen_behind(view: ClusterView, node: NodeView) -> bool:
-    """Return whether polls show that a node is out of the cluster. A refused poll or a short silence does not."""
+    """Return whether polls show that a node is out of the cluster; throttling, denial or brief silence do not."""
     if node.state in NO_RESPONSE_STATES:
         return node.state is NodeState.REFUSED or view.at - (node.since or view.at) >= _CONFIRMING_SILENCE_S
     return node.state not in REFUSAL_STATES and bool(why_behind(view, node))
