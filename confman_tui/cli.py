@@ -43,8 +43,8 @@ from confman_tui.systems import SYSTEMS
 from confman_tui.systems.registry import reference
 
 if TYPE_CHECKING:
-    from confman_tui.demo.processes.launched import LaunchedCluster
-    from confman_tui.demo.processes.supervisor import DemoCluster
+    from confman_tui.demo.supervisor import DemoCluster
+    from confman_tui.launch.launched import LaunchedCluster
     from confman_tui.results.files.experiment_file import Experiment
     from confman_tui.session.experiment.plan import ExperimentPlan
 
@@ -102,19 +102,19 @@ def make_demo(settings: Settings) -> DemoCluster | LaunchedCluster:
     common = (settings.demo_nodes, ports, settings.demo_election_timeout_ms, settings.demo_data)
     heartbeat_ms, rtt_ms, spec = settings.demo_heartbeat_ms, settings.demo_rtt_ms, settings.launch_spec
     if can_relay_etcd(vars(settings)):
-        from confman_tui.demo.processes.etcd import EtcdCluster
+        from confman_tui.launch.etcd import EtcdCluster
 
         relay = settings.demo_relay
         return EtcdCluster(
             *common, program=settings.etcd, heartbeat_ms=heartbeat_ms, rtt_ms=rtt_ms, relay=relay, spec=spec
         )
     if spec is not None:
-        from confman_tui.demo.processes.launched import LaunchedCluster
+        from confman_tui.launch.launched import LaunchedCluster
         from confman_tui.session.cluster_access.identify import api_key_for
 
         system = SYSTEMS[reference(spec.system, dict(settings.system_options))]
         return LaunchedCluster(spec, *common, system=system, api_key=api_key_for(system, settings))
-    from confman_tui.demo.processes.supervisor import DemoCluster
+    from confman_tui.demo.supervisor import DemoCluster
 
     return DemoCluster(*common, fsync=settings.demo_fsync, heartbeat_ms=heartbeat_ms, rtt_ms=rtt_ms)
 

@@ -75,6 +75,10 @@ def test_what_belongs_to_a_system_stands_in_its_module():
         own |= {name for name in system.headers("secret") if name.startswith("X-")}
         own |= {series.name for several in system.metrics.series.values() for series in several}
     assert {"/api/v1", "/v3/kv", "/v1/kv", "/health/ready", "X-Api-Key"} < own
-    others = [path for path in PACKAGE.rglob("*.py") if path.relative_to(PACKAGE).parts[0] not in ("systems", "demo")]
+    others = [
+        path
+        for path in PACKAGE.rglob("*.py")
+        if path.relative_to(PACKAGE).parts[0] not in ("systems", "demo", "launch")
+    ]
     found = {(path.name, one) for path in others for text in [path.read_text("utf-8")] for one in own if one in text}
     assert found == set()

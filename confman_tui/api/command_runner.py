@@ -15,8 +15,8 @@ from confman_tui import cli, headless
 from confman_tui.api.node_steps import STEPS, NodeSteps
 from confman_tui.api.pipe_messages import CONNECT, WITHOUT_CLUSTER, CommandReply, CommandRequest, FlagValues
 from confman_tui.core import errors
-from confman_tui.demo.processes.node_processes import ProcessCluster
 from confman_tui.faults.control import DemoControl
+from confman_tui.launch.node_processes import ProcessCluster
 from confman_tui.results.files.scenario_json import scenario_document
 from confman_tui.results.printed_summary import CommandOutput
 from confman_tui.session.cluster_access.identify import nodes_of

@@ -173,15 +173,17 @@ demo.api > demo.server.api: application>Api ENTRY_NOT_REPLICATED>ENTRY_NOT_REPLI
   NAMESPACE_NOT_REPLICATED>NAMESPACE_NOT_REPLICATED_TEXT
 demo.body > demo.server.body: Shape>BodySchema Errors>ErrorsByField ENTRY>ENTRY_SCHEMA NAMESPACE>NAMESPACE_SCHEMA
   JSON_TYPE>JSON_CONTENT_TYPE read>parse_fields
-demo.datafolder > demo.processes.data_folder: sweep>remove_abandoned_folders remove_unused>remove_folder_if_unused
-demo.disk > demo.storage.disk: open_plain>open_regular_file read_plain>read_regular_file
+demo.datafolder > launch.data_folder: sweep>remove_abandoned_folders remove_unused>remove_folder_if_unused
+demo.storage.disk > core.disk
+demo.disk > core.disk: open_plain>open_regular_file read_plain>read_regular_file
 demo.dotnet > demo.server.dotnet: written_time>format_time stored_time>format_time_ms location>redirect_location
-demo.ending > demo.processes.node_processes: why_ended>exit_reason word_for>short_exit_reason way_on>recovery_advice
+demo.ending > launch.node_processes: why_ended>exit_reason word_for>short_exit_reason way_on>recovery_advice
   LOG>LOG_FILE
-demo.etcd > demo.processes.etcd: LONGEST_TIMEOUT_MS>MAX_ELECTION_TIMEOUT_MS HEARTBEATS>HEARTBEATS_PER_ELECTION_TIMEOUT
+demo.etcd > launch.etcd: LONGEST_TIMEOUT_MS>MAX_ELECTION_TIMEOUT_MS HEARTBEATS>HEARTBEATS_PER_ELECTION_TIMEOUT
   KEPT_HISTORY>COMPACTION_RETENTION
-demo.etcd_node > demo.processes.node_program
-demo.processes.etcd_node > demo.processes.node_program
+demo.etcd_node > launch.node_program
+demo.processes.supervisor > demo.supervisor
+demo.processes.etcd_node > launch.node_program
 demo.foreground: READY_S>READY_TIMEOUT_S LOOK_EVERY_S>EXIT_POLL_INTERVAL_S
 demo.format_1 > demo.storage.format_1
 demo.heartbeats > demo.raft.heartbeats: MOST_ROUNDS>MAX_PENDING_ROUNDS ROUND>ROUND_FIELD
@@ -197,16 +199,16 @@ demo.log_matching > demo.raft.log_matching: Outcome>MatchResult heartbeat>as_hea
 demo.meta > demo.storage.meta
 demo.metrics > demo.raft.metrics: NodeMetrics>RaftMetrics
 demo.pending_writes > demo.raft.pending_writes: Done>CommitCallback
-demo.ports > demo.processes.ports: choose>choose_ports taken>port_taken_error
+demo.ports > launch.ports: choose>choose_ports taken>port_taken_error
 demo.prevote > demo.raft.prevote: ASK_AGAIN_S>RETRY_INTERVAL_S
-demo.processes: Node>demo.processes.node_processes.NodeProcess Processes>demo.processes.node_processes.ProcessCluster
+demo.processes > launch: Node>launch.node_processes.NodeProcess Processes>launch.node_processes.ProcessCluster
 demo.pysyncobj_hacks > demo.raft.pysyncobj_hacks: use>install_storage
 demo.raft: RaftNode>demo.raft.node.RaftNode log>demo.raft.node.log HEARTBEAT_S>demo.raft.node.DEFAULT_HEARTBEAT_S
   MESSAGE_BYTES>demo.raft.node.BATCH_BYTES JOURNAL_BYTES>demo.raft.node.COMPACT_AT_JOURNAL_BYTES
   STALL_S>demo.raft.node.STALL_THRESHOLD_S
 demo.raft_model > demo.raft.values: GapError>LogGapError RaftSettings>demo.node_contract.NodeOptions
 demo.reads > demo.raft.read_barrier
-demo.remover > demo.processes.remover: TRIES>MAX_ATTEMPTS EVERY_S>RETRY_INTERVAL_S
+demo.remover > launch.remover: TRIES>MAX_ATTEMPTS EVERY_S>RETRY_INTERVAL_S
 demo.resource > demo.server.resource: Call>AsgiRequest BODY_LIMIT>MAX_BODY_BYTES KEYS>API_KEYS
 demo.server: run>demo.server.runner.run log>demo.server.runner.log BACKLOG>demo.server.runner.LISTEN_BACKLOG
   KEEP_ALIVE_S>demo.server.runner.KEEP_ALIVE_S FOLDER_WAIT_S>demo.server.runner.FOLDER_WAIT_S
@@ -216,7 +218,6 @@ demo.snapshot_file > demo.storage.snapshot_file: Writer>SnapshotWriter Reader>Sn
 demo.storage: Storage>demo.storage.startup.Storage open_storage>demo.storage.startup.open_storage
   align_journal>demo.storage.startup.align_journal SNAPSHOT>demo.storage.startup.SNAPSHOT_FILE
 demo.store > demo.storage.store: Namespace>StoredNamespace Entry>StoredEntry
-demo.supervisor > demo.processes.supervisor
 demo.terms > demo.raft.log_matching: newer>newer_term_response hopeless_candidate>step_down_message
 demo.upgrade > demo.storage.upgrade
 faults.control: LINKS_ARE_OTHERS>faults.external_nodes.LINK_FAULTS_DEMO_ONLY_TEXT

@@ -7,15 +7,10 @@ from dataclasses import dataclass
 import msgspec
 
 from confman_tui.core.link_impairment import Impair as Impair
-
-EXIT_PORT_TAKEN = 98
-"""Linux's number for EADDRINUSE: this node's HTTP port is taken."""
-EXIT_DAMAGED = 65
-"""EX_DATAERR of sysexits.h: the node's stored data is damaged."""
-EXIT_DISK = 74
-"""EX_IOERR of sysexits.h: the node's data could not be read or written."""
-EXIT_FOLDER_TAKEN = 75
-"""EX_TEMPFAIL of sysexits.h: another process uses this node's folder."""
+from confman_tui.launch.exit_codes import EXIT_DAMAGED as EXIT_DAMAGED
+from confman_tui.launch.exit_codes import EXIT_DISK as EXIT_DISK
+from confman_tui.launch.exit_codes import EXIT_FOLDER_TAKEN as EXIT_FOLDER_TAKEN
+from confman_tui.launch.exit_codes import EXIT_PORT_TAKEN as EXIT_PORT_TAKEN
 
 
 @dataclass(frozen=True, slots=True)

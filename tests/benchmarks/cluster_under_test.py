@@ -17,8 +17,8 @@ import psutil
 
 from confman_tui.clients.client import BENCHMARK_NAMESPACES, ClusterClient
 from confman_tui.core.errors import ClusterError
-from confman_tui.demo.processes.etcd import EtcdCluster
-from confman_tui.demo.processes.supervisor import DemoCluster
+from confman_tui.demo.supervisor import DemoCluster
+from confman_tui.launch.etcd import EtcdCluster
 from confman_tui.settings.tiers import PROBE_NAMESPACE
 from confman_tui.systems import ETCD
 from confman_tui.systems.interface import Access

@@ -16,7 +16,7 @@ import time
 
 import psutil
 
-from confman_tui.demo.processes.supervisor import DemoCluster
+from confman_tui.demo.supervisor import DemoCluster
 from tests.support.demo_client import ADMIN, ask_on, connect, wait_agreed
 from tests.support.demo_writers import Writers, lost
 from tests.support.waiting import wait_for

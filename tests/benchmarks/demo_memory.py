@@ -13,7 +13,7 @@ from pathlib import Path
 
 import psutil
 
-from confman_tui.demo.processes.supervisor import DemoCluster
+from confman_tui.demo.supervisor import DemoCluster
 from tests.support.demo_client import ask, connect, find_leader, wait_agreed
 from tests.support.keys import ADMIN
 

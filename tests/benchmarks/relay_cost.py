@@ -10,7 +10,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-from confman_tui.demo.processes.etcd import EtcdCluster
+from confman_tui.launch.etcd import EtcdCluster
 from tests.support.program import run
 
 TARGET = 0.95

@@ -4,9 +4,9 @@ from pathlib import Path
 
 import pytest
 
-from confman_tui.demo.processes.supervisor import DemoCluster
 from confman_tui.demo.raft.heap_trimmer import MIN_TRIM_INTERVAL_S, TRIM_AFTER_BYTES, HeapTrimmer
 from confman_tui.demo.raft.node import COMPACT_AT_JOURNAL_BYTES
+from confman_tui.demo.supervisor import DemoCluster
 from tests.support.demo_client import ask, wait_agreed
 from tests.support.waiting import wait_for
 

@@ -6,7 +6,7 @@ import time
 
 import pytest
 
-from confman_tui.demo.processes.supervisor import DemoCluster
+from confman_tui.demo.supervisor import DemoCluster
 from confman_tui.faults.control import FaultRefusedError
 from tests.support.demo_client import health, wait_agreed
 from tests.support.demo_writers import Writers, lost

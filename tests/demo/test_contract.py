@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from confman_tui.demo.processes.supervisor import DemoCluster
+from confman_tui.demo.supervisor import DemoCluster
 from tests.support.demo_client import ADMIN, Answer, ask, connect, find_leader, health, wait_agreed
 from tests.support.recorded import differences, load, payload_of, replayed
 from tests.support.waiting import DEADLINE_S, wait_for

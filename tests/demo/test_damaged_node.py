@@ -8,7 +8,7 @@ import pytest
 
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.core.errors import ClusterError, UsageError
-from confman_tui.demo.processes.supervisor import DemoCluster
+from confman_tui.demo.supervisor import DemoCluster
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.injector import FaultInjector

@@ -6,7 +6,7 @@ import time
 import pytest
 
 from confman_tui.core.link_impairment import Impair
-from confman_tui.demo.processes.supervisor import DemoCluster
+from confman_tui.demo.supervisor import DemoCluster
 from confman_tui.faults.control import FaultRefusedError, NodeControl
 from tests.support.demo_client import Health, ask, find_leader, health, leader_of, wait_agreed
 from tests.support.waiting import DEADLINE_S, wait_for

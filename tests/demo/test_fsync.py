@@ -5,10 +5,10 @@ from contextlib import asynccontextmanager
 import pytest
 from pysyncobj.node import Node
 
+from confman_tui.core import disk
 from confman_tui.demo.node_contract import NodeOptions
 from confman_tui.demo.raft.node import RaftNode
 from confman_tui.demo.raft.values import WriteResult
-from confman_tui.demo.storage import disk
 from confman_tui.demo.storage.journal import NodeJournal
 from confman_tui.demo.storage.snapshot import Snapshots
 from confman_tui.demo.storage.store import Store

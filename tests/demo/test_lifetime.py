@@ -15,18 +15,18 @@ import psutil
 import pytest
 
 from confman_tui.core.errors import ClusterError, UsageError
-from confman_tui.demo.processes import data_folder
-from confman_tui.demo.processes.etcd import EtcdCluster
-from confman_tui.demo.processes.ports import choose_ports
-from confman_tui.demo.processes.supervisor import DemoCluster
+from confman_tui.demo.supervisor import DemoCluster
 from confman_tui.faults.control import FaultRefusedError
+from confman_tui.launch import data_folder
+from confman_tui.launch.etcd import EtcdCluster
+from confman_tui.launch.ports import choose_ports
 from tests.support.demo_client import ask, wait_agreed
 from tests.support.program import runs
 from tests.support.waiting import DEADLINE_S, wait_for
 
 PROGRAM = """
 import json, signal, sys, threading
-from confman_tui.demo.processes.supervisor import DemoCluster
+from confman_tui.demo.supervisor import DemoCluster
 cluster = DemoCluster(ports="auto", election_timeout_ms=(200, 400))
 starter = threading.Thread(target=cluster.start)  # a thread that ends: the nodes must outlive it
 starter.start()
@@ -74,7 +74,7 @@ def test_a_program_that_ends_leaves_nothing(tmp_path, end):
 FOREGROUND = """
 import sys
 from confman_tui.demo.foreground import run_foreground
-from confman_tui.demo.processes.supervisor import DemoCluster
+from confman_tui.demo.supervisor import DemoCluster
 say = lambda line: print(line, flush=True)
 sys.exit(run_foreground(DemoCluster(1, "auto", election_timeout_ms=(200, 400)), say))
 """
@@ -134,12 +134,12 @@ def test_an_unexpected_exit_is_reported_with_the_last_log_line(tmp_path):
 def test_free_ports_take_the_place_of_usual_ones_that_are_taken(monkeypatch):
     with socket.create_server(("127.0.0.1", 0)) as other:
         taken = other.getsockname()[1]
-        monkeypatch.setattr("confman_tui.demo.processes.ports.FIRST_PORT", taken)
+        monkeypatch.setattr("confman_tui.launch.ports.FIRST_PORT", taken)
         (port,) = choose_ports(1, None)
         assert port != taken
     assert choose_ports(1, None) == (taken,)
     monkeypatch.undo()
-    monkeypatch.setattr("confman_tui.demo.processes.ports.reserve", lambda port: socket.socket())
+    monkeypatch.setattr("confman_tui.launch.ports.reserve", lambda port: socket.socket())
     assert choose_ports(3, None) == (6100, 6200, 6300)
 
 
@@ -247,7 +247,7 @@ def test_a_port_taken_in_the_last_moment_is_the_same_sentence(monkeypatch):
     with DemoCluster(nodes=1, ports="auto") as first:
         assert first.wait_ready(DEADLINE_S)
         port = int(first.urls[0].rpartition(":")[2])
-        monkeypatch.setattr("confman_tui.demo.processes.ports.reserve", lambda port: socket.socket())
+        monkeypatch.setattr("confman_tui.launch.ports.reserve", lambda port: socket.socket())
         with DemoCluster(nodes=1, ports=[port]) as second:
             wait_for(lambda: not second.alive(second.urls[0]), "the node without a port ended")
             with pytest.raises(UsageError, match=rf"^Port {port} .* --demo-ports auto.*\.$"):
@@ -255,7 +255,7 @@ def test_a_port_taken_in_the_last_moment_is_the_same_sentence(monkeypatch):
 
 
 def test_the_supervisor_loads_no_server_and_no_raft():
-    program = "import sys, confman_tui.demo.processes.supervisor, confman_tui.demo.foreground; print(*sys.modules)"
+    program = "import sys, confman_tui.demo.supervisor, confman_tui.demo.foreground; print(*sys.modules)"
     modules = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, check=True).stdout.split()
     assert not {"starlette", "uvicorn", "uvloop", "pysyncobj"} & set(modules)
 
@@ -311,7 +311,7 @@ def test_nodes_run_the_copy_of_the_package_that_started_them(tmp_path):
         node.read_text().replace("def main() -> None:\n", "def main() -> None:\n    raise SystemExit('copy')\n")
     )
     program = (
-        "from confman_tui.demo.processes.supervisor import DemoCluster\n"
+        "from confman_tui.demo.supervisor import DemoCluster\n"
         "with DemoCluster(nodes=1, ports='auto') as cluster:\n"
         "    cluster.wait_ready(60)\n"
     )

@@ -5,7 +5,7 @@ import time
 import pytest
 
 from confman_tui.core.link_impairment import Impair
-from confman_tui.demo.processes.supervisor import DemoCluster
+from confman_tui.demo.supervisor import DemoCluster
 from tests.support.demo_client import ask, find_leader, leader_of, wait_agreed
 from tests.support.waiting import wait_for
 

@@ -5,10 +5,10 @@ from prometheus_client.parser import text_string_to_metric_families
 from pysyncobj.node import Node
 
 from confman_tui.clients.metrics.exposition import parse
-from confman_tui.demo.processes.supervisor import DemoCluster
 from confman_tui.demo.raft import heartbeats
 from confman_tui.demo.raft.heartbeats import HeartbeatRounds
 from confman_tui.demo.raft.metrics import RaftMetrics
+from confman_tui.demo.supervisor import DemoCluster
 from confman_tui.systems import CONFMAN
 from confman_tui.systems import confman_metrics as names
 from tests.support.demo_client import Answer, ask, wait_agreed

@@ -4,10 +4,10 @@ import random
 
 import pytest
 
-from confman_tui.demo.processes.supervisor import DemoCluster
 from confman_tui.demo.storage import log_entries
 from confman_tui.demo.storage.journal import NodeJournal
 from confman_tui.demo.storage.store import Store
+from confman_tui.demo.supervisor import DemoCluster
 from tests.support.demo_client import ask, health, wait_agreed
 from tests.support.demo_snapshots import write_snapshot
 from tests.support.demo_writers import Writers, lost

@@ -7,12 +7,13 @@ from pathlib import Path
 
 import pytest
 
+from confman_tui.core import disk
 from confman_tui.core.errors import UsageError
-from confman_tui.demo.processes.data_folder import DataFolder
-from confman_tui.demo.processes.supervisor import DemoCluster
-from confman_tui.demo.storage import disk
+from confman_tui.demo.storage import upgrade
 from confman_tui.demo.storage.startup import open_storage
 from confman_tui.demo.storage.store import Store
+from confman_tui.demo.supervisor import DemoCluster
+from confman_tui.launch.data_folder import DataFolder
 from tests.support.demo_client import ask, wait_agreed
 
 STORED = Path(__file__).parent.parent / "data" / "stored"
@@ -55,7 +56,7 @@ class Killed(BaseException):
 
 def test_an_upgrade_that_is_killed_at_any_step_is_completed_later(tmp_path):
     whole = copy_of(1, tmp_path / "whole")
-    DataFolder.persistent(whole, 3).close()
+    DataFolder.persistent(whole, 3, upgrade=upgrade).close()
     expected = contents(whole)
     steps = 0
     while True:
@@ -76,12 +77,12 @@ def test_an_upgrade_that_is_killed_at_any_step_is_completed_later(tmp_path):
             for owner, name in ((disk, "write_all"), (disk, "create"), (Path, "replace"), (Path, "unlink")):
                 patch.setattr(owner, name, until_killed(getattr(owner, name)))
             try:
-                DataFolder.persistent(folder, 3).close()
+                DataFolder.persistent(folder, 3, upgrade=upgrade).close()
             except Killed:
                 pass
             else:
                 break
-        DataFolder.persistent(folder, 3).close()
+        DataFolder.persistent(folder, 3, upgrade=upgrade).close()
         assert contents(folder) == expected
         steps += 1
     assert steps > 20
@@ -103,9 +104,9 @@ def test_a_full_disk_leaves_the_old_folder(monkeypatch, tmp_path):
     with monkeypatch.context() as patch:
         patch.setattr(disk, "write_all", write)
         with pytest.raises(UsageError, match=r"No space left on device\. Nothing was changed"):
-            DataFolder.persistent(folder, 3)
+            DataFolder.persistent(folder, 3, upgrade=upgrade)
     assert files(folder) == before
-    DataFolder.persistent(folder, 3).close()
+    DataFolder.persistent(folder, 3, upgrade=upgrade).close()
     assert len(contents(folder)) == 3
 
 
@@ -116,10 +117,10 @@ def test_a_damaged_node_is_named_and_the_others_go_on_without_it(file, tmp_path)
     damaged.write_bytes(damaged.read_bytes()[:30] + b"c" + damaged.read_bytes()[31:])
     before = files(folder)
     with pytest.raises(UsageError, match=f"{damaged} is damaged.*remove the folder {damaged.parent}"):
-        DataFolder.persistent(folder, 3)
+        DataFolder.persistent(folder, 3, upgrade=upgrade)
     assert files(folder) == before
     shutil.rmtree(damaged.parent)
-    DataFolder.persistent(folder, 3).close()
+    DataFolder.persistent(folder, 3, upgrade=upgrade).close()
     assert len(contents(folder)) == 3
 
 
@@ -130,5 +131,5 @@ def test_a_pickle_that_would_run_code_runs_none(tmp_path):
     command = f"cos\nmkdir\n(V{trace}\ntR.".encode()
     snapshot.write_bytes(b"confman-demo-snapshot-1\n" + command)
     with pytest.raises(UsageError, match="is no plain value"):
-        DataFolder.persistent(folder, 3)
+        DataFolder.persistent(folder, 3, upgrade=upgrade)
     assert not trace.exists()

@@ -1,1 +1,1 @@
-"""The program on three real nodes of etcd, which `confman_tui.demo.processes.etcd` starts."""
+"""The program on three real nodes of etcd, which `confman_tui.launch.etcd` starts."""

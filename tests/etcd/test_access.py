@@ -8,7 +8,7 @@ from http.client import HTTPSConnection
 
 import pytest
 
-from confman_tui.demo.processes.etcd import EtcdCluster
+from confman_tui.launch.etcd import EtcdCluster
 from tests.support.program import run
 from tests.support.tls_cluster import Authority
 from tests.support.waiting import wait_for

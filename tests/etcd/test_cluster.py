@@ -7,9 +7,9 @@ import sys
 import pytest
 
 from confman_tui.core.errors import ClusterError, UsageError
-from confman_tui.demo.processes.etcd import EtcdCluster
-from confman_tui.demo.processes.supervisor import DemoCluster
+from confman_tui.demo.supervisor import DemoCluster
 from confman_tui.faults.control import FaultRefusedError
+from confman_tui.launch.etcd import EtcdCluster
 from tests.support.program import environment, runs
 from tests.support.waiting import DEADLINE_S, wait_for
 
@@ -43,7 +43,7 @@ def test_nodes_come_back_after_faults_and_kept_data_on_other_ports(tmp_path):
 
 PROGRAM = """
 import json, psutil, signal
-from confman_tui.demo.processes.etcd import EtcdCluster
+from confman_tui.launch.etcd import EtcdCluster
 cluster = EtcdCluster(election_timeout_ms=(300, 600), relay=True)
 cluster.start()
 cluster.wait_ready(60)

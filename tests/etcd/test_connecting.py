@@ -11,7 +11,7 @@ import trustme
 from confman_tui.cli import make_demo
 from confman_tui.clients.discovery.diagnosis import diagnose
 from confman_tui.clients.tls import TlsOptions, make_context, plain_context
-from confman_tui.demo.processes.etcd import EtcdCluster
+from confman_tui.launch.etcd import EtcdCluster
 from confman_tui.session.running import changes
 from confman_tui.session.running.series import run_scenarios_in_turn
 from confman_tui.session.session import Session

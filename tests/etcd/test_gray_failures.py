@@ -8,7 +8,7 @@ from contextlib import ExitStack, suppress
 import httpx
 import pytest
 
-from confman_tui.demo.processes.etcd import EtcdCluster
+from confman_tui.launch.etcd import EtcdCluster
 from tests.support.etcd_members import etcd_members
 from tests.support.hanging_disk import hanging
 from tests.support.health import events_of, status_of

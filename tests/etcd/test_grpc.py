@@ -13,7 +13,7 @@ from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.discovery.protocols import etcd_protocols
 from confman_tui.clients.errors import UnreachableError
 from confman_tui.clients.tls import TlsOptions, make_context
-from confman_tui.demo.processes.etcd import EtcdCluster
+from confman_tui.launch.etcd import EtcdCluster
 from confman_tui.load.transport.failures import failure_from_error
 from confman_tui.load.transport.grpc_client import GrpcClient
 from confman_tui.load.transport.node_socket import ClientOptions

@@ -8,7 +8,7 @@ from contextlib import contextmanager
 import httpx
 import pytest
 
-from confman_tui.demo.processes.etcd import EtcdCluster
+from confman_tui.launch.etcd import EtcdCluster
 from tests.support.health import events_of, status_of
 from tests.support.program import StartedProgram, run
 from tests.support.streams import findings, running

@@ -14,7 +14,7 @@ from urllib.parse import urlsplit
 import pytest
 
 from confman_tui import api
-from confman_tui.demo.processes.etcd import EtcdCluster
+from confman_tui.launch.etcd import EtcdCluster
 from tests.support.waiting import DEADLINE_S, wait_for
 
 pytestmark = pytest.mark.etcd

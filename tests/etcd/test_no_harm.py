@@ -5,7 +5,7 @@ from contextlib import contextmanager
 
 import pytest
 
-from confman_tui.demo.processes.etcd import EtcdCluster
+from confman_tui.launch.etcd import EtcdCluster
 from tests.support.etcd_members import etcd_members
 from tests.support.fault_runs import document_of
 from tests.support.health import events_of

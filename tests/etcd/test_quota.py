@@ -5,7 +5,7 @@ from urllib.request import urlopen
 
 import pytest
 
-from confman_tui.demo.processes.etcd import EtcdCluster
+from confman_tui.launch.etcd import EtcdCluster
 from tests.support.program import run
 from tests.support.waiting import DEADLINE_S
 

@@ -9,7 +9,7 @@ import pytest
 
 from confman_tui.checks.durability.replicas import ReplicaReader
 from confman_tui.clients.client import ClusterClient
-from confman_tui.demo.processes.etcd import EtcdCluster
+from confman_tui.launch.etcd import EtcdCluster
 from confman_tui.systems.interface import Access
 from tests.support.program import StartedProgram, run
 from tests.support.waiting import DEADLINE_S, wait_for

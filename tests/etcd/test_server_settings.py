@@ -7,7 +7,7 @@ from contextlib import contextmanager
 import httpx
 import pytest
 
-from confman_tui.demo.processes.etcd import EtcdCluster
+from confman_tui.launch.etcd import EtcdCluster
 from tests.support.program import StartedProgram, run
 from tests.support.server_ports import server_port
 from tests.support.waiting import wait_for

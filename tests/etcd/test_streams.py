@@ -13,10 +13,10 @@ from confman_tui.checks.run_history import RunHistory
 from confman_tui.checks.watches import check_watches
 from confman_tui.clients.client import ClusterClient
 from confman_tui.core.clock import now
-from confman_tui.demo.processes.etcd import EtcdCluster
 from confman_tui.history.log import OperationLog
 from confman_tui.history.operation import Kind
 from confman_tui.history.stream_records import client_count_marker
+from confman_tui.launch.etcd import EtcdCluster
 from confman_tui.systems.interface import Access
 from confman_tui.workloads.streams.calls import StreamCaller
 from confman_tui.workloads.streams.watchers import Watchers

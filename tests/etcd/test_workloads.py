@@ -6,7 +6,7 @@ from urllib.request import urlopen
 
 import pytest
 
-from confman_tui.demo.processes.etcd import EtcdCluster
+from confman_tui.launch.etcd import EtcdCluster
 from tests.support.program import StartedProgram, run
 from tests.support.waiting import DEADLINE_S, wait_for
 from tests.support.workloads import ON_EVERY_SYSTEM, finding, run_without_failures, workload_flags

@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from confman_tui import cli
-from confman_tui.demo.processes.supervisor import DemoCluster
+from confman_tui.demo.supervisor import DemoCluster
 from tests.support.program import RunHere, environment
 from tests.support.ready_cluster import ready_cluster
 

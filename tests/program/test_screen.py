@@ -37,7 +37,7 @@ def test_a_key_runs_a_scenario_and_q_leaves_a_whole_terminal(home):
         screen.press("1")
         wait_for(lambda: bool(screen.of_module(RENDERER)), "the renderer of graphs")
         modules = sorted(process.cmdline()[3] for process in screen.family() if process.pid != screen.process.pid)
-        helpers = ["confman_tui.demo.processes.remover", "confman_tui.observer.node_reader", POLLING, RENDERER]
+        helpers = ["confman_tui.launch.remover", "confman_tui.observer.node_reader", POLLING, RENDERER]
         assert modules == [NODE, NODE, NODE, *helpers]
         document = screen.summary("write-1u")
         assert document["requests"] > 0

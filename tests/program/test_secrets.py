@@ -10,7 +10,7 @@ import psutil
 import pytest
 
 from confman_tui.core.environment import SECRET_VARIABLES
-from confman_tui.demo.processes.supervisor import DemoCluster
+from confman_tui.demo.supervisor import DemoCluster
 from confman_tui.settings.options import SETTINGS
 from tests.support.program import HEADLESS_DEMO, StartedProgram, environment, run
 from tests.support.waiting import DEADLINE_S, wait_for

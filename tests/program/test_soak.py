@@ -9,7 +9,7 @@ the time. `tests/support/soak.py` says why it can be.
 
 import pytest
 
-from confman_tui.demo.processes.supervisor import DemoCluster
+from confman_tui.demo.supervisor import DemoCluster
 from tests.support.demo_client import wait_agreed
 from tests.support.soak import SECONDS, soak, wait_gone
 

@@ -1,6 +1,6 @@
 """Ports for real servers that a test starts, and may restart."""
 
-from confman_tui.demo.processes import ports
+from confman_tui.launch import ports
 
 _given: set[int] = set()
 

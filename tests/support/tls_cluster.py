@@ -15,7 +15,7 @@ import trustme
 from confman_tui.clients.tls import TlsOptions, make_context
 from confman_tui.core.child_process.start import start
 from confman_tui.demo.node_contract import NodeOptions
-from confman_tui.demo.processes.supervisor import COMPACT_AFTER
+from confman_tui.demo.supervisor import COMPACT_AFTER
 from tests.support.odd_servers import free_port
 from tests.support.polls import poll_once
 from tests.support.waiting import DEADLINE_S, wait_for

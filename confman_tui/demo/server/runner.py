@@ -22,6 +22,7 @@ from uvicorn.server import Server
 from confman_tui.core import event_loop
 from confman_tui.core.child_process.inside import EXIT_ORPHANED, STDIN
 from confman_tui.core.child_process.pipes import MessagePipe
+from confman_tui.core.disk import DamagedError
 from confman_tui.demo.node_contract import (
     EXIT_DAMAGED,
     EXIT_DISK,
@@ -36,7 +37,6 @@ from confman_tui.demo.node_contract import (
 )
 from confman_tui.demo.raft.node import RaftNode
 from confman_tui.demo.server.api import Api
-from confman_tui.demo.storage.disk import DamagedError
 from confman_tui.demo.storage.store import Store
 
 log = logging.getLogger(__name__)

@@ -23,8 +23,9 @@ import zlib
 from pathlib import Path
 from typing import NamedTuple
 
-from confman_tui.demo.storage import disk, log_entries
-from confman_tui.demo.storage.disk import DamagedError
+from confman_tui.core import disk
+from confman_tui.core.disk import DamagedError
+from confman_tui.demo.storage import log_entries
 
 RaftEntry = tuple[bytes, int, int]
 """Command, index and term, in the form that PySyncObj uses."""

@@ -12,8 +12,9 @@ from typing import Annotated, Any, BinaryIO
 
 import msgspec
 
-from confman_tui.demo.storage import disk, log_entries
-from confman_tui.demo.storage.disk import DamagedError
+from confman_tui.core import disk
+from confman_tui.core.disk import DamagedError
+from confman_tui.demo.storage import log_entries
 from confman_tui.demo.storage.journal_file import RaftEntry
 
 MAGIC = b"confman-demo-snapshot-2\n"

@@ -10,11 +10,11 @@ from typing import Literal
 from confman_tui.core.child_process.start import ChildProcess
 from confman_tui.core.errors import UsageError
 from confman_tui.core.link_impairment import Impair
-from confman_tui.demo.processes.data_folder import DataFolder
-from confman_tui.demo.processes.etcd_links import EtcdLinks
-from confman_tui.demo.processes.launched import LaunchedCluster
-from confman_tui.demo.processes.node_processes import NodeProcess
 from confman_tui.faults.control import EndedNode, FaultRefusedError
+from confman_tui.launch.data_folder import DataFolder
+from confman_tui.launch.etcd_links import EtcdLinks
+from confman_tui.launch.launched import LaunchedCluster
+from confman_tui.launch.node_processes import NodeProcess
 from confman_tui.systems.launch import LaunchSpec, etcd_launch
 from confman_tui.systems.placeholders import Placeholders
 

@@ -20,14 +20,14 @@ from confman_tui.core.child_process.start import KILL_TIMEOUT_S, ChildProcess, i
 from confman_tui.core.errors import ClusterError, UsageError
 from confman_tui.core.link_impairment import Impair
 from confman_tui.core.log_lines import LOG_FILE
-from confman_tui.demo.processes import ports as ports_of
-from confman_tui.demo.processes import process_tree
-from confman_tui.demo.processes.data_folder import DataFolder
-from confman_tui.demo.processes.node_exit import exit_reason, last_error
-from confman_tui.demo.processes.node_processes import NodeProcess, ProcessCluster
-from confman_tui.demo.processes.node_program import Program
-from confman_tui.demo.processes.readiness import accepts_connections, readiness_of
 from confman_tui.faults.control import EndedNode, FaultRefusedError
+from confman_tui.launch import ports as ports_of
+from confman_tui.launch import process_tree
+from confman_tui.launch.data_folder import DataFolder
+from confman_tui.launch.node_exit import exit_reason, last_error
+from confman_tui.launch.node_processes import NodeProcess, ProcessCluster
+from confman_tui.launch.node_program import Program
+from confman_tui.launch.readiness import accepts_connections, readiness_of
 from confman_tui.systems import SYSTEMS
 from confman_tui.systems.interface import System
 from confman_tui.systems.launch import LaunchKind, LaunchSpec
@@ -118,7 +118,7 @@ class LaunchedCluster(ProcessCluster):
         words = [self._find_program(words[0], environment.get("PATH")), *words[1:]]
         owner.command_line = self.redact(shlex.join(words))
         process = start(
-            "confman_tui.demo.processes.node_program", output=log_fd, own_session=True, inherit=folder.inherited_fds
+            "confman_tui.launch.node_program", output=log_fd, own_session=True, inherit=folder.inherited_fds
         )
         owner.group = process.pid
         folder.set_process_groups(self._process_groups())

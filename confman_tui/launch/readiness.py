@@ -7,7 +7,7 @@ import socket
 from typing import NamedTuple
 from urllib.parse import urlsplit
 
-from confman_tui.demo.processes.ports import HOST
+from confman_tui.launch.ports import HOST
 from confman_tui.systems.interface import UNKNOWN_CLIENT, StatusError, System
 
 

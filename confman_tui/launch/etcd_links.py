@@ -12,8 +12,8 @@ from pathlib import Path
 
 from confman_tui.core.child_process.pipes import receive
 from confman_tui.core.child_process.start import ChildProcess, start
-from confman_tui.demo.processes.relay import LinkStates, socket_name
 from confman_tui.faults.control import FaultRefusedError
+from confman_tui.launch.relay import LinkStates, socket_name
 
 _RELAY_FOLDER = "relay"
 _RELAY_TIMEOUT_S = 20.0
@@ -36,7 +36,7 @@ class EtcdLinks:
         sockets = self._folder / _RELAY_FOLDER
         shutil.rmtree(sockets, ignore_errors=True)
         sockets.mkdir(mode=0o700)
-        self.relay = start("confman_tui.demo.processes.relay", str(sockets), own_session=True)
+        self.relay = start("confman_tui.launch.relay", str(sockets), own_session=True)
         self._update_relay()
 
     def create_peer_symlinks(self, member: str) -> None:

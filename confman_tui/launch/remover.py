@@ -33,8 +33,8 @@ def main() -> None:
     if not folder.exists():
         return
     # slow to import, and hardly ever needed
-    from confman_tui.demo.processes.data_folder import remove_folder_if_unused
-    from confman_tui.demo.processes.process_tree import signal_all
+    from confman_tui.launch.data_folder import remove_folder_if_unused
+    from confman_tui.launch.process_tree import signal_all
 
     for _ in range(MAX_ATTEMPTS):
         if not signal_all(folder, None, signal.SIGKILL):

@@ -10,15 +10,16 @@ import shutil
 import tempfile
 from collections.abc import Sequence
 from pathlib import Path
+from typing import Protocol
 
 import msgspec
 
+from confman_tui.core import disk
 from confman_tui.core.child_process.start import ChildProcess, start
+from confman_tui.core.disk import DamagedError
 from confman_tui.core.errors import UsageError
 from confman_tui.core.plural import plural_s
 from confman_tui.core.processes import exists
-from confman_tui.demo.storage import disk, upgrade
-from confman_tui.demo.storage.disk import DamagedError
 
 _TEMP_FOLDER_PREFIX = "confman-demo-"
 _OWNER_PID_PATTERN = re.compile(rf"{_TEMP_FOLDER_PREFIX}(\d+)-")
@@ -31,6 +32,14 @@ class _ClusterInfo(msgspec.Struct):
     format: int
     nodes: int
     system: str = "confman"
+
+
+class StorageUpgrade(Protocol):
+    """Rewrites the nodes' files of an earlier folder format, in two steps around the update of ``cluster.json``."""
+
+    def prepare(self, node_folders: Sequence[Path]) -> None: ...
+
+    def finish(self, node_folders: Sequence[Path]) -> None: ...
 
 
 class DataFolder:
@@ -57,15 +66,17 @@ class DataFolder:
                 f"The demo cluster can't write to the temporary folder {tempfile.gettempdir()}: {error.strerror}."
             ) from None
         with contextlib.suppress(OSError):
-            folder._remover = start("confman_tui.demo.processes.remover", str(path), own_session=True)
+            folder._remover = start("confman_tui.launch.remover", str(path), own_session=True)
         return folder
 
     @classmethod
-    def persistent(cls, path: Path, nodes: int, system: str = "confman") -> DataFolder:
+    def persistent(
+        cls, path: Path, nodes: int, system: str = "confman", upgrade: StorageUpgrade | None = None
+    ) -> DataFolder:
         """Open a folder named by the user, creating it if missing. Raises UsageError."""
         try:
             path.mkdir(parents=True, exist_ok=True)
-            return cls._open(path.resolve(), nodes, system, temporary=False)
+            return cls._open(path.resolve(), nodes, system, temporary=False, upgrade=upgrade)
         except FileExistsError:
             raise UsageError(f"--demo-data {path} is not a folder; name a folder for the cluster's data.") from None
         except OSError as error:
@@ -74,7 +85,9 @@ class DataFolder:
             ) from None
 
     @classmethod
-    def _open(cls, path: Path, nodes: int, system: str, *, temporary: bool) -> DataFolder:
+    def _open(
+        cls, path: Path, nodes: int, system: str, *, temporary: bool, upgrade: StorageUpgrade | None = None
+    ) -> DataFolder:
         _check_no_other_files(path)
         lock = _open_lock_file(path)
         try:
@@ -89,7 +102,7 @@ class DataFolder:
             os.ftruncate(lock, 0)
             os.pwrite(lock, str(os.getpid()).encode(), 0)
             folder = cls(path, nodes, temporary=temporary, lock_fd=lock)
-            _check_or_create_cluster_info(path, folder.node_folders, system)
+            _check_or_create_cluster_info(path, folder.node_folders, system, upgrade)
             for node in folder.node_folders:
                 node.mkdir(mode=0o700, exist_ok=True)
         except BaseException:
@@ -134,7 +147,9 @@ def _open_lock_file(path: Path) -> int:
         raise UsageError(f"--demo-data {path} can't be used: {error}; name another folder.") from None
 
 
-def _check_or_create_cluster_info(path: Path, nodes: Sequence[Path], system: str) -> None:
+def _check_or_create_cluster_info(
+    path: Path, nodes: Sequence[Path], system: str, upgrade: StorageUpgrade | None
+) -> None:
     layout = path / _CLUSTER_INFO_FILE
     if not layout.exists() and not layout.is_symlink():
         info = _ClusterInfo(_FOLDER_FORMAT_VERSION, len(nodes), system)
@@ -159,12 +174,14 @@ def _check_or_create_cluster_info(path: Path, nodes: Sequence[Path], system: str
             f"--demo-data {path} was made for {found.nodes} node{plural_s(found.nodes)}, not {len(nodes)}; "
             f"use --demo-nodes {found.nodes} or name another folder."
         )
+    if upgrade is None:
+        return
     if found.format < _FOLDER_FORMAT_VERSION:
-        _upgrade_format(path, nodes)
+        _upgrade_format(path, nodes, upgrade)
     upgrade.finish(nodes)
 
 
-def _upgrade_format(path: Path, nodes: Sequence[Path]) -> None:
+def _upgrade_format(path: Path, nodes: Sequence[Path], upgrade: StorageUpgrade) -> None:
     try:
         upgrade.prepare(nodes)
         info = _ClusterInfo(_FOLDER_FORMAT_VERSION, len(nodes))

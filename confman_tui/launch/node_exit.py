@@ -6,10 +6,10 @@ import os
 import signal
 from pathlib import Path
 
+from confman_tui.core import disk
+from confman_tui.core.disk import DamagedError
 from confman_tui.core.log_lines import LOG_FILE, LogLevel, is_exception, is_stack_frame, level_of, message_of, printable
-from confman_tui.demo.node_contract import EXIT_DAMAGED, EXIT_DISK
-from confman_tui.demo.storage import disk
-from confman_tui.demo.storage.disk import DamagedError
+from confman_tui.launch.exit_codes import EXIT_DAMAGED, EXIT_DISK
 
 _LOG_TAIL_BYTES = 1024 * 1024
 """Go prints the stack of every goroutine after a fatal error."""

@@ -8,9 +8,9 @@ import time
 import psutil
 import pytest
 
-from confman_tui.demo.processes.etcd_links import EtcdLinks
-from confman_tui.demo.processes.relay import MAX_BUFFERED_BYTES
 from confman_tui.faults.control import FaultRefusedError
+from confman_tui.launch.etcd_links import EtcdLinks
+from confman_tui.launch.relay import MAX_BUFFERED_BYTES
 from tests.support.waiting import DEADLINE_S, wait_for
 
 pytestmark = pytest.mark.heavy

@@ -10,9 +10,10 @@ from typing import Literal
 
 from confman_tui.core.child_process.start import ChildProcess, start
 from confman_tui.demo.node_contract import Heal, Impair, Isolate, NodeCommand, NodeOptions, Partition
-from confman_tui.demo.processes.data_folder import DataFolder
-from confman_tui.demo.processes.node_processes import NodeProcess, ProcessCluster
+from confman_tui.demo.storage import upgrade
 from confman_tui.faults.control import FaultRefusedError
+from confman_tui.launch.data_folder import DataFolder
+from confman_tui.launch.node_processes import NodeProcess, ProcessCluster
 
 COMPACT_AFTER = 10_000
 """The default number of log entries after which a node writes a snapshot and compacts its log."""
@@ -27,6 +28,7 @@ class DemoCluster(ProcessCluster):
     """
 
     marks = (r" (ERROR|CRITICAL) ", r"snapshot (written|restored)")
+    _storage_upgrade = upgrade
 
     def __init__(
         self,

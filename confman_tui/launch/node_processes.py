@@ -18,19 +18,19 @@ import psutil
 
 from confman_tui.clients.addresses import MAX_NODES
 from confman_tui.cluster.fault_command import FaultCommand
+from confman_tui.core import disk
 from confman_tui.core.child_process.start import ChildProcess
+from confman_tui.core.disk import DamagedError
 from confman_tui.core.errors import ClusterError, UsageError
 from confman_tui.core.log_lines import LOG_FILE
-from confman_tui.demo.node_contract import EXIT_DAMAGED, EXIT_PORT_TAKEN
-from confman_tui.demo.processes import ports as ports_of
-from confman_tui.demo.processes.data_folder import DataFolder
-from confman_tui.demo.processes.node_exit import exit_reason, recovery_advice, short_exit_reason
-from confman_tui.demo.processes.process_tree import is_alive
-from confman_tui.demo.processes.readiness import readiness_of
-from confman_tui.demo.storage import disk
-from confman_tui.demo.storage.disk import DamagedError
 from confman_tui.faults.control import EndedNode, FaultRefusedError
 from confman_tui.faults.shutdown import track_shutdown
+from confman_tui.launch import ports as ports_of
+from confman_tui.launch.data_folder import DataFolder, StorageUpgrade
+from confman_tui.launch.exit_codes import EXIT_DAMAGED, EXIT_PORT_TAKEN
+from confman_tui.launch.node_exit import exit_reason, recovery_advice, short_exit_reason
+from confman_tui.launch.process_tree import is_alive
+from confman_tui.launch.readiness import readiness_of
 from confman_tui.systems import CONFMAN
 from confman_tui.systems.interface import System
 
@@ -79,6 +79,7 @@ class ProcessCluster:
     marks: tuple[str, ...] = ()
     secrets: tuple[str, ...] = ()
     _api_key = ""
+    _storage_upgrade: StorageUpgrade | None = None
     fsync: bool
     """Whether the nodes fsync their data before they acknowledge a write."""
 
@@ -148,7 +149,7 @@ class ProcessCluster:
                 if self._data_dir is None:
                     self._folder = DataFolder.temporary(count, name)
                 else:
-                    self._folder = DataFolder.persistent(self._data_dir, count, name)
+                    self._folder = DataFolder.persistent(self._data_dir, count, name, self._storage_upgrade)
                 self._port_reservations = reservations.pop_all()
             atexit.register(self.stop)
             self._nodes = {

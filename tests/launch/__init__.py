@@ -1,0 +1,1 @@
+"""Launched clusters: process control and the relay."""
