@@ -45,7 +45,7 @@ from confman_tui.systems.registry import reference
 if TYPE_CHECKING:
     from confman_tui.demo.supervisor import DemoCluster
     from confman_tui.launch.launched import LaunchedCluster
-    from confman_tui.results.files.experiment_file import Experiment
+    from confman_tui.results.comparison.experiment_model import Experiment
     from confman_tui.session.experiment.plan import ExperimentPlan
 
 _THREADS_PER_SESSION, _THREADS_PER_CHILD_PROCESS = 16, 3
@@ -156,7 +156,7 @@ def _run(resolved: ResolvedSettings, flags: Flags) -> int:
     if settings.command in (RUNS, COMPARE, REPORT, EXPORT, CHECK):
         return _run_saved_runs_command(settings)
     if settings.results_only:
-        from confman_tui.results.results_only import results_only
+        from confman_tui.presentation.commands.results_only import results_only
 
         write_result(results_only(settings.output_dir, as_json=settings.json))
         return errors.EXIT_OK
@@ -249,17 +249,17 @@ def _show_manual(words: Sequence[str]) -> int:
 def _run_saved_runs_command(settings: Settings) -> int:
     command: Callable[[Settings], tuple[str, int]]
     if settings.command == RUNS:
-        from confman_tui.results.store.commands import run_runs
+        from confman_tui.presentation.commands.runs import run_runs
 
         command = partial(run_runs, experiment_text=_experiment_text)
     elif settings.command == REPORT:
-        from confman_tui.results.reports.commands import run_report as command
+        from confman_tui.presentation.commands.report import run_report as command
     elif settings.command == CHECK:
-        from confman_tui.results.offline.commands import run_check as command
+        from confman_tui.presentation.commands.check import run_check as command
     elif settings.format == "history":
-        from confman_tui.results.offline.commands import export_history as command
+        from confman_tui.presentation.commands.check import export_history as command
     elif settings.command == COMPARE:
-        from confman_tui.results.comparison.commands import run_compare as command
+        from confman_tui.presentation.commands.compare import run_compare as command
     else:
         from confman_tui.tui.replay.export import run_export as command
     text, code = command(settings)

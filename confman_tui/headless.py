@@ -17,12 +17,9 @@ from confman_tui.core import errors, event_loop, signals
 from confman_tui.core.clock import now
 from confman_tui.core.errors import ExitReason, Reason
 from confman_tui.core.streams import write_result
+from confman_tui.presentation.overview.terminal_summary import drill_on_terminal, runs_on_terminal
+from confman_tui.presentation.printed_summary import CommandOutput, drill_summary, runs_summary
 from confman_tui.results.comparison.experiment import ExperimentResult
-from confman_tui.results.files.drill_files import drill_document
-from confman_tui.results.files.series_files import series_document
-from confman_tui.results.files.summary import json_document
-from confman_tui.results.overview.terminal_summary import drill_on_terminal, runs_on_terminal
-from confman_tui.results.printed_summary import CommandOutput, drill_summary, runs_summary
 from confman_tui.session.cluster_access.connection import MakeDemo
 from confman_tui.session.event_printer import PLAIN_PROGRESS_INTERVAL_S as PLAIN_PROGRESS_INTERVAL_S
 from confman_tui.session.event_printer import PROGRESS_UNITS as PROGRESS_UNITS
@@ -52,6 +49,9 @@ from confman_tui.session.watch.watch_lines import summary_json_line
 from confman_tui.session.watch.watching import WatchSession, session_for
 from confman_tui.settings import Settings
 from confman_tui.settings.setting import DRILL
+from confman_tui.storage.files.drill_files import drill_document
+from confman_tui.storage.files.series_files import series_document
+from confman_tui.storage.files.summary import json_document
 from confman_tui.workloads.data.removal import nothing_to_remove_text, tiers_in_use_lines
 
 
@@ -117,7 +117,7 @@ def _write_reports(settings: Settings, started_at: float, reasons: ExitReasons, 
     """Write the reports for ``--report``, once all files of the runs are complete."""
     if not settings.reports:
         return
-    from confman_tui.results.reports.writing import write_reports_for_own_runs  # imports jinja2
+    from confman_tui.presentation.reports.writing import write_reports_for_own_runs  # imports jinja2
 
     try:
         for line in write_reports_for_own_runs(settings.output_dir, settings.reports, started_at, os.environ):

@@ -7,7 +7,7 @@ import pytest
 
 from confman_tui.cli import main
 from confman_tui.cluster.health.model import ClusterHealth, MemberEvidence, MemberHealth, Role
-from confman_tui.results.tables.terminal import Terminal
+from confman_tui.presentation.tables.terminal import Terminal
 from confman_tui.session.watch.status import status_text
 from tests.support.compared_runs import figures_of, in_turn, keep
 

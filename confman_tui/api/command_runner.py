@@ -17,8 +17,7 @@ from confman_tui.api.pipe_messages import CONNECT, WITHOUT_CLUSTER, CommandReply
 from confman_tui.core import errors
 from confman_tui.faults.control import DemoControl
 from confman_tui.launch.node_processes import ProcessCluster
-from confman_tui.results.files.scenario_json import scenario_document
-from confman_tui.results.printed_summary import CommandOutput
+from confman_tui.presentation.printed_summary import CommandOutput
 from confman_tui.session.cluster_access.identify import nodes_of
 from confman_tui.session.exit_reasons import ExitReasons
 from confman_tui.settings import Settings, resolve
@@ -27,6 +26,7 @@ from confman_tui.settings.fault_injection import can_relay_etcd
 from confman_tui.settings.options import SETTINGS
 from confman_tui.settings.resolution import Flags
 from confman_tui.settings.setting import AB, BENCH, CAPACITY, DEMO, DRILL, STATUS
+from confman_tui.storage.files.scenario_json import scenario_document
 
 _FRONT_ENDS = {
     STATUS: headless.run_status,

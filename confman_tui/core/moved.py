@@ -335,9 +335,12 @@ results.account > results.timeline.run_timeline: Account>RunTimeline led_at>elec
   Name>NodeNamer outages_by_elections>outages_from_elections
 results.capacity: BACK_OFF>MAX_SHARE_OF_ELECTION_RATE
 results.cluster_events > results.timeline.cluster_events
+results.comparison.commands > presentation.commands.compare:
+  comparison_document>results.comparison.documents.comparison_document
 results.comparison.comparability: remarks>minor_differences differences>blocking_differences
-results.comparison.commands: comparison_document>results.comparison.documents.comparison_document
 results.comparison.document > results.comparison.documents
+results.comparison.experiment_model: FILE_NAME>storage.files.experiment_json.FILE_NAME
+  read_experiment>storage.files.experiment_json.read_experiment
 results.comparison.judging > results.comparison.metrics: judged>compare_metrics
 results.comparison.metrics: LEAST>MIN_CHANGE LEAST_OF_TAIL>MIN_TAIL_CHANGE LEAST_OF_FAILURES>MIN_FAILURE_CHANGE
   LESSER>SECONDARY_WEIGHT FAILED>FAILURE_RATE OF_ALL>OVERALL_LATENCIES OF_READS>READ_LATENCIES OF_WRITES>WRITE_LATENCIES
@@ -347,110 +350,135 @@ results.comparison.table > results.comparison.text: opening>intro_lines NOT_COMP
 results.comparison.words > results.comparison.text: metric_words>metric_label_with_unit figure>format_value
   change_words>change_text interval_words>interval_text side_words>side_text worse_words>worse_metrics_text
   UNIT_WORDS>DISPLAY_UNITS ABOUT>LEGEND summary>summary_line
-results.contents > results.results_only: Loaded>FolderResults
+results.contents > presentation.commands.results_only: Loaded>FolderResults
 results.election_causes > cluster.elections
-results.files.election_files: write_verdict>write_verification
-results.files.environment: circumstances>environment_document versions>software_versions
-results.files.event_lines: EventLine>RawEventLine Header>EventLogHeader FORMAT>FORMAT_VERSION GZIP>GZIP_WBITS
-  MOST_FILE_BYTES>MAX_FILE_BYTES MOST_PLAIN_BYTES>MAX_UNPACKED_BYTES MOST_LINE_BYTES>MAX_LINE_BYTES
-  LATEST>MAX_EVENT_TIME
-results.files.formats: is_other_document>is_wrong_schema_error DAMAGE>INVALID_DOCUMENT_ERRORS
-results.files.history_file: truncation>truncation_finding HISTORY>HISTORY_FILE_NAME CHECK>HISTORY_CHECK
-results.files.locust_stats: SUFFIX>STATS_FILE_SUFFIX
-results.files.metrics_json > results.files.scenario_json
-results.files.output_folder: keep_rights>copy_permissions partial_of>partial_path_of sync_file>fsync_file
-results.files.reads_files > results.files.election_files
-results.files.return_files > results.files.election_files: return_document>recovery_document
+results.files > storage.files
+results.files.election_files > storage.files.election_files: write_verdict>write_verification
+results.files.environment > storage.files.environment: circumstances>environment_document versions>software_versions
+results.files.event_lines > storage.files.event_lines: EventLine>RawEventLine Header>EventLogHeader
+  FORMAT>FORMAT_VERSION GZIP>GZIP_WBITS MOST_FILE_BYTES>MAX_FILE_BYTES MOST_PLAIN_BYTES>MAX_UNPACKED_BYTES
+  MOST_LINE_BYTES>MAX_LINE_BYTES LATEST>MAX_EVENT_TIME
+results.files.experiment_file > results.comparison.experiment_model
+results.files.formats > storage.files.formats: is_other_document>is_wrong_schema_error DAMAGE>INVALID_DOCUMENT_ERRORS
+results.files.history_file > storage.files.history_file: truncation>truncation_finding HISTORY>HISTORY_FILE_NAME
+  CHECK>HISTORY_CHECK
+results.files.locust_stats > storage.files.locust_stats: SUFFIX>STATS_FILE_SUFFIX
+results.files.metrics_json > storage.files.scenario_json
+results.files.output_folder > storage.files.output_folder: keep_rights>copy_permissions partial_of>partial_path_of
+  sync_file>fsync_file
+results.files.reads_files > storage.files.election_files
+results.files.return_files > storage.files.election_files: return_document>recovery_document
   return_fields>recovery_fields write_returns>write_recoveries
-results.files.series_files: ENDINGS>SERIES_SUFFIXES
-results.files.timeline_csv: window_mark>downtime_mark fault_mark>results.timeline.run_timeline.fault_text
-  rate_mark>results.timeline.run_timeline.rate_change_text bound_mark>results.timeline.run_timeline.generator_bound_text
-results.files.timeline_rows: MOST_ROWS>MAX_ROWS
+results.files.series_files > storage.files.series_files: ENDINGS>SERIES_SUFFIXES
+results.files.timeline_csv > storage.files.timeline_csv: window_mark>downtime_mark
+  fault_mark>results.timeline.run_timeline.fault_text rate_mark>results.timeline.run_timeline.rate_change_text
+  bound_mark>results.timeline.run_timeline.generator_bound_text
+results.files.timeline_rows > storage.files.timeline_rows: MOST_ROWS>MAX_ROWS
 results.findings: Ended>AnyResult
 results.formatting: sensible>three_digits short_node>node_display_name wrapped>wrap_for_terminal
   asked>format_target_rate NOTHING>UNKNOWN_TEXT hundredths>two_decimals
-results.graphs.model: Unit>AxisUnit
-results.graphs.of_capacity > results.graphs.of_series
-results.graphs.of_series: value_label>step_tick_label
-results.graphs.of_streams > results.graphs.over_time: StreamView>StreamGraphDefinition WATCHES>WATCH_GRAPH
+results.graphs > presentation.graphs
+results.graphs.model > presentation.graphs.model: Unit>AxisUnit
+results.graphs.of_capacity > presentation.graphs.of_series
+results.graphs.of_series > presentation.graphs.of_series: value_label>step_tick_label
+results.graphs.of_streams > presentation.graphs.over_time: StreamView>StreamGraphDefinition WATCHES>WATCH_GRAPH
   LEASES>LEASE_GRAPH
-results.graphs.over_time: MOST_APART_S>MAX_GAP_S Seconds>TimedSample points_of>sample_points
-results.graphs.ticks > results.graphs.model
-results.headline: opening>verdict_prefix TONES>TONE_BY_STATE
+results.graphs.over_time > presentation.graphs.over_time: MOST_APART_S>MAX_GAP_S Seconds>TimedSample
+  points_of>sample_points
+results.graphs.ticks > presentation.graphs.model
+results.headline > presentation.headline: opening>verdict_prefix TONES>TONE_BY_STATE
 results.late_phantoms: late_words>late_phantoms_text late_reason>late_phantoms_reason
   verdict_with_late>verification_with_phantoms result_with_late>result_with_phantoms
   series_with_late>series_with_phantoms drill_with_late>drill_with_phantoms step_stem>step_file_stem
+results.manifest: FILE_NAME>storage.runs.manifest_file.FILE_NAME
+  write_manifest>storage.runs.manifest_file.write_manifest read_manifest>storage.runs.manifest_file.read_manifest
+  manifest_from>storage.runs.manifest_file.manifest_from
 results.model: Series>RunSeries
-results.previous_run: KeptRun>PreviousRun
-results.reports.building: report_of>build_report
-results.reports.circumstances > results.reports.conditions: part_of>section_of cluster_words>cluster_text
+results.offline > presentation.commands
+results.offline.commands > presentation.commands.check
+results.offline.saved_run > storage.saved_checks
+results.overview > presentation.overview
+results.previous_run > storage.previous_run: KeptRun>PreviousRun
+results.printed_summary > presentation.printed_summary
+results.reports > presentation.reports
+results.reports.building > presentation.reports.building: report_of>build_report
+results.reports.chart_data > presentation.graphs.chart_data
+results.reports.circumstances > presentation.reports.conditions: part_of>section_of cluster_words>cluster_text
   how_measured>run_setup_tables limits_of>caveats_of nodes_of>node_urls
-results.reports.commands: STDOUT>STDOUT_PATH
-results.reports.drawing: Picture>SvgChart picture>draw_graph lanes>draw_lanes
-results.reports.evidence_picture > results.reports.time_charts: evidence_picture>evidence_chart
-results.reports.html: html>render_html Page>RunSection
-results.reports.junit: junit>render_junit
-results.reports.markdown: MOST_BYTES>MAX_BYTES markdown>render_markdown
-results.reports.model: Fact>SummaryTile
-results.reports.sources > results.reports.writing: data_of>load_run_data
-results.reports.story > results.reports.chart_data: Story>TimeChartData story_of>time_chart_data
+results.reports.commands > presentation.commands.report: STDOUT>STDOUT_PATH
+results.reports.drawing > presentation.html.drawing: Picture>SvgChart picture>draw_graph lanes>draw_lanes
+results.reports.evidence_picture > presentation.html.time_charts: evidence_picture>evidence_chart
+results.reports.html > presentation.html.rendering: html>render_html Page>RunSection
+results.reports.junit > presentation.reports.junit: junit>render_junit
+results.reports.markdown > presentation.reports.markdown: MOST_BYTES>MAX_BYTES markdown>render_markdown
+results.reports.model > presentation.reports.model: Fact>SummaryTile
+results.reports.sources > presentation.reports.writing: data_of>load_run_data
+results.reports.story > presentation.graphs.chart_data: Story>TimeChartData story_of>time_chart_data
   MOST_ROWS_DRAWN>MAX_ROWS_DRAWN
-results.reports.svg: QUIET>GRID_COLOUR number>format_coordinate clock>format_elapsed path>path_data
-results.reports.time_pictures > results.reports.time_charts: over_time>time_charts MOST_DRAWN>MAX_ELECTIONS_DRAWN
+results.reports.svg > presentation.html.svg: QUIET>GRID_COLOUR number>format_coordinate clock>format_elapsed
+  path>path_data
+results.reports.time_charts > presentation.html.time_charts
+results.reports.time_pictures > presentation.html.time_charts: over_time>time_charts MOST_DRAWN>MAX_ELECTIONS_DRAWN
   throughput>throughput_graph waterfall>election_waterfall
-results.reports.writing: reports_of_this_program>write_reports_for_own_runs STEP_SUMMARY>STEP_SUMMARY_VARIABLE
-  save>save_report_text append_summary>append_github_summary
+results.reports.writing > presentation.reports.writing: reports_of_this_program>write_reports_for_own_runs
+  STEP_SUMMARY>STEP_SUMMARY_VARIABLE save>save_report_text append_summary>append_github_summary
+results.results_only > presentation.commands.results_only
 results.roles > results.timeline.roles: LeaderChange>LeadershipStart MOST_KEPT>MAX_RECORDS
 results.statistics.curve: Line>LinearFit line_through>fit_line LEAST_POINTS>MIN_KNEE_POINTS LEAST_BEND>MIN_KNEE_DISTANCE
 results.statistics.drill_rounds: figures_of>round_metrics restarted>restart_progress spread_rows>statistic_names_to_show
   SINCE_FAULT>TIMES_SINCE_FAULT LASTING>DURATION_METRICS BACK_STEPS>RECOVERY_STEPS
 results.statistics.joint_test: Measured>MetricSamples can_differ>has_enough_runs chances_together>adjusted_p_values
 results.statistics.noise: Difference>results.model.Change
-results.statistics.opening > results.tables.result_notes: opening_matters>first_seconds_differ
+results.statistics.opening > presentation.tables.result_notes: opening_matters>first_seconds_differ
 results.statistics.repeats: combined>merge_repeats added_verdicts>merge_verifications added_reads>merge_reads_verdicts
   typical>median_of MOST_BROKEN_KEYS>MAX_LISTED_VIOLATIONS VERDICT_COUNTS>VERIFICATION_COUNT_FIELDS
   runs_of>repetitions_of spreads>spread_by_metric
 results.statistics.series_shape > results.statistics.curve: whole_points>usable_points typical_rps>median_rps
 results.statistics.two_samples: t_probability>t_central_probability t_tails>t_two_sided_p
-results.store.circumstances > results.store.process_info: Circumstances>RunEnvironment
+results.store > storage.runs
+results.store.circumstances > storage.runs.process_info: Circumstances>RunEnvironment
   circumstances_here>collect_environment packages_of>without_python_and_platform
-results.store.early_results: take_in>migrate_early_results
-results.store.families > results.store.related_runs: distinct>without_copies Families>RelatedRuns
-results.store.git > results.store.process_info
-results.store.listing: shown>run_details_text shown_as_json>run_details_json kept_table>run_details_table
-  FIGURES>METRIC_COLUMNS state_of>run_state_text
-results.store.manifest: Watch>MonitoringInfo Cluster>ClusterInfo Figures>ManifestMetrics
+results.store.commands > presentation.commands.runs
+results.store.early_results > storage.runs.early_results: take_in>migrate_early_results
+results.store.families > results.related_runs: distinct>without_copies Families>RelatedRuns
+results.store.git > storage.runs.process_info
+results.store.listing > presentation.commands.run_listing: shown>run_details_text shown_as_json>run_details_json
+  kept_table>run_details_table FIGURES>METRIC_COLUMNS state_of>run_state_text
+results.store.manifest > results.manifest: Watch>MonitoringInfo Cluster>ClusterInfo Figures>ManifestMetrics
   corrected>fix_legacy_drill_reason Kind>RunKind
-results.store.measured > results.store.manifest: judged>verdict_fields_of_result fields_of>verdict_fields
+results.store.measured > results.manifest: judged>verdict_fields_of_result fields_of>verdict_fields
   measured>manifest_fields_of figures_of>scenario_run_metrics series_figures>series_run_metrics
-results.store.run_folder: RUNS>RUNS_FOLDER
-results.store.run_store: read_judged>read_manifest_with_verdict is_under_way>is_in_progress
-results.tables.drill_table: returns_table>recovery_table
-results.tables.election_words > results.tables.election_text: term_words>term_change_text happened_table>incidents_table
-  STEPS>CHARTED_PHASES step_ends>phase_end_times
-results.tables.evidence > results.tables.findings: axis_lines>evidence_chart_lines
-results.tables.findings: GLYPHS>STATUS_GLYPHS
-results.tables.health_tables: tolerance_text>failure_tolerance_text database_text>database_size_text
-  seen_findings_table>findings_history_table findings_table>health_findings_table
-results.tables.markdown > results.tables.model: escaped>escape_markdown
-results.tables.model: WIDTH>MAX_TABLE_WIDTH Pair>NameValueRow
-results.tables.operations > results.tables.run_tables
-results.tables.peaks > results.tables.results_table: peak_lines>peak_throughput_lines
-results.tables.rate_table > results.tables.series_table
-results.tables.return_words > results.tables.result_notes: unserved_words>read_outage_text
+results.store.related_runs > results.related_runs
+results.store.run_folder > storage.runs.run_folder: RUNS>RUNS_FOLDER
+results.store.run_store > storage.runs.run_store: read_judged>read_manifest_with_verdict is_under_way>is_in_progress
+results.tables > presentation.tables
+results.tables.drill_table > presentation.tables.drill_table: returns_table>recovery_table
+results.tables.election_words > presentation.tables.election_text: term_words>term_change_text
+  happened_table>incidents_table STEPS>CHARTED_PHASES step_ends>phase_end_times
+results.tables.evidence > presentation.tables.findings: axis_lines>evidence_chart_lines
+results.tables.findings > presentation.tables.findings: GLYPHS>STATUS_GLYPHS
+results.tables.health_tables > presentation.tables.health_tables: tolerance_text>failure_tolerance_text
+  database_text>database_size_text seen_findings_table>findings_history_table findings_table>health_findings_table
+results.tables.markdown > presentation.tables.model: escaped>escape_markdown
+results.tables.model > presentation.tables.model: WIDTH>MAX_TABLE_WIDTH Pair>NameValueRow
+results.tables.operations > presentation.tables.run_tables
+results.tables.peaks > presentation.tables.results_table: peak_lines>peak_throughput_lines
+results.tables.rate_table > presentation.tables.series_table
+results.tables.return_words > presentation.tables.result_notes: unserved_words>read_outage_text
   unserved_lines>read_outage_lines
-results.tables.run_tables: figure>format_metric opening_table>warmup_comparison_table
+results.tables.run_tables > presentation.tables.run_tables: figure>format_metric opening_table>warmup_comparison_table
   spread_table>repeat_statistics_table half_width>confidence_margin_text shares_table>requests_per_node_table
   generator_table>resource_usage_table run_table>run_overview_table nodes_table>node_requests_table
-results.tables.sentences > results.tables.result_notes: reads_words>read_routing_text
+results.tables.sentences > presentation.tables.result_notes: reads_words>read_routing_text
   away_note>unfollowed_redirects_note bound_line>generator_bound_line opening_line>first_seconds_line
   change_words>change_text watch_line>monitoring_load_line store_lines>system_caveat_lines
   READS_WORDS>READ_TARGET_LABELS MEASURE_WORDS>METRIC_LABELS nodes_notes>read_distribution_notes
   rate_note>target_rate_note unsent_note>unsent_requests_note unverified_note>unverified_writes_note
   payload_note>payload_kind_note
-results.tables.series_table: value_words>step_value_text verdict_of>series_headline_texts stop_words>stopped_early_text
-  slope_words>slope_text noise_lines>insignificant_change_lines series_table>series_summary_text
-  steps_table>metrics_by_step_table trials_table>capacity_trials_table
+results.tables.series_table > presentation.tables.series_table: value_words>step_value_text
+  verdict_of>series_headline_texts stop_words>stopped_early_text slope_words>slope_text
+  noise_lines>insignificant_change_lines series_table>series_summary_text steps_table>metrics_by_step_table
+  trials_table>capacity_trials_table
 results.thresholds.asked > results.thresholds.selection: asked_of>configured_thresholds for_watch>thresholds_for_watch
   chosen_of>planned_scenarios for_run>thresholds_for_run every_run>runnable_scenario_names check>validate_thresholds
 results.thresholds.evaluation: stands>threshold_result judged>check_value final>check_against_result
@@ -643,7 +671,7 @@ tui.kept_runs.opened > tui.run_history.run_dialogs: Doing>SavedRunActions state_
   OpenedWatch>SavedWatchDialog title_of>dialog_title row_of>scenario_row_of
 tui.kept_runs.reading > tui.run_history.reading: Listing>SavedRunList listing>list_runs opened>load_run
   compared>load_comparison report>save_report
-tui.kept_runs.replaying > tui.actions.history: FILE>results.store.run_folder.EVENT_LOG_NAME command>replay_command
+tui.kept_runs.replaying > tui.actions.history: FILE>storage.runs.run_folder.EVENT_LOG_NAME command>replay_command
   replay>run_replay_process
 tui.kept_runs.run_table > tui.run_history.run_table: mood_style>marker_style CHUNK>CHUNK_ROWS MARK>MARKED_GLYPH
 tui.keys.availability: Circumstances>KeyContext why_not>why_unavailable why_no_reading>why_history_unavailable
@@ -697,8 +725,8 @@ tui.text: line>fit_line
 tui.textual_hacks: OwnCells>DirectCellsWidget PatientParser>PasteTimeoutParser EnduringDriver>HangupSafeDriver
   TOO_LATE>SHUTDOWN_ERRORS CrashKeepingApp>CrashRecordingApp
 tui.updates > tui.state.updates: asked>queue_scenarios MOST_ELECTIONS>MAX_ELECTIONS note_ended>store_result
-tui.verdict: STOPPED>results.headline.STOPPED_GLYPH STOPPED_GLYPH>results.headline.STOPPED_GLYPH mark>verdict_glyph
-  style>verdict_style parts>verdict_parts sentence>verdict_sentence
+tui.verdict: STOPPED>presentation.headline.STOPPED_GLYPH STOPPED_GLYPH>presentation.headline.STOPPED_GLYPH
+  mark>verdict_glyph style>verdict_style parts>verdict_parts sentence>verdict_sentence
 tui.widgets.card_metrics > tui.widgets.cards: LATELY_S>DURATIONS_WINDOW_S NEWS_S>EVENT_COUNTS_WINDOW_S
   STALE_S>MAX_SCRAPE_AGE_S
 tui.widgets.cards: LEAST_SPARK>MIN_SPARKLINE_WIDTH KEEP_UNDONE_S>UNDONE_FAULT_DISPLAY_S HEAD_WIDTH>HEADING_WIDTH

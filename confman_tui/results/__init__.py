@@ -1,1 +1,1 @@
-"""Results of runs: their data model, statistics, tables, graphs, files and reports."""
+"""What was measured and decided: results, their metrics, verdicts, thresholds, statistics and comparison."""

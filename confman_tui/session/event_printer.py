@@ -13,10 +13,10 @@ from typing import TextIO
 from confman_tui.cluster.states import FactKind
 from confman_tui.core.clock import now
 from confman_tui.core.streams import write_result
+from confman_tui.presentation.overview.member_names import with_member_names
+from confman_tui.presentation.printed_summary import CommandOutput
+from confman_tui.presentation.tables.terminal import PLAIN, Tone, terminal_of
 from confman_tui.results.formatting import node_display_name
-from confman_tui.results.overview.member_names import with_member_names
-from confman_tui.results.printed_summary import CommandOutput
-from confman_tui.results.tables.terminal import PLAIN, Tone, terminal_of
 from confman_tui.session.event_text import EventLine, Topic, log_line_of
 from confman_tui.session.events import (
     DrillEnded,

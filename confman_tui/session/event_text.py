@@ -15,14 +15,14 @@ from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.core.errors import Reason
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.finding import Finding, FindingStatus
+from confman_tui.presentation.headline import headline
+from confman_tui.presentation.tables.findings import STATUS_GLYPHS as STATUS_GLYPHS
+from confman_tui.presentation.tables.findings import finding_line
+from confman_tui.presentation.tables.result_notes import comparison_line, read_routing_text, timeout_note
 from confman_tui.results import formatting
-from confman_tui.results.headline import headline
 from confman_tui.results.late_phantoms import late_phantoms_text
 from confman_tui.results.model import RunSeries, ScenarioResult
 from confman_tui.results.statistics.drill_rounds import downtimes
-from confman_tui.results.tables.findings import STATUS_GLYPHS as STATUS_GLYPHS
-from confman_tui.results.tables.findings import finding_line
-from confman_tui.results.tables.result_notes import comparison_line, read_routing_text, timeout_note
 from confman_tui.results.thresholds.text import pass_fail_count_text, threshold_failure_text
 from confman_tui.results.timeline.run_timeline import (
     NodeNamer,

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from confman_tui.cluster.health.model import Problem, Severity
+from confman_tui.presentation.tables.terminal import StyledLine
 from confman_tui.results.formatting import milliseconds, one_line, rate
-from confman_tui.results.tables.terminal import StyledLine
 from confman_tui.session import events
 from confman_tui.session.event_text import EventLine, Topic
 from confman_tui.session.events import Event, Level, Phase

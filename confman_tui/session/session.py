@@ -18,7 +18,6 @@ from confman_tui.core.errors import EXIT_DATA_LEFT_BEHIND, ClusterError
 from confman_tui.core.event_loop import threadsafe
 from confman_tui.load.engine import Engine
 from confman_tui.load.workers.plan import WorkerError
-from confman_tui.results.files.output_folder import check_writable
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.thresholds.selection import planned_scenarios, runnable_scenario_names, workload_of
 from confman_tui.session.cluster_access.connect_errors import environment_hint
@@ -38,6 +37,7 @@ from confman_tui.settings.scenarios import DRILL_NAME
 from confman_tui.settings.setting import MONITORING_COMMANDS
 from confman_tui.settings.volume import SeedVolume, UnconfirmedVolumeError
 from confman_tui.settings.workload import Workload
+from confman_tui.storage.files.output_folder import check_writable
 from confman_tui.systems import CONFMAN, CONFMANS_ACCESS
 from confman_tui.systems.signs import signs_of
 from confman_tui.workloads.compatibility import check_workload

@@ -9,7 +9,7 @@ from textual.content import Content
 
 from confman_tui.checks.client_stall import worst_stall
 from confman_tui.cluster.elections import Election, ElectionCause
-from confman_tui.results.tables import election_text
+from confman_tui.presentation.tables import election_text
 from confman_tui.results.timeline.run_timeline import stalled_writes_text
 from confman_tui.tui import numbers
 from confman_tui.tui.colours import ThemeStyles

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from confman_tui.results.headline import TONE_BY_STATE, headline, headline_metrics, verdict_prefix
-from confman_tui.results.headline import verdict_glyph as verdict_glyph
+from confman_tui.presentation.headline import TONE_BY_STATE, headline, headline_metrics, verdict_prefix
+from confman_tui.presentation.headline import verdict_glyph as verdict_glyph
+from confman_tui.presentation.tables.model import Tone
 from confman_tui.results.headline_metric import HeadlineTopic
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
-from confman_tui.results.tables.model import Tone
 from confman_tui.results.verdict import State, Verdict, verdict_of
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.text import Part, clean

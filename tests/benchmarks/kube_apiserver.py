@@ -26,7 +26,7 @@ from pathlib import Path
 
 import httpx
 
-from confman_tui.results.files.timeline_rows import read_timeline
+from confman_tui.storage.files.timeline_rows import read_timeline
 from tests.support.etcd_members import etcd_members
 from tests.support.program import StartedProgram
 from tests.support.waiting import wait_for

@@ -35,8 +35,8 @@ import psutil
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.history.log import RECORD, OperationLog
 from confman_tui.history.write_outcome import WriteOutcome
-from confman_tui.results.files.history_file import save_history
 from confman_tui.settings.workload import Workload
+from confman_tui.storage.files.history_file import save_history
 from tests.support.operations import put
 
 BOUND_MB = 150
@@ -251,13 +251,13 @@ async def feed(kind: str, seconds: int, rate: int, verified: int) -> dict[str, A
     """Run through the hour; what it needed, in MB."""
     from confman_tui.checks.durability.verification import verify
     from confman_tui.headless import Printer
-    from confman_tui.results.files.summary import json_document
-    from confman_tui.results.tables.results_table import results_table
+    from confman_tui.presentation.tables.results_table import results_table
     from confman_tui.session.cluster_access.connection import ClusterConnection
     from confman_tui.session.cluster_access.identify import IdentifiedCluster
     from confman_tui.session.events import ScenarioStarted
     from confman_tui.session.saving.run_recorder import ScenarioRun
     from confman_tui.settings import resolve
+    from confman_tui.storage.files.summary import json_document
 
     clock = Time()
     used: dict[str, Any] = {"kind": kind}

@@ -18,8 +18,8 @@ import time
 from collections import Counter
 from pathlib import Path
 
-from confman_tui.results.store.latency_log import LatencyLog
-from confman_tui.results.store.run_store import RunStore
+from confman_tui.storage.runs.latency_log import LatencyLog
+from confman_tui.storage.runs.run_store import RunStore
 from tests.support.kept_runs import kept
 from tests.support.result_samples import START
 

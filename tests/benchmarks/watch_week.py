@@ -21,8 +21,7 @@ from confman_tui.clients.metrics.activity import NodeScrape
 from confman_tui.cluster.polling_mode import MonitoringIntervals
 from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.cluster.watch_summary import WatchSummary
-from confman_tui.results.store.manifest import Manifest
-from confman_tui.results.store.run_folder import RunFolder
+from confman_tui.results.manifest import Manifest
 from confman_tui.session.event_log.recording import EVENT_LOG_NAME, Recording
 from confman_tui.session.event_log.replay import RecordedEvents
 from confman_tui.session.events import (
@@ -34,6 +33,7 @@ from confman_tui.session.events import (
     WatchModeChanged,
 )
 from confman_tui.settings.scenarios import CATALOGUE
+from confman_tui.storage.runs.run_folder import RunFolder
 from confman_tui.tui.history.history import History
 from confman_tui.tui.state import updates
 from confman_tui.tui.state.ui_state import initial_state

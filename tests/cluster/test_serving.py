@@ -5,7 +5,7 @@ import pytest
 from confman_tui.cluster.health.tracker import HealthTracker
 from confman_tui.cluster.states import MemberCheck, Poll, PollKind
 from confman_tui.cluster.view import ViewMachine
-from confman_tui.results.tables.health_tables import health_headline
+from confman_tui.presentation.tables.health_tables import health_headline
 from confman_tui.systems import CONFMAN
 from confman_tui.systems.signs import local_read_sign
 from tests.support.health import URLS

@@ -22,9 +22,9 @@ from tests.support.program import environment
 
 TABLES = """
 from confman_tui.core.streams import open_missing_streams, write_result
-from confman_tui.results.tables.drill_table import drill_table
-from confman_tui.results.tables.results_table import results_table
-from confman_tui.results.tables.series_table import series_summary_text
+from confman_tui.presentation.tables.drill_table import drill_table
+from confman_tui.presentation.tables.results_table import results_table
+from confman_tui.presentation.tables.series_table import series_summary_text
 from tests.support import result_samples as samples
 open_missing_streams()
 write_result(results_table([samples.result(), samples.result("mixed-10u")]))

@@ -7,9 +7,9 @@ import signal
 import httpx
 import pytest
 
-from confman_tui.results.files.drill_files import drill_document
 from confman_tui.results.formatting import short_seconds
-from confman_tui.results.store.run_store import RunStore
+from confman_tui.storage.files.drill_files import drill_document
+from confman_tui.storage.runs.run_store import RunStore
 from tests.support.agreement import fault_seconds, gaps_around, tolerance
 from tests.support.disturbed import DISTURBED, drill_was_disturbed, undisturbed
 from tests.support.observed_drill import DRILL, observed_drill

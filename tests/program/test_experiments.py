@@ -6,7 +6,7 @@ import signal
 import pytest
 
 from confman_tui import api
-from confman_tui.results.store.run_store import RunStore
+from confman_tui.storage.runs.run_store import RunStore
 from tests.support.program import StartedProgram, run
 from tests.support.terminal import SCREEN_DEMO, TerminalProgram
 from tests.support.waiting import wait_for

@@ -7,10 +7,10 @@ import threading
 import psutil
 import pytest
 
-from confman_tui.results.reports.building import build_report
-from confman_tui.results.reports.writing import load_run_data
-from confman_tui.results.store.run_store import RunStore
+from confman_tui.presentation.reports.building import build_report
+from confman_tui.presentation.reports.writing import load_run_data
 from confman_tui.results.timeline.run_timeline import IncidentKind, incidents_of, outage_text
+from confman_tui.storage.runs.run_store import RunStore
 from confman_tui.tui.run_history.reading import load_graph_data
 from tests.support.program import HEADLESS_DEMO, StartedProgram, run
 from tests.support.ready_cluster import ready_cluster

@@ -12,7 +12,7 @@ from pathlib import Path
 import psutil
 import pytest
 
-from confman_tui.results.files.summary import read_summary
+from confman_tui.storage.files.summary import read_summary
 from tests.support.keys import ADMIN
 from tests.support.lying_servers import LyingCluster
 from tests.support.program import HEADLESS_DEMO, StartedProgram, run

@@ -9,12 +9,12 @@ from hdrh.histogram import HdrHistogram
 from hdrh.log import HistogramLogReader
 
 from confman_tui.load.metrics.histogram import HIGHEST_US, LOWEST_US, SIGNIFICANT_DIGITS
-from confman_tui.results.store.commands import run_runs
-from confman_tui.results.store.run_store import RunStore
+from confman_tui.presentation.commands.runs import run_runs
 from confman_tui.session.event_log.event_reader import EventsReader
 from confman_tui.session.event_log.recording import EVENT_LOG_NAME
 from confman_tui.session.events import SampleRecorded
 from confman_tui.settings import resolve
+from confman_tui.storage.runs.run_store import RunStore
 from tests.support import result_samples
 from tests.support.kept_runs import kept
 from tests.support.lying_servers import LyingCluster

@@ -6,8 +6,8 @@ from dataclasses import replace
 import pytest
 
 from confman_tui.cli import make_demo
+from confman_tui.presentation.commands.results_only import load
 from confman_tui.results.model import ThresholdState
-from confman_tui.results.results_only import load
 from confman_tui.session.events import Phase, PhaseChanged, ScenarioEnded, ThresholdsChanged
 from confman_tui.session.running.series import run_scenarios_in_turn
 from confman_tui.session.session import Session

@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from confman_tui.results.files.summary import read_summary
+from confman_tui.storage.files.summary import read_summary
 from tests.support.lying_servers import LyingCluster, Whole
 from tests.support.program import run
 from tests.support.workloads import ON_EVERY_SYSTEM, run_without_failures, workload_flags

@@ -14,17 +14,17 @@ from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.cluster.elections import ElectionCause, FaultKind
 from confman_tui.core.errors import EXIT_CODES, ExitReason
 from confman_tui.history.write_verdict import Verification
-from confman_tui.results.files.drill_files import drill_document, read_drill, save_drill
-from confman_tui.results.files.formats import from_json, to_json
-from confman_tui.results.files.scenario_json import result_from, scenario_document
-from confman_tui.results.headline import headline
+from confman_tui.presentation.headline import headline
+from confman_tui.presentation.tables.drill_table import drill_table, rounds_table
+from confman_tui.presentation.tables.election_text import election_lines
+from confman_tui.presentation.tables.results_table import results_table
 from confman_tui.results.model import DrillEnded, DrillRound
-from confman_tui.results.store.manifest import manifest_from
-from confman_tui.results.tables.drill_table import drill_table, rounds_table
-from confman_tui.results.tables.election_text import election_lines
-from confman_tui.results.tables.results_table import results_table
 from confman_tui.results.verdict import label_of, short_reason
 from confman_tui.session.running.drill_rules import DrillPlan, drill_verdict
+from confman_tui.storage.files.drill_files import drill_document, read_drill, save_drill
+from confman_tui.storage.files.formats import from_json, to_json
+from confman_tui.storage.files.scenario_json import result_from, scenario_document
+from confman_tui.storage.runs.manifest_file import manifest_from
 from tests.support import result_samples as samples
 
 durations = st.integers(100, 30_000).map(lambda ms: ms / 1000)

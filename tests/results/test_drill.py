@@ -10,10 +10,10 @@ from hypothesis import strategies as st
 from confman_tui.checks.reads.availability import Basis, NodeAvailability
 from confman_tui.cluster.elections import Fault, FaultKind
 from confman_tui.history.write_verdict import Verification
-from confman_tui.results.files.drill_files import drill_document, read_drill, save_drill
+from confman_tui.presentation.tables.drill_table import drill_table, recovery_table
 from confman_tui.results.model import DrillEnded, DrillRound
 from confman_tui.results.statistics.drill_rounds import distribution
-from confman_tui.results.tables.drill_table import drill_table, recovery_table
+from confman_tui.storage.files.drill_files import drill_document, read_drill, save_drill
 from tests.support import result_samples
 
 

@@ -6,11 +6,11 @@ from confman_tui.checks.reads import finding as reads
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.history.finding import Bar, Evidence, Finding, FindingStatus
 from confman_tui.history.write_verdict import Verification
-from confman_tui.results.reports.writing import report_text
+from confman_tui.presentation.reports.writing import report_text
+from confman_tui.presentation.tables.findings import finding_lines
 from confman_tui.results.statistics.repeats import merge_repeats
-from confman_tui.results.store.run_store import RunStore
-from confman_tui.results.tables.findings import finding_lines
 from confman_tui.results.verdict import verdict_of
+from confman_tui.storage.runs.run_store import RunStore
 from tests.support.kept_runs import kept
 from tests.support.operations import log_of, register_read, register_write
 from tests.support.result_samples import NODES, START, result

@@ -12,8 +12,8 @@ from hypothesis import strategies as st
 
 from confman_tui.checks.reads.analysis import ReadGuarantee, ReadsVerdict, StaleRead
 from confman_tui.results import formatting
-from confman_tui.results.files.election_files import write_elections, write_reads, write_recoveries
-from confman_tui.results.files.timeline_csv import TimelineWriter
+from confman_tui.storage.files.election_files import write_elections, write_reads, write_recoveries
+from confman_tui.storage.files.timeline_csv import TimelineWriter
 from tests.support import result_samples
 
 

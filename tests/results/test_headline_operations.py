@@ -3,7 +3,7 @@
 import pytest
 
 from confman_tui.history.finding import Finding, FindingStatus
-from confman_tui.results.headline import headline
+from confman_tui.presentation.headline import headline
 from tests.support import result_samples
 
 

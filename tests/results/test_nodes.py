@@ -6,15 +6,15 @@ from dataclasses import replace
 
 import pytest
 
-from confman_tui.results.files.output_folder import ResultsError
-from confman_tui.results.files.scenario_json import scenario_document
-from confman_tui.results.files.series_files import save_series
-from confman_tui.results.files.summary import read_summary, save_result
+from confman_tui.presentation.tables.result_notes import read_distribution_notes
+from confman_tui.presentation.tables.results_table import results_table
+from confman_tui.presentation.tables.run_tables import member_requests_table
 from confman_tui.results.findings import findings_of
-from confman_tui.results.tables.result_notes import read_distribution_notes
-from confman_tui.results.tables.results_table import results_table
-from confman_tui.results.tables.run_tables import member_requests_table
 from confman_tui.settings.scenarios import ReadRouting
+from confman_tui.storage.files.output_folder import ResultsError
+from confman_tui.storage.files.scenario_json import scenario_document
+from confman_tui.storage.files.series_files import save_series
+from confman_tui.storage.files.summary import read_summary, save_result
 from tests.support import result_samples
 
 

@@ -6,12 +6,12 @@ from dataclasses import replace
 import pytest
 
 from confman_tui.load.run_model import UncorrectedLatencies
-from confman_tui.results.files.output_folder import ResultsError
-from confman_tui.results.files.scenario_json import scenario_document
-from confman_tui.results.files.summary import read_summary, save_result
+from confman_tui.presentation.tables.results_table import results_table
 from confman_tui.results.findings import findings_of
 from confman_tui.results.model import RateChange
-from confman_tui.results.tables.results_table import results_table
+from confman_tui.storage.files.output_folder import ResultsError
+from confman_tui.storage.files.scenario_json import scenario_document
+from confman_tui.storage.files.summary import read_summary, save_result
 from tests.support import result_samples
 
 ACTUAL = UncorrectedLatencies(

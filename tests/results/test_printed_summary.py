@@ -9,7 +9,7 @@ from confman_tui.core.errors import EXIT_NO_CLUSTER, ExitReason
 from confman_tui.history.finding import Evidence, Finding, FindingStatus
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.metrics.saturation import GeneratorBound
-from confman_tui.results.printed_summary import runs_summary
+from confman_tui.presentation.printed_summary import runs_summary
 from confman_tui.session.saving.run_recorder import INTERRUPTED_EXIT_REASON
 from confman_tui.settings.scenarios import GROUPS
 from tests.support import result_samples

@@ -8,14 +8,14 @@ import pytest
 
 from confman_tui.load.metrics.generator_use import GeneratorUse, MeanAndMax
 from confman_tui.load.metrics.saturation import GeneratorBound, GeneratorSample
-from confman_tui.results.files.output_folder import ResultsError
-from confman_tui.results.files.scenario_json import scenario_document
-from confman_tui.results.files.summary import read_summary, save_result
-from confman_tui.results.files.timeline_csv import TimelineWriter
-from confman_tui.results.results_only import results_only
-from confman_tui.results.tables.model import MAX_TABLE_WIDTH
-from confman_tui.results.tables.results_table import results_table
+from confman_tui.presentation.commands.results_only import results_only
+from confman_tui.presentation.tables.model import MAX_TABLE_WIDTH
+from confman_tui.presentation.tables.results_table import results_table
 from confman_tui.results.timeline.run_timeline import generator_bound_text
+from confman_tui.storage.files.output_folder import ResultsError
+from confman_tui.storage.files.scenario_json import scenario_document
+from confman_tui.storage.files.summary import read_summary, save_result
+from confman_tui.storage.files.timeline_csv import TimelineWriter
 from tests.support import result_samples
 
 BOUND = GeneratorBound(12, "the load thread used 97 % of a core", "--workers 1 or more, or fewer users")

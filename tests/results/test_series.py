@@ -11,18 +11,18 @@ from hypothesis import strategies as st
 
 from confman_tui.core.errors import UsageError
 from confman_tui.load.metrics.saturation import GeneratorBound
-from confman_tui.results.files.series_files import save_series, series_document
-from confman_tui.results.model import RunSeries, SeriesKind, SeriesPoint
-from confman_tui.results.results_only import results_only
-from confman_tui.results.statistics.curve import knee_of, slope_of
-from confman_tui.results.tables.series_table import (
+from confman_tui.presentation.commands.results_only import results_only
+from confman_tui.presentation.tables.series_table import (
     insignificant_change_lines,
     series_headline_texts,
     series_summary_text,
     step_value_text,
     text_bar,
 )
+from confman_tui.results.model import RunSeries, SeriesKind, SeriesPoint
+from confman_tui.results.statistics.curve import knee_of, slope_of
 from confman_tui.session.running.series import _with_key_count_note
+from confman_tui.storage.files.series_files import save_series, series_document
 from tests.support import result_samples
 
 

@@ -13,7 +13,7 @@ from confman_tui.cluster.elections import FaultKind
 from confman_tui.core.errors import EXIT_INCONCLUSIVE
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.load.locust_support.locust_setup import prepare_locust
-from confman_tui.results.results_only import results_only
+from confman_tui.presentation.commands.results_only import results_only
 from confman_tui.session.commands import READ_ONLY_TEXT
 from confman_tui.session.events import (
     ConfirmationNeeded,

@@ -4,7 +4,7 @@ import msgspec
 import pytest
 
 from confman_tui.results.comparison.comparability import differing_properties
-from confman_tui.results.store.manifest import Manifest
+from confman_tui.results.manifest import Manifest
 from confman_tui.session.cluster_access.identify import nodes_of
 from confman_tui.settings import from_fields, resolve
 from confman_tui.settings.options.run_parameters import EDITABLE_PARAMETERS, SAVED_PARAMETERS, NextRuns

@@ -9,11 +9,12 @@ from typing import Any
 from zlib import crc32
 
 from confman_tui.history.write_verdict import Verification
-from confman_tui.results.files.drill_files import save_drill
-from confman_tui.results.files.summary import save_result
+from confman_tui.results.manifest import ClusterInfo, Machine, Manifest, MonitoringInfo
 from confman_tui.results.model import DrillEnded, DrillRound, ScenarioResult
-from confman_tui.results.store.manifest import ClusterInfo, Machine, Manifest, MonitoringInfo, write_manifest
-from confman_tui.results.store.run_store import StoredRun
+from confman_tui.storage.files.drill_files import save_drill
+from confman_tui.storage.files.summary import save_result
+from confman_tui.storage.runs.manifest_file import write_manifest
+from confman_tui.storage.runs.run_store import StoredRun
 from tests.support.result_samples import CLUSTER, NODES, START, election, outcome, result, settings_for
 
 MACHINE = Machine(cores=4, model="A processor", memory_bytes=16 * 2**30, kernel="Linux 6.12")

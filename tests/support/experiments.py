@@ -4,9 +4,10 @@ import json
 from pathlib import Path
 
 from confman_tui.results.comparison.experiment import ExperimentResult
-from confman_tui.results.files.experiment_file import Experiment, ExperimentSample, MeasuredLoad, Measurement
-from confman_tui.results.files.formats import write_json
-from confman_tui.results.store.manifest import ManifestMetrics, write_manifest
+from confman_tui.results.comparison.experiment_model import Experiment, ExperimentSample, MeasuredLoad, Measurement
+from confman_tui.results.manifest import ManifestMetrics
+from confman_tui.storage.files.formats import write_json
+from confman_tui.storage.runs.manifest_file import write_manifest
 from tests.support.compared_runs import manifest
 from tests.support.result_samples import START
 

@@ -11,24 +11,24 @@ from hdrh.histogram import HdrHistogram
 
 from confman_tui.cluster.elections import Fault, FaultKind
 from confman_tui.load.metrics.histogram import encode
-from confman_tui.results.files.drill_files import save_drill
-from confman_tui.results.files.series_files import save_series
-from confman_tui.results.files.summary import save_result
-from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
-from confman_tui.results.store.manifest import (
+from confman_tui.results.manifest import (
     ClusterInfo,
     Machine,
     Manifest,
     ManifestMetrics,
     MonitoringInfo,
     scenario_run_metrics,
-    write_manifest,
 )
-from confman_tui.results.store.run_folder import RunFolder, id_for
+from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.timeline.run_timeline import outages_from_elections
 from confman_tui.session.event_log.event_file import EventsWriter
 from confman_tui.session.events import ClusterChanged, Event
 from confman_tui.session.monitors.health_monitor import HealthMonitor
+from confman_tui.storage.files.drill_files import save_drill
+from confman_tui.storage.files.series_files import save_series
+from confman_tui.storage.files.summary import save_result
+from confman_tui.storage.runs.manifest_file import write_manifest
+from confman_tui.storage.runs.run_folder import RunFolder, id_for
 from confman_tui.systems.etcd_health import LIMITS
 from tests.support import result_samples, screen_story
 from tests.support.health import view_of

@@ -5,10 +5,10 @@ from dataclasses import replace
 import pytest
 from textual.widgets import Input
 
+from confman_tui.presentation.reports.building import build_report
+from confman_tui.presentation.reports.model import RunData
 from confman_tui.results.capacity import Capacity, Trial, TrialOutcome
 from confman_tui.results.model import RunSeries, SeriesKind, SeriesPoint
-from confman_tui.results.reports.building import build_report
-from confman_tui.results.reports.model import RunData
 from confman_tui.results.thresholds.evaluation import check_value
 from confman_tui.results.thresholds.grammar import parse
 from confman_tui.session.events import Phase, PhaseChanged, ScenarioEnded, SeriesEnded, SeriesStepEnded

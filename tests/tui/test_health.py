@@ -7,7 +7,7 @@ import pytest
 from confman_tui.clients.metrics.activity import HealthMetrics, NodeScrape
 from confman_tui.cluster.health.record import HealthRecord
 from confman_tui.cluster.states import Fact, FactKind
-from confman_tui.results.tables.health_tables import findings_history_table
+from confman_tui.presentation.tables.health_tables import findings_history_table
 from confman_tui.session.events import ClusterChanged, Event, FactObserved
 from confman_tui.session.monitors.health_monitor import HealthMonitor
 from confman_tui.systems.etcd_health import LIMITS

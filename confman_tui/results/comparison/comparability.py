@@ -8,8 +8,8 @@ from functools import partial
 
 from confman_tui.results.comparison.model import Side
 from confman_tui.results.formatting import one_line
+from confman_tui.results.manifest import Manifest
 from confman_tui.results.monitoring_text import polling_text
-from confman_tui.results.store.manifest import Manifest
 from confman_tui.settings.options.run_parameters import SAVED_PARAMETERS
 from confman_tui.settings.setting import Saved
 

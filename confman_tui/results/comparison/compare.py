@@ -30,15 +30,15 @@ from confman_tui.results.comparison.model import (
     RunComparison,
     Side,
 )
-from confman_tui.results.files.output_folder import SkippedFileError
 from confman_tui.results.formatting import one_line
+from confman_tui.results.manifest import Manifest
 from confman_tui.results.model import DrillRound, ScenarioResult
+from confman_tui.results.related_runs import EXPERIMENT, SERIES_KINDS
 from confman_tui.results.statistics.joint_test import has_enough_runs
-from confman_tui.results.store.manifest import Manifest
-from confman_tui.results.store.related_runs import EXPERIMENT, SERIES_KINDS
-from confman_tui.results.store.run_store import StoredRun
 from confman_tui.results.verdict import State, label_of, not_steady_text
 from confman_tui.settings.setting import PROGRAM
+from confman_tui.storage.files.output_folder import SkippedFileError
+from confman_tui.storage.runs.run_store import StoredRun
 
 
 @dataclass(slots=True)

@@ -9,7 +9,10 @@ from typing import Any
 
 from confman_tui import __version__
 from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_OK, EXIT_REGRESSION, ExitReason, Reason
+from confman_tui.presentation.tables.model import Table, Tone
+from confman_tui.presentation.tables.terminal import PLAIN, Terminal
 from confman_tui.results.comparison.documents import comparison_document
+from confman_tui.results.comparison.experiment_model import SIDES, Experiment, ExperimentSample, MeasuredLoad
 from confman_tui.results.comparison.model import ComparisonVerdict, MetricComparison, RunComparison
 from confman_tui.results.comparison.paired import SMALL_CHANGE, compare_experiment
 from confman_tui.results.comparison.text import (
@@ -20,14 +23,11 @@ from confman_tui.results.comparison.text import (
     summary_line,
     worse_metrics_text,
 )
-from confman_tui.results.files.experiment_file import SIDES, Experiment, ExperimentSample, MeasuredLoad
-from confman_tui.results.files.formats import to_json
 from confman_tui.results.formatting import one_line, rounded
 from confman_tui.results.metrics import BY_NAME
 from confman_tui.results.statistics.paired_test import MIN_PAIRS
-from confman_tui.results.tables.model import Table, Tone
-from confman_tui.results.tables.terminal import PLAIN, Terminal
 from confman_tui.results.verdict import Verdict, label_of, short_reason, verdict_from_reasons
+from confman_tui.storage.files.formats import to_json
 
 LEGEND = (
     "A, B: geometric means. better, worse: B against A, significant at 5 % over all metrics and "

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from enum import StrEnum
 
 from confman_tui.core.errors import UsageError
-from confman_tui.results.store.manifest import Manifest
+from confman_tui.results.manifest import Manifest
 
 
 class ComparisonVerdict(StrEnum):

@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from statistics import fmean, geometric_mean
 
+from confman_tui.results.comparison.experiment_model import SIDES, Experiment, ExperimentSample, SideName
 from confman_tui.results.comparison.metrics import metrics_to_compare
 from confman_tui.results.comparison.model import (
     ComparedMetric,
@@ -16,7 +17,6 @@ from confman_tui.results.comparison.model import (
     Side,
     SignificanceTest,
 )
-from confman_tui.results.files.experiment_file import SIDES, Experiment, ExperimentSample, SideName
 from confman_tui.results.statistics.joint_test import ERROR_RATE
 from confman_tui.results.statistics.paired_test import MIN_PAIRS, PairedDifferences, PairedResult, paired_results
 

@@ -7,6 +7,8 @@ from dataclasses import replace
 from datetime import datetime
 from itertools import compress
 
+from confman_tui.presentation.tables.model import Table, Tone, as_markdown, escape_markdown
+from confman_tui.presentation.tables.terminal import MAX_TABLE_WIDTH, PLAIN, Style, Terminal
 from confman_tui.results.comparison.drift import TAIL_DRIFT_FACTOR
 from confman_tui.results.comparison.model import (
     ComparedMetric,
@@ -18,8 +20,6 @@ from confman_tui.results.comparison.model import (
 )
 from confman_tui.results.formatting import one_line, three_digits, wrap_for_terminal
 from confman_tui.results.model import DRIFT_FACTOR
-from confman_tui.results.tables.model import Table, Tone, as_markdown, escape_markdown
-from confman_tui.results.tables.terminal import MAX_TABLE_WIDTH, PLAIN, Style, Terminal
 
 DISPLAY_UNITS = {
     ComparisonUnit.PER_SECOND: "req/s",

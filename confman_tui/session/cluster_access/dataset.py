@@ -15,7 +15,6 @@ from confman_tui.clients.leader_requests import StoppedError, unless_stopped
 from confman_tui.core import paths
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import EXIT_SAVE_FAILED, ClusterError, UsageError
-from confman_tui.results.files.output_folder import os_error_text
 from confman_tui.session.cluster_access.permanent_space import PermanentSpace
 from confman_tui.session.events import LeftoversFound, Level, NoticeGiven, Phase, ProgressMade, Sink
 from confman_tui.session.monitors.cluster_monitor import Monitor
@@ -30,6 +29,7 @@ from confman_tui.settings.tiers import (
     workload_namespaces,
 )
 from confman_tui.settings.workload import OperationKind, Workload
+from confman_tui.storage.files.output_folder import os_error_text
 from confman_tui.workloads.data import key_registry, removal, seeding
 from confman_tui.workloads.data.lease import RELEASE_TIMEOUT_AFTER_STOP_S, TierLease
 from confman_tui.workloads.data.removal import DataInventory

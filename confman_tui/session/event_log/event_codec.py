@@ -12,11 +12,11 @@ from typing import Any, get_args
 import msgspec
 
 from confman_tui.load.run_model import SecondSample
-from confman_tui.results.files.event_lines import EventLineError as EventLineError
-from confman_tui.results.files.event_lines import LineDecoder
-from confman_tui.results.files.event_lines import UnknownEventError as UnknownEventError
-from confman_tui.results.files.formats import with_legacy_reasons_fixed
 from confman_tui.session.events import Event, SampleRecorded, ScenarioEnded, SeriesEnded
+from confman_tui.storage.files.event_lines import EventLineError as EventLineError
+from confman_tui.storage.files.event_lines import LineDecoder
+from confman_tui.storage.files.event_lines import UnknownEventError as UnknownEventError
+from confman_tui.storage.files.formats import with_legacy_reasons_fixed
 
 EVENT_TYPES: Mapping[str, type[Event]] = {kind.__name__: kind for kind in get_args(Event)}
 

@@ -15,10 +15,10 @@ from typing import BinaryIO
 import msgspec
 
 from confman_tui import __version__
-from confman_tui.results.files.event_lines import DROPPED_EVENTS_LINE, FORMAT_VERSION, GZIP_WBITS, EventLogHeader
-from confman_tui.results.files.output_folder import ResultsError, os_error_text
 from confman_tui.session.event_log.event_codec import EventCodec
 from confman_tui.session.events import Event
+from confman_tui.storage.files.event_lines import DROPPED_EVENTS_LINE, FORMAT_VERSION, GZIP_WBITS, EventLogHeader
+from confman_tui.storage.files.output_folder import ResultsError, os_error_text
 
 FLUSH_INTERVAL_S = 1.0
 FLUSHES_PER_GZIP_MEMBER = 60

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from confman_tui.results.files.event_lines import EventLines
-from confman_tui.results.files.event_lines import RawEventLine as RawEventLine
 from confman_tui.session.event_log.event_codec import EventCodec
+from confman_tui.storage.files.event_lines import EventLines
+from confman_tui.storage.files.event_lines import RawEventLine as RawEventLine
 
 
 class EventsReader(EventLines):

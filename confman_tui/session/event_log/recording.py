@@ -6,10 +6,6 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
 
 from confman_tui.cluster.node_logs import most_important
-from confman_tui.results.files.event_lines import dropped_events_text
-from confman_tui.results.files.output_folder import ResultsError
-from confman_tui.results.store.run_folder import EVENT_LOG_NAME as EVENT_LOG_NAME
-from confman_tui.results.store.run_folder import RunFolder
 from confman_tui.session.event_log.event_file import EventsWriter
 from confman_tui.session.events import (
     ClusterChanged,
@@ -22,6 +18,10 @@ from confman_tui.session.events import (
     PhaseChanged,
     WatchModeChanged,
 )
+from confman_tui.storage.files.event_lines import dropped_events_text
+from confman_tui.storage.files.output_folder import ResultsError
+from confman_tui.storage.runs.run_folder import EVENT_LOG_NAME as EVENT_LOG_NAME
+from confman_tui.storage.runs.run_folder import RunFolder
 
 RECORD_AFTER_END_S = 5.0
 """Seconds of recording after a run's end, to include the recovery from a late election."""

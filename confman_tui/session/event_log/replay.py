@@ -12,10 +12,10 @@ from confman_tui.cluster.elections import FaultKind
 from confman_tui.core.clock import Clock, now
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.injector import FaultPlan
-from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.session.event_log.event_codec import EventLineError
 from confman_tui.session.event_log.event_reader import EventsReader, RawEventLine
 from confman_tui.session.events import Event, Level, NoticeGiven, Sink
+from confman_tui.storage.files.output_folder import ResultsError
 
 SPEEDS = (0.25, 0.5, 1.0, 2.0, 4.0, 8.0, 16.0, 32.0, 64.0)
 """Playback speeds, as multiples of real time."""

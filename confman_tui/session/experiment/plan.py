@@ -7,7 +7,7 @@ from dataclasses import dataclass, field, replace
 
 from confman_tui.core.clock import now
 from confman_tui.core.errors import UsageError
-from confman_tui.results.files.experiment_file import SIDES, Experiment, MeasuredLoad, SideName
+from confman_tui.results.comparison.experiment_model import SIDES, Experiment, MeasuredLoad, SideName
 from confman_tui.settings import ResolvedSettings, Settings, resolve
 from confman_tui.settings.fault_kinds import ROLLING_RESTART
 from confman_tui.settings.options import BY_NAME

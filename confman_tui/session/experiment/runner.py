@@ -13,8 +13,7 @@ from confman_tui.core.clock import now
 from confman_tui.core.errors import EXIT_INTERRUPTED, EXIT_SAVE_FAILED, ConfmanTuiError, ExitReason, Reason
 from confman_tui.core.event_loop import threadsafe
 from confman_tui.results.comparison.experiment import ExperimentResult
-from confman_tui.results.files.experiment_file import SIDES, ExperimentSample, SideName
-from confman_tui.results.files.output_folder import ResultsError, check_writable
+from confman_tui.results.comparison.experiment_model import SIDES, ExperimentSample, SideName
 from confman_tui.results.formatting import rate
 from confman_tui.session.cluster_access.connection import MakeDemo
 from confman_tui.session.events import Event, Level, NoticeGiven, Phase, PhaseChanged, SampleRecorded, ScenarioStarted
@@ -22,6 +21,7 @@ from confman_tui.session.experiment.plan import ExperimentPlan
 from confman_tui.session.experiment.sample import SampleTaker
 from confman_tui.session.experiment.saving import ExperimentFolder
 from confman_tui.session.session import Session
+from confman_tui.storage.files.output_folder import ResultsError, check_writable
 
 
 @dataclass(frozen=True, slots=True)

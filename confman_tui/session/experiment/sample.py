@@ -8,8 +8,8 @@ from collections.abc import Iterable, Sequence
 from confman_tui.clients.leader_requests import StoppedError
 from confman_tui.core.errors import EXIT_DATA_LOSS, EXIT_NOT_LINEARIZABLE, EXIT_OK, ExitReason, Reason
 from confman_tui.results.comparison.disturbances import had_unplanned_incident
+from confman_tui.results.comparison.experiment_model import Measurement
 from confman_tui.results.comparison.metrics import MetricValues, latest_run_sample
-from confman_tui.results.files.experiment_file import Measurement
 from confman_tui.results.metrics import BY_NAME
 from confman_tui.results.model import DrillEnded, ScenarioResult
 from confman_tui.results.statistics.drill_rounds import round_metrics

@@ -6,16 +6,17 @@ import contextlib
 from typing import Any
 
 from confman_tui.results.comparison.experiment import ExperimentResult
-from confman_tui.results.files.experiment_file import FILE_NAME
-from confman_tui.results.files.formats import write_json
-from confman_tui.results.files.output_folder import ResultsError
-from confman_tui.results.store.manifest import ClusterInfo, Manifest, ManifestMetrics, read_manifest, verdict_fields
-from confman_tui.results.store.process_info import collect_environment
-from confman_tui.results.store.run_folder import RunFolder, id_for
-from confman_tui.results.store.run_store import RunStore, StoredRun, remove_runs
+from confman_tui.results.manifest import ClusterInfo, Manifest, ManifestMetrics, verdict_fields
 from confman_tui.results.verdict import State
 from confman_tui.session.experiment.plan import ExperimentPlan
 from confman_tui.settings.setting import AB
+from confman_tui.storage.files.experiment_json import FILE_NAME
+from confman_tui.storage.files.formats import write_json
+from confman_tui.storage.files.output_folder import ResultsError
+from confman_tui.storage.runs.manifest_file import read_manifest
+from confman_tui.storage.runs.process_info import collect_environment
+from confman_tui.storage.runs.run_folder import RunFolder, id_for
+from confman_tui.storage.runs.run_store import RunStore, StoredRun, remove_runs
 
 
 class ExperimentFolder:

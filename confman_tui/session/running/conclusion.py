@@ -16,8 +16,6 @@ from confman_tui.clients.leader_requests import LeaderRequests
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.log import OperationLog
 from confman_tui.load.run_model import RunOutcome, RunPlan
-from confman_tui.results.files.history_file import save_history, truncation_finding
-from confman_tui.results.files.output_folder import ResultsError, reporting_errors
 from confman_tui.results.model import ScenarioResult
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.cluster_access.dataset import Dataset
@@ -30,6 +28,8 @@ from confman_tui.session.session import Session
 from confman_tui.session.watch.unlisted_members import UnlistedMembers
 from confman_tui.settings.tiers import PROBE_NAMESPACE
 from confman_tui.settings.workload import OperationKind
+from confman_tui.storage.files.history_file import save_history, truncation_finding
+from confman_tui.storage.files.output_folder import ResultsError, reporting_errors
 
 
 async def verify_and_build_result(session: Session, run: ScenarioRun, *, open_ended: bool = False) -> ScenarioResult:

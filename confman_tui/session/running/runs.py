@@ -14,7 +14,6 @@ from confman_tui.history.operation import Operation
 from confman_tui.load.run_model import RunPlan
 from confman_tui.load.schedule import default_open_loop_users
 from confman_tui.results.model import ScenarioResult
-from confman_tui.results.previous_run import PreviousRun
 from confman_tui.results.statistics.repeats import merge_repeats
 from confman_tui.results.thresholds.grammar import Threshold
 from confman_tui.results.thresholds.selection import configured_thresholds, thresholds_for_run
@@ -34,6 +33,7 @@ from confman_tui.settings import Settings
 from confman_tui.settings.fault_schedule import Schedule
 from confman_tui.settings.scenarios import ReadRouting, Routing, Scenario, Target, name_with_users
 from confman_tui.settings.workload import WRITE_KINDS, OperationKind
+from confman_tui.storage.previous_run import PreviousRun
 from confman_tui.workloads.data.space import QuotaSpace
 from confman_tui.workloads.probe import WriteProbe
 from confman_tui.workloads.streams.calls import stream_connections

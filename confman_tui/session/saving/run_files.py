@@ -14,12 +14,12 @@ from confman_tui.cluster.node_usage import NodeUsage
 from confman_tui.cluster.states import ClusterView
 from confman_tui.load.metrics.saturation import GeneratorSample
 from confman_tui.load.run_model import RunOutcome, RunPlan, SecondSample
-from confman_tui.results.files.output_folder import ResultsError, path_of, publish, scratch_folder
-from confman_tui.results.files.timeline_csv import TimelineWriter
-from confman_tui.results.store.latency_log import READ_LOG, WRITE_LOG, LatencyLog
-from confman_tui.results.store.run_folder import RunFolder
 from confman_tui.settings import Settings
 from confman_tui.settings.workload import READ_KINDS, WRITE_KINDS
+from confman_tui.storage.files.output_folder import ResultsError, path_of, publish, scratch_folder
+from confman_tui.storage.files.timeline_csv import TimelineWriter
+from confman_tui.storage.runs.latency_log import READ_LOG, WRITE_LOG, LatencyLog
+from confman_tui.storage.runs.run_folder import RunFolder
 
 
 class RunFiles:

@@ -7,9 +7,9 @@ from pathlib import Path
 from confman_tui.cluster.node_logs import BoundedLog
 from confman_tui.cluster.node_usage import NodeUsage, UsageTotals
 from confman_tui.load.run_model import RunOutcome, RunPlan
-from confman_tui.results.files.node_log_file import MAX_NODE_LOG_CHARS, save_node_log
 from confman_tui.session.events import NodesSampled
 from confman_tui.settings.workload import OperationKind
+from confman_tui.storage.files.node_log_file import MAX_NODE_LOG_CHARS, save_node_log
 
 
 class RunNodes:

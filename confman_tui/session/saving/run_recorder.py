@@ -23,11 +23,8 @@ from confman_tui.load.metrics.failure_rows import texts_of_cause
 from confman_tui.load.metrics.generator_use import GeneratorUseTotals
 from confman_tui.load.metrics.saturation import GeneratorBoundDetector, GeneratorSample
 from confman_tui.load.run_model import NOT_THE_CLUSTERS_CAUSES, Cause, RunOutcome, RunPlan, SecondSample
-from confman_tui.results.files.timeline_csv import downtime_mark, election_mark
 from confman_tui.results.model import NodeMetrics, RateChange, ScenarioResult, Trend
 from confman_tui.results.statistics.trend import TrendDetector
-from confman_tui.results.store.run_folder import RunFolder
-from confman_tui.results.store.writer import ResultWriter
 from confman_tui.results.thresholds.grammar import Threshold
 from confman_tui.results.timeline.run_timeline import RunTimeline, fault_text, generator_bound_text, rate_change_text
 from confman_tui.results.verdict import not_steady_text
@@ -55,6 +52,9 @@ from confman_tui.settings import Settings
 from confman_tui.settings.fault_schedule import Schedule, format_schedule
 from confman_tui.settings.scenarios import Target, name_with_users
 from confman_tui.settings.values import MAX_RATE, MIN_RATE
+from confman_tui.storage.files.timeline_csv import downtime_mark, election_mark
+from confman_tui.storage.runs.run_folder import RunFolder
+from confman_tui.storage.runs.writer import ResultWriter
 from confman_tui.workloads.data.space import QuotaSpace
 
 MAX_STOP_DELAY_S = 3.0

@@ -15,10 +15,7 @@ from confman_tui.core.clock import Clock
 from confman_tui.core.errors import EXIT_OK, EXIT_SAVE_FAILED
 from confman_tui.core.event_loop import threadsafe
 from confman_tui.load.run_model import RunPlan
-from confman_tui.results.files.formats import to_json
-from confman_tui.results.files.output_folder import ResultsError
-from confman_tui.results.model import DrillEnded, RunSeries, SeriesKind
-from confman_tui.results.store.manifest import (
+from confman_tui.results.manifest import (
     ClusterInfo,
     Manifest,
     ManifestMetrics,
@@ -26,9 +23,7 @@ from confman_tui.results.store.manifest import (
     RunKind,
     verdict_fields,
 )
-from confman_tui.results.store.process_info import RunEnvironment, collect_environment
-from confman_tui.results.store.run_folder import RunFolder, id_for
-from confman_tui.results.store.writer import ResultWriter
+from confman_tui.results.model import DrillEnded, RunSeries, SeriesKind
 from confman_tui.results.verdict import Verdict
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.event_log.recording import Recording, StateEvents
@@ -39,6 +34,11 @@ from confman_tui.settings.fault_schedule import format_schedule
 from confman_tui.settings.options.run_parameters import SAVED_PARAMETERS
 from confman_tui.settings.scenarios import DRILL_NAME, Routing, Target, name_with_users
 from confman_tui.settings.setting import WATCH
+from confman_tui.storage.files.formats import to_json
+from confman_tui.storage.files.output_folder import ResultsError
+from confman_tui.storage.runs.process_info import RunEnvironment, collect_environment
+from confman_tui.storage.runs.run_folder import RunFolder, id_for
+from confman_tui.storage.runs.writer import ResultWriter
 
 
 class SavingSession(Protocol):

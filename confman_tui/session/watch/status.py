@@ -9,17 +9,22 @@ from shutil import get_terminal_size
 from confman_tui.cluster.health.model import ClusterHealth, Health, Role
 from confman_tui.cluster.states import NO_RESPONSE_STATES, REFUSAL_STATES, ClusterView, NodeState
 from confman_tui.core.errors import EXIT_UNHEALTHY, ClusterError
-from confman_tui.results.files.health_json import health_document
+from confman_tui.presentation.printed_summary import CommandOutput
+from confman_tui.presentation.tables.health_tables import (
+    HEALTH_TONES,
+    health_findings_table,
+    health_headline,
+    members_table,
+)
+from confman_tui.presentation.tables.terminal import PLAIN, Terminal
 from confman_tui.results.formatting import iso, wrap_for_terminal
-from confman_tui.results.printed_summary import CommandOutput
-from confman_tui.results.tables.health_tables import HEALTH_TONES, health_findings_table, health_headline, members_table
-from confman_tui.results.tables.terminal import PLAIN, Terminal
 from confman_tui.session.cluster_access.connect_errors import ignored_variables_hint, why_no_leader
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.cluster_access.data_hashes import with_data_compared
 from confman_tui.session.cluster_access.plugin_ids import require_matching_ids
 from confman_tui.session.session import Session
 from confman_tui.session.watch.unlisted_members import UnlistedMembers
+from confman_tui.storage.files.health_json import health_document
 
 MIN_POLLING_S = 0.3
 """Poll for at least this long, so that the reported latency does not include opening the connection."""

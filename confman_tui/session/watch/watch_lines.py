@@ -9,8 +9,6 @@ from collections.abc import Iterator
 from typing import Any
 
 from confman_tui.cluster.health.model import Problem
-from confman_tui.results.files.election_files import election_document
-from confman_tui.results.files.health_json import health_document, health_finding_document
 from confman_tui.results.formatting import iso, rounded
 from confman_tui.session.events import (
     ElectionMeasured,
@@ -22,6 +20,8 @@ from confman_tui.session.events import (
     PhaseChanged,
 )
 from confman_tui.session.watch.watching import WatchSession
+from confman_tui.storage.files.election_files import election_document
+from confman_tui.storage.files.health_json import health_document, health_finding_document
 
 
 def json_lines_of(event: Event, now: float) -> Iterator[dict[str, Any]]:

@@ -17,7 +17,6 @@ from confman_tui.core.errors import (
     Reason,
     UsageError,
 )
-from confman_tui.results.files.output_folder import check_writable
 from confman_tui.results.model import ThresholdState
 from confman_tui.results.monitoring_text import monitoring_headline_text
 from confman_tui.results.thresholds.evaluation import check_value, election_value
@@ -32,6 +31,7 @@ from confman_tui.session.session import CLEANUP_TIMEOUT_S, Session
 from confman_tui.session.watch.unlisted_members import UnlistedMembers
 from confman_tui.settings import Settings
 from confman_tui.settings.setting import MONITORING_COMMANDS
+from confman_tui.storage.files.output_folder import check_writable
 
 LONGEST_ELECTION_S = 30.0
 """An upper bound for one election: Consul takes over 20 s with its default settings."""

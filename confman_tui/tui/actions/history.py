@@ -12,9 +12,9 @@ from textual.app import App, SuspendNotSupported
 
 from confman_tui.core.child_process.start import child_environment
 from confman_tui.core.errors import EXIT_INTERRUPTED, EXIT_OK
-from confman_tui.results.files.output_folder import ResultsError
-from confman_tui.results.store.run_folder import EVENT_LOG_NAME
-from confman_tui.results.store.run_store import RunStore, StoredRun
+from confman_tui.storage.files.output_folder import ResultsError
+from confman_tui.storage.runs.run_folder import EVENT_LOG_NAME
+from confman_tui.storage.runs.run_store import RunStore, StoredRun
 from confman_tui.tui.base_app import BaseApp
 from confman_tui.tui.keys.availability import why_history_unavailable
 

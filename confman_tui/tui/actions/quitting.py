@@ -5,10 +5,10 @@ from __future__ import annotations
 import sys
 
 from confman_tui.core.errors import EXIT_NO_CLUSTER
+from confman_tui.presentation.overview.terminal_summary import drill_on_terminal, runs_on_terminal
+from confman_tui.presentation.tables.terminal import PLAIN, terminal_of
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.monitoring_text import monitoring_headline_text
-from confman_tui.results.overview.terminal_summary import drill_on_terminal, runs_on_terminal
-from confman_tui.results.tables.terminal import PLAIN, terminal_of
 from confman_tui.session.commands import SessionCommands
 from confman_tui.session.events import Phase, ProgressMade
 from confman_tui.session.experiment.plan import ExperimentPlan

@@ -6,7 +6,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 
 from confman_tui.load.run_model import CAUSE_TEXT
-from confman_tui.results.graphs.over_time import LEASE_GRAPH, WATCH_GRAPH, StreamGraphDefinition
+from confman_tui.presentation.graphs.over_time import LEASE_GRAPH, WATCH_GRAPH, StreamGraphDefinition
 from confman_tui.tui.charts.axis import TimeAxis
 from confman_tui.tui.charts.columns import ColumnValues, Grid, RequestColumn, failure_rates
 from confman_tui.tui.charts.palette import CAUSE_GLYPHS, CAUSE_ROLES, member_role

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from itertools import groupby
 
-from confman_tui.results.graphs.model import Axis, AxisUnit, Graph, Line
+from confman_tui.presentation.graphs.model import Axis, AxisUnit, Graph, Line
 from confman_tui.tui.charts.marks import resolve_label_overlaps
 from confman_tui.tui.charts.palette import member_role
 from confman_tui.tui.charts.spec import GraphSpec, Layer, MarkSpec

@@ -16,8 +16,8 @@ from textual.message import Message
 from confman_tui.core import errors, event_loop, signals
 from confman_tui.headless import Printer, finish_experiment
 from confman_tui.load.locust_support.locust_setup import prepare_locust
+from confman_tui.presentation.tables.model import Tone
 from confman_tui.results.comparison.experiment import ExperimentResult
-from confman_tui.results.tables.model import Tone
 from confman_tui.session.cluster_access.connection import MakeDemo
 from confman_tui.session.experiment.plan import ExperimentPlan, time_text
 from confman_tui.session.experiment.runner import ExperimentProgress, ExperimentRunner

@@ -10,11 +10,11 @@ from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.widgets import Static
 
+from confman_tui.presentation.tables.model import Tone
 from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.comparison.metrics import METRICS
 from confman_tui.results.comparison.model import RunComparison
 from confman_tui.results.comparison.paired import earlier_comparisons
-from confman_tui.results.tables.model import Tone
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.experiment.strips import narrowing_intervals, sample_dots
 from confman_tui.tui.screens.dialog import Box

@@ -7,10 +7,10 @@ from collections.abc import Sequence
 
 from textual.content import Content
 
+from confman_tui.presentation.graphs.model import Axis, log_ceil
+from confman_tui.results.comparison.experiment_model import SIDES, Experiment
 from confman_tui.results.comparison.model import ComparedMetric, ComparisonVerdict, MetricComparison
 from confman_tui.results.comparison.text import change_text, format_value, interval_text, metric_title
-from confman_tui.results.files.experiment_file import SIDES, Experiment
-from confman_tui.results.graphs.model import Axis, log_ceil
 from confman_tui.results.statistics.paired_test import MIN_PAIRS
 from confman_tui.tui.charts.palette import role_colors
 from confman_tui.tui.colours import ThemeStyles

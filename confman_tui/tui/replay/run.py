@@ -6,12 +6,12 @@ import sys
 
 from confman_tui.core import signals
 from confman_tui.core.errors import EXIT_CRASH, EXIT_INTERRUPTED, EXIT_OK, UsageError
-from confman_tui.results.store.related_runs import EXPERIMENT
-from confman_tui.results.store.run_store import RunStore, StoredRun
+from confman_tui.results.related_runs import EXPERIMENT
 from confman_tui.session.event_log.recording import EVENT_LOG_NAME
 from confman_tui.session.event_log.replay import RecordedEvents
 from confman_tui.settings import ResolvedSettings, Settings, check_key_bindings, themes
 from confman_tui.settings.setting import WATCH
+from confman_tui.storage.runs.run_store import RunStore, StoredRun
 from confman_tui.tui.keys.table import binding_ids
 from confman_tui.tui.replay.app import ReplayApp
 from confman_tui.tui.run_app import run_and_report

@@ -12,6 +12,8 @@ from textual.containers import Container
 from textual.widgets import Static
 
 from confman_tui.cluster.elections import Election
+from confman_tui.presentation.graphs.of_comparison import comparison_graphs
+from confman_tui.presentation.tables.model import Table
 from confman_tui.results.comparison.text import (
     comparison_table,
     overall_verdict,
@@ -19,10 +21,8 @@ from confman_tui.results.comparison.text import (
     summary_line,
     warning_lines,
 )
-from confman_tui.results.graphs.of_comparison import comparison_graphs
-from confman_tui.results.store.loader import OpenedRun
-from confman_tui.results.store.run_store import StoredRun
-from confman_tui.results.tables.model import Table
+from confman_tui.storage.runs.loader import OpenedRun
+from confman_tui.storage.runs.run_store import StoredRun
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.election_card import bars_on_common_scale, cause_label
 from confman_tui.tui.node_names import address_names

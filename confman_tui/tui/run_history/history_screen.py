@@ -16,8 +16,8 @@ from textual.widgets import DataTable, Input, Static
 
 from confman_tui.core.errors import UsageError
 from confman_tui.results.comparison.model import RunComparison
-from confman_tui.results.offline.saved_run import check_saved
-from confman_tui.results.store.run_store import RunStore, StoredRun
+from confman_tui.storage.runs.run_store import RunStore, StoredRun
+from confman_tui.storage.saved_checks import check_saved
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.on_thread import on_thread
 from confman_tui.tui.run_history import keys, reading

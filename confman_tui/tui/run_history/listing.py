@@ -11,9 +11,9 @@ from functools import partial
 from rich.cells import cell_len
 
 from confman_tui.core.errors import Reason
-from confman_tui.results.store.listing import METRIC_COLUMNS
-from confman_tui.results.store.manifest import Manifest
-from confman_tui.results.store.related_runs import EXPERIMENT, collapsed_steps, step_count_text, step_setting_text
+from confman_tui.presentation.commands.run_listing import METRIC_COLUMNS
+from confman_tui.results.manifest import Manifest
+from confman_tui.results.related_runs import EXPERIMENT, collapsed_steps, step_count_text, step_setting_text
 from confman_tui.results.verdict import State, label_of
 from confman_tui.tui import numbers
 from confman_tui.tui.text import clean, fit

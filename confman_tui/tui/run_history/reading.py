@@ -9,14 +9,14 @@ from threading import Event as Stop
 
 from confman_tui.results.comparison.compare import compare_runs
 from confman_tui.results.comparison.model import RunComparison
-from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.results.latencies import Latencies
 from confman_tui.results.model import ScenarioResult
-from confman_tui.results.store.loader import OpenedRun, open_run
-from confman_tui.results.store.run_folder import EVENT_LOG_NAME
-from confman_tui.results.store.run_store import RunStore, StoredRun, is_in_progress
 from confman_tui.session.event_log.event_reader import EventsReader
 from confman_tui.session.events import SampleRecorded, ScenarioEnded, ScenarioStarted
+from confman_tui.storage.files.output_folder import ResultsError
+from confman_tui.storage.runs.loader import OpenedRun, open_run
+from confman_tui.storage.runs.run_folder import EVENT_LOG_NAME
+from confman_tui.storage.runs.run_store import RunStore, StoredRun, is_in_progress
 from confman_tui.tui.history.history import History
 from confman_tui.tui.run_history.listing import RunRow
 
@@ -91,7 +91,7 @@ def _with_repeats(store: RunStore, run: StoredRun, other: StoredRun) -> tuple[St
 def save_report(store: RunStore, runs: Sequence[StoredRun], comparison: RunComparison | None = None) -> Path:
     """Write a report of the runs, or of their comparison, and return its path. May raise `ResultsError`."""
     # imported here, so that only reports wait for it
-    from confman_tui.results.reports.writing import HTML, render_comparison, save_report_text, write_report
+    from confman_tui.presentation.reports.writing import HTML, render_comparison, save_report_text, write_report
 
     if comparison is not None:
         return save_report_text(render_comparison([comparison]), store, runs, HTML, None)

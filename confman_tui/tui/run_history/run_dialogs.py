@@ -16,17 +16,17 @@ from textual.content import Content
 from textual.events import Resize
 from textual.widgets import Static
 
+from confman_tui.presentation.commands import run_listing as listing
+from confman_tui.presentation.tables.health_tables import findings_history_table, members_table
+from confman_tui.presentation.tables.model import NO_TABLE
 from confman_tui.results.comparison.experiment import ExperimentResult
-from confman_tui.results.files.experiment_file import Experiment
+from confman_tui.results.comparison.experiment_model import Experiment
+from confman_tui.results.manifest import Manifest
 from confman_tui.results.monitoring_text import monitoring_headline_text
-from confman_tui.results.store import listing
-from confman_tui.results.store.loader import OpenedRun
-from confman_tui.results.store.manifest import Manifest
-from confman_tui.results.store.run_store import StoredRun
-from confman_tui.results.tables.health_tables import findings_history_table, members_table
-from confman_tui.results.tables.model import NO_TABLE
 from confman_tui.results.timeline.run_timeline import RunTimeline
 from confman_tui.settings.scenarios import CATALOGUE
+from confman_tui.storage.runs.loader import OpenedRun
+from confman_tui.storage.runs.run_store import StoredRun
 from confman_tui.tui.charts.axis import TimeWindow
 from confman_tui.tui.charts.graphs import LatencyPlot, ThroughputPlot, stream_plots
 from confman_tui.tui.charts.renderer_client import ChartRenderer

@@ -12,18 +12,18 @@ from textual.widgets import Static
 
 from confman_tui.checks.durability.finding import CHECK as DURABILITY
 from confman_tui.load.metrics.generator_use import GeneratorUseTotals
+from confman_tui.presentation.graphs.of_latency import histogram_graph
+from confman_tui.presentation.overview.building import Overview, scenarios_overview
+from confman_tui.presentation.overview.member_names import overview_with_member_names
+from confman_tui.presentation.overview.warning_lines import checks_table
+from confman_tui.presentation.tables import run_tables as tables
+from confman_tui.presentation.tables.election_text import incidents_table
+from confman_tui.presentation.tables.model import Table
+from confman_tui.presentation.tables.result_notes import comparison_line, generator_bound_line, generator_limit_note
+from confman_tui.presentation.tables.run_tables import live_operations_table, operations_table
 from confman_tui.results.formatting import count, format_target_rate, milliseconds
-from confman_tui.results.graphs.of_latency import histogram_graph
 from confman_tui.results.latencies import Latencies
 from confman_tui.results.model import ScenarioResult
-from confman_tui.results.overview.building import Overview, scenarios_overview
-from confman_tui.results.overview.member_names import overview_with_member_names
-from confman_tui.results.overview.warning_lines import checks_table
-from confman_tui.results.tables import run_tables as tables
-from confman_tui.results.tables.election_text import incidents_table
-from confman_tui.results.tables.model import Table
-from confman_tui.results.tables.result_notes import comparison_line, generator_bound_line, generator_limit_note
-from confman_tui.results.tables.run_tables import live_operations_table, operations_table
 from confman_tui.results.timeline.run_timeline import incidents_of
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.election_card import card_lines

@@ -11,7 +11,7 @@ from textual.content import Content
 from textual.widgets import Static
 
 from confman_tui.history.finding import Finding
-from confman_tui.results.tables.findings import evidence_chart_lines, findings_table
+from confman_tui.presentation.tables.findings import evidence_chart_lines, findings_table
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.screens.dialog import Box

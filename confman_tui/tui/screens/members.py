@@ -9,7 +9,12 @@ from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.widgets import Static
 
-from confman_tui.results.tables.health_tables import HEALTH_TONES, health_findings_table, health_headline, members_table
+from confman_tui.presentation.tables.health_tables import (
+    HEALTH_TONES,
+    health_findings_table,
+    health_headline,
+    members_table,
+)
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.screens.dialog import Box
 from confman_tui.tui.screens.result_dialog import ResultDialog, text_block

@@ -11,10 +11,10 @@ from textual.content import Content
 from textual.events import Resize
 from textual.widgets import Static
 
-from confman_tui.results.graphs.model import Graph
-from confman_tui.results.overview.building import Overview
-from confman_tui.results.overview.layout import overview_lines
-from confman_tui.results.tables.model import Table, Tone
+from confman_tui.presentation.graphs.model import Graph
+from confman_tui.presentation.overview.building import Overview
+from confman_tui.presentation.overview.layout import overview_lines
+from confman_tui.presentation.tables.model import Table, Tone
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.screens.dialog import Box, Dialog

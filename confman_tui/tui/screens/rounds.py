@@ -11,12 +11,12 @@ from textual.containers import Container
 from textual.widgets import Static
 
 from confman_tui.checks.durability.finding import CHECK as DURABILITY
-from confman_tui.results.graphs.of_rounds import round_graphs
-from confman_tui.results.overview.building import drill_overview
-from confman_tui.results.overview.member_names import overview_with_member_names
-from confman_tui.results.overview.warning_lines import checks_table
-from confman_tui.results.tables.drill_table import recovery_table, rounds_table
-from confman_tui.results.tables.run_tables import thresholds_table, verification_table
+from confman_tui.presentation.graphs.of_rounds import round_graphs
+from confman_tui.presentation.overview.building import drill_overview
+from confman_tui.presentation.overview.member_names import overview_with_member_names
+from confman_tui.presentation.overview.warning_lines import checks_table
+from confman_tui.presentation.tables.drill_table import recovery_table, rounds_table
+from confman_tui.presentation.tables.run_tables import thresholds_table, verification_table
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.election_card import bars_on_common_scale
 from confman_tui.tui.node_names import name_of

@@ -10,15 +10,15 @@ from textual.containers import Container
 from textual.content import Content
 from textual.widgets import Static
 
-from confman_tui.results.formatting import milliseconds
-from confman_tui.results.graphs.of_series import series_graphs
-from confman_tui.results.overview.building import series_overview
-from confman_tui.results.tables.model import Table
-from confman_tui.results.tables.series_table import (
+from confman_tui.presentation.graphs.of_series import series_graphs
+from confman_tui.presentation.overview.building import series_overview
+from confman_tui.presentation.tables.model import Table
+from confman_tui.presentation.tables.series_table import (
     insignificant_change_lines,
     metrics_by_step_table,
     series_headline_texts,
 )
+from confman_tui.results.formatting import milliseconds
 from confman_tui.session.events import Phase
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.keys.table import shown_key

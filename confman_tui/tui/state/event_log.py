@@ -9,7 +9,7 @@ from dataclasses import dataclass
 
 from confman_tui.cluster.elections import Election, Fault
 from confman_tui.cluster.states import FactKind
-from confman_tui.results.overview.member_names import with_member_names
+from confman_tui.presentation.overview.member_names import with_member_names
 from confman_tui.results.timeline import run_timeline
 from confman_tui.session import event_text
 from confman_tui.session.event_text import EventLine

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from textual.content import Content
 
 from confman_tui.cluster.health.model import ClusterHealth, Health, Problem
-from confman_tui.results.tables.health_tables import HEALTH_TONES, failure_tolerance_text, health_word
+from confman_tui.presentation.tables.health_tables import HEALTH_TONES, failure_tolerance_text, health_word
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.keys.table import shown_key
 from confman_tui.tui.numbers import counted

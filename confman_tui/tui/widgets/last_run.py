@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from textual.content import Content
 
 from confman_tui.core.errors import EXIT_OK, ExitReason, Reason
-from confman_tui.results.headline import overall_verdict, verdict_prefix
+from confman_tui.presentation.headline import overall_verdict, verdict_prefix
 from confman_tui.results.headline_metric import HeadlineTopic
 from confman_tui.results.verdict import State
 from confman_tui.tui import verdict

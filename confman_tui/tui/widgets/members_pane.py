@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from textual.content import Content
 
-from confman_tui.results.tables.health_tables import SEVERITY_TONES, members_table
+from confman_tui.presentation.tables.health_tables import SEVERITY_TONES, members_table
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.keys.table import shown_key
 from confman_tui.tui.state.frame import Frame

@@ -10,7 +10,7 @@ from scipy import stats
 
 from confman_tui.core.errors import EXIT_DATA_LOSS, ExitReason
 from confman_tui.results.comparison.experiment import ExperimentResult
-from confman_tui.results.files.experiment_file import MeasuredLoad
+from confman_tui.results.comparison.experiment_model import MeasuredLoad
 from confman_tui.results.statistics.paired_test import PairedDifferences, paired_results
 from tests.support.experiments import DRIFT, drifting_pairs, experiment_of
 

@@ -7,7 +7,7 @@ import pytest
 
 from confman_tui.cli import main
 from confman_tui.results.comparison.experiment import ExperimentResult
-from confman_tui.results.files.experiment_file import read_experiment
+from confman_tui.storage.files.experiment_json import read_experiment
 from tests.support.compared_runs import keep
 from tests.support.experiments import drifting_pairs, experiment_of, keep_experiment
 

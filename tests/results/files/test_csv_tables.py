@@ -9,10 +9,10 @@ from collections.abc import Callable
 
 import pytest
 
-from confman_tui.results.files.csv_tables import read_table
-from confman_tui.results.files.locust_stats import read_stats
-from confman_tui.results.files.output_folder import ResultsError
-from confman_tui.results.files.timeline_rows import read_timeline
+from confman_tui.storage.files.csv_tables import read_table
+from confman_tui.storage.files.locust_stats import read_stats
+from confman_tui.storage.files.output_folder import ResultsError
+from confman_tui.storage.files.timeline_rows import read_timeline
 from tests.support.report_runs import timeline
 
 STATS = """Type,Name,Request Count,Failure Count,Max Response Time,Requests/s,50%,99%,99.9%

@@ -3,7 +3,7 @@
 import csv
 
 from confman_tui.history.write_verdict import Breach, BrokenKey, Verification
-from confman_tui.results.files.election_files import election_document, write_elections, write_lost, write_verification
+from confman_tui.storage.files.election_files import election_document, write_elections, write_lost, write_verification
 from tests.support import result_samples
 
 

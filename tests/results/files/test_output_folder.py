@@ -14,7 +14,7 @@ from typing import Any
 import pytest
 
 from confman_tui.history.write_verdict import Verification
-from confman_tui.results.files.output_folder import (
+from confman_tui.storage.files.output_folder import (
     ResultsError,
     check_writable,
     os_error_text,
@@ -22,8 +22,8 @@ from confman_tui.results.files.output_folder import (
     remove,
     replacing,
 )
-from confman_tui.results.files.summary import save_result
-from confman_tui.results.files.timeline_csv import TimelineWriter
+from confman_tui.storage.files.summary import save_result
+from confman_tui.storage.files.timeline_csv import TimelineWriter
 from tests.support import result_samples
 
 
@@ -65,7 +65,7 @@ def test_a_pipe_a_device_and_the_own_output_are_written_to(tmp_path):
             os.close(number)
     assert pipe.is_fifo()
     log = tmp_path / "log"
-    write = "from pathlib import Path; from confman_tui.results.files.output_folder import replacing\n"
+    write = "from pathlib import Path; from confman_tui.storage.files.output_folder import replacing\n"
     write += "with replacing(Path('/dev/stdout')) as stream: stream.write('report')\nprint(', said')"
     with log.open("a") as stream:
         stream.write("earlier, ")
@@ -114,7 +114,7 @@ def test_a_read_only_folder_as_another_user():
     """The same where the tests run as root: a child process gives up root's rights."""
     code = (
         "import os, sys; from pathlib import Path\n"
-        "from confman_tui.results.files.output_folder import ResultsError, check_writable\n"
+        "from confman_tui.storage.files.output_folder import ResultsError, check_writable\n"
         "os.setgroups([]); os.setgid(65534); os.setuid(65534)\n"
         "try: check_writable(Path(sys.argv[1]))\n"
         "except ResultsError as error: print(error)"
@@ -151,7 +151,7 @@ def test_a_kill_while_writing_keeps_the_earlier_file_and_the_next_start_sweeps(t
     path = _write(tmp_path / "small-write-1u_summary.json", "earlier")
     code = (
         "import os, signal, sys; from pathlib import Path\n"
-        "from confman_tui.results.files.output_folder import replacing, scratch_folder\n"
+        "from confman_tui.storage.files.output_folder import replacing, scratch_folder\n"
         "scratch_folder(Path(sys.argv[1]).parent).mkdir()\n"
         "with replacing(Path(sys.argv[1])) as stream:\n"
         "    stream.write('half'); stream.flush(); os.kill(os.getpid(), signal.SIGKILL)"
@@ -255,7 +255,7 @@ def test_a_replaced_file_keeps_its_readers(tmp_path, mode):
 def test_a_file_that_is_mounted_into_a_container_is_written(tmp_path, folder):
     if subprocess.run("unshare -rm true", shell=True, capture_output=True).returncode:
         pytest.skip("needs namespaces")
-    write = "from confman_tui.results.files.output_folder import *\nwith replacing(Path('in/f')) as f: f.write('new')"
+    write = "from confman_tui.storage.files.output_folder import *\nwith replacing(Path('in/f')) as f: f.write('new')"
     mounts = f"mkdir in && touch in/f outside && mount -o bind,{folder} in in && mount --bind outside in/f"
     inside = ["unshare", "-rm", "sh", "-c", f'{mounts} && "$@"', "sh"]
     subprocess.run([*inside, sys.executable, "-c", write], cwd=tmp_path, check=True)

@@ -13,8 +13,6 @@ from confman_tui.history.write_verdict import Breach, BrokenKey, UnreadNode, Ver
 from confman_tui.load.metrics.generator_use import GAUGES, GeneratorUse, MeanAndMax
 from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.load.run_model import UncorrectedLatencies
-from confman_tui.results.files.scenario_json import result_from, scenario_document
-from confman_tui.results.files.summary import read_summary, save_result
 from confman_tui.results.findings import findings_of
 from confman_tui.results.model import (
     Change,
@@ -29,6 +27,8 @@ from confman_tui.results.model import (
 )
 from confman_tui.settings.fault_kinds import FaultKind
 from confman_tui.settings.scenarios import ReadRouting
+from confman_tui.storage.files.scenario_json import result_from, scenario_document
+from confman_tui.storage.files.summary import read_summary, save_result
 from tests.support import result_samples
 
 _KEYS = {

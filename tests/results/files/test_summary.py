@@ -11,11 +11,11 @@ from hypothesis import strategies as st
 
 from confman_tui.history.write_verdict import Breach, BrokenKey, UnreadNode, Verification
 from confman_tui.load.run_model import Cause
-from confman_tui.results.files.output_folder import ResultsError
-from confman_tui.results.files.scenario_json import scenario_document
-from confman_tui.results.files.summary import json_document, read_summary, save_result
+from confman_tui.presentation.tables.results_table import results_table
 from confman_tui.results.findings import findings_of
-from confman_tui.results.tables.results_table import results_table
+from confman_tui.storage.files.output_folder import ResultsError
+from confman_tui.storage.files.scenario_json import scenario_document
+from confman_tui.storage.files.summary import json_document, read_summary, save_result
 from tests.support import result_samples
 
 _ASKED = (

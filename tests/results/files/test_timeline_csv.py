@@ -12,9 +12,9 @@ import pytest
 from confman_tui.clients.metrics.activity import Durations
 from confman_tui.cluster.elections import WriteWindow
 from confman_tui.load.run_model import Cause
-from confman_tui.results.files.timeline_csv import TimelineWriter, downtime_mark, election_mark
 from confman_tui.results.formatting import from_iso
 from confman_tui.results.timeline.run_timeline import fault_text, rate_change_text
+from confman_tui.storage.files.timeline_csv import TimelineWriter, downtime_mark, election_mark
 from tests.support import result_samples
 
 _OPEN_LOOP = (
@@ -127,7 +127,7 @@ def test_a_kill_keeps_both_the_earlier_file_and_the_rows_so_far(tmp_path):
     path.write_text("earlier")
     code = (
         "import os, signal, sys; from pathlib import Path; from tests.support import result_samples\n"
-        "from confman_tui.results.files.timeline_csv import TimelineWriter\n"
+        "from confman_tui.storage.files.timeline_csv import TimelineWriter\n"
         "writer = TimelineWriter(Path(sys.argv[1]), result_samples.NODES)\n"
         "for second in range(3): writer.append_row(result_samples.sample(second))\n"
         "os.kill(os.getpid(), signal.SIGKILL)"

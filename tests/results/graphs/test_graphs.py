@@ -7,9 +7,9 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from confman_tui.core.percentiles import histogram_percentiles
-from confman_tui.results.graphs.model import Axis
-from confman_tui.results.graphs.of_latency import PERCENTILES, histogram_graph, percentile_graph
-from confman_tui.results.graphs.of_series import series_graphs, step_tick_label
+from confman_tui.presentation.graphs.model import Axis
+from confman_tui.presentation.graphs.of_latency import PERCENTILES, histogram_graph, percentile_graph
+from confman_tui.presentation.graphs.of_series import series_graphs, step_tick_label
 from confman_tui.results.latencies import Latencies
 from confman_tui.results.model import RunSeries, SeriesKind, SeriesPoint
 from tests.support import result_samples

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from confman_tui.cli import main
-from confman_tui.results.files import history_file
+from confman_tui.storage.files import history_file
 from tests.support.saved_history import saved_run
 
 LOST = range(40, 48)

@@ -9,12 +9,12 @@ from xml.etree import ElementTree
 import pytest
 
 from confman_tui.core.errors import UsageError
-from confman_tui.results.files.output_folder import ResultsError
+from confman_tui.presentation.commands.report import run_report
+from confman_tui.presentation.reports.writing import STEP_SUMMARY_VARIABLE, write_reports_for_own_runs
 from confman_tui.results.model import ThresholdResult, ThresholdState, Unit
-from confman_tui.results.reports.commands import run_report
-from confman_tui.results.reports.writing import STEP_SUMMARY_VARIABLE, write_reports_for_own_runs
 from confman_tui.settings import resolve
 from confman_tui.settings.command_line import parse
+from confman_tui.storage.files.output_folder import ResultsError
 from tests.support import compared_runs
 from tests.support.compared_runs import keep_drill, rounds_of
 from tests.support.report_runs import keep

@@ -6,15 +6,16 @@ import msgspec
 import pytest
 
 from confman_tui.core.errors import UsageError
+from confman_tui.presentation.commands.report import run_report
+from confman_tui.presentation.graphs.of_comparison import comparison_graphs
+from confman_tui.presentation.reports.writing import STEP_SUMMARY_VARIABLE
 from confman_tui.results.comparison.compare import compare_runs
 from confman_tui.results.comparison.metrics import METRICS, compare_metrics
 from confman_tui.results.comparison.model import ComparisonVerdict
-from confman_tui.results.graphs.of_comparison import comparison_graphs
-from confman_tui.results.reports.commands import run_report
-from confman_tui.results.reports.writing import STEP_SUMMARY_VARIABLE
-from confman_tui.results.store.manifest import ClusterInfo, ManifestMetrics, write_manifest
+from confman_tui.results.manifest import ClusterInfo, ManifestMetrics
 from confman_tui.settings import resolve
 from confman_tui.settings.command_line import parse
+from confman_tui.storage.runs.manifest_file import write_manifest
 from tests.support.compared_runs import figures_of, in_turn, keep, keep_drill, rounds_of
 from tests.support.result_samples import NODES
 

@@ -10,14 +10,14 @@ from confman_tui.checks.run_history import RunHistory
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.history.finding import Bar, Evidence, Finding, FindingStatus
 from confman_tui.history.log import OperationLog
+from confman_tui.presentation.html.rendering import render_html
+from confman_tui.presentation.html.svg import colour
+from confman_tui.presentation.html.time_charts import evidence_chart
+from confman_tui.presentation.reports.building import build_report
+from confman_tui.presentation.reports.conditions import cluster_text
+from confman_tui.presentation.reports.model import RunData
+from confman_tui.presentation.reports.writing import load_run_data
 from confman_tui.results.model import RunFault
-from confman_tui.results.reports.building import build_report
-from confman_tui.results.reports.conditions import cluster_text
-from confman_tui.results.reports.html import render_html
-from confman_tui.results.reports.model import RunData
-from confman_tui.results.reports.svg import colour
-from confman_tui.results.reports.time_charts import evidence_chart
-from confman_tui.results.reports.writing import load_run_data
 from tests.support.report_runs import keep
 from tests.support.result_samples import NODES
 

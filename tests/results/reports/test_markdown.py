@@ -8,10 +8,10 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from confman_tui.cluster.elections import ElectionCause
-from confman_tui.results.reports.building import build_report
-from confman_tui.results.reports.markdown import MAX_BYTES, escape_markdown, render_markdown
-from confman_tui.results.reports.model import RunData
-from confman_tui.results.reports.writing import load_run_data
+from confman_tui.presentation.reports.building import build_report
+from confman_tui.presentation.reports.markdown import MAX_BYTES, escape_markdown, render_markdown
+from confman_tui.presentation.reports.model import RunData
+from confman_tui.presentation.reports.writing import load_run_data
 from tests.support.report_runs import keep
 from tests.support.result_samples import election, result
 

@@ -8,11 +8,11 @@ from html.parser import HTMLParser
 
 import pytest
 
+from confman_tui.presentation.html.rendering import render_html
+from confman_tui.presentation.reports.building import build_report
+from confman_tui.presentation.reports.model import RunData
+from confman_tui.presentation.reports.writing import load_run_data
 from confman_tui.results.model import SeriesKind, ThresholdResult, ThresholdState, Unit
-from confman_tui.results.reports.building import build_report
-from confman_tui.results.reports.html import render_html
-from confman_tui.results.reports.model import RunData
-from confman_tui.results.reports.writing import load_run_data
 from tests.support.report_runs import keep
 from tests.support.result_samples import repeated, result, sweep, user_series
 

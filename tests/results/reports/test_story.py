@@ -7,14 +7,14 @@ import pytest
 
 from confman_tui.cluster.elections import WriteWindow
 from confman_tui.cluster.states import ClusterView, NodeState, NodeView
-from confman_tui.results.files.timeline_rows import Timeline, read_timeline
-from confman_tui.results.reports.building import build_report
-from confman_tui.results.reports.chart_data import MAX_ROWS_DRAWN, time_chart_data
-from confman_tui.results.reports.time_charts import throughput_graph, time_charts
-from confman_tui.results.reports.writing import load_run_data
-from confman_tui.results.store.run_store import RunStore
+from confman_tui.presentation.graphs.chart_data import MAX_ROWS_DRAWN, time_chart_data
+from confman_tui.presentation.html.time_charts import throughput_graph, time_charts
+from confman_tui.presentation.reports.building import build_report
+from confman_tui.presentation.reports.writing import load_run_data
 from confman_tui.results.timeline.cluster_events import ClusterChanged, ElectionMeasured, SlicedSecond, WindowClosed
 from confman_tui.results.timeline.run_timeline import RunTimeline
+from confman_tui.storage.files.timeline_rows import Timeline, read_timeline
+from confman_tui.storage.runs.run_store import RunStore
 from tests.support import screen_runs
 from tests.support.report_runs import the_election, timeline
 from tests.support.result_samples import NODES, START

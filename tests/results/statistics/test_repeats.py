@@ -10,18 +10,19 @@ import pytest
 from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.core.errors import EXIT_NO_SUCCESS, UsageError
 from confman_tui.history.write_verdict import Breach, BrokenKey, UnreadNode, Verification
-from confman_tui.results.files.scenario_json import scenario_document
-from confman_tui.results.files.summary import read_summary, save_result
+from confman_tui.presentation.tables.result_notes import comparison_line, first_seconds_differ, first_seconds_line
+from confman_tui.presentation.tables.results_table import results_table
+from confman_tui.results.manifest import ClusterInfo
 from confman_tui.results.model import Outage, RateChange, RunFault, ThresholdState
-from confman_tui.results.previous_run import PreviousRun
 from confman_tui.results.statistics.repeats import median_of, merge_repeats, spread_by_metric, values_of
-from confman_tui.results.store.manifest import ClusterInfo, write_manifest
-from confman_tui.results.tables.result_notes import comparison_line, first_seconds_differ, first_seconds_line
-from confman_tui.results.tables.results_table import results_table
 from confman_tui.results.thresholds.evaluation import check_value
 from confman_tui.results.thresholds.grammar import parse
 from confman_tui.results.verdict import verdict_of
 from confman_tui.settings.fault_kinds import FaultKind
+from confman_tui.storage.files.scenario_json import scenario_document
+from confman_tui.storage.files.summary import read_summary, save_result
+from confman_tui.storage.previous_run import PreviousRun
+from confman_tui.storage.runs.manifest_file import write_manifest
 from tests.support import compared_runs, result_samples
 
 

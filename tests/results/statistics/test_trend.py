@@ -6,11 +6,11 @@ from types import SimpleNamespace
 
 import pytest
 
-from confman_tui.results.files.scenario_json import result_from, scenario_document
 from confman_tui.results.model import Trend
 from confman_tui.results.statistics.repeats import merge_repeats
 from confman_tui.results.statistics.trend import TrendDetector
 from confman_tui.results.verdict import verdict_of
+from confman_tui.storage.files.scenario_json import result_from, scenario_document
 from tests.support import result_samples
 
 

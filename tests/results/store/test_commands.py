@@ -9,11 +9,12 @@ import time
 import pytest
 
 from confman_tui.core.errors import UsageError
-from confman_tui.results.store.commands import run_runs
-from confman_tui.results.store.manifest import FILE_NAME, SCHEMA_VERSION
-from confman_tui.results.store.run_store import RunStore
+from confman_tui.presentation.commands.runs import run_runs
+from confman_tui.results.manifest import SCHEMA_VERSION
 from confman_tui.settings import resolve
 from confman_tui.settings.command_line import parse
+from confman_tui.storage.runs.manifest_file import FILE_NAME
+from confman_tui.storage.runs.run_store import RunStore
 from tests.support import result_samples
 from tests.support.kept_runs import HOUR_S, kept
 from tests.support.program import PROGRAM, environment

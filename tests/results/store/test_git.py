@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from confman_tui.results.store.process_info import commit_of
+from confman_tui.storage.runs.process_info import commit_of
 
 COMMIT, OTHER = "a" * 40, "b" * 64
 

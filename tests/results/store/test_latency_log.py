@@ -10,7 +10,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from confman_tui.load.metrics.histogram import HIGHEST_US, LOWEST_US, SIGNIFICANT_DIGITS, encode, histogram_of
-from confman_tui.results.store.latency_log import LatencyLog
+from confman_tui.storage.runs.latency_log import LatencyLog
 from tests.support.result_samples import START
 
 

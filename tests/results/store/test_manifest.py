@@ -5,8 +5,9 @@ import json
 import msgspec
 import pytest
 
-from confman_tui.results.files.output_folder import ResultsError
-from confman_tui.results.store.manifest import FILE_NAME, SCHEMA_VERSION, read_manifest, write_manifest
+from confman_tui.results.manifest import SCHEMA_VERSION
+from confman_tui.storage.files.output_folder import ResultsError
+from confman_tui.storage.runs.manifest_file import FILE_NAME, read_manifest, write_manifest
 from tests.support.kept_runs import manifest
 
 

@@ -7,12 +7,12 @@ from pathlib import Path
 
 import pytest
 
-from confman_tui.results.files.output_folder import ResultsError, publish
-from confman_tui.results.files.summary import save_result
-from confman_tui.results.results_only import results_only
-from confman_tui.results.store.manifest import read_manifest
-from confman_tui.results.store.run_folder import RUNS_FOLDER, RunFolder
-from confman_tui.results.store.run_store import RunStore
+from confman_tui.presentation.commands.results_only import results_only
+from confman_tui.storage.files.output_folder import ResultsError, publish
+from confman_tui.storage.files.summary import save_result
+from confman_tui.storage.runs.manifest_file import read_manifest
+from confman_tui.storage.runs.run_folder import RUNS_FOLDER, RunFolder
+from confman_tui.storage.runs.run_store import RunStore
 from tests.support import result_samples
 from tests.support.kept_runs import kept, manifest
 

@@ -12,10 +12,10 @@ import psutil
 import pytest
 
 from confman_tui.core.errors import UsageError
-from confman_tui.results.files.output_folder import ResultsError
-from confman_tui.results.store.manifest import FILE_NAME
-from confman_tui.results.store.run_folder import RUNS_FOLDER, RunFolder
-from confman_tui.results.store.run_store import RunStore
+from confman_tui.storage.files.output_folder import ResultsError
+from confman_tui.storage.runs.manifest_file import FILE_NAME
+from confman_tui.storage.runs.run_folder import RUNS_FOLDER, RunFolder
+from confman_tui.storage.runs.run_store import RunStore
 from tests.support import result_samples
 from tests.support.kept_runs import HOUR_S, kept, manifest
 
@@ -200,7 +200,7 @@ def test_two_programs_and_their_threads_on_one_folder(tmp_path):
 _READ_ONLY = """
 import os, sys; from pathlib import Path
 from confman_tui.core.errors import UsageError
-from confman_tui.results.store.run_store import RunStore
+from confman_tui.storage.runs.run_store import RunStore
 os.setgroups([]); os.setgid(65534); os.setuid(65534)
 store = RunStore(Path(sys.argv[1]))
 print(len(store.runs()), store.problems, store.find("latest").manifest.tier)

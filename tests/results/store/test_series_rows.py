@@ -8,18 +8,18 @@ import pytest
 
 from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_OK, UsageError
 from confman_tui.history.write_verdict import Verification
-from confman_tui.results.comparison.commands import run_compare
-from confman_tui.results.offline.commands import export_history, run_check
-from confman_tui.results.reports.commands import run_report
+from confman_tui.presentation.commands.check import export_history, run_check
+from confman_tui.presentation.commands.compare import run_compare
+from confman_tui.presentation.commands.report import run_report
+from confman_tui.presentation.commands.runs import run_runs
+from confman_tui.results.manifest import ManifestMetrics, scenario_run_metrics
 from confman_tui.results.statistics.repeats import merge_repeats
-from confman_tui.results.store.commands import run_runs
-from confman_tui.results.store.manifest import ManifestMetrics, scenario_run_metrics
-from confman_tui.results.store.run_store import RunStore
 from confman_tui.results.thresholds.evaluation import check_value
 from confman_tui.results.thresholds.grammar import parse as threshold
 from confman_tui.results.verdict import State, verdict_of
 from confman_tui.settings import resolve
 from confman_tui.settings.command_line import parse
+from confman_tui.storage.runs.run_store import RunStore
 from confman_tui.tui.replay.run import requested_run
 from tests.support import result_samples
 from tests.support.kept_runs import kept, kept_search

@@ -4,9 +4,9 @@ import shutil
 
 from confman_tui.history.write_verdict import Breach, BrokenKey
 from confman_tui.results.late_phantoms import series_with_phantoms, step_file_stem
-from confman_tui.results.store.run_folder import RunFolder
-from confman_tui.results.store.run_store import RunStore
-from confman_tui.results.store.writer import ResultWriter
+from confman_tui.storage.runs.run_folder import RunFolder
+from confman_tui.storage.runs.run_store import RunStore
+from confman_tui.storage.runs.writer import ResultWriter
 from tests.support import result_samples
 from tests.support.kept_runs import manifest
 

@@ -9,7 +9,7 @@ from confman_tui.cluster.elections import ElectionCause
 from confman_tui.cluster.polling_mode import MonitoringIntervals, MonitoringLoad
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.run_model import Cause
-from confman_tui.results.tables.results_table import peak_throughput_lines, results_table
+from confman_tui.presentation.tables.results_table import peak_throughput_lines, results_table
 from tests.support import result_samples
 
 UNCHECKED = "durability inconclusive: acknowledged writes could not be checked: nothing was read back ("

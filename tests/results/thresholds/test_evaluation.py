@@ -11,15 +11,12 @@ from confman_tui.cluster.polling_mode import MonitoringIntervals, MonitoringLoad
 from confman_tui.core.percentiles import percentile
 from confman_tui.history.write_verdict import Breach, BrokenKey, Verification
 from confman_tui.load.metrics.histogram import LatencyCounts, decode_buckets, encode
-from confman_tui.results.files.drill_files import drill_document
-from confman_tui.results.files.scenario_json import result_from, scenario_document
-from confman_tui.results.files.series_files import read_series, save_series
+from confman_tui.presentation.tables.drill_table import drill_table
+from confman_tui.presentation.tables.results_table import results_table
+from confman_tui.presentation.tables.series_table import series_summary_text
 from confman_tui.results.late_phantoms import drill_with_phantoms, result_with_phantoms
 from confman_tui.results.model import DrillEnded, ThresholdState
 from confman_tui.results.statistics.repeats import merge_repeats
-from confman_tui.results.tables.drill_table import drill_table
-from confman_tui.results.tables.results_table import results_table
-from confman_tui.results.tables.series_table import series_summary_text
 from confman_tui.results.thresholds import evaluation
 from confman_tui.results.thresholds.evaluation import check_against_result
 from confman_tui.results.thresholds.grammar import parse
@@ -31,6 +28,9 @@ from confman_tui.results.thresholds.text import (
 )
 from confman_tui.results.verdict import verdict_of
 from confman_tui.session.running.drill import with_load_verdict
+from confman_tui.storage.files.drill_files import drill_document
+from confman_tui.storage.files.scenario_json import result_from, scenario_document
+from confman_tui.storage.files.series_files import read_series, save_series
 from tests.support import result_samples
 
 KEPT = Verification(acknowledged=1320, checked=1320, nodes_read=3, nodes=3)

@@ -10,10 +10,7 @@ from pathlib import Path
 import msgspec
 import pytest
 
-from confman_tui.results.files import event_lines
-from confman_tui.results.files.output_folder import ResultsError
-from confman_tui.results.store.manifest import Manifest
-from confman_tui.results.store.run_folder import RunFolder
+from confman_tui.results.manifest import Manifest
 from confman_tui.session.event_log import event_file
 from confman_tui.session.event_log.event_codec import EventCodec
 from confman_tui.session.event_log.event_file import EventsWriter
@@ -21,6 +18,9 @@ from confman_tui.session.event_log.event_reader import EventsReader
 from confman_tui.session.event_log.recording import EVENT_LOG_NAME, Recording
 from confman_tui.session.event_log.replay import RecordedEvents
 from confman_tui.session.events import Level, NoticeGiven
+from confman_tui.storage.files import event_lines
+from confman_tui.storage.files.output_folder import ResultsError
+from confman_tui.storage.runs.run_folder import RunFolder
 from tests.support.screen_story import START, election_run
 from tests.support.waiting import wait_for
 

@@ -9,12 +9,12 @@ import pytest
 
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.faults.control import FaultRefusedError
-from confman_tui.results.files.output_folder import ResultsError
 from confman_tui.session.commands import SessionCommands
 from confman_tui.session.event_log.replay import REFUSAL_TEXT, SPEEDS, RecordedEvents, ReplayClock, ReplaySession
 from confman_tui.session.events import Event, Level, NoticeGiven
 from confman_tui.settings.options.run_parameters import NextRuns
 from confman_tui.settings.volume import SeedVolume
+from confman_tui.storage.files.output_folder import ResultsError
 from tests.support.event_files import record
 from tests.support.screen_story import START, election_run
 

@@ -16,11 +16,11 @@ from confman_tui.cluster.states import ClusterView, NodeState, NodeView
 from confman_tui.core.errors import EXIT_NOT_LINEARIZABLE
 from confman_tui.history.operation import Operation
 from confman_tui.history.write_outcome import WriteOutcome
-from confman_tui.results.files.election_files import write_reads
 from confman_tui.session.events import Event, RegistersRead, ScenarioEnded
 from confman_tui.session.exit_reasons import ExitReasons
 from confman_tui.session.monitors.read_check import ReadCheck
 from confman_tui.settings.resolution import resolve
+from confman_tui.storage.files.election_files import write_reads
 from tests.support import result_samples
 from tests.support.operations import register_read, register_write
 from tests.support.waiting import until

@@ -8,7 +8,6 @@ import pytest
 
 from confman_tui.cli import make_demo
 from confman_tui.core.errors import EXIT_DATA_LOSS, EXIT_INCONCLUSIVE
-from confman_tui.results.store.run_store import RunStore
 from confman_tui.session.events import (
     LateWritesFound,
     NoticeGiven,
@@ -19,6 +18,7 @@ from confman_tui.session.events import (
 )
 from confman_tui.session.running.series import run_scenarios_in_turn
 from confman_tui.session.session import Session
+from confman_tui.storage.runs.run_store import RunStore
 from tests.support.lying_servers import LyingCluster, Whole, WritesOfTheRun
 from tests.support.session_events import RecordedEvents, settings_for
 

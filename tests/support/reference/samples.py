@@ -31,26 +31,26 @@ from confman_tui.history.stream_records import client_count_marker
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load.metrics.generator_use import GAUGES, GeneratorUse, MeanAndMax
 from confman_tui.load.run_model import Cause, RunOutcome
+from confman_tui.presentation.commands.check import run_check
+from confman_tui.presentation.commands.compare import comparisons_document
+from confman_tui.presentation.commands.run_listing import list_runs, run_details_json
 from confman_tui.results.capacity import Capacity, Trial, TrialOutcome
 from confman_tui.results.client_findings import client_findings
-from confman_tui.results.comparison.commands import comparisons_document
 from confman_tui.results.comparison.model import ComparisonVerdict, MetricComparison, RunComparison
-from confman_tui.results.files.drill_files import save_drill
-from confman_tui.results.files.formats import to_json
-from confman_tui.results.files.health_json import health_document
-from confman_tui.results.files.history_file import truncation_finding
-from confman_tui.results.files.series_files import save_series, series_document
-from confman_tui.results.files.summary import json_document, save_result
 from confman_tui.results.findings import locustfile_finding
+from confman_tui.results.manifest import Manifest
 from confman_tui.results.model import DrillEnded, ScenarioResult, SeriesKind
-from confman_tui.results.offline.commands import run_check
-from confman_tui.results.store.listing import list_runs, run_details_json
-from confman_tui.results.store.manifest import Manifest
-from confman_tui.results.store.run_store import RunStore, StoredRun
 from confman_tui.results.verdict import verdict_from_reasons
 from confman_tui.session import events
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.watch.watch_lines import json_lines_of, summary_json_line
+from confman_tui.storage.files.drill_files import save_drill
+from confman_tui.storage.files.formats import to_json
+from confman_tui.storage.files.health_json import health_document
+from confman_tui.storage.files.history_file import truncation_finding
+from confman_tui.storage.files.series_files import save_series, series_document
+from confman_tui.storage.files.summary import json_document, save_result
+from confman_tui.storage.runs.run_store import RunStore, StoredRun
 from tests.support import program
 from tests.support.experiments import drifting_pairs, experiment_of, keep_experiment
 from tests.support.operations import log_of

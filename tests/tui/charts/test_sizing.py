@@ -6,9 +6,9 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from confman_tui.results.graphs.of_latency import histogram_graph, percentile_graph
-from confman_tui.results.graphs.of_rounds import round_graphs
-from confman_tui.results.graphs.of_series import series_graphs
+from confman_tui.presentation.graphs.of_latency import histogram_graph, percentile_graph
+from confman_tui.presentation.graphs.of_rounds import round_graphs
+from confman_tui.presentation.graphs.of_series import series_graphs
 from confman_tui.results.latencies import Latencies
 from confman_tui.results.model import DrillRound, RunSeries, SeriesKind, SeriesPoint
 from confman_tui.tui.charts.drawing import draw

@@ -10,8 +10,8 @@ from typing import Any
 import pytest
 from textual.widgets import DataTable, Input
 
-from confman_tui.results.store.run_store import RunStore
 from confman_tui.session.events import Phase, PhaseChanged, ScenarioStarted
+from confman_tui.storage.runs.run_store import RunStore
 from confman_tui.tui.run_history import reading
 from confman_tui.tui.run_history.history_screen import HistoryScreen
 from confman_tui.tui.run_history.listing import COLUMNS_BY_TITLE

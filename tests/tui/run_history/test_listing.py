@@ -5,7 +5,7 @@ from itertools import pairwise
 import pytest
 from rich.cells import cell_len
 
-from confman_tui.results.store.manifest import Manifest, ManifestMetrics
+from confman_tui.results.manifest import Manifest, ManifestMetrics
 from confman_tui.tui.run_history.listing import (
     COLUMNS,
     MARKER_COLUMN_WIDTH,

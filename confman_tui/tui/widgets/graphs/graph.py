@@ -7,8 +7,8 @@ from functools import partial
 from itertools import count
 from typing import ClassVar
 
-from confman_tui.results.graphs import model
-from confman_tui.results.graphs.of_latency import histogram_graph
+from confman_tui.presentation.graphs import model
+from confman_tui.presentation.graphs.of_latency import histogram_graph
 from confman_tui.results.latencies import Latencies
 from confman_tui.tui.charts.plot_rows import placeholder_rows
 from confman_tui.tui.charts.renderer_client import ChartRenderer

@@ -1,0 +1,1 @@
+"""The commands that show saved results, without a cluster."""

@@ -1,0 +1,116 @@
+"""Reads and formats the results in an output folder without running anything, for ``--results-only``."""
+
+from __future__ import annotations
+
+import json
+import sys
+from dataclasses import dataclass
+from itertools import groupby
+from pathlib import Path
+from typing import Any
+
+from confman_tui.presentation.overview.terminal_summary import runs_on_terminal
+from confman_tui.presentation.tables.results_table import results_table
+from confman_tui.presentation.tables.series_table import series_summary_text
+from confman_tui.presentation.tables.terminal import terminal_of
+from confman_tui.results.formatting import one_line
+from confman_tui.results.model import RunSeries, ScenarioResult
+from confman_tui.settings import scenarios
+from confman_tui.settings.tiers import TIERS, split_tier_prefix
+from confman_tui.storage.files.locust_stats import STATS_FILE_SUFFIX, read_stats
+from confman_tui.storage.files.output_folder import ResultsError, os_error_text, reporting_errors
+from confman_tui.storage.files.series_files import SERIES_SUFFIXES, read_series, series_document
+from confman_tui.storage.files.summary import json_document, read_summary
+
+_SUMMARY_SUFFIX = "_summary.json"
+
+
+@dataclass(frozen=True, slots=True)
+class FolderResults:
+    results: tuple[ScenarioResult, ...]
+    """Sorted by tier (the size of the seeded data set), then in the order in which the scenarios are listed."""
+    cluster: dict[str, Any]
+    """Nodes, leader and term of the newest summary; empty when there is none."""
+    problems: tuple[str, ...]
+    """One error message for each file that could not be read."""
+    series: tuple[RunSeries, ...]
+
+
+def load(directory: Path) -> FolderResults:
+    """Read the folder's summaries, or else Locust's statistics, skipping damaged files. Raises ResultsError."""
+    try:
+        files = [entry.name for entry in directory.iterdir() if entry.is_file()]
+    except FileNotFoundError as error:
+        raise ResultsError(f"--output-dir: there is no folder {directory}") from error
+    except NotADirectoryError as error:
+        raise ResultsError(f"--output-dir: {directory} is a file; it must be a folder") from error
+    except OSError as error:
+        raise ResultsError(f"--output-dir: {directory} can't be read: {os_error_text(error)}") from error
+    # hidden files are incomplete
+    names = sorted(name for name in files if not name.startswith("."))
+    problems: list[str] = []
+    results: dict[tuple[str, str], ScenarioResult] = {}
+    series: list[RunSeries] = []
+    newest, cluster = float("-inf"), {}
+    for name in names:
+        if name.endswith(_SUMMARY_SUFFIX):
+            with reporting_errors(problems.append):
+                result, document = read_summary(directory / name)
+                results[result.tier, result.name] = result
+                if result.outcome.ended > newest and isinstance(document.get("cluster"), dict):
+                    newest, cluster = result.outcome.ended, document["cluster"]
+    for name in names:
+        which = _tier_and_scenario(name)
+        if which is not None and which not in results:
+            with reporting_errors(problems.append):
+                results[which] = read_stats(directory / name, *which)
+    for name in names:
+        if name.endswith(SERIES_SUFFIXES):
+            with reporting_errors(problems.append):
+                series.append(read_series(directory / name))
+    ordered = sorted(results.values(), key=_sort_key)
+    return FolderResults(tuple(ordered), cluster, tuple(problems), tuple(series))
+
+
+def _tier_and_scenario(name: str) -> tuple[str, str] | None:
+    """Parse a name such as ``small-write-1u_stats.csv``; None for other files."""
+    found = split_tier_prefix(name.removesuffix(STATS_FILE_SUFFIX))
+    return found if name.endswith(STATS_FILE_SUFFIX) and found is not None and found[1] else None
+
+
+def _sort_key(result: ScenarioResult) -> tuple[int, str, int, str]:
+    tiers = tuple(TIERS)
+    tier = tiers.index(result.tier) if result.tier in tiers else len(tiers)
+    known = scenarios.builtin_names()
+    return (
+        tier,
+        result.tier,
+        known.index(result.catalogue_name) if result.catalogue_name in known else len(known),
+        result.name,
+    )
+
+
+def results_only(directory: Path, *, as_json: bool = False) -> str:
+    """Return the folder's results as a table or JSON. Raises ResultsError if no result can be read."""
+    loaded = load(directory)
+    if not (loaded.results or loaded.series):
+        if loaded.problems:
+            raise ResultsError(f"no results can be read: {'; '.join(loaded.problems)}")
+        raise ResultsError(
+            f"--output-dir: {directory} holds no results; a run with --headless or in the dashboard creates some"
+        )
+    if as_json:
+        tiers = {result.tier for result in loaded.results} | {one.tier for one in loaded.series}
+        tier = tiers.pop() if len(tiers) == 1 else None
+        series = [series_document(one) for one in loaded.series]
+        document = json_document(loaded.cluster, tier, loaded.results, loaded.problems, series)
+        return json.dumps(document, indent=2)
+    if (terminal := terminal_of(sys.stdout)) is not None:
+        tiers_of = [list(group) for _, group in groupby(loaded.results, key=lambda result: result.tier)]
+        parts = [runs_on_terminal(group, (), (), terminal, verbose=True) for group in tiers_of]
+        parts += [runs_on_terminal((), [one], (), terminal, verbose=True) for one in loaded.series]
+    else:
+        parts = [results_table(loaded.results)] if loaded.results else []
+        parts += map(series_summary_text, loaded.series)
+    text = "\n\n".join(parts)
+    return "\n".join([text, *(one_line(problem, 300) for problem in loaded.problems)])

@@ -1,0 +1,181 @@
+"""Formats the list of saved runs, and the details of one run, as text or JSON."""
+
+from __future__ import annotations
+
+import json
+import sys
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from typing import Any
+
+import msgspec
+
+from confman_tui.presentation.headline import TONE_BY_STATE
+from confman_tui.presentation.overview.terminal_summary import drill_on_terminal, runs_on_terminal
+from confman_tui.presentation.tables.drill_table import drill_table
+from confman_tui.presentation.tables.model import Table
+from confman_tui.presentation.tables.results_table import results_table
+from confman_tui.presentation.tables.series_table import series_summary_text
+from confman_tui.presentation.tables.terminal import PLAIN, terminal_of
+from confman_tui.results.formatting import count, iso, milliseconds, one_line, rate, seconds, wrap_for_terminal
+from confman_tui.results.manifest import Manifest
+from confman_tui.results.monitoring_text import polling_text
+from confman_tui.results.related_runs import (
+    EXPERIMENT,
+    collapsed_steps,
+    step_count_text,
+    step_noun,
+    step_setting_text,
+)
+from confman_tui.results.verdict import State, label_of
+from confman_tui.settings import Settings
+from confman_tui.settings.options.demo import timing_text
+from confman_tui.settings.setting import PROGRAM
+from confman_tui.storage.files.output_folder import ResultsError
+from confman_tui.storage.files.scenario_json import scenario_document
+from confman_tui.storage.files.series_files import series_document
+from confman_tui.storage.runs.loader import OpenedRun, open_run
+from confman_tui.storage.runs.run_store import RunStore, StoredRun, is_in_progress
+
+METRIC_COLUMNS: dict[str, tuple[str, Callable[[Any], str]]] = {
+    "req/s": ("rps", rate),
+    "p99 ms": ("p99_us", milliseconds),
+    "failed": ("failed", count),
+    "elections": ("elections", count),
+    "downtime": ("longest_without_writes_s", seconds),
+    "lost": ("lost", count),
+}
+"""The `ManifestMetrics` field and its formatter, by column title."""
+_TONES = {state.value: tone for state, tone in TONE_BY_STATE.items()}
+
+
+def list_runs(store: RunStore, settings: Settings) -> str:
+    runs = store.runs(settings.scenario_names, settings.since, settings.label)
+    if settings.json:
+        document: dict[str, Any] = {"runs": [msgspec.to_builtins(one) for one in runs]}
+        if store.problems:
+            document["problems"] = list(store.problems)
+        return json.dumps(document, indent=2)
+    if not runs:
+        chosen = settings.scenario_names or settings.label is not None or settings.since is not None
+        lines = [f"no runs in {store.output_dir} fit" if chosen else f"no runs are saved in {store.output_dir}"]
+    else:
+        lines = _run_list_lines(runs)
+    return "\n".join([*lines, *(one_line(problem, 300) for problem in store.problems)])
+
+
+def _run_list_lines(runs: Sequence[Manifest]) -> list[str]:
+    folded = collapsed_steps(runs)
+    hidden = {step.id for steps in folded.values() for step in steps}
+    rows = [run for run in runs if run.id not in hidden]
+    notes = {run.id: f" ({step_count_text(run, len(folded[run.id]))})" for run in rows if run.id in folded}
+    hint = [f"`{PROGRAM} runs show ID` lists the steps or trials of a row"] * bool(folded)
+    return [*_table_lines(rows, ("run", "label", "cluster"), map(_table_row, rows), notes), *hint]
+
+
+def _table_lines(
+    runs: Sequence[Manifest], text_headings: tuple[str, ...], rows: Iterable[tuple[str, ...]], notes: Mapping[str, str]
+) -> list[str]:
+    """Format a table of runs without shortening their IDs. ``notes`` maps a run ID to text added after its verdict."""
+    lines = Table("", (*text_headings, *METRIC_COLUMNS), list(rows), texts=len(text_headings)).lines(sys.maxsize)
+    verdicts = ("verdict", *(one_line(run_state_text(run), 60) + notes.get(run.id, "") for run in runs))
+    heading, *others = zip(lines, verdicts, strict=True)
+    paint = (terminal_of(sys.stdout) or PLAIN).paint
+    tones = (_TONES.get(run.figures.state, "plain") if run.complete else "warn" for run in runs)
+    painted = (f"{line}  {paint(verdict, tone)}" for (line, verdict), tone in zip(others, tones, strict=True))
+    return [paint("  ".join(heading), "dim"), *painted]
+
+
+def steps_list_text(series: Manifest, steps: Sequence[Manifest]) -> str:
+    """Format the steps of a series, or the trials of a capacity search, as a table with one row each."""
+    rows = ((one_line(one.id, 200), step_setting_text(one, series), *_table_row(one)[3:]) for one in steps)
+    return "\n".join(_table_lines(steps, (step_noun(series), "at"), rows, {}))
+
+
+def _table_row(run: Manifest) -> tuple[str, ...]:
+    metrics = (written(getattr(run.figures, field)) for field, written in METRIC_COLUMNS.values())
+    return one_line(run.id, 200), one_line(run.label, 20), one_line(run.cluster.name, 40), *metrics
+
+
+def run_state_text(run: Manifest) -> str:
+    metrics = run.figures
+    if metrics.state == State.OVER_LIMIT:
+        return metrics.state
+    if run.complete and run.kind == EXPERIMENT and metrics.state != State.FAILED:
+        return "; ".join(map(label_of, dict.fromkeys((metrics.verdict, *metrics.reasons))))
+    if run.complete:
+        return ": ".join(map(label_of, [metrics.state, *metrics.reasons[:1]])) or label_of(metrics.verdict) or "-"
+    return "in progress" if is_in_progress(run) else "aborted"
+
+
+def run_details_text(run: StoredRun) -> str:
+    table = _results_text(open_run(run))
+    return "\n".join([run_details_table(run).text(), *(["", table] if table else [])])
+
+
+def _results_text(run: OpenedRun) -> str:
+    if (terminal := terminal_of(sys.stdout)) is not None and not run.problems:
+        if run.drill is not None:
+            return drill_on_terminal(run.drill, run.result, terminal, verbose=True)
+        series = [run.series] if run.series is not None else []
+        return runs_on_terminal([run.result] if run.result and not series else [], series, (), terminal, verbose=True)
+    if run.drill is not None:
+        return drill_table(run.drill)
+    if run.series is not None:
+        return series_summary_text(run.series)
+    return "\n".join(map(wrap_for_terminal, run.problems)) or (results_table([run.result]) if run.result else "")
+
+
+def run_details_json(run: StoredRun) -> str:
+    document: dict[str, Any] = {"run": msgspec.to_builtins(run.manifest), "folder": str(run.folder)}
+    try:
+        result, series = run.result(), run.series()
+        document["result"] = None if result is None else scenario_document(result)
+        document["series"] = None if series is None else series_document(series)
+        document["drill"] = run.document("drill.json")
+        document["experiment"] = run.document("experiment.json")
+    except ResultsError as error:
+        document["problems"] = [str(error)]
+    return json.dumps(document, indent=2)
+
+
+def run_details_table(run: StoredRun) -> Table:
+    one = run.manifest
+    load = f"{one.rate:g} requests/s" if one.rate is not None else f"{one.users} users" if one.users else ""
+    machine, cluster = one.machine, one.cluster
+    memory = f"{machine.memory_bytes / 1024**3:.1f} GB" if machine.memory_bytes else ""
+    made_on = [f"{machine.cores} cores" if machine.cores else "", machine.model, memory, machine.kernel]
+    fsync = {None: "", True: "with fsync", False: "without fsync"}[cluster.fsync]
+    what = [
+        f"launched from {cluster.launch}" if cluster.launch else "demo cluster" if cluster.demo else cluster.context,
+        *cluster.launch_env,
+        fsync,
+        timing_text(cluster.election_timeout_ms, cluster.heartbeat_ms, cluster.rtt_ms),
+        f"{cluster.system} {cluster.server_version}".strip(),
+        *cluster.nodes,
+    ]
+    commit = one.git_commit[:12] + (f" on {one.git_branch}" if one.git_branch else "") if one.git_commit else ""
+    return Table.of_pairs(
+        "Saved run",
+        ("run", one.id),
+        ("label", one.label),
+        ("what", ", ".join(filter(None, (f"{one.kind}: {one.scenario}", one.tier and f"tier {one.tier}", load)))),
+        ("state", run_state_text(one)),
+        ("began", iso(one.started, "seconds")),
+        ("lasted", f"{one.duration_s:.1f} s" if one.duration_s is not None and one.ended is not None else ""),
+        ("repeat", f"{one.repeat} of {one.repeats}" if one.repeats > 1 else ""),
+        ("part of", one.parent),
+        ("sample", one.sample),
+        ("keys", f"{one.entries_before:,} at start" if one.entries_before is not None else ""),
+        ("payload", one.payload_bytes and f"{one.payload_bytes:,} bytes {one.payload_kind or ''}"),
+        ("workers", one.workers),
+        ("watch", one.watch and polling_text(one.watch.poll_s, one.watch.alert_s, one.watch.probe_s)),
+        ("reads to", one.reads or ""),
+        ("writes to", one.writes or ""),
+        ("cluster", ", ".join(filter(None, what))),
+        ("machine", ", ".join(filter(None, made_on))),
+        ("versions", ", ".join(f"{name} {version}" for name, version in one.versions.items())),
+        ("git", commit),
+        ("files", str(run.folder)),
+        notes=["a newer version of confman-tui made this run: there may be more than is shown here"]
+        * one.has_newer_schema,
+    )

@@ -1,0 +1,131 @@
+"""``confman-tui runs``: lists, shows, labels and removes saved runs."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Callable, Sequence
+from functools import partial
+
+from confman_tui.core.errors import EXIT_OK, UsageError
+from confman_tui.core.plural import plural_s
+from confman_tui.presentation.commands.run_listing import list_runs, run_details_json, run_details_text, steps_list_text
+from confman_tui.results.comparison.experiment_model import Experiment
+from confman_tui.results.formatting import one_line
+from confman_tui.settings import Settings
+from confman_tui.settings.setting import ARGUMENT_USAGE, PROGRAM, RUNS
+from confman_tui.settings.values import closest, parse_label
+from confman_tui.storage.runs.loader import open_run
+from confman_tui.storage.runs.run_store import RunStore, remove_runs
+
+
+def run_runs(settings: Settings, experiment_text: Callable[[Experiment], str] | None = None) -> tuple[str, int]:
+    """Run a ``runs`` subcommand and return the text for stdout and the exit code. ``experiment_text`` formats an
+    experiment's result, which takes the comparisons that build on this package. Raises UsageError."""
+    verb, *args = settings.words or ("list",)
+    show = partial(_show, experiment_text=experiment_text)
+    commands: dict[str, Callable[..., tuple[str, int]]] = {
+        "list": _list,
+        "show": show,
+        "label": _label,
+        "rm": _rm,
+        "prune": _prune,
+    }
+    if verb not in commands:
+        close = closest(verb, commands)
+        hint = f"did you mean {close}? T" if close else "t"
+        raise UsageError(
+            f"'{one_line(verb, 40)}' is not a command of {PROGRAM} {RUNS}; {hint}here are {ARGUMENT_USAGE[RUNS]}"
+        )
+    _check_flags(settings, verb)
+    return commands[verb](RunStore(settings.output_dir), settings, args)
+
+
+def _check_flags(settings: Settings, action: str) -> None:
+    given: dict[str, dict[str, object]] = {
+        "list": {"--scenario": settings.scenario_names, "--since": settings.since, "--label": settings.label},
+        "prune": {"--keep": settings.keep},
+        "rm": {"--yes": settings.yes},
+    }
+    for owner, flags in given.items():
+        for flag, value in flags.items():
+            if value not in (None, (), False) and action != owner and (flag, action) != ("--yes", "prune"):
+                raise UsageError(f"{flag} can't be used with {PROGRAM} {RUNS} {action}; it belongs to {RUNS} {owner}")
+
+
+def _list(store: RunStore, settings: Settings, args: Sequence[str]) -> tuple[str, int]:
+    if args:
+        raise UsageError(f"{PROGRAM} {RUNS} list takes no arguments; --scenario, --since and --label choose runs")
+    return list_runs(store, settings), EXIT_OK
+
+
+def _show(
+    store: RunStore, settings: Settings, args: Sequence[str], experiment_text: Callable[[Experiment], str] | None
+) -> tuple[str, int]:
+    if len(args) != 1:
+        raise UsageError(f"{PROGRAM} {RUNS} show takes ID, and nothing else")
+    run = store.find(args[0])
+    if settings.json:
+        return run_details_json(run), EXIT_OK
+    steps = [step.manifest for step in store.steps(run)]
+    blocks = [run_details_text(run)]
+    if experiment_text is not None and (experiment := open_run(run).experiment) is not None:
+        blocks.append(experiment_text(experiment))
+    return "\n\n".join([*blocks, steps_list_text(run.manifest, steps)] if steps else blocks), EXIT_OK
+
+
+def _label(store: RunStore, settings: Settings, args: Sequence[str]) -> tuple[str, int]:
+    if len(args) != 2:
+        raise UsageError(f'{PROGRAM} {RUNS} label takes ID and TEXT, such as: label 2026-11-24 "before the fix"')
+    try:
+        text = parse_label(args[1]) if args[1] else ""
+    except ValueError as error:
+        raise UsageError(f"the label {error}") from None
+    run = store.find(args[0])
+    store.set_label(str(run.folder), text)
+    return (f"{run.id} is labelled: {text}" if text else f"{run.id} has no label"), EXIT_OK
+
+
+def _rm(store: RunStore, settings: Settings, args: Sequence[str]) -> tuple[str, int]:
+    if not args:
+        raise UsageError(f"{PROGRAM} {RUNS} rm takes the ID of each run to remove")
+    chosen = store.select_for_removal(args)
+    if not _confirm_removal(settings, tuple(one.id for one in chosen)):
+        return "nothing is removed", EXIT_OK
+    return _removed_text(remove_runs(chosen)), EXIT_OK
+
+
+def _prune(store: RunStore, settings: Settings, args: Sequence[str]) -> tuple[str, int]:
+    if args or settings.keep is None:
+        raise UsageError(f"{PROGRAM} {RUNS} prune takes --keep N: how many of the newest runs to keep")
+    beyond = tuple(one.id for one in store.prunable(settings.keep))
+    if not beyond:
+        return f"nothing to remove: no more than {settings.keep:,} runs are saved", EXIT_OK
+    if not _confirm_removal(settings, beyond):
+        return "nothing is removed", EXIT_OK
+    return _removed_text(store.prune(settings.keep)), EXIT_OK
+
+
+def _confirm_removal(settings: Settings, ids: Sequence[str]) -> bool:
+    """Prompt on a terminal; elsewhere ``--yes`` is required, or UsageError is raised."""
+    if settings.yes:
+        return True
+    if not (sys.stdin.isatty() and sys.stderr.isatty()):
+        raise UsageError(
+            f"{_run_count_text(ids)} would be removed: {_first_ids_text(ids)}; --yes removes without asking"
+        )
+    sys.stderr.write(f"remove {_run_count_text(ids)}: {_first_ids_text(ids)}? [y/N] ")
+    sys.stderr.flush()
+    return sys.stdin.readline().strip().lower() in ("y", "yes")
+
+
+def _run_count_text(ids: Sequence[str]) -> str:
+    return f"{len(ids):,} run{plural_s(len(ids))}"
+
+
+def _first_ids_text(ids: Sequence[str], limit: int = 5) -> str:
+    more = f" and {len(ids) - limit:,} more" if len(ids) > limit else ""
+    return one_line(", ".join(ids[:limit]), 400) + more
+
+
+def _removed_text(ids: Sequence[str]) -> str:
+    return f"{_run_count_text(ids)} removed: {_first_ids_text(ids)}"

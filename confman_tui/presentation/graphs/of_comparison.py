@@ -1,0 +1,67 @@
+"""Builds the graphs of a comparison, with the old and the new runs on common scales."""
+
+from __future__ import annotations
+
+from collections import Counter
+
+from confman_tui.presentation.graphs.model import Axis, Graph, Line
+from confman_tui.presentation.graphs.of_latency import histogram_graph, percentile_graph
+from confman_tui.results.comparison.metrics import CLIENT_STALL, OVERALL_LATENCIES
+from confman_tui.results.comparison.model import MetricComparison, RunComparison, Side, SignificanceTest
+from confman_tui.results.comparison.text import DISPLAY_DIVISORS, DISPLAY_UNITS, format_value
+from confman_tui.results.formatting import one_line
+from confman_tui.results.latencies import Latencies
+from confman_tui.settings.scenarios import DRILL_NAME
+
+_BAR_GRAPH_METRICS = ("without_writes_s", CLIENT_STALL.name, "capacity_rps")
+"""The metrics that get a bar graph, with a bar for each run or drill round, in display order."""
+_BAR_GRAPH_METRICS_IF_REPEATED = ("rps", "p99_us", "reads_p99_us", "writes_p99_us")
+
+
+def comparison_graphs(comparison: RunComparison, bins: int = 60) -> list[Graph]:
+    """Return bar graphs of the main metrics, followed by latency graphs unless the runs are drills."""
+    sides = list(zip(("before", "after"), comparison.side_names, (comparison.old, comparison.new), strict=True))
+    sides = [(role, one_line(f"{word}: {side.label}" if side.label else word, 40), side) for role, word, side in sides]
+    is_drill = comparison.name == DRILL_NAME
+    names = _BAR_GRAPH_METRICS + _BAR_GRAPH_METRICS_IF_REPEATED * (max(comparison.old.runs, comparison.new.runs) > 1)
+    bars = [
+        _bar_graph(one, sides)
+        for one in filter(None, map(comparison.metric, names))
+        if is_drill or max(*one.old_values, *one.new_values, 0.0) > one.metric.floor
+    ]
+    latencies = [
+        Latencies(_merged_histogram(side), role, name, one_line(side.label, 35).rpartition(" ")[2])
+        for role, name, side in sides
+    ]
+    return [*bars, *filter(None, (percentile_graph(latencies), histogram_graph(latencies, bins)))]
+
+
+def _bar_graph(comparison: MetricComparison, sides: list[tuple[str, str, Side]]) -> Graph:
+    """Plot one metric with a bar per run. ``sides`` is a (colour key, legend name, runs) each for old and new runs."""
+    metric, unit, counted = comparison.metric, DISPLAY_UNITS[comparison.metric.unit], sides[0][2].sample_kind
+    scale = DISPLAY_DIVISORS.get(metric.unit, 1)
+    average = "median" if metric.method is SignificanceTest.MANN_WHITNEY else "mean"
+    lines, ticks, left = [], [], 0.5
+    each = zip(sides, (comparison.old_values, comparison.new_values), (comparison.old, comparison.new), strict=True)
+    for (role, name, _), values, middle in each:
+        corners = [
+            corner
+            for at, value in enumerate(values)
+            for corner in ((left + at + 0.1, 0.0), (left + at + 0.9, value / scale))
+        ]
+        lines.append(
+            Line(role, name, corners, "bars", tooltips=[f"{format_value(one, metric.unit)} {unit}" for one in values])
+        )
+        ticks.append((left + len(values) / 2, f"{average} {format_value(middle, metric.unit)} {unit}"))
+        left += len(values) + 1
+    y = Axis.up_to(max(*comparison.old_values, *comparison.new_values, 0.0) / scale, 3)
+    title = f"{metric.label if metric in OVERALL_LATENCIES else metric.label.capitalize()} by {counted} ({unit})"
+    about = f"{'Higher' if metric.more_is_better else 'Lower'} is better."
+    return Graph(title, about, Axis(0.0, left - 0.5, fixed_ticks=tuple(ticks)), y, tuple(lines))
+
+
+def _merged_histogram(side: Side) -> dict[int, int]:
+    """Merge the histograms of all old or all new runs into request counts keyed by latency in µs."""
+    return dict(
+        sorted(sum((Counter(Latencies.decode(text).buckets) for text in side.histograms), Counter[int]()).items())
+    )

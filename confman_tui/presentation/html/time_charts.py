@@ -1,0 +1,198 @@
+"""Draws a run's time charts (throughput, latency, failures, cluster lanes), election waterfall and check evidence."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+from itertools import accumulate
+from math import floor, log10
+
+from markupsafe import Markup
+
+from confman_tui.cluster.elections import Election
+from confman_tui.cluster.states import STATE_TEXT
+from confman_tui.history.finding import Finding
+from confman_tui.load.run_model import Cause
+from confman_tui.presentation.graphs.chart_data import Lane, Span, TimeChartData
+from confman_tui.presentation.graphs.model import Axis, AxisUnit, Graph, Line, Mark, Point
+from confman_tui.presentation.graphs.over_time import (
+    LEASE_GRAPH,
+    WATCH_GRAPH,
+    StreamGraphDefinition,
+    failure_lines,
+    latency_lines,
+    sample_points,
+)
+from confman_tui.presentation.html.drawing import SvgChart, draw_graph, draw_lanes
+from confman_tui.presentation.html.svg import format_elapsed
+from confman_tui.presentation.tables.election_text import CHARTED_PHASES, phase_end_times, short_cause, term_change_text
+from confman_tui.presentation.tables.findings import lane_name
+from confman_tui.results.formatting import node_display_name, one_line
+from confman_tui.results.seconds_bucket import RequestStep
+from confman_tui.results.timeline.run_timeline import IncidentKind, NodeNamer
+
+_TICK_INTERVALS_S = (
+    *(0.1, 0.2, 0.5, 1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900),
+    *(1800, 3600, 7200, 14_400, 21_600, 43_200, 86_400),
+)
+MAX_ELECTIONS_DRAWN = 40
+_DOWNTIME_LEGEND = {"no-writes": "write downtime"}
+_MAX_AXIS_TICKS = 5
+_MIN_BAR_WIDTH_FRACTION = 0.004
+
+
+def time_charts(data: TimeChartData) -> list[SvgChart]:
+    graphs = (
+        [(throughput_graph(data), 170), (_latency_graph(data), 190), (_failures_graph(data), 90)] if data.rows else []
+    )
+    graphs += [(_watch_or_lease_graph(data, view), 170) for view in (WATCH_GRAPH, LEASE_GRAPH)]
+    faults = [(flag.x, flag.text, flag.role) for flag in data.incident_marks if flag.role == IncidentKind.FAULT]
+    # the top graph names the fault lines of all
+    shown = [draw_graph(graph, height, () if at else faults) for at, (graph, height) in enumerate(graphs) if graph]
+    return [*shown, _cluster_swimlanes(data)]
+
+
+def _time_axis(length_s: float) -> Axis:
+    step = next((float(step) for step in _TICK_INTERVALS_S if length_s / step <= 10), 86_400.0)
+    ticks = tuple((index * step, format_elapsed(index * step)) for index in range(int(length_s / step + 1e-9) + 1))
+    return Axis(0.0, length_s, unit=AxisUnit.SECONDS, fixed_ticks=ticks)
+
+
+def _event_marks(data: TimeChartData) -> tuple[Mark, ...]:
+    warmup = [Mark(0.0, "warm-up, not measured", "warmup", data.warmup_s)] if data.warmup_s else []
+    gaps = [Mark(gap.start_s, gap.tooltip, "gap", gap.end_s) for gap in data.downtime_spans]
+    lines = [flag for flag in data.incident_marks if flag.role in (IncidentKind.FAULT, IncidentKind.ELECTION)]
+    return (*warmup, *gaps, *lines)
+
+
+def throughput_graph(data: TimeChartData) -> Graph:
+    rows = data.rows
+
+    def rates(count: Callable[[RequestStep], float]) -> list[Point]:
+        return list(filter(None, sample_points(data.steps, data.origin, lambda step: _rate(count(step), step))))
+
+    lines: list[Line] = []
+    if any(row.writes_ok for row in rows):
+        lines.append(Line("writes", "writes", rates(lambda step: step.writes_ok), "area"))
+    if any(row.reads_ok for row in rows):
+        floor = [point for line in lines for point in line.points if point is not None]
+        lines.append(Line("reads", "reads", rates(lambda step: step.reads_ok + step.writes_ok), "area", floor))
+    highest = max((point[1] for line in lines for point in line.points if point is not None), default=1.0)
+    if any(row.rate for row in rows):
+        target = sample_points(rows, data.origin, lambda row: row.rate)
+        lines.append(Line("asked", "target (--rate)", target))
+        highest = max(highest, *(row.rate or 0.0 for row in rows))
+    about = "Successful requests per second" + (", reads on top of writes." if len(lines) > 1 else ".")
+    x, y = _time_axis(data.length_s), Axis.up_to(highest * 1.03, unit=AxisUnit.PER_SECOND)
+    return Graph("Throughput", about + _point_span_text(data, "the mean of"), x, y, tuple(lines), _event_marks(data))
+
+
+def _latency_graph(data: TimeChartData) -> Graph | None:
+    lines = latency_lines(data.steps, data.origin)
+    drawn = [point[1] for line in lines for point in line.points if point]
+    if not drawn:
+        return None
+    about = "Milliseconds (logarithmic), of the requests that succeeded."
+    if data.seconds_per_step < 1:
+        about += f" Each step is {data.seconds_per_step:g} s, or longer where that has too few requests."
+    else:
+        about += _point_span_text(data, "the max of")
+    return Graph(
+        "Latency", about, _time_axis(data.length_s), Axis.log_covering(drawn), tuple(lines), _event_marks(data)
+    )
+
+
+def _watch_or_lease_graph(data: TimeChartData, view: StreamGraphDefinition) -> Graph | None:
+    lines = view.lines(data.streams, data.origin, data.name_of, [f"member-{number}" for number in range(9)])
+    values = [point[1] for line in lines for point in line.points if point]
+    if not values:
+        return None
+    title, about = f"{view.title.capitalize()} latency", f"{view.caption} At the end: {view.status(data.streams[-1])}."
+    return Graph(title, about, _time_axis(data.length_s), Axis.log_covering(values), tuple(lines), _event_marks(data))
+
+
+def _failures_graph(data: TimeChartData) -> Graph | None:
+    def rates(step: RequestStep) -> dict[Cause, float]:
+        return {cause: _rate(count, step) for cause, count in step.failed.items()}
+
+    lines = tuple(failure_lines(data.steps, data.origin, rates).values())
+    if not lines:
+        return None
+    highest = max(point[1] for line in lines for point in line.points if point)
+    about = "Failed requests per second, by cause." + _point_span_text(data, "the mean of")
+    return Graph("Failures", about, _time_axis(data.length_s), Axis.up_to(highest, 3), lines, _event_marks(data))
+
+
+def _rate(count: float, step: RequestStep) -> float:
+    return count / max(step.end - step.start, 1e-3)
+
+
+def _point_span_text(data: TimeChartData, aggregation: str) -> str:
+    return f" Each step is {aggregation} {data.seconds_per_step:g} s."
+
+
+def _cluster_swimlanes(data: TimeChartData) -> SvgChart:
+    about = "The leader, its term, and each node's state."
+    legend = {**{f"state-{state}": text for state, text in STATE_TEXT.items()}, "no-leader": "no leader known"}
+    flags = [
+        (flag.x, flag.text, flag.role)
+        for flag in data.incident_marks
+        if flag.role in (IncidentKind.FAULT, IncidentKind.LOAD)
+    ]
+    x, shades = _time_axis(data.length_s), _event_marks(data)
+    return draw_lanes("Cluster", about, data.lanes, x, {**legend, **_DOWNTIME_LEGEND}, flags, shades)
+
+
+def election_waterfall(elections: Sequence[Election], name_of: NodeNamer = node_display_name) -> SvgChart | None:
+    """Draw the phases and write downtime of the longest elections on one scale; None without elections."""
+    drawn = [election for election in elections if _election_phase_spans(election)]
+    if not drawn:
+        return None
+    longest = sorted(drawn, key=lambda one: one.without_writes_s or 0.0, reverse=True)[:MAX_ELECTIONS_DRAWN]
+    shown = [election for election in drawn if election in longest]
+    rows = [lane for election in shown for lane in _phase_and_downtime_lanes(election, name_of)]
+    about = "Seconds until each step, from the fault or from the last moment at which the old leader was seen healthy."
+    about += f" The {len(shown)} longest of {len(drawn)}." if len(drawn) > len(shown) else ""
+    axis = Axis.up_to(max(span.end_s for lane in rows for span in lane.spans) * 1.1, 8)
+    legend = {**{f"step-{index}": text for index, (_, text) in enumerate(CHARTED_PHASES)}, **_DOWNTIME_LEGEND}
+    return draw_lanes("Elections, step by step", about, rows, axis, legend, left=230)
+
+
+def _election_phase_spans(election: Election) -> list[Span]:
+    ends = phase_end_times(election)
+    steps = zip(accumulate(ends.values(), max, initial=0.0), ends.items(), strict=False)
+    return [
+        Span(start, end, f"step-{place}", "", CHARTED_PHASES[place][1]) for start, (place, end) in steps if end > start
+    ]
+
+
+def _phase_and_downtime_lanes(election: Election, name_of: NodeNamer) -> tuple[Lane, Lane]:
+    leader = name_of(election.new_leader) if election.new_leader is not None else "no leader elected"
+    gap, end = election.without_writes_s, election.first_write_s
+    spans = []
+    if gap is not None:
+        text, end = f"{gap:.2f} s ± {election.write_uncertainty_s:.2f} s write downtime", max(end or gap, gap)
+        spans.append(Span(end - gap, end, "no-writes", text, "write downtime"))
+    term = "" if election.term_after is None else f", term {term_change_text(election)}"
+    names = (one_line(short_cause(election, name_of), 34), one_line(f"→ {leader}{term}", 34))
+    return Lane(names[0], tuple(_election_phase_spans(election))), Lane(names[1], tuple(spans))
+
+
+def evidence_chart(finding: Finding) -> SvgChart | None:
+    evidence, title = finding.evidence, f"Evidence: {one_line(finding.check)}"
+    about = " ".join(one_line(note, 600) for note in evidence.notes)
+    if not evidence.bars:
+        return SvgChart(title, about, (), Markup()) if about else None
+    (first, last), zero = evidence.time_range, evidence.axis_origin
+    length = max(last - first, 0.001)
+    rows = []
+    for bar in evidence.bars:
+        label, end = one_line(bar.label, 28), max(bar.end, bar.start + length * _MIN_BAR_WIDTH_FRACTION)
+        span = Span(bar.start - zero, end - zero, "fault" if bar.violation else "ok", "", label)
+        rows.append(Lane(f"{lane_name(bar)}: {label}", (span,)))
+    axis = Axis(first - zero, first - zero + length * 1.02)
+    digits = max(0, -floor(log10(length / _MAX_AXIS_TICKS)))
+    ticks = [at for at, _ in axis.ticks(_MAX_AXIS_TICKS)]
+    named = [(at, f"{at:.{digits}f} s" if evidence.unit == "s" else evidence.time_text(at + zero)) for at in ticks]
+    axis = replace(axis, fixed_ticks=tuple(named))
+    return draw_lanes(title, about, rows, axis, {"fault": "violation", "ok": "context"}, left=300)

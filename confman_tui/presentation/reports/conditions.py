@@ -1,0 +1,183 @@
+"""Describes for a report how a run was measured, with warnings (what went wrong) and caveats (how to read results)."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+from urllib.parse import urlsplit
+
+from confman_tui.core.plural import plural_s
+from confman_tui.presentation.reports.model import RunData
+from confman_tui.presentation.tables.model import Table
+from confman_tui.presentation.tables.result_notes import (
+    first_seconds_line,
+    generator_bound_line,
+    monitoring_load_line,
+    read_distribution_notes,
+    redirect_notes,
+    system_caveat_lines,
+    target_rate_note,
+    timeout_note,
+    unfollowed_redirects_note,
+    unsent_requests_note,
+)
+from confman_tui.presentation.tables.run_tables import resource_usage_table, run_overview_table
+from confman_tui.results.formatting import node_display_name, one_line, seconds
+from confman_tui.results.monitoring_text import polling_text
+
+_LOOPBACK_HOSTS = {"127.0.0.1", "localhost", "::1"}
+_MIN_DOWNTIME_FOR_CAVEAT_S = 0.5
+_CONFMAN = "Confman"
+
+
+def section_of(document: Mapping[str, Any], name: str) -> Mapping[str, Any]:
+    """Return the section ``name`` of a saved JSON document; empty if the section is missing or not an object."""
+    part = document.get(name)
+    return part if isinstance(part, Mapping) else {}
+
+
+def node_urls(data: RunData) -> list[str]:
+    nodes = section_of(data.environment, "cluster").get("nodes")
+    urls = [node for node in nodes if isinstance(node, str)] if isinstance(nodes, list | tuple) else []
+    if not urls and data.result is not None:
+        urls = [node.node for node in data.result.outcome.by_node]
+    return [one_line(node, 120) for node in urls[:9]]
+
+
+def _system_name_and_version(data: RunData) -> str:
+    """Return the system's name and version; Confman for runs that name none."""
+    system = section_of(data.environment, "cluster").get("system")
+    return one_line(system, 40) if isinstance(system, str) and system else _CONFMAN
+
+
+def cluster_text(data: RunData) -> str:
+    """Name the run's system, its version and its nodes in a few words."""
+    nodes = node_urls(data)
+    count = f"{len(nodes)} node{plural_s(len(nodes))}"
+    if (settings := section_of(data.environment, "settings")).get("demo") is True:
+        kind = "launched" if settings.get("launch") else "demo"
+        return f"{_system_name_and_version(data)} {kind} cluster" + (f" of {count}" if nodes else "")
+    if not nodes:
+        return _system_name_and_version(data)
+    more = f" and {len(nodes) - 1} more node{plural_s(len(nodes) - 1)}" if len(nodes) > 1 else ""
+    return f"{_system_name_and_version(data)} at {node_display_name(nodes[0])}{more}"
+
+
+def run_setup_tables(data: RunData) -> list[Table]:
+    result = data.result
+    own = [run_overview_table(result), resource_usage_table(result.generator)] if result is not None else []
+    return [*own[:1], _settings_table(data), _machine_table(data), *own[1:]]
+
+
+def _settings_table(data: RunData) -> Table:
+    settings, cluster = section_of(data.environment, "settings"), section_of(data.environment, "cluster")
+    timeouts = settings.get("demo") is True and settings.get("demo_election_timeout_ms")
+    use = data.result.watch if data.result is not None else None
+    return Table.of_pairs(
+        "Settings",
+        ("system", cluster.get("system")),
+        ("nodes", ", ".join(map(node_display_name, node_urls(data)))),
+        ("launched from", settings.get("launch")),
+        ("variables", isinstance(variables := settings.get("launch_env"), list) and " ".join(map(str, variables))),
+        ("cluster ID", cluster.get("cluster_id")),
+        ("members at the end", _members_text(cluster.get("members"))),
+        (
+            "leader at the end",
+            (led := cluster.get("leader"))
+            and node_display_name(str(led))
+            + (f", term {cluster.get('term')}" if cluster.get("term") is not None else ""),
+        ),
+        ("certificates", cluster.get("insecure") is True and "not verified (--insecure)"),
+        *((name, settings.get(name)) for name in ("consistency", "writes", "verify", "workers", "expect_workers")),
+        ("election timeout", isinstance(timeouts, list | tuple) and f"{'–'.join(map(str, timeouts))} ms"),
+        ("heartbeat", timeouts and (heartbeat := settings.get("demo_heartbeat_ms")) and f"{heartbeat} ms"),
+        ("added round-trip time", timeouts and (rtt := settings.get("demo_rtt_ms")) and f"{rtt} ms"),
+        ("watch", use and polling_text(use.pace.poll_s, use.pace.poll_alert_s, use.pace.probe_s)),
+        (
+            "monitoring added",
+            use and f"{use.polls:,} polls, {use.probe_writes:,} probe writes, {use.scrapes:,} scrapes",
+        ),
+        ("run", data.id),
+    )
+
+
+def _members_text(members: object) -> str:
+    return ", ".join(
+        f"{member.get('name')} ({'voter' if member.get('voter') else 'learner'}"
+        f"{'' if member.get('endpoint') else ', not observed'})"
+        for member in (members if isinstance(members, list) else ())
+        if isinstance(member, Mapping)
+    )
+
+
+def _machine_table(data: RunData) -> Table:
+    machine, versions = section_of(data.environment, "machine"), section_of(data.environment, "versions")
+    cores, usable, memory = map(machine.get, ("cpu_count", "cpu_usable", "memory_bytes"))
+    return Table.of_pairs(
+        "Machine and versions",
+        ("processor", machine.get("cpu_model")),
+        ("cores", cores if usable in (None, cores) else f"{usable} of {cores} usable"),
+        ("memory", isinstance(memory, int | float) and 0 < memory < 1e18 and f"{memory / 2**30:.1f} GiB"),
+        ("system", " ".join(str(machine[name]) for name in ("system", "kernel", "architecture") if machine.get(name))),
+        *(pair for pair in list(versions.items())[:20] if pair[0] != "platform"),
+    )
+
+
+def warnings_of(data: RunData) -> list[str]:
+    found = list(data.problems)
+    if not data.complete:
+        found.append("The run was cut off: these are the results saved until then.")
+    if data.timeline.skipped:
+        found.append(f"{data.timeline.skipped:,} seconds of the timeline can't be read and are left out.")
+    result = data.result
+    if result is None:
+        return found
+    outcome = result.outcome
+    if outcome.invalid:
+        found.append(f"Invalid: {outcome.invalid}")
+    if outcome.stopped_early:
+        found.append(f"It was stopped early, after {seconds(result.duration_s)}.")
+    elif result.note:
+        found.append(result.note)
+    if result.generator_bound is not None:
+        found.append(generator_bound_line(result.name, result.generator_bound))
+    if outcome.not_started:
+        found.append(f"{outcome.not_started:,} requests were scheduled but never sent, and are not in the results.")
+    return [one_line(text, 400) for text in found]
+
+
+def caveats_of(data: RunData) -> list[str]:
+    result = data.result
+    found: list[str] = []
+    nodes = node_urls(data)
+    settings = section_of(data.environment, "settings")
+    is_demo = settings.get("demo") is True and not settings.get("launch")
+    if is_demo and data.system == _CONFMAN and (result is None or result.fsync is not None):
+        found.append("The demo cluster shows how elections behave, not how fast Confman is.")
+    if nodes and not data.monitoring_headline and all(_hostname(node) in _LOOPBACK_HOSTS for node in nodes):
+        found.append("Nodes and load shared one machine: they competed for CPU.")
+    if result is None:
+        return found
+    found += system_caveat_lines([result])
+    found.append("Latencies are those of successful requests; failed requests are only counted.")
+    longest = max((election.without_writes_s or 0.0 for election in result.elections), default=0.0)
+    if result.rate is None and longest >= _MIN_DOWNTIME_FOR_CAVEAT_S:
+        found.append(
+            f"Closed loop: in the {longest:.2f} s of write downtime each user waited for its response, so the "
+            "percentiles understate the outage (coordinated omission); --rate corrects for that."
+        )
+    if len(result.repeats) < 2 and data.series is None:
+        found.append("A single run does not show run-to-run variance: use --repeat 5.")
+    found += [timeout_note(result), unfollowed_redirects_note(result), *read_distribution_notes(result)]
+    found += [target_rate_note(result), unsent_requests_note(result), *redirect_notes(result)]
+    sentences = [text[:1].upper() + text[1:] for text in found]
+    # these start with the scenario's name, which keeps its spelling
+    sentences += [first_seconds_line(result), monitoring_load_line(result)]
+    return [one_line(text, 400) for text in sentences if text]
+
+
+def _hostname(node: str) -> str:
+    try:
+        return urlsplit(node).hostname or ""
+    except ValueError:
+        return ""

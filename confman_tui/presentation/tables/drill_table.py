@@ -1,0 +1,200 @@
+"""Formats the results of a drill (repeated faults under load) as tables: one of its rounds, one of node recoveries."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
+
+from confman_tui.cluster.downtime.usual_gap import MIN_WINDOW_S
+from confman_tui.core.errors import EXIT_THRESHOLD
+from confman_tui.presentation.tables.election_text import PHASE_NAMES, term_change_text
+from confman_tui.presentation.tables.findings import finding_lines
+from confman_tui.presentation.tables.model import Table, Tone
+from confman_tui.presentation.tables.result_notes import read_outage_text
+from confman_tui.results.findings import findings_of
+from confman_tui.results.formatting import (
+    UNKNOWN_TEXT,
+    count,
+    node_display_name,
+    one_line,
+    rounded,
+    two_decimals,
+    wrap_for_terminal,
+)
+from confman_tui.results.model import DrillEnded, DrillRound
+from confman_tui.results.statistics.drill_rounds import (
+    TIMES_SINCE_FAULT,
+    distributions,
+    downtimes,
+    round_metrics,
+    statistic_names_to_show,
+)
+from confman_tui.results.thresholds.text import threshold_line
+from confman_tui.results.timeline.run_timeline import NodeNamer, stalled_writes_text
+from confman_tui.results.verdict import text_without_drill_prefix, verdict_of
+
+_ELECTION_PHASE_TITLES = tuple(
+    PHASE_NAMES[field] for field in ("detected_s", "serving_s", "agree_s", "first_write_s", "recover90_s")
+)
+_CLIENT_IMPACT_COLUMNS = {"downtime": "without_writes_s", "stall": "client_stall_s"}
+_PHASE_NOTE = (
+    "seconds after the fault: leader loss detected, new leader elected, all nodes agreed on it, first write ok, "
+    "throughput back at 90 %"
+)
+_RECOVERY_NOTES = (
+    "seconds after the node was brought back: it responded, followed the leader, caught up",
+    "dip: seconds with write throughput below 90 % during recovery; failed: writes during recovery",
+)
+
+
+def drill_table(drill: DrillEnded) -> str:
+    """Return a drill's whole summary as text: both tables, then its checks, problems and thresholds."""
+    tables = [table.text() for table in (rounds_table(drill.rounds), recovery_table(drill.rounds)) if table]
+    lines = finding_lines([drill])
+    summaries = {finding.summary for finding in findings_of(drill)}
+    for reason in verdict_of(drill).reasons:
+        if (text := text_without_drill_prefix(reason)) not in summaries and reason.code != EXIT_THRESHOLD:
+            lines.append(f"{'✗' if reason.code else '▲'} {one_line(text, 600)}")
+    lines += drill_read_outage_lines(drill)
+    if drill.thresholds:
+        lines += ["thresholds:", *(f"  {threshold_line(threshold)}" for threshold in drill.thresholds)]
+    return "\n\n".join([*(tables or ["no round was run"]), "\n".join(map(wrap_for_terminal, lines))]).rstrip()
+
+
+def drill_read_outage_lines(drill: DrillEnded) -> list[str]:
+    """Describe the nodes that were out of service, except those that the drill shut down."""
+    ended_by_us = {one.fault.node for one in drill.rounds if one.fault and one.fault.kind.ends_process}
+    return [
+        f"{node_display_name(one.node)} {words}"
+        for one in drill.availability
+        if one.node not in ended_by_us and (words := read_outage_text(one, load_reads=False))
+    ]
+
+
+def rounds_table(rounds: Sequence[DrillRound], name_of: NodeNamer = node_display_name) -> Table:
+    """Tabulate the timings of a drill's rounds, with statistics or, for a rolling restart, the total downtime."""
+    table = (_rolling_restart_table if any(one.rolling for one in rounds) else _election_table)(rounds, name_of)
+    notes = [*(note for one in rounds for note in _round_notes(one, name_of)), *table.notes]
+    if errors := [round_metrics(one)["uncertainty_s"] or 0.0 for one in rounds if one.judged]:
+        precision = (
+            f"± {max(errors):.2f} s; " if any(downtimes(rounds)) else ""
+        ) + f"gaps under {MIN_WINDOW_S:g} s count as 0"
+        notes.append(f"downtime: seconds in which no write was acknowledged ({precision})")
+    if any(one.client_stall_s is not None for one in rounds):
+        notes.append("stall: longest time in seconds that one user went without a successful request")
+    tones: list[Tone] = ["bad" if one.no_return else "plain" if one.judged else "warn" for one in rounds]
+    tones += ["plain"] * (len(table.rows) - len(tones))
+    return replace(table, notes=notes, tones=tones)
+
+
+def _election_table(rounds: Sequence[DrillRound], name_of: NodeNamer) -> Table:
+    measures = (*TIMES_SINCE_FAULT, *_CLIENT_IMPACT_COLUMNS.values())
+    rows = [
+        (
+            _round_label(one),
+            str(one.fault.kind) if one.fault else UNKNOWN_TEXT,
+            _faulted_node_name(one, name_of),
+            *_metric_cells(one, measures),
+            _term_change(one),
+        )
+        for one in rounds
+    ]
+    if (checked := len(downtimes(rounds))) > 1:
+        spread = distributions(rounds)
+        for key in statistic_names_to_show(checked):
+            rows.append((key, "", "", *(two_decimals(spread[measure][key]) for measure in measures), ""))
+    heading = ("round", "fault", "node", *_ELECTION_PHASE_TITLES, *_CLIENT_IMPACT_COLUMNS, "term")
+    spare = ("agreed", "term", "detected", "90 % rate", "write ok", "elected")
+    return Table(
+        "Rounds", heading, rows, [_PHASE_NOTE] * any(one.election for one in rounds), 3, optional_columns=spare
+    )
+
+
+def _rolling_restart_table(rounds: Sequence[DrillRound], name_of: NodeNamer) -> Table:
+    rows = []
+    for one in rounds:
+        learner = one.return_s is not None and one.votes_s is None
+        role = (
+            UNKNOWN_TEXT if one.fault is None else "leader" if one.was_leader else "learner" if learner else "follower"
+        )
+        change = "none"
+        if (election := one.election) is not None and not election.stalled:
+            change = "transfer" if election.transfer else "election"
+            change += f", term {_term_change(one)}" if election.term_after is not None else ""
+        rows.append(
+            (
+                _round_label(one),
+                _faulted_node_name(one, name_of),
+                role,
+                change,
+                *_metric_cells(one, _CLIENT_IMPACT_COLUMNS.values()),
+                two_decimals(one.votes_s),
+            )
+        )
+    if gaps := downtimes(rounds):
+        rows.append(("total", "", "", "", two_decimals(rounded(sum(gaps))), *[""] * len(_CLIENT_IMPACT_COLUMNS)))
+    note = "rejoined: seconds from the restart until the member had caught up and was a voter"
+    return Table(
+        "Rounds",
+        ("round", "member", "role", "leader change", *_CLIENT_IMPACT_COLUMNS, "rejoined"),
+        rows,
+        [note],
+        4,
+        optional_columns=("role",),
+    )
+
+
+def _round_label(round_: DrillRound) -> str:
+    return f"{round_.number}{' ?' if not round_.judged else ''}"
+
+
+def _faulted_node_name(round_: DrillRound, name_of: NodeNamer) -> str:
+    return one_line(name_of(round_.fault.node), 21) if round_.fault else UNKNOWN_TEXT
+
+
+def _metric_cells(round_: DrillRound, fields: Iterable[str]) -> list[str]:
+    metrics = round_metrics(round_)
+    return [two_decimals(metrics[measure]) for measure in fields]
+
+
+def _term_change(round_: DrillRound) -> str:
+    election = round_.election
+    return term_change_text(election, "→") if election else UNKNOWN_TEXT
+
+
+def _round_notes(round_: DrillRound, name_of: NodeNamer) -> Iterator[str]:
+    head, election = f"round {round_.number}", round_.election
+    if not round_.judged:
+        yield f"{head} inconclusive: {round_.reason}"
+    if round_.no_return:
+        yield f"{head}: {_faulted_node_name(round_, name_of)} {round_.no_return}"
+    if election is not None and election.transfer and not round_.rolling:
+        yield f"{head}: the leader handed over (leadership transfer), so no election timeout had to pass"
+    if election is not None and election.stuck_writes:
+        yield f"{head}: {stalled_writes_text(election, name_of)}"
+    if round_.back is not None and round_.back.election_s is not None:
+        yield f"{head}: the leader was lost again {round_.back.election_s:.2f} s after the node was brought back"
+
+
+def recovery_table(rounds: Sequence[DrillRound], name_of: NodeNamer = node_display_name) -> Table:
+    rows = []
+    for one in rounds:
+        if one.back is not None or one.return_s is not None:
+            back = one.back
+            steps = _metric_cells(one, ("back_answers_s", "back_follows_s", "return_s"))
+            dip = UNKNOWN_TEXT if back is None or back.dip_s is None else "none"
+            if back is not None and back.dip_s:
+                dip = f"{back.dip_s:.2f} at {100 * (back.dip_share or 0.0):.0f} %"
+            rows.append(
+                (
+                    str(one.number),
+                    _faulted_node_name(one, name_of),
+                    *steps,
+                    dip,
+                    count(back.writes_failed) if back else UNKNOWN_TEXT,
+                )
+            )
+    heading = ("round", "recovery of", "responded", "followed", "caught up", "dip", "failed")
+    return Table(
+        "Recovery", heading, rows, _RECOVERY_NOTES * bool(rows), 2, optional_columns=("responded", "failed", "followed")
+    )

@@ -1,0 +1,154 @@
+"""Formats a cluster's health: a summary line, a table of the members, and tables of the problems found."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from confman_tui.cluster.health.model import (
+    HEALTH_SIGNALS,
+    ClusterHealth,
+    Health,
+    MemberHealth,
+    Role,
+    Severity,
+)
+from confman_tui.cluster.health.record import HealthRecord
+from confman_tui.core.plural import plural_s
+from confman_tui.presentation.tables.model import Table, Tone
+from confman_tui.results.formatting import UNKNOWN_TEXT, clock_time, node_display_name, short_seconds, three_digits
+from confman_tui.settings.values import format_size
+
+HEALTH_TONES: dict[Health, Tone] = {Health.HEALTHY: "good", Health.DEGRADED: "warn", Health.UNAVAILABLE: "bad"}
+SEVERITY_TONES: dict[Severity, Tone] = {
+    Severity.CRITICAL: "bad",
+    Severity.DEGRADED: "warn",
+    Severity.WARNING: "warn",
+    Severity.INFO: "plain",
+}
+_FAILED_SIGNALS = {
+    "responds": "no response",
+    "serves": "reads fail",
+    "progresses": "log stuck",
+    "connected": "link down",
+    "agrees": "disagrees",
+}
+_UNKNOWN_SIGNALS = {
+    "responds": "whether members respond",
+    "serves": "whether reads succeed",
+    "progresses": "replication progress",
+    "connected": "links between members",
+    "agrees": "whether members agree",
+}
+
+
+def health_headline(health: ClusterHealth) -> str:
+    if health.state is Health.UNAVAILABLE:
+        return f"{health.state}: {health.findings[0].text}"
+    works = [member.works for member in health.members if member.voter]
+    voters = f"{works.count(True)} of {len(works)} voters up"
+    if health.unidentified_non_voters:
+        up = health.certain_voters([member for member in health.members if member.works])
+        voters = f"{'at least ' if up < health.voter_count else ''}{up} of {health.voter_count} voters up"
+    elif health.size_unknown or (health.size_assumed and len(works) < 3):
+        voters = f"{works.count(True)} up, cluster size unknown"
+    unknown = f", {works.count(None)} not observed" if None in works else ""
+    return f"{health_word(health)}: {voters}{unknown}, {failure_tolerance_text(health)}"
+
+
+def health_word(health: ClusterHealth) -> str:
+    """Return the cluster's state, with a caveat if nodes count as up without having answered a read."""
+    unchecked = health.serving_not_checked and health.state is not Health.UNAVAILABLE
+    return f"{health.state} (serving not checked)" if unchecked else str(health.state)
+
+
+def failure_tolerance_text(health: ClusterHealth) -> str:
+    if health.size_unknown:
+        return "failure tolerance unknown"
+    count = health.tolerates_at_most
+    return f"tolerates {'at most ' if count > health.tolerates else ''}{count} more failure{plural_s(count)}"
+
+
+def database_size_text(member: MemberHealth) -> str:
+    if member.db_bytes is None:
+        return ""
+    quota = f" / {format_size(member.quota_bytes)} ({member.quota_share:.0%})" if member.quota_bytes else ""
+    return format_size(member.db_bytes) + quota
+
+
+def _failed_checks_or_ok_text(member: MemberHealth) -> str:
+    if failed := [_FAILED_SIGNALS[sign] for sign in HEALTH_SIGNALS if getattr(member.evidence, sign) is False]:
+        return ", ".join(failed)
+    return "ok" if member.works and "serves" not in member.evidence.unobservable else ""
+
+
+def _milliseconds_text(value: float | None) -> str:
+    return "" if value is None else f"{three_digits(value)} ms"
+
+
+_NON_NUMERIC_COLUMNS: dict[str, Callable[[MemberHealth], str]] = {
+    "member": lambda member: member.name,
+    "endpoint": lambda member: node_display_name(member.endpoint),
+    "role": lambda member: member.role.replace("_", " "),
+    "checks": _failed_checks_or_ok_text,
+    "version": lambda member: member.version,
+}
+_COLUMNS: dict[str, Callable[[MemberHealth], str]] = {
+    **_NON_NUMERIC_COLUMNS,
+    "term": lambda member: "" if member.term is None else str(member.term),
+    "lag": lambda member: "" if member.lag_entries is None else f"{member.lag_entries:,}",
+    "db size / quota": database_size_text,
+    "fsync p99": lambda member: _milliseconds_text(member.fsync_p99_ms),
+    "latency": lambda member: _milliseconds_text(member.latency_ms),
+    "alarms": lambda member: "" if member.alarms is None else ",".join(member.alarms) or "none",
+}
+
+
+def members_table(health: ClusterHealth, title: str = "") -> Table:
+    cells = {heading: [cell(member) for member in health.members] for heading, cell in _COLUMNS.items()}
+    shown = {heading: column for heading, column in cells.items() if any(column)}
+    return Table(
+        title,
+        tuple(shown),
+        [[cell or UNKNOWN_TEXT for cell in row] for row in zip(*shown.values(), strict=True)],
+        texts=len(shown.keys() & _NON_NUMERIC_COLUMNS.keys()),
+        tones=[_member_row_tone(member, health) for member in health.members],
+        optional_columns=("version", "endpoint", "latency", "term", "fsync p99"),
+    )
+
+
+def _member_row_tone(member: MemberHealth, health: ClusterHealth) -> Tone:
+    if member.role is Role.DOWN or member.alarms or member.evidence.conflict:
+        return "bad"
+    if member.role is Role.NOT_READY or any(finding.subject == member.name for finding in health.findings):
+        return "warn"
+    return "good" if member.role is Role.LEADER else "plain"
+
+
+def health_findings_table(health: ClusterHealth) -> Table:
+    pairs = [(one.severity, f"{one.text}. {one.advice}", SEVERITY_TONES[one.severity]) for one in health.findings]
+    if health.not_checked:
+        pairs.append((Severity.INFO, f"not checked: {'; '.join(health.unknown_labels(_UNKNOWN_SIGNALS))}.", "plain"))
+    return Table.of_pairs("", *pairs)
+
+
+def findings_history_table(record: HealthRecord) -> Table:
+    seen = record.seen
+    rows = [
+        (
+            clock_time(one.first_at, "%Y-%m-%d %H:%M:%S"),
+            one.finding.severity,
+            one.finding.text,
+            "active" if one.active else "cleared" if one.cleared else "not seen to clear",
+            str(one.times),
+            short_seconds(one.seconds),
+        )
+        for one in seen
+    ]
+    return Table(
+        "Health findings",
+        ("first seen", "severity", "finding", "at the end", "times", "total duration"),
+        rows,
+        notes=[f"{one.finding.text}: {one.finding.advice}" for one in seen if not one.cleared],
+        texts=4,
+        tones=[SEVERITY_TONES[one.finding.severity] for one in seen],
+    )

@@ -1,0 +1,306 @@
+"""The tables of one run's metrics."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+
+from confman_tui.core.percentiles import PERCENTILES, histogram_percentiles
+from confman_tui.history.write_verdict import Verification
+from confman_tui.load.metrics.failure_rows import failure_rows
+from confman_tui.load.metrics.generator_use import GeneratorUse
+from confman_tui.load.run_model import Cause, NodeOutcome, RunOutcome, SecondSample
+from confman_tui.presentation.tables.model import NO_TABLE, NameValueRow, Table, Tone
+from confman_tui.presentation.tables.result_notes import METRIC_LABELS, READ_TARGET_LABELS, read_outage_text, users_note
+from confman_tui.results.formatting import (
+    UNKNOWN_TEXT,
+    count,
+    format_target_rate,
+    milliseconds,
+    node_display_name,
+    per_cent,
+    rate,
+    seconds,
+    three_digits,
+)
+from confman_tui.results.latencies import Latencies
+from confman_tui.results.metrics import further_metric_texts
+from confman_tui.results.model import ScenarioResult, ThresholdResult, ThresholdState
+from confman_tui.results.statistics.repeats import repetitions_of, spread_by_metric
+from confman_tui.results.thresholds.text import THRESHOLD_GLYPHS, threshold_state_text
+from confman_tui.results.timeline.run_timeline import NodeNamer
+from confman_tui.settings.scenarios import Routing
+from confman_tui.settings.values import format_size
+from confman_tui.settings.workload import OperationKind
+
+_USAGE_LABELS = {
+    "engine_cpu": "cpu load thread, %",
+    "engine_wait": "waiting for CPU, %",
+    "program_cpu": "cpu whole program, %",
+    "machine_cpu": "cpu all cores, %",
+    "hub_lag_ms": "event-loop lag, load, ms",
+    "conductor_lag_ms": "event-loop lag, session, ms",
+    "screen_lag_ms": "event-loop lag, dashboard, ms",
+    "in_flight": "in flight",
+    "oldest_in_flight_s": "longest in flight, s",
+}
+_PERCENT_GAUGES = ("engine_cpu", "engine_wait", "program_cpu", "machine_cpu")
+_UNKNOWN_MEMBER = "(unknown)"
+_MAX_TABLE_NOTES = 20
+_HEADING = ("operation", "requests", "failed", "req/s", "p50 ms", "p95 ms", "p99 ms", "max ms")
+"""The column titles of `operations_table`."""
+_GET_AND_PUT = {OperationKind.GET, OperationKind.PUT}
+
+
+def format_metric(metric: str, value: float | None) -> str:
+    return rate(value) if metric == "rps" else milliseconds(value)
+
+
+def run_overview_table(result: ScenarioResult) -> Table:
+    outcome, last = (
+        result.outcome,
+        "".join(f", {format_target_rate(one.rate)} at the end" for one in result.rate_changes[-1:]),
+    )
+    redirects = f"{milliseconds(outcome.redirect_p50_us)} ms median, max {milliseconds(outcome.redirect_max_us)}"
+    return Table.of_pairs(
+        "Last run" if len(result.repeats) > 1 else "Run",
+        ("scenario", users_note(result)),
+        ("users", result.users),
+        ("seconds", f"{result.duration_s:.1f}"),
+        ("reads from", result.reads and READ_TARGET_LABELS[result.reads]),
+        ("routing", result.routing is not Routing.HEALTHY and str(result.routing)),
+        ("keys at start", count(result.entries_before) if result.entries_before >= 0 else "not known"),
+        ("payload", format_size(result.payload_bytes) if result.payload_bytes else "not known"),
+        ("requests", count(outcome.requests)),
+        ("reads, writes ok", f"{outcome.reads_ok:,}, {outcome.writes_ok:,}"),
+        ("throughput", len(result.repeats) > 1 and f"{rate(outcome.rps)} req/s"),  # otherwise its tile has it
+        ("redirected", not outcome.named and count(outcome.redirected)),
+        ("redirects took", outcome.redirect_p50_us and redirects),
+        ("rate", result.rate and format_target_rate(result.rate) + last),
+        ("never sent", result.rate and count(outcome.not_started), "warn" if outcome.not_started else "plain"),
+        ("max send delay", result.rate and f"{outcome.schedule_lag_s * 1000:.1f} ms"),
+        ("request timeout", not outcome.named and f"{result.request_timeout_s:g} s"),
+        *further_metric_texts(result),
+        ("note", result.note, "warn"),
+    )
+
+
+def latency_table(result: ScenarioResult) -> Table:
+    outcome = result.outcome
+    if outcome.max_us is None:
+        return NO_TABLE
+    columns = {"all": [getattr(outcome, one.field) for one in PERCENTILES]}
+    for name, text in (("reads", outcome.read_histogram), ("writes", outcome.write_histogram)):
+        if outcome.reads_ok and outcome.writes_ok and (buckets := Latencies.decode(text).buckets):
+            columns[name] = list(histogram_percentiles(buckets, [one.percent for one in PERCENTILES]))
+    notes = []
+    if outcome.uncorrected is not None:
+        columns["uncorrected"] = [getattr(outcome.uncorrected, one.field) for one in PERCENTILES]
+        notes.append("Uncorrected: from the actual start of each request, the others from when it was due.")
+    succeeded = outcome.reads_ok + outcome.writes_ok
+    if vague := [one.label for one in PERCENTILES if one.is_hidden_by_max(succeeded)]:
+        notes.append(f"Of {succeeded:,} requests {' and '.join(vague)} can only be the slowest one.")
+    rows = [(one.label, *map(milliseconds, found)) for one, *found in zip(PERCENTILES, *columns.values(), strict=True)]
+    title = "Latency in ms, last run" if len(result.repeats) > 1 else "Latency in ms"
+    return Table(title, ("", *columns), rows, notes)
+
+
+def warmup_comparison_table(result: ScenarioResult) -> Table:
+    """Tabulate throughput and latency of the warm-up, or of the first seconds, beside the rest of the run."""
+    first = result.outcome.opening
+    if first is None:
+        return NO_TABLE
+    rows = [
+        (
+            METRIC_LABELS[name],
+            format_metric(name, getattr(first, name)),
+            format_metric(name, getattr(first, f"rest_{name}")),
+        )
+        for name in ("rps", "p50_us", "p99_us")
+    ]
+    title = "Warm-up, left out" if first.left_out else "At first"
+    return Table(title, ("", f"first {first.seconds:.1f} s", "then"), rows)
+
+
+def repeats_table(result: ScenarioResult) -> Table:
+    rows = [
+        (f"run {run.number}{' (stopped)' if run.stopped_early else ''}", *cells, count(run.failures))
+        for run in repetitions_of(result)
+        for cells in [[format_metric(name, getattr(run, name)) for name in METRIC_LABELS]]
+    ]
+    heading = ("", *METRIC_LABELS.values(), "failed")
+    return (
+        Table("Repeated runs", heading, rows, optional_columns=("p95 ms", "max ms", "p50 ms"))
+        if len(rows) > 1
+        else NO_TABLE
+    )
+
+
+def repeat_statistics_table(result: ScenarioResult) -> Table:
+    rows, runs = [], 0
+    for name, one in spread_by_metric(result).items():
+        cells = [format_metric(name, value) for value in (one.median, one.min, one.max, one.mad, one.mean)]
+        within = (
+            UNKNOWN_TEXT
+            if one.ci95_low is None
+            else f"{format_metric(name, one.ci95_low)} … {format_metric(name, one.ci95_high)}"
+        )
+        rows.append((f"  {METRIC_LABELS[name]}", *cells, within, confidence_margin_text(result, name)))
+        runs = runs or one.runs
+    heading = (f"{result.name}, {runs} runs", "median", "min", "max", "mad", "mean", "95 % confidence", "±")
+    return Table("Spread", heading, rows, optional_columns=("mad", "mean", "±", "min", "max"))
+
+
+def confidence_margin_text(result: ScenarioResult, metric: str) -> str:
+    """Format half of a metric's confidence interval as a percentage of its mean."""
+    one = spread_by_metric(result).get(metric)
+    return f"{(one.ci95_high / one.mean - 1) * 100:.1f} %" if one and one.ci95_high and one.mean else UNKNOWN_TEXT
+
+
+def failures_table(cause_counts: Mapping[Cause, int], error_counts: Mapping[str, int], total_requests: int) -> Table:
+    found = dict(failure_rows(cause_counts, error_counts))
+    rows = [(cause, count(many), per_cent(many, total_requests)) for cause, many in found.items()]
+    notes = [f"{n:,} × {text}" for text, n in sorted(error_counts.items(), key=lambda e: -e[1]) if text not in found]
+    heading = ("cause", "requests", "of all")
+    return Table("Failures by cause", heading, rows, notes[:_MAX_TABLE_NOTES], tones=["bad"] * len(rows))
+
+
+def node_requests_table(result: ScenarioResult, name_of: NodeNamer = node_display_name) -> Table:
+    """Tabulate each node's request metrics, or only its request count if the result has no metrics by node."""
+    outcome = result.outcome
+    if not outcome.by_node:
+        return requests_per_node_table(outcome.per_node, name_of)
+    notes = [
+        f"{name_of(one.node)} {label}"
+        for one in result.availability
+        if (label := read_outage_text(one, load_reads=outcome.reads_ok > 0))
+    ]
+    notes += ["A request that was redirected counts for the node that it was sent to first."] * bool(outcome.redirected)
+    return _request_metrics_table("node", [(name_of(one.node), one) for one in outcome.by_node], outcome, notes)
+
+
+def member_requests_table(result: ScenarioResult) -> Table:
+    """Tabulate the requests to load balancers by the member that responded; empty without a load balancer."""
+    members = {one.node or _UNKNOWN_MEMBER: one for one in result.outcome.by_member}
+    notes = [f"{_UNKNOWN_MEMBER}: no response, or one that does not name its member."] * (_UNKNOWN_MEMBER in members)
+    return _request_metrics_table("member", list(members.items()), result.outcome, notes)
+
+
+def _request_metrics_table(
+    row_noun: str, outcomes_by_name: Sequence[tuple[str, NodeOutcome]], run: RunOutcome, notes: list[str]
+) -> Table:
+    lasted = max(run.ended - run.started, 1e-9)
+    rows = [
+        (name, *map(count, (one.reads, one.writes, one.failed)), rate(one.ok / lasted), *latencies)
+        for name, one in outcomes_by_name
+        for latencies in [map(milliseconds, (one.p50_us, one.p99_us))]
+    ]
+    heading = (row_noun, "reads", "writes", "failed", "req/s", "p50 ms", "p99 ms")
+    return Table(f"Requests per {row_noun}", heading, rows, notes, optional_columns=("p50 ms", "req/s"))
+
+
+def requests_per_node_table(per_node: Mapping[str, int], name_of: NodeNamer, row_noun: str = "node") -> Table:
+    """Tabulate only each node's request count and its share of all requests."""
+    sent = sum(per_node.values())
+    rows = [(name_of(node), count(many), per_cent(many, sent)) for node, many in sorted(per_node.items())]
+    return Table(f"Requests per {row_noun}", (row_noun, "requests", "of all"), rows)
+
+
+def requests_per_member_table(per_member: Mapping[str, int]) -> Table:
+    return requests_per_node_table(per_member, lambda name: name or _UNKNOWN_MEMBER, "member")
+
+
+def thresholds_table(thresholds: Sequence[tuple[str, ThresholdResult]]) -> Table:
+    """Tabulate (series step label, threshold) pairs, failed thresholds first."""
+    ordered = sorted(thresholds, key=lambda pair: not pair[1].failed)
+    rows = [
+        (f"{THRESHOLD_GLYPHS[one.state]} {one.expression} {step}".rstrip(), threshold_state_text(one))
+        for step, one in ordered
+    ]
+    tones: dict[ThresholdState, Tone] = {ThresholdState.PASSED: "good", ThresholdState.PENDING: "plain"}
+    return Table("Thresholds", (), rows, texts=2, tones=[tones.get(one.state, "bad") for _, one in ordered])
+
+
+def verification_table(v: Verification | None, name_of: NodeNamer = node_display_name) -> Table:
+    """Tabulate the durability check ``v``, which read the acknowledged writes back after the run."""
+    if v is None:
+        return NO_TABLE
+    broken: list[NameValueRow] = [
+        (str(one.breach), "; ".join([one.key, *(f"{name_of(at)}: {what}" for at, what in one.holds.items())]), "bad")
+        for one in v.broken[:_MAX_TABLE_NOTES]
+    ]
+    more = len(v.broken) - len(broken)
+    return Table.of_pairs(
+        "Writes, read back",
+        (
+            "inconclusive",
+            not v.conclusive and (v.note or "nothing was read back"),
+            "warn" if v.inconclusive else "plain",
+        ),
+        ("lost", (v.conclusive or v.failed) and count(v.lost), "bad" if v.lost else "good"),
+        ("unreadable", v.unreadable and f"{v.unreadable:,} of the lost (no node can return them)", "bad"),
+        ("diverged", v.diverged and f"{v.diverged:,} (permanently different on one node)", "bad"),
+        ("phantom", v.phantom and f"{v.phantom:,} (refused, but there{f'; {v.late:,} late' if v.late else ''})", "bad"),
+        ("stale", v.stale and f"{v.stale:,} (different for less than 5 s)", "warn"),
+        ("acknowledged", count(v.acknowledged) + (f" ({v.by_probe:,} probe writes)" if v.by_probe else "")),
+        ("read back", f"{v.checked:,} in {seconds(v.seconds)}"),
+        ("rejected", count(v.refused)),
+        ("indeterminate", f"{v.unknown:,}, {v.recovered:,} applied"),
+        ("on too few nodes", v.unproven, "warn"),
+        ("not caught up", v.not_caught_up, "warn"),
+        ("not read back", v.unread, "warn"),
+        ("checked without", ", ".join(f"{name_of(one.node)} ({one.why})" for one in v.without), "warn"),
+        *broken,
+        notes=(
+            v.note if v.conclusive else "",
+            (f"{more:,} more such writes are in the run's _lost.csv." if more > 0 else ""),
+        ),
+    )
+
+
+def resource_usage_table(
+    use: GeneratorUse | None, name_of: NodeNamer = node_display_name, title: str = "Generator and nodes"
+) -> Table:
+    if use is None:
+        return NO_TABLE
+    found = {
+        label: (use.gauges[key], key in _PERCENT_GAUGES) for key, label in _USAGE_LABELS.items() if key in use.gauges
+    }
+    found |= {f"cpu {worker[:40]}, %": (used, True) for worker, used in sorted(use.worker_cpu.items())}
+    found |= {f"cpu {name_of(node)}, %": (used, True) for node, used in sorted(use.node_cpu.items())}
+    rows = [
+        (label, *(f"{value * 100:.0f}" if is_share else three_digits(value) for value in (used.mean, used.max)))
+        for label, (used, is_share) in found.items()
+    ]
+    return Table(title, ("", "mean", "max"), rows)
+
+
+def operations_table(result: ScenarioResult) -> Table:
+    """Tabulate each operation or locustfile request name; empty for built-in scenarios that only get and put."""
+    outcome = result.outcome
+    if not result.workload and (len(outcome.operations) == 1 or outcome.operations.keys() <= _GET_AND_PUT):
+        return NO_TABLE
+    seconds = max(outcome.ended - outcome.started, 1e-9)
+    rows = [
+        (
+            *(kind, count(part.requests), count(part.failures), rate(part.ok / seconds)),
+            *map(milliseconds, (part.p50_us, part.p95_us, part.p99_us, part.max_us)),
+        )
+        for kind, part in (outcome.named or outcome.operations).items()
+    ]
+    return Table(
+        "Operations", _HEADING, rows, (result.workload,), optional_columns=("p95 ms", "max ms", "requests", "p50 ms")
+    )
+
+
+def live_operations_table(sample: SecondSample | None) -> Table:
+    if sample is None:
+        return NO_TABLE
+    operations = [(str(kind), sample.operations[kind]) for kind in OperationKind if kind in sample.operations]
+    parts = sorted(sample.named.items()) or operations
+    seconds = max(sample.end - sample.start, 1e-3)
+    rows = [
+        (kind, count(part.failed), rate(part.ok / seconds), milliseconds(part.p50_us), milliseconds(part.p99_us))
+        for kind, part in parts
+    ]
+    heading = ("operation", "failed", "req/s", "p50 ms", "p99 ms")
+    return Table("Operations, last second", heading, rows, optional_columns=("p50 ms",))

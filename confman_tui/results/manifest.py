@@ -1,0 +1,248 @@
+"""A saved run's ``run.json``: everything needed to list the run and to decide whether two runs are comparable."""
+
+from __future__ import annotations
+
+from typing import Any, Literal
+
+import msgspec
+
+from confman_tui.core.errors import Reason
+from confman_tui.results.metrics import values_in
+from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
+from confman_tui.results.verdict import Verdict, short_reason, verdict_of
+
+SCHEMA_VERSION = 4
+"""Version of ``run.json``, to be raised by one with every addition."""
+
+RunKind = Literal["scenario", "step", "series", "drill", "sweep", "watch", "experiment"]
+
+
+class MonitoringInfo(msgspec.Struct, frozen=True, kw_only=True):
+    """The polling intervals of a run, and the polls and probe writes that monitoring sent (None until the end)."""
+
+    poll_s: float
+    alert_s: float
+    """Seconds between health polls of a node during an incident; ``poll_s`` applies otherwise."""
+    probe_s: float | None
+    """Seconds without a write after which monitoring sends a probe write; 0 for never, None for as needed."""
+    polls: int | None = None
+    probe_writes: int | None = None
+
+
+class Machine(msgspec.Struct, frozen=True, kw_only=True):
+    """The machine that generated the load: usable CPU cores, CPU model, memory, OS release and Python version."""
+
+    cores: int | None = None
+    model: str = ""
+    memory_bytes: int | None = None
+    kernel: str = ""
+    python: str = ""
+
+
+class ClusterInfo(msgspec.Struct, frozen=True, kw_only=True):
+    nodes: tuple[str, ...] = ()
+    entry: str = ""
+    """The endpoint that the user gave, from which the other nodes were discovered."""
+    demo: bool = False
+    fsync: bool | None = None
+    """Whether the demo cluster's nodes used fsync; None for other clusters."""
+    election_timeout_ms: tuple[int, int] | None = None
+    heartbeat_ms: int | None = None
+    """Set only for the demo cluster, as is ``election_timeout_ms``, which is (min, max)."""
+    rtt_ms: int = 0
+    """The simulated round-trip time between the demo cluster's nodes."""
+    relay: bool = False
+    """Whether the demo etcd cluster's Raft traffic went through the proxy that injects network faults."""
+    server_version: str = ""
+    system: str = "Confman"
+    consistency: str = ""
+    """The requested read consistency; empty if the servers' own setting applies."""
+    context: str = ""
+    """The cluster's name in the settings file (``--context``)."""
+    launch: str = ""
+    """The short name of ``--launch``, which also sets ``demo``."""
+    launch_env: tuple[str, ...] = ()
+    """The variables of ``--launch-env`` as ``NAME=VALUE``, with credentials hidden."""
+
+    @property
+    def name(self) -> str:
+        """The name in run lists: the launch, ``demo``, the context, or the first endpoint."""
+        if self.demo:
+            return self.launch or "demo"
+        return self.context or min(self.nodes, default="").partition("://")[2]
+
+
+class ManifestMetrics(msgspec.Struct, frozen=True, kw_only=True):
+    """The headline metrics of a run; None where the run has no such value. ``rps`` counts only successes."""
+
+    requests: int | None = None
+    failed: int | None = None
+    rps: float | None = None
+    p50_us: int | None = None
+    p99_us: int | None = None
+    elections: int | None = None
+    longest_without_writes_s: float | None = None
+    """The longest write downtime."""
+    client_stall_s: float | None = None
+    """The longest time that a user went without a successful request."""
+    lost: int | None = None
+    """Acknowledged writes that were lost; None if nothing was read back."""
+    verdict: str = ""
+    """The short label of the main reason for a failure or warning; ``ok`` if the run passed."""
+    state: str = ""
+    """``passed``, ``failed``, ``marked`` (passed with warnings), ``not judged`` (inconclusive); empty until done."""
+    exit_code: int | None = None
+    reasons: tuple[str, ...] = ()
+    """The short forms of all reasons, most severe first."""
+
+
+class Manifest(msgspec.Struct, frozen=True, kw_only=True):
+    """The description of a saved run. Times are seconds since the epoch unless a name says otherwise."""
+
+    id: str
+    kind: RunKind
+    started: float
+    schema_version: int = SCHEMA_VERSION
+    scenario: str = ""
+    """The scenario's name with its user count (``write-10u``); for a series or sweep, the base name of its files."""
+    of_scenario: str = ""
+    """The name under which the scenario is listed and selected, whatever user count it ran with."""
+    tier: str = ""
+    """The name of the size preset (``--tier``), such as ``small``."""
+    label: str = ""
+    complete: bool = False
+    """False while the run is in progress, or if the program was killed."""
+    ended: float | None = None
+    stopped_early: bool = False
+    users: int | None = None
+    rate: float | None = None
+    """Requests per second that an open loop was started with; None: closed loop."""
+    duration_s: float | None = None
+    """The measured duration in seconds. While the run is in progress, the planned one, or None if it has no limit."""
+    payload_bytes: int | None = None
+    workload: str = ""
+    """A description of the workload file or preset that the run used; empty if it used none."""
+    protocol: str = "http"
+    payload_kind: str | None = None
+    reads: str | None = None
+    """How reads were spread over the nodes (``--reads``); None if the run only writes."""
+    writes: str | None = None
+    """How writes were routed (``--writes``); None for a read-only run or an early version."""
+    routing: str = "healthy"
+    keepalive_s: float | None = None
+    """``--keepalive`` in seconds; None with the default routing, which has no keepalive."""
+    warmup_s: float = 0.0
+    workers: int = 0
+    """The number of worker processes; 0 if the main process generated the load."""
+    entries_before: int | None = None
+    """Keys in the cluster before the run."""
+    request_timeout_s: float | None = None
+    poll_timeout_s: float | None = None
+    faults: str = ""
+    """The fault schedule in the form of ``--faults``; empty if there was none."""
+    objective: str = ""
+    """The threshold that a capacity search's rates must meet, such as ``p99 < 50 ms``; empty for any other run."""
+    watch: MonitoringInfo | None = None
+    """How the cluster was monitored during the run; None if it was not."""
+    versions: dict[str, str] = {}
+    machine: Machine = Machine()
+    cluster: ClusterInfo = ClusterInfo()
+    git_commit: str = ""
+    """Commit of the folder in which the program was started; empty if that is not in a repository."""
+    git_branch: str = ""
+    parent: str = ""
+    """ID of the series, sweep or experiment that the run is part of."""
+    sample: str = ""
+    """In an experiment, the run's side and pair, such as ``B3``."""
+    repeat: int = 1
+    """The run's number, from 1, out of the total of ``repeats`` (``--repeat``)."""
+    repeats: int = 1
+    group: str = ""
+    """The ID of the first repeat, which all repeats of a scenario share; empty if the scenario ran once."""
+    writer_pid: int | None = None
+    writer_started: float | None = None
+    """The start time of the writing process, to detect a reused PID."""
+    figures: ManifestMetrics = ManifestMetrics()
+    """The run's main metrics and its verdict."""
+
+    @property
+    def copy_identity(self) -> tuple[str, str, float, int | None]:
+        """(kind, scenario, start time, writer's PID), which the run shares only with copies of its folder."""
+        return self.kind, self.scenario, self.started, self.writer_pid
+
+    @property
+    def has_newer_schema(self) -> bool:
+        return self.schema_version > SCHEMA_VERSION
+
+
+def fix_legacy_drill_reason(manifest: Manifest) -> Manifest:
+    """Correct the failure reason of a drill in which no round was checked; 0.2.0 saved "no request succeeded"."""
+    metrics = manifest.figures
+    if manifest.kind != "drill" or Reason.NO_SUCCESS not in metrics.reasons:
+        return manifest
+    reasons = tuple(Reason.NO_ROUND_CHECKED if word == Reason.NO_SUCCESS else word for word in metrics.reasons)
+    metrics = msgspec.structs.replace(metrics, reasons=reasons, verdict=reasons[0])
+    return msgspec.structs.replace(manifest, figures=metrics)
+
+
+def verdict_fields_of_result(result: ScenarioResult | DrillEnded | RunSeries) -> dict[str, Any]:
+    return verdict_fields(verdict_of(result))
+
+
+def with_verdict_of(metrics: ManifestMetrics, result: ScenarioResult | DrillEnded | RunSeries) -> ManifestMetrics:
+    """Return a copy of ``metrics`` whose verdict fields are set from the verdict on ``result``."""
+    return msgspec.structs.replace(metrics, **verdict_fields_of_result(result))
+
+
+def verdict_fields(verdict: Verdict) -> dict[str, Any]:
+    """Return the `ManifestMetrics` fields that store the verdict, by name."""
+    return {
+        "verdict": str(verdict.main_reason) or "ok",
+        "state": str(verdict.state),
+        "exit_code": verdict.exit_code,
+        "reasons": tuple(dict.fromkeys(str(short_reason(one)) for one in verdict.reasons)),
+    }
+
+
+def manifest_fields_of(result: ScenarioResult) -> dict[str, Any]:
+    """Return the `Manifest` fields that are updated when the run has ended, by name."""
+    outcome = result.outcome
+    found: dict[str, Any] = {
+        "ended": outcome.ended,
+        "stopped_early": outcome.stopped_early,
+        "duration_s": result.duration_s,
+        "figures": scenario_run_metrics(result),
+    }
+    if (usage := result.watch) is not None:
+        found["watch"] = MonitoringInfo(
+            poll_s=usage.pace.poll_s,
+            alert_s=usage.pace.poll_alert_s,
+            probe_s=usage.pace.probe_s,
+            polls=usage.polls,
+            probe_writes=usage.probe_writes,
+        )
+    return found
+
+
+def scenario_run_metrics(result: ScenarioResult) -> ManifestMetrics:
+    listed: dict[str, Any] = {row.listed_as: value for row, value in values_in(result, lambda row: row.listed_as)}
+    return ManifestMetrics(**listed, **verdict_fields_of_result(result))
+
+
+def series_run_metrics(series: RunSeries) -> ManifestMetrics:
+    """Return totals over the steps; throughput and p99 are set only for a capacity search, from its best trial."""
+    results = series.results
+    verified = [one.verification for one in results if one.verification is not None and one.verification.conclusive]
+    found = series.capacity
+    best = results[found.best_trial_index] if found is not None and found.best_trial_index is not None else None
+    return ManifestMetrics(
+        rps=best.rate if best is not None else None,
+        p99_us=best.outcome.p99_us if best is not None else None,
+        requests=sum(one.outcome.requests for one in results),
+        failed=sum(one.outcome.failures for one in results),
+        elections=sum(not item.stalled for one in results for item in one.elections),
+        longest_without_writes_s=max((item.seconds for one in results for item in one.outages), default=None),
+        client_stall_s=max((one.stall.seconds for one in results if one.stall), default=None),
+        lost=sum(one.lost for one in verified) if verified else None,
+        **verdict_fields_of_result(series),
+    )

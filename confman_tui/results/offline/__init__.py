@@ -1,1 +1,0 @@
-"""Checks and exports of saved histories, without a cluster."""

@@ -1,0 +1,1 @@
+"""How results are stored: the files of the output folder, and the run history."""

@@ -1,0 +1,153 @@
+"""Writes and reads ``_drill.json``, and writes ``_drill_rounds.csv``. File errors raise ResultsError."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Any
+
+from confman_tui import __version__
+from confman_tui.results.formatting import from_iso, iso, rounded
+from confman_tui.results.model import DrillEnded, DrillRound
+from confman_tui.results.statistics.drill_rounds import (
+    RECOVERY_STEPS,
+    distributions,
+    downtimes,
+    restart_progress,
+    round_metrics,
+)
+from confman_tui.storage.files.election_files import (
+    election_document,
+    election_fields,
+    reads_document,
+    recovery_document,
+    recovery_fields,
+    verification_document,
+    verification_fields,
+)
+from confman_tui.storage.files.environment import cluster_document
+from confman_tui.storage.files.formats import (
+    INVALID_DOCUMENT_ERRORS,
+    copied_fields,
+    from_json,
+    read_json,
+    to_json,
+    write_json,
+    write_rows,
+)
+from confman_tui.storage.files.output_folder import SkippedFileError
+from confman_tui.storage.files.scenario_json import verdict_document
+
+_COLUMNS = (
+    *("round", "fault", "node", "judged", "reason", "detect_s", "claim_s", "elect_s", "agree_s", "first_write_s"),
+    *("without_writes_s", "uncertainty_s", "recover90_s", "writes_missed", "term_before", "term_after", "new_leader"),
+    *("return_s", "no_return", *(f"back_{name}" for name in RECOVERY_STEPS)),
+    *("was_leader", "transfer", "votes_s", "client_stall_s", "stalled_users"),
+)
+
+
+def _round_document(round_: DrillRound) -> dict[str, Any]:
+    fault, election = round_.fault, round_.election
+    return {
+        "round": round_.number,
+        "fault": str(fault.kind) if fault is not None else None,
+        "node": fault.node if fault is not None else None,
+        **copied_fields(round_, "judged", "reason", "stalled_users", "no_return", "was_leader"),
+        **round_metrics(round_),
+        "term_before": election.term_before if election is not None else None,
+        "term_after": election.term_after if election is not None else None,
+        "new_leader": election.new_leader if election is not None else None,
+        "transfer": election is not None and election.transfer,
+        "votes_s": rounded(round_.votes_s),
+        "back": None if round_.back is None else recovery_document(round_.back),
+    }
+
+
+def drill_document(
+    drill: DrillEnded, cluster: Mapping[str, Any] | None = None, tier: str | None = None
+) -> dict[str, Any]:
+    return {
+        "version": __version__,
+        "cluster": None if cluster is None else cluster_document(cluster),
+        "tier": tier,
+        "rounds": [_round_document(round_) for round_ in drill.rounds],
+        "rolling_restart": _rolling_restart_document(drill) if drill.is_rolling_restart else None,
+        **copied_fields(drill, "protocol", "requests", "failures", "client_stall_s", "stalled_users", "verdict"),
+        "spread": distributions(drill.rounds),
+        "verification": verification_document(drill.verification),
+        "reads_verdict": reads_document(drill.reads_verdict),
+        "availability": to_json(drill.availability, 3),
+        "thresholds": to_json(drill.thresholds),
+        **verdict_document(drill),
+    }
+
+
+def _rolling_restart_document(drill: DrillEnded) -> dict[str, Any]:
+    count, took_s = restart_progress(drill.rounds)
+    return {
+        "members": drill.rounds[0].total,
+        "restarted": count,
+        "duration_s": rounded(took_s, 1),
+        "without_writes_s": rounded(sum(downtimes(drill.rounds))),
+    }
+
+
+def save_drill(
+    drill: DrillEnded, directory: Path, tier: str, cluster: Mapping[str, Any] | None = None
+) -> tuple[Path, ...]:
+    """Write the drill's CSV and JSON files and return their paths. On an error, earlier files stay intact."""
+    document = drill_document(drill, cluster, tier)
+    cells = [{name: row[name] for name in _COLUMNS} for row in document["rounds"]]
+    table = write_rows(directory / f"{tier}-drill_rounds.csv", _COLUMNS, cells)
+    rounds = [
+        {**row, **_round_fields_only_in_json(round_)}
+        for row, round_ in zip(document["rounds"], drill.rounds, strict=True)
+    ]
+    return table, write_json(directory / f"{tier}-drill.json", {**document, "rounds": rounds})
+
+
+def _round_fields_only_in_json(round_: DrillRound) -> dict[str, Any]:
+    fault, election = round_.fault, round_.election
+    return {
+        "total": round_.total,
+        "began": None if round_.began is None else iso(round_.began, "microseconds"),
+        "ended": None if round_.ended is None else iso(round_.ended, "microseconds"),
+        "fault_at": iso(fault.at, "microseconds") if fault is not None else None,
+        "fault_by": fault.by if fault is not None else None,
+        "election": election_document(election) if election is not None else None,
+        "ok_per_tenth": to_json(round_.ok_per_tenth, 3),
+    }
+
+
+def read_drill(path: Path) -> DrillEnded:
+    try:
+        document = read_json(path, "drill")
+        verdict = document["verification"]
+        fields = {
+            **document,
+            "rounds": [_round_fields(row, bool(document.get("rolling_restart"))) for row in document["rounds"]],
+            "verification": verification_fields(verdict) if verdict is not None else None,
+            "reasons": [{**one, "code": one["exit_code"]} for one in document["reasons"]],
+        }
+        return from_json(fields, DrillEnded)
+    except INVALID_DOCUMENT_ERRORS as error:
+        raise SkippedFileError(f"{path} is not a drill of confman-tui") from error
+
+
+def _round_fields(row: Mapping[str, Any], is_rolling_restart: bool) -> dict[str, Any]:
+    fault, election = None, row["election"]
+    if row["fault"] is not None:
+        at = from_iso(row["fault_at"])
+        fault = {"kind": row["fault"], "node": row["node"], "at": at, "by": row["fault_by"] or ""}
+    return {
+        **row,
+        **{name: from_iso(row[name]) for name in ("began", "ended") if row.get(name)},
+        "rolling": is_rolling_restart,
+        "downtime": (gap, row["uncertainty_s"])
+        if is_rolling_restart and (gap := row["without_writes_s"]) is not None
+        else None,
+        "number": row["round"],
+        "fault": fault,
+        "election": election_fields(election) if election is not None else None,
+        "back": recovery_fields(back) if (back := row.get("back")) is not None else None,
+    }

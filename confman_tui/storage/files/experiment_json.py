@@ -1,0 +1,29 @@
+"""Reads an experiment's ``experiment.json``."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import msgspec
+
+from confman_tui.results.comparison.experiment_model import FORMAT_VERSION, Experiment
+from confman_tui.results.metrics import BY_NAME
+from confman_tui.storage.files.formats import INVALID_DOCUMENT_ERRORS, from_json, read_json
+from confman_tui.storage.files.output_folder import ResultsError
+
+FILE_NAME = "experiment.json"
+
+
+def read_experiment(folder: Path) -> Experiment:
+    """Read the experiment in a run's folder. Raises ResultsError."""
+    path = folder / FILE_NAME
+    try:
+        document = read_json(path, "experiment")
+        if document["format_version"] > FORMAT_VERSION:
+            raise ResultsError(f"{path} is from a newer version of confman-tui; upgrade to open it")
+        experiment = from_json(document, Experiment)
+        if not experiment.loads or any(load.main_metric not in BY_NAME for load in experiment.loads):
+            raise ValueError("no loads, or an unknown metric")
+    except INVALID_DOCUMENT_ERRORS as error:
+        raise ResultsError(f"{path} is broken") from error
+    return msgspec.structs.replace(experiment, run_id=folder.name)

@@ -1,0 +1,145 @@
+"""Writes JSON and CSV files atomically, and reads and validates JSON. File errors raise ResultsError."""
+
+from __future__ import annotations
+
+import csv
+import json
+import os
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import replace
+from pathlib import Path
+from typing import Any, TypeVar
+
+import msgspec
+
+from confman_tui.core.errors import ExitReason, Reason
+from confman_tui.core.text_encoding import decode_text
+from confman_tui.results.formatting import rounded
+from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, SeriesPoint
+from confman_tui.storage.files.output_folder import ResultsError, os_error_text, replacing
+
+INVALID_DOCUMENT_ERRORS = (
+    msgspec.ValidationError,
+    ValueError,
+    KeyError,
+    TypeError,
+    AttributeError,
+    OverflowError,
+    RecursionError,
+)
+_MAX_FILE_BYTES = 32 * 1024 * 1024
+_MAX_PLAUSIBLE_NUMBER = 1e15
+_SHORT_REASONS_BY_OLD_TEXT = {
+    "no round could be judged": Reason.NO_ROUND_CHECKED,
+    " did not come back: ": Reason.NOT_RECOVERED,
+    " holds could not be shown": Reason.DOWNTIME_NOT_CHECKED,
+    " s was broken in ": Reason.DOWNTIME_OVER_LIMIT,
+    "the program was ended while it ran": Reason.INTERRUPTED,
+}
+"""The short label of an exit reason, by a phrase in the text that old releases saved for the reason."""
+_T = TypeVar("_T")
+
+
+def to_json(value: object, digits: int = 6) -> Any:
+    """Convert a model value to JSON types, with floats rounded and non-finite ones as None."""
+    return _round_floats(msgspec.to_builtins(value), digits)
+
+
+def copied_fields(model: object, *names: str) -> dict[str, Any]:
+    """Convert the named fields of a model value to JSON types, without rounding."""
+    document: dict[str, Any] = _round_floats(msgspec.to_builtins({name: getattr(model, name) for name in names}), None)
+    return document
+
+
+def _round_floats(value: Any, digits: int | None) -> Any:
+    if isinstance(value, float) and digits is not None:
+        return rounded(value, digits)
+    if isinstance(value, dict):
+        return {key: _round_floats(item, digits) for key, item in value.items()}
+    if isinstance(value, list | tuple):
+        return [_round_floats(item, digits) for item in value]
+    return value
+
+
+def write_json(path: Path, document: Mapping[str, Any]) -> Path:
+    with replacing(path) as stream:
+        stream.write(json.dumps(document, indent=2, ensure_ascii=False, allow_nan=False) + "\n")
+    return path
+
+
+def write_rows(path: Path, columns: Sequence[str], rows: Iterable[Mapping[str, Any]]) -> Path:
+    """Write a CSV file with a header row, and return its path."""
+    with replacing(path) as stream:
+        writer = csv.DictWriter(stream, columns)
+        writer.writeheader()
+        writer.writerows(rows)
+    return path
+
+
+def read_file(path: Path, file_kind: str, max_bytes: int) -> bytes:
+    """Read a file; ``file_kind`` names its type in errors. Raises ResultsError if it is unreadable or too large."""
+    try:
+        if path.stat().st_size > max_bytes:
+            raise ResultsError(f"{path} is larger than any {file_kind}")
+        return path.read_bytes()
+    except OSError as error:
+        raise ResultsError(f"{path} can't be read: {os_error_text(error)}") from error
+
+
+def read_json(path: Path, file_kind: str) -> Any:
+    """Parse a JSON file. Raises as `read_file` does, and ValueError or RecursionError if it is not JSON."""
+    if os.path.exists(path) and not os.path.isfile(path):  # noqa: PTH110, PTH113 (those of Path may raise)
+        raise ResultsError(f"{path} is not a regular file")  # reading a pipe would block
+    data = read_file(path, f"{file_kind} of confman-tui", _MAX_FILE_BYTES)
+    try:
+        return msgspec.json.decode(data)
+    except ValueError:
+        # slower, but it reads NaN and what editors save
+        return json.loads(decode_text(data))
+
+
+def from_json(fields: object, model_class: type[_T]) -> _T:
+    """Build a model value from its fields. Raises ValueError for a wrong type or an implausible number."""
+    value: _T = with_legacy_reasons_fixed(msgspec.convert(fields, model_class))
+    _check_numbers(msgspec.to_builtins(value))
+    return value
+
+
+def with_legacy_reasons_fixed(loaded: Any) -> Any:
+    """Fix the short labels of a loaded result's exit reasons, which releases up to 0.2.0 omitted or saved wrongly."""
+    match loaded:
+        case ExitReason(text=text, word=saved) if saved in ("", Reason.NO_SUCCESS, Reason.DOWNTIME_OVER_LIMIT):
+            word = next((word for part, word in _SHORT_REASONS_BY_OLD_TEXT.items() if part in text), saved)
+            return replace(loaded, word=word)
+        case DrillEnded():
+            return replace(loaded, reasons=tuple(map(with_legacy_reasons_fixed, loaded.reasons)))
+        case ScenarioResult():
+            return replace(loaded, troubles=tuple(map(with_legacy_reasons_fixed, loaded.troubles)))
+        case SeriesPoint():
+            return replace(loaded, results=tuple(map(with_legacy_reasons_fixed, loaded.results)))
+        case RunSeries():
+            return replace(loaded, points=tuple(map(with_legacy_reasons_fixed, loaded.points)))
+    return loaded
+
+
+def _check_numbers(value: Any) -> None:
+    """Raise ValueError for an implausibly large number or a negative integer (all integers are counts)."""
+    items = [value]
+    for item in items:
+        kind = type(item)
+        if kind is int:
+            if not 0 <= item <= _MAX_PLAUSIBLE_NUMBER:
+                raise ValueError("no count that this program could have written")
+        elif kind is float:
+            if not abs(item) <= _MAX_PLAUSIBLE_NUMBER:
+                raise ValueError("no number that this program could have written")
+        elif kind in (dict, list, tuple):
+            items += item.values() if kind is dict else item
+
+
+def is_wrong_schema_error(error: BaseException) -> bool:
+    """Return whether a parsing error is about missing or mistyped fields, which suggests another kind of file."""
+    if isinstance(error, msgspec.ValidationError):
+        # msgspec distinguishes the two in its text only
+        return ", got `" in str(error) or "missing required" in str(error)
+    return isinstance(error, (KeyError, TypeError, AttributeError, OverflowError))

@@ -1,0 +1,337 @@
+"""Converts a scenario's result to JSON (``*_document``) and back to constructor arguments (``*_fields``). Keys are the
+model's field names, but times are ISO texts and derived metrics are added. The fields of
+`ScenarioResult.outcome` are at the top level."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Mapping
+from dataclasses import fields, replace
+from typing import Any
+
+from confman_tui.clients.metrics.activity import Durations
+from confman_tui.cluster.elections import cause_counts
+from confman_tui.cluster.polling_mode import MonitoringLoad
+from confman_tui.core.percentiles import PERCENTILES, AllPercentiles
+from confman_tui.load.metrics.generator_use import GAUGES, GeneratorUse
+from confman_tui.load.run_model import Cause, NodeOutcome, OperationOutcome
+from confman_tui.presentation.tables.result_notes import first_seconds_differ
+from confman_tui.results.findings import findings_of
+from confman_tui.results.formatting import from_iso, iso, rounded
+from confman_tui.results.metrics import values_in
+from confman_tui.results.model import DrillEnded, NodeMetrics, RunSeries, ScenarioResult
+from confman_tui.results.statistics.repeats import spread_by_metric
+from confman_tui.results.timeline.run_timeline import outages_from_elections
+from confman_tui.results.verdict import short_reason, verdict_of
+from confman_tui.storage.files.election_files import (
+    election_document,
+    election_fields,
+    reads_document,
+    recovery_document,
+    recovery_fields,
+    verification_document,
+    verification_fields,
+)
+from confman_tui.storage.files.formats import copied_fields, from_json, to_json
+
+_DEFAULTS_FOR_EARLY_VERSIONS = {"error_texts": {}, "per_node": {}, "redirected": 0, "stopped_early": False}
+
+
+def scenario_document(result: ScenarioResult) -> dict[str, Any]:
+    """Serialize a result for ``--json`` and ``_summary.json``. Latencies (µs) and ``rps`` count successes only."""
+    outcome = result.outcome
+    return {
+        "name": result.name,
+        "scenario": result.catalogue_name,
+        "users": result.users or None,
+        "duration_s": rounded(result.duration_s, 3),
+        "entries_before": result.entries_before if result.entries_before >= 0 else None,
+        **copied_fields(outcome, "requests", "failures"),
+        "failures_by_cause": {str(cause): outcome.failures_by_cause.get(cause, 0) for cause in Cause},
+        "rps": rounded(outcome.rps, 3),
+        **copied_fields(outcome, *(percentile.field for percentile in PERCENTILES)),
+        "client_stall_s": result.stall and result.stall.seconds,
+        "stalled_users": result.stall.users if result.stall else 0,
+        "faults": to_json(result.faults, 3),
+        "elections": [election_document(election) for election in result.elections],
+        "election_causes": to_json(cause_counts(result.elections)),
+        "returns": [recovery_document(returned) for returned in result.returns],
+        "membership_changes": [
+            {"at": iso(fact.at, "microseconds"), "kind": str(fact.kind), "node": fact.node, "detail": fact.detail}
+            for fact in result.membership_changes
+        ],
+        "availability": to_json(result.availability, 3),
+        "verification": verification_document(result.verification),
+        "reads_verdict": reads_document(result.reads_verdict),
+        **copied_fields(result, "files", "tier", "workload", "payload_kind", "protocol", "routing", "reads", "fsync"),
+        **copied_fields(result, "request_timeout_s", "fault_schedule", "note", "run_id", "written_bytes"),
+        **copied_fields(result, "strict", "strict_reads", "remarks", "troubles"),
+        **copied_fields(outcome, "reads_ok", "writes_ok", "per_node", "error_texts", "stopped_early"),
+        **copied_fields(outcome, "redirected", "redirect_p50_us", "redirect_max_us"),
+        "payload_bytes": result.payload_bytes or None,
+        "read_rps": _requests_per_second(outcome.reads_ok, result),
+        "write_rps": _requests_per_second(outcome.writes_ok, result),
+        "operations": _operations_document(result, outcome.operations.items()),
+        "named_requests": [
+            {"name": name, **part} for name, part in _operations_document(result, outcome.named.items()).items()
+        ],
+        "by_node": [{"node": one.node, **_node_document(one, result)} for one in outcome.by_node],
+        "by_member": [{"member": one.node or None, **_node_document(one, result)} for one in outcome.by_member],
+        **_open_loop_document(result),
+        "start": iso(outcome.started, "microseconds"),
+        "end": iso(outcome.ended, "microseconds"),
+        "invalid": outcome.invalid or None,
+        "trend": to_json(result.trend, 3),
+        "opening": _first_seconds_document(result),
+        **_repeats_document(result),
+        "generator_bound": _with_iso_time(result.generator_bound, "since"),
+        "generator": _generator_document(result.generator),
+        "watch": _monitoring_document(result.watch),
+        "node_metrics": [metrics_document(node) for node in result.node_metrics],
+        "node_resources": to_json(result.node_resources),
+        "thresholds": to_json(result.thresholds),
+        **verdict_document(result),
+        "outages": [
+            {**_with_iso_time(one, "start"), "fault": _with_iso_time(one.fault, "at")} for one in result.outages
+        ],
+        **{metric.name: to_json(value) for metric, value in values_in(result, lambda metric: metric.is_further)},
+    }
+
+
+def _with_iso_time(value: object, key: str) -> Any:
+    document = to_json(value)
+    if document is not None and document[key] is not None:
+        document[key] = iso(document[key], "microseconds")
+    return document
+
+
+def _with_parsed_time(document: Mapping[str, Any] | None, key: str) -> Any:
+    if document is None:
+        return None
+    return {**document, key: from_iso(document[key]) if document.get(key) else None}
+
+
+def verdict_document(result: ScenarioResult | DrillEnded | RunSeries) -> dict[str, Any]:
+    """Serialize the verdict: its state, exit code, reasons (most severe first) and findings."""
+    verdict = verdict_of(result)
+    reasons = [{"exit_code": one.code, "word": short_reason(one), "text": one.text} for one in verdict.reasons]
+    findings = to_json(findings_of(result))
+    return {"state": str(verdict.state), "exit_code": verdict.exit_code, "reasons": reasons, "findings": findings}
+
+
+def _requests_per_second(count: int, result: ScenarioResult) -> float | None:
+    seconds = result.outcome.ended - result.outcome.started
+    return rounded(count / seconds, 3) if seconds > 0 else 0.0
+
+
+def _operations_document(
+    result: ScenarioResult, outcomes_by_name: Iterable[tuple[str, OperationOutcome]]
+) -> dict[str, dict[str, Any]]:
+    return {
+        str(kind): {
+            "requests": part.requests,
+            "rps": _requests_per_second(part.ok, result),
+            **{name: value for name, value in to_json(part).items() if name not in ("ok", "histogram")},
+        }
+        for kind, part in outcomes_by_name
+    }
+
+
+def _node_document(node: NodeOutcome, result: ScenarioResult) -> dict[str, Any]:
+    """Serialize the request metrics of a node or member, without its name."""
+    return {
+        **copied_fields(node, "requests", "failed", "reads", "writes", "reads_failed", "writes_failed", "p50_us"),
+        "p99_us": node.p99_us,
+        "rps": _requests_per_second(node.ok, result),
+    }
+
+
+def _node_fields(document: Mapping[str, Any]) -> dict[str, Any]:
+    reads_ok = document["reads"] - document["reads_failed"]
+    writes_ok = document["writes"] - document["writes_failed"]
+    if reads_ok < 0 or writes_ok < 0:
+        raise ValueError("more failures than requests")
+    return {**document, "reads_ok": reads_ok, "writes_ok": writes_ok}
+
+
+def _open_loop_document(result: ScenarioResult) -> dict[str, Any]:
+    """Serialize the open-loop fields. ``uncorrected`` latencies count from the actual, not scheduled, send time."""
+    outcome = result.outcome
+    # its histogram is stored with the others
+    uncorrected = outcome.uncorrected and AllPercentiles.percentiles_in(outcome.uncorrected)
+    is_open = result.rate is not None or uncorrected is not None
+    return {
+        "rate": result.rate,
+        "rate_changes": [{"after_s": rounded(one.after_s, 3), "rate": one.rate} for one in result.rate_changes],
+        "uncorrected": uncorrected,
+        "not_started": outcome.not_started if is_open else None,
+        "schedule_lag_s": rounded(outcome.schedule_lag_s) if is_open else None,
+    }
+
+
+def _first_seconds_document(result: ScenarioResult) -> dict[str, Any] | None:
+    """Serialize the metrics of the run's first seconds, and whether they differ from the rest; None for a short run."""
+    first = result.outcome.opening
+    if first is None:
+        return None
+    document = to_json(first, 3)
+    requests = document.pop("ok") + first.failures
+    derived = {"requests": requests, "rps": rounded(first.rps, 3), "matters": first_seconds_differ(result)}
+    return {**document, "seconds": rounded(first.seconds), **derived}
+
+
+def _first_seconds_fields(document: Mapping[str, Any]) -> dict[str, Any]:
+    return {**document, "ok": max(0, document["requests"] - document["failures"])}
+
+
+def _repeats_document(result: ScenarioResult) -> dict[str, Any]:
+    """Serialize the repeats, statistics over the completed ones, and the comparison with the previous run."""
+    comparison = None
+    if result.comparison is not None:
+        comparison = _with_iso_time(result.comparison, "kept_at")
+        comparison["changes"] = [
+            {
+                **to_json(change),
+                "before": rounded(change.before, 3),
+                "after": rounded(change.after, 3),
+                "within_noise": change.within_noise,
+            }
+            for change in result.comparison.changes
+        ]
+    return {
+        "warmup_s": rounded(result.warmup_s, 3),
+        "repeats": [
+            {**to_json(run, 3), "client_stall_s": run.client_stall_s, "started": iso(run.started, "microseconds")}
+            for run in result.repeats
+        ],
+        "repeated": to_json(spread_by_metric(result), 3),
+        "comparison": comparison,
+    }
+
+
+def _generator_document(usage: GeneratorUse | None) -> dict[str, Any] | None:
+    """Serialize the generator's gauges: CPU in cores (``machine_cpu`` as a share of all cores), lags in ms."""
+    if usage is None:
+        return None
+    document = to_json(usage, 4)
+    return {**dict.fromkeys(GAUGES), **document.pop("gauges"), **document}
+
+
+def _generator_fields(document: Mapping[str, Any]) -> dict[str, Any]:
+    return {**document, "gauges": {name: document[name] for name in GAUGES if document.get(name) is not None}}
+
+
+def _monitoring_document(usage: MonitoringLoad | None) -> dict[str, Any] | None:
+    if usage is None:
+        return None
+    probe_s = usage.pace.probe_s
+    return {
+        "poll_ms": rounded(usage.pace.poll_s * 1000, 3),
+        "poll_alert_ms": rounded(usage.pace.poll_alert_s * 1000, 3),
+        "probe": "auto" if probe_s is None else rounded(probe_s * 1000, 3) or "off",
+        **copied_fields(usage, "polls", "probe_writes", "scrapes"),
+        "alert_s": rounded(usage.alert_s, 3),
+    }
+
+
+def _monitoring_fields(document: Mapping[str, Any]) -> dict[str, Any]:
+    probe = document["probe"]
+    pace = {
+        "poll_s": document["poll_ms"] / 1000,
+        "poll_alert_s": document["poll_alert_ms"] / 1000,
+        "probe_s": None if probe == "auto" else 0.0 if probe == "off" else probe / 1000,
+    }
+    return {**document, "pace": pace}
+
+
+def result_from(document: Mapping[str, Any]) -> ScenarioResult:
+    """Parse JSON written by `scenario_document`. If it is invalid, raise one of `formats.INVALID_DOCUMENT_ERRORS`."""
+    result = from_json(result_fields(document), ScenarioResult)
+    return result if "outages" in document else replace(result, outages=outages_from_elections(result.elections))
+
+
+def _outcome_fields(document: Mapping[str, Any]) -> dict[str, Any]:
+    if document["failures"] > document["requests"]:
+        raise ValueError("more failures than requests")
+    histograms = document.get("histograms", {})
+    uncorrected = document.get("uncorrected")
+    if uncorrected is not None:
+        uncorrected = {**uncorrected, "histogram": histograms.get("uncorrected", "")}
+    outcome = {
+        **_DEFAULTS_FOR_EARLY_VERSIONS,
+        **document,
+        "started": from_iso(document["start"]),
+        "ended": from_iso(document["end"]),
+        "failures_by_cause": {cause: count for cause, count in document["failures_by_cause"].items() if count},
+        "histogram": histograms.get("all", ""),
+        "read_histogram": histograms.get("reads", ""),
+        "write_histogram": histograms.get("writes", ""),
+        "operations": {
+            kind: {**part, "ok": part["requests"] - part["failures"], "histogram": histograms.get(kind, "")}
+            for kind, part in document.get("operations", {}).items()
+        },
+        "named": {
+            part["name"]: {**part, "ok": part["requests"] - part["failures"], "histogram": ""}
+            for part in document.get("named_requests", ())
+        },
+        "by_node": [_node_fields(node) for node in document.get("by_node", ())],
+        "by_member": [_node_fields({**one, "node": one["member"] or ""}) for one in document.get("by_member", ())],
+        "uncorrected": uncorrected,
+        "not_started": document.get("not_started") or 0,
+        "schedule_lag_s": document.get("schedule_lag_s") or 0.0,
+        "opening": _convert_if_present(document, "opening", _first_seconds_fields),
+        "invalid": document.get("invalid") or "",
+        "files": (),
+    }
+    for last in document.get("repeats", ())[-1:]:  # the document itself has the worst stall of all
+        outcome |= {name: last[name] for name in ("client_stall_s", "stalled_users") if name in last}
+    return outcome
+
+
+def result_fields(document: Mapping[str, Any]) -> dict[str, Any]:
+    scenario = document.get("scenario", "")
+    # early versions saved these only as settings of the whole program
+    settings = document.get("settings", {})
+    strict = {"strict": settings.get("strict", False), "strict_reads": settings.get("check_reads") == "strict"}
+    return {
+        **strict,
+        **document,
+        "scenario": "" if scenario == document["name"] else scenario,
+        "outcome": _outcome_fields(document),
+        "elections": [election_fields(election) for election in document["elections"]],
+        "outages": [
+            {**_with_parsed_time(one, "start"), "fault": _with_parsed_time(one.get("fault"), "at")}
+            for one in document.get("outages", ())
+        ],
+        "generator_bound": _with_parsed_time(document.get("generator_bound"), "since"),
+        "membership_changes": [_with_parsed_time(fact, "at") for fact in document.get("membership_changes", ())],
+        "returns": [recovery_fields(returned) for returned in document.get("returns", ())],
+        "verification": _convert_if_present(document, "verification", verification_fields),
+        "repeats": [{**run, "started": from_iso(run["started"])} for run in document.get("repeats", ())],
+        "comparison": _with_parsed_time(document.get("comparison"), "kept_at"),
+        "generator": _convert_if_present(document, "generator", _generator_fields),
+        "watch": _convert_if_present(document, "watch", _monitoring_fields),
+        "node_metrics": [metrics_fields(node) for node in document.get("node_metrics", ())],
+    }
+
+
+def _convert_if_present(
+    document: Mapping[str, Any], key: str, convert: Callable[[Mapping[str, Any]], dict[str, Any]]
+) -> dict[str, Any] | None:
+    part = document.get(key)
+    return None if part is None else convert(part)
+
+
+def metrics_document(metrics: NodeMetrics) -> dict[str, Any]:
+    """Serialize a node's metrics. Durations are in ms, and None for operations that never occurred."""
+    activity = metrics.activity
+    document = {"node": metrics.node, **to_json(activity, 3)}
+    for name in (item.name for item in fields(activity)):
+        if isinstance(durations := getattr(activity, name), Durations):
+            document[name] = {**document[name], "mean_ms": rounded(durations.mean_ms, 3)} if durations.count else None
+    return {**document, "since": iso(activity.since, "microseconds"), "until": iso(activity.until, "microseconds")}
+
+
+def metrics_fields(document: Mapping[str, Any]) -> dict[str, Any]:
+    times = {"since": from_iso(document["since"]), "until": from_iso(document["until"])}
+    activity = {name: value for name, value in document.items() if value is not None}
+    return {"node": document["node"], "activity": {**activity, **times}}

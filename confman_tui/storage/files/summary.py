@@ -1,0 +1,105 @@
+"""Writes and reads a scenario's ``_summary.json``, and builds the document that ``--json`` prints."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import replace
+from pathlib import Path
+from statistics import median_low
+from typing import Any
+
+from confman_tui import __version__
+from confman_tui.results.model import ScenarioResult
+from confman_tui.settings import Settings
+from confman_tui.storage.files.election_files import (
+    write_elections,
+    write_lost,
+    write_reads,
+    write_recoveries,
+    write_verification,
+)
+from confman_tui.storage.files.environment import cluster_document, environment_document
+from confman_tui.storage.files.formats import INVALID_DOCUMENT_ERRORS, is_wrong_schema_error, read_json, write_json
+from confman_tui.storage.files.output_folder import SkippedFileError, path_of
+from confman_tui.storage.files.scenario_json import result_from, scenario_document
+
+
+def json_document(
+    cluster: Mapping[str, Any],
+    tier: str | None,
+    results: Sequence[ScenarioResult],
+    problems: Sequence[str] = (),
+    series: Sequence[Mapping[str, Any]] = (),
+) -> dict[str, Any]:
+    """Build the ``--json`` document, omitting empty ``problems`` and ``series``. ``tier`` is None if tiers differ."""
+    document: dict[str, Any] = {
+        "version": __version__,
+        "cluster": cluster_document(cluster),
+        "tier": tier,
+        "scenarios": [scenario_document(result) for result in results],
+    }
+    if series:
+        document["series"] = list(series)
+    searches = [one for one in series if "capacity_rps" in one]
+    if len({tuple(one["scenarios"]) for one in searches}) == 1:
+        document["capacity_rps"] = median_low(one["capacity_rps"] or 0 for one in searches) or None
+    if problems:
+        document["problems"] = list(problems)
+    return document
+
+
+def _summary_document(result: ScenarioResult, settings: Settings, cluster: Mapping[str, Any]) -> dict[str, Any]:
+    """Build ``_summary.json``: the result and its environment, with the API key and password redacted."""
+    outcome = result.outcome
+    histograms = {"all": outcome.histogram, "reads": outcome.read_histogram, "writes": outcome.write_histogram}
+    histograms |= {str(kind): part.histogram for kind, part in outcome.operations.items()}
+    if outcome.uncorrected is not None:
+        histograms["uncorrected"] = outcome.uncorrected.histogram
+    document = {**scenario_document(result), "histograms": histograms, **environment_document(settings, cluster)}
+    return dict(_redact(settings.redact, document))
+
+
+def _redact(redact_text: Callable[[str], str], value: Any) -> Any:
+    """Replace secrets in all strings, including error texts used as keys, but not in field names."""
+    if isinstance(value, str):
+        return redact_text(value)
+    if isinstance(value, Mapping):
+        return {
+            str(name) if str(name).isidentifier() else _redact(redact_text, name): _redact(redact_text, item)
+            for name, item in value.items()
+        }
+    if isinstance(value, list):
+        return [_redact(redact_text, item) for item in value]
+    return value
+
+
+def save_result(
+    result: ScenarioResult, settings: Settings, cluster: Mapping[str, Any], directory: Path | None = None
+) -> ScenarioResult:
+    """Write the summary and CSVs (by default to ``--output-dir``) and return the result with their paths added. Raises
+    ResultsError, leaving earlier files intact."""
+    directory = directory or settings.output_dir
+    elections = write_elections(directory, result.tier, result.name, result.elections)
+    returns = write_recoveries(directory, result.tier, result.name, result.returns)
+    verdict = write_verification(directory, result.tier, result.name, result.verification)
+    lost = write_lost(directory, result.tier, result.name, result.verification)
+    reads = write_reads(directory, result.tier, result.name, result.reads_verdict)
+    summary = path_of(directory, result.tier, result.name, "summary.json")
+    written = [str(path) for path in (elections, returns, verdict, lost, reads, summary) if path is not None]
+    result = replace(result, files=tuple(dict.fromkeys((*result.files, *written))))
+    write_json(summary, _summary_document(result, settings, cluster))
+    return result
+
+
+def read_summary(path: Path) -> tuple[ScenarioResult, dict[str, Any]]:
+    """Return the result and the whole document of a ``_summary.json``. Raises ResultsError."""
+    try:
+        document = read_json(path, "summary")
+        return result_from(document), document
+    except INVALID_DOCUMENT_ERRORS as error:
+        if isinstance(error, (json.JSONDecodeError, UnicodeDecodeError)):
+            why = "is broken"
+        else:
+            why = "is not a summary of confman-tui" if is_wrong_schema_error(error) else "contains invalid values"
+        raise SkippedFileError(f"{path} {why}") from error

@@ -1,0 +1,216 @@
+"""Writes ``{tier}-{scenario}_timeline.csv``: a row per second with load metrics, cluster state and marks (short texts
+about incidents such as faults). Open-loop columns are empty in a closed-loop run."""
+
+from __future__ import annotations
+
+import contextlib
+import csv
+import io
+import os
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+
+from confman_tui.clients.metrics.activity import NodeActivity
+from confman_tui.cluster.elections import Election, WriteWindow
+from confman_tui.cluster.node_usage import NodeUsage
+from confman_tui.cluster.states import ClusterView
+from confman_tui.load.metrics.generator_use import gauges_of
+from confman_tui.load.metrics.saturation import GeneratorSample
+from confman_tui.load.run_model import NOT_THE_CLUSTERS_CAUSES, Cause, SecondSample
+from confman_tui.results.formatting import iso, node_display_name
+from confman_tui.storage.files.output_folder import os_error_text
+
+_COLUMNS_BEFORE_FAILURE_COUNTS = ("time", "users", "ok", "reads_ok", "writes_ok", "warmup")
+_COLUMNS_AFTER_FAILURE_COUNTS = (
+    *("p50_us", "p95_us", "p99_us", "max_us", "leader", "term", "without_writes", "marks"),
+    *("in_flight", "oldest_in_flight_s", "engine_cpu", "hub_lag_ms"),
+)
+_OPEN_LOOP_COLUMNS = (
+    *("rate", "uncorrected_p50_us", "uncorrected_p99_us", "uncorrected_max_us", "not_started", "schedule_lag_ms"),
+)
+_GENERATOR_COLUMNS = (
+    *("engine_wait", "machine_cpu", "program_cpu", "worker_cpu_max", "worker_wait_max"),
+    *("conductor_lag_ms", "screen_lag_ms"),
+)
+"""The load generator's CPU use and lags. A cell is empty if its value is unknown."""
+
+
+_NODE_METRIC_COLUMNS = (
+    *("heartbeat_ms", "heartbeat_max_ms", "flush_ms", "flush_max_ms"),
+    *("to_candidate", "to_leader", "to_follower", "pre_votes", "log_cut_bytes"),
+    *("heartbeat_p99_ms", "flush_p99_ms"),
+)
+"""Each node's server metrics, filled in only in the second after a scrape (normally every 5 s). ``…_ms`` is the mean
+since the previous scrape, ``…_max_ms`` is an upper bound of the maximum, and ``…_p99_ms`` is the node's own p99."""
+
+
+def _columns(nodes: Sequence[str]) -> list[str]:
+    causes = [f"failed_{cause}" for cause in Cause if cause not in NOT_THE_CLUSTERS_CAUSES]
+    states, sent, cpu = (
+        [f"{metric} {node_display_name(node)}" for node in nodes] for metric in ("state", "sent", "cpu")
+    )
+    metrics = [f"{metric} {node_display_name(node)}" for metric in _NODE_METRIC_COLUMNS for node in nodes]
+    return [
+        *_COLUMNS_BEFORE_FAILURE_COUNTS,
+        *causes,
+        *_COLUMNS_AFTER_FAILURE_COUNTS,
+        *_OPEN_LOOP_COLUMNS,
+        *states,
+        *sent,
+        *_GENERATOR_COLUMNS,
+        *cpu,
+        *metrics,
+        *(f"{metric} {node_display_name(node)}" for metric in ("memory_bytes", "disk_bytes") for node in nodes),
+        # last, so that the columns before them keep their released positions
+        *(f"failed_{cause}" for cause in Cause if cause in NOT_THE_CLUSTERS_CAUSES),
+    ]
+
+
+class TimelineWriter:
+    """Appends flushed rows to ``<name>.part``, which `close` renames. A write error must not fail the run: later rows
+    are dropped, and `write_error` has the reason."""
+
+    def __init__(self, path: Path, nodes: Sequence[str]) -> None:
+        self.path = path
+        self.write_error = ""
+        self._partial_path = path.with_name(path.name + ".part")
+        self._nodes = tuple(nodes)
+        self._columns = _columns(nodes)
+        self._first_row_start: float | None = None
+        self._stream: io.TextIOBase | None = None
+        try:
+            self._stream = self._partial_path.open("w", encoding="utf-8", newline="")
+        except OSError as error:
+            self._abort_on_error(error)
+        self._write(self._columns)
+
+    def append_row(
+        self,
+        sample: SecondSample,
+        view: ClusterView | None = None,
+        marks: Sequence[str] = (),
+        has_write_downtime: bool = False,
+        generator: GeneratorSample | None = None,
+        metrics: Mapping[str, NodeActivity] | None = None,
+        usage: Sequence[NodeUsage] = (),
+    ) -> None:
+        """Append one second's row, with any server ``metrics`` that were just scraped, by node."""
+        self._first_row_start = self._first_row_start or sample.start
+        cells: dict[str, object] = {
+            "time": iso(sample.start, utc_offset_at=self._first_row_start),
+            "users": sample.users,
+            "ok": sample.ok,
+            "reads_ok": sample.reads_ok,
+            "writes_ok": sample.writes_ok,
+            "warmup": int(sample.warmup),
+            **{f"failed_{cause}": sample.failed.get(cause, 0) for cause in Cause},
+            "p50_us": sample.p50_us,
+            "p95_us": sample.p95_us,
+            "p99_us": sample.p99_us,
+            "max_us": sample.max_us,
+            "without_writes": int(has_write_downtime),
+            "marks": "; ".join(marks),
+            "in_flight": sample.in_flight,
+            "oldest_in_flight_s": f"{sample.oldest_in_flight_s:.3f}",
+            "engine_cpu": f"{sample.engine_cpu:.3f}",
+            "hub_lag_ms": f"{sample.hub_lag_s * 1000:.2f}",
+            **{f"sent {node_display_name(node)}": sample.per_node.get(node, 0) for node in self._nodes},
+            **_open_loop_cells(sample),
+        }
+        if view is not None:
+            states = {f"state {node_display_name(node.node)}": node.state for node in view.nodes}
+            cells.update(states, leader=view.leader, term=view.term)
+        gauges = gauges_of(sample, generator)
+        cells.update({name: _format_gauge(name, gauges[name]) for name in _GENERATOR_COLUMNS})
+        if generator is not None:
+            cpu = generator.node_cpu.items()
+            cells.update({f"cpu {node_display_name(node)}": _format_gauge("cpu", share) for node, share in cpu})
+        for node, activity in (metrics or {}).items():
+            cells.update(
+                {f"{metric} {node_display_name(node)}": value for metric, value in _node_cells(activity).items()}
+            )
+        for used in usage:
+            name = node_display_name(used.node)
+            cells.update({f"memory_bytes {name}": used.memory_bytes, f"disk_bytes {name}": used.disk_bytes})
+        self._write([cells.get(name) for name in self._columns])
+
+    def _write(self, row: Sequence[object]) -> None:
+        if self._stream is None:
+            return
+        try:
+            csv.writer(self._stream).writerow(row)
+            self._stream.flush()
+        except OSError as error:
+            self._abort_on_error(error)
+
+    def _abort_on_error(self, error: OSError) -> None:
+        self.write_error = f"{self.path} can't be written: {os_error_text(error)}"
+        self.discard()
+
+    def discard(self) -> None:
+        stream, self._stream = self._stream, None
+        with contextlib.suppress(OSError):
+            if stream is not None:
+                stream.close()
+        with contextlib.suppress(OSError):
+            self._partial_path.unlink()
+
+    def close(self) -> Path | None:
+        """Rename the file and return its path; None after a write error or if already closed."""
+        stream = self._stream
+        if stream is None:
+            return None
+        try:
+            os.fsync(stream.fileno())
+            stream.close()
+            self._partial_path.replace(self.path)
+        except OSError as error:
+            self._abort_on_error(error)
+            return None
+        self._stream = None
+        return self.path
+
+
+def _node_cells(activity: NodeActivity) -> dict[str, object]:
+    cells: dict[str, object] = {
+        "to_candidate": activity.to_candidate,
+        "to_leader": activity.to_leader,
+        "to_follower": activity.to_follower,
+        "pre_votes": activity.pre_votes,
+        "log_cut_bytes": activity.deleted_bytes,
+    }
+    for name, durations in (("heartbeat", activity.heartbeats), ("flush", activity.flushes)):
+        if durations.mean_ms is not None:
+            cells[f"{name}_ms"] = f"{durations.mean_ms:.2f}"
+            cells[f"{name}_{'max' if durations.p99_ms is None else 'p99'}_ms"] = f"{durations.peak_ms:.2f}"
+    return cells
+
+
+def _open_loop_cells(sample: SecondSample) -> dict[str, object]:
+    if sample.rate is None:
+        return {}
+    return {
+        "rate": f"{sample.rate:g}",
+        "uncorrected_p50_us": sample.uncorrected_p50_us,
+        "uncorrected_p99_us": sample.uncorrected_p99_us,
+        "uncorrected_max_us": sample.uncorrected_max_us,
+        "not_started": sample.not_started,
+        "schedule_lag_ms": f"{sample.schedule_lag_s * 1000:.2f}",
+    }
+
+
+def _format_gauge(name: str, value: float | None) -> str | None:
+    return None if value is None else f"{value:.2f}" if name.endswith("_ms") else f"{value:.3f}"
+
+
+def downtime_mark(window: WriteWindow) -> str:
+    """Return the text for the ``marks`` column, such as ``1.20 s without writes (± 0.05 s)``."""
+    length = window.seconds
+    text = "still without writes" if length is None else f"{length:.2f} s without writes"
+    return f"{text} (± {window.uncertainty_s:.2f} s{', from the last good poll' if window.from_poll else ''})"
+
+
+def election_mark(election: Election) -> str:
+    again = " again" if election.stalled else ""
+    term = "" if election.term_after is None else f", term {election.term_after}"
+    return f"leader {node_display_name(election.new_leader)}{again}{term}"

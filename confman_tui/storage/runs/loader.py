@@ -1,0 +1,85 @@
+"""Loads a saved run for the TUI, reports and `runs show`, skipping unreadable files."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass
+from typing import TypeVar, get_args
+
+from confman_tui.results.comparison.experiment_model import Experiment
+from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
+from confman_tui.results.timeline.cluster_events import ClusterEvent, SlicedSecond
+from confman_tui.results.timeline.run_timeline import RunTimeline
+from confman_tui.storage.files.event_lines import EventLines, LineDecoder
+from confman_tui.storage.files.output_folder import ResultsError
+from confman_tui.storage.files.timeline_rows import Timeline, read_timeline
+from confman_tui.storage.runs.run_folder import EVENT_LOG_NAME
+from confman_tui.storage.runs.run_store import StoredRun
+
+_T = TypeVar("_T")
+_MAX_SLICED_SECONDS = 1_000
+"""The report of a longer run draws whole seconds."""
+
+
+@dataclass(frozen=True, slots=True)
+class SampleRecorded:
+    """Decodes only the slices of the session's event of this name."""
+
+    sample: SlicedSecond
+
+
+@dataclass(slots=True)
+class OpenedRun:
+    """A saved run with its readable results; ``problems`` has the read errors. Large files are read on demand."""
+
+    stored: StoredRun
+    result: ScenarioResult | None = None
+    drill: DrillEnded | None = None
+    series: RunSeries | None = None
+    problems: tuple[str, ...] = ()
+    experiment: Experiment | None = None
+
+    def read_or_default(self, reader: Callable[[], _T], default: _T) -> _T:
+        """Call ``reader``; on a ResultsError, add its message to `problems` and return ``default``."""
+        try:
+            return reader()
+        except ResultsError as error:
+            self.problems += (str(error),)
+            return default
+
+    def per_second_timeline(self) -> Timeline:
+        """Read the per-second metrics; empty if there are none. A series of runs has them only in its single runs."""
+        path, outcome = self.stored.path_or_none("timeline.csv"), self.result.outcome if self.result else None
+        end = outcome.ended if outcome else None
+        timeline = self.read_or_default(lambda: read_timeline(path, end), Timeline()) if path else Timeline()
+        rows = [row for row in timeline.rows if not row.warmup]
+        requests = sum(row.ok + row.failures for row in rows)
+        # Fewer rows than seconds prove nothing alone: one row covers a stall.
+        if outcome and requests < outcome.requests and len(rows) + timeline.skipped < outcome.ended - outcome.started:
+            shown = f"the graphs show {requests:,} of {outcome.requests:,} requests"
+            self.problems += (f"The timeline file is incomplete: {shown}, and the rest is missing.",)
+        return timeline
+
+    def run_timeline(self) -> RunTimeline:
+        """Read what happened to the cluster from the recorded events; empty if they can't be read."""
+        return self.read_or_default(self._read_events, RunTimeline())
+
+    def _read_events(self) -> RunTimeline:
+        decoder = LineDecoder((*get_args(ClusterEvent), SampleRecorded))
+        events, lines = RunTimeline(), EventLines(self.stored.path(EVENT_LOG_NAME), decoder)
+        for _, event in lines:
+            if not isinstance(event, SampleRecorded):
+                events.add_event(event)
+            elif len(events.sliced_seconds) < _MAX_SLICED_SECONDS:
+                events.sliced_seconds.append(event.sample)
+        if self.stored.manifest.complete and (lines.truncated or lines.damaged or lines.over_read_limit):
+            self.problems += (f"{lines.path.name} is truncated or damaged: faults and elections may be missing.",)
+        return events
+
+
+def open_run(stored: StoredRun) -> OpenedRun:
+    run = OpenedRun(stored)
+    run.result, run.drill = run.read_or_default(stored.result, None), run.read_or_default(stored.drill, None)
+    run.series = run.read_or_default(stored.series, None)
+    run.experiment = run.read_or_default(stored.experiment, None)
+    return run

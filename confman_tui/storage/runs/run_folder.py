@@ -1,0 +1,69 @@
+"""Creates and updates the folder of one saved run."""
+
+from __future__ import annotations
+
+import contextlib
+import shutil
+from datetime import datetime
+from pathlib import Path
+from typing import Any
+
+import msgspec
+
+from confman_tui.results.manifest import Manifest
+from confman_tui.storage.files.output_folder import ResultsError, os_error_text
+from confman_tui.storage.runs.manifest_file import read_manifest, write_manifest
+
+RUNS_FOLDER = "runs"
+EVENT_LOG_NAME = "events.ndjson.gz"
+_MAX_ID_SUFFIX = 10_000
+
+
+def id_for(started: float, scenario: str, tier: str = "") -> str:
+    """Return the preferred run ID, such as ``2026-11-24T13.30.09-write-10u-small``, in local time."""
+    return "-".join(filter(None, (f"{datetime.fromtimestamp(started):%Y-%m-%dT%H.%M.%S}", scenario, tier)))
+
+
+class RunFolder:
+    def __init__(self, output_dir: Path, manifest: Manifest) -> None:
+        """Create the folder, adding a suffix to the ID if it is taken. Raises ResultsError."""
+        parent = output_dir / RUNS_FOLDER
+        try:
+            parent.mkdir(parents=True, exist_ok=True)
+            self.path = _create_unique_folder(parent, manifest.id)
+        except OSError as error:
+            raise ResultsError(f"{parent}: the run can't be saved there: {os_error_text(error)}") from error
+        self.manifest = msgspec.structs.replace(manifest, id=self.path.name)
+        try:
+            write_manifest(self.path, self.manifest)
+        except ResultsError:
+            self.discard()
+            raise
+
+    @property
+    def id(self) -> str:
+        return self.path.name
+
+    def update(self, **changes: Any) -> None:
+        """Change manifest fields atomically, preserving a label that the user set meanwhile. Raises ResultsError."""
+        with contextlib.suppress(ResultsError):
+            changes = {"label": read_manifest(self.path).label, **changes}
+        changed = msgspec.structs.replace(self.manifest, **changes)
+        write_manifest(self.path, changed)
+        self.manifest = changed
+
+    @property
+    def removed(self) -> bool:
+        return not self.path.exists()
+
+    def discard(self) -> None:
+        shutil.rmtree(self.path, ignore_errors=True)
+
+
+def _create_unique_folder(parent: Path, preferred_name: str) -> Path:
+    for number in range(1, _MAX_ID_SUFFIX):
+        path = parent / (preferred_name if number == 1 else f"{preferred_name}-{number}")
+        with contextlib.suppress(FileExistsError):
+            path.mkdir()
+            return path
+    raise FileExistsError(f"{preferred_name} and {_MAX_ID_SUFFIX:,} more are there already")

@@ -1,0 +1,338 @@
+"""Lists, finds, labels and removes the saved runs of an output folder."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import shutil
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass, field, replace
+from functools import cache
+from pathlib import Path
+from typing import Any
+
+import msgspec
+
+from confman_tui.core.errors import EXIT_OK, UsageError
+from confman_tui.core.processes import started_at
+from confman_tui.results.comparison.experiment_model import Experiment
+from confman_tui.results.formatting import one_line
+from confman_tui.results.manifest import Manifest, with_verdict_of
+from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
+from confman_tui.results.related_runs import EXPERIMENT, PARENT_KINDS, SERIES_KINDS, RelatedRuns, without_copies
+from confman_tui.results.verdict import OVERLOAD_CODES, State
+from confman_tui.storage.files.drill_files import read_drill
+from confman_tui.storage.files.experiment_json import read_experiment
+from confman_tui.storage.files.formats import INVALID_DOCUMENT_ERRORS, read_json
+from confman_tui.storage.files.output_folder import ResultsError, os_error_text
+from confman_tui.storage.files.series_files import SERIES_SUFFIXES, read_series
+from confman_tui.storage.files.summary import read_summary
+from confman_tui.storage.runs.early_results import migrate_early_results
+from confman_tui.storage.runs.manifest_file import FILE_NAME, read_manifest, write_manifest
+from confman_tui.storage.runs.run_folder import RUNS_FOLDER
+
+LATEST = "latest"
+_MAX_CANDIDATES_SHOWN = 5
+
+
+@dataclass(frozen=True, slots=True)
+class StoredRun:
+    """A saved run, whose files are read on demand. A damaged file raises ResultsError; an absent result is None."""
+
+    manifest: Manifest
+    folder: Path
+
+    @property
+    def id(self) -> str:
+        return self.manifest.id
+
+    def siblings(self, manifests: Iterable[Manifest]) -> tuple[StoredRun, ...]:
+        """Return a `StoredRun` for each manifest, assuming that its folder is next to this run's folder."""
+        return tuple(StoredRun(one, self.folder.parent / one.id) for one in manifests)
+
+    def path(self, suffix: str) -> Path:
+        """Find the file ending in ``suffix`` (``timeline.csv``), or its unfinished ``.part``. Raises ResultsError."""
+        names = _file_names(self.folder) or []
+        for wanted in (suffix, f"{suffix}.part"):
+            with contextlib.suppress(OSError):
+                if wanted in names and (self.folder / wanted).is_file():
+                    return self.folder / wanted
+            if found := [name for separator in "_-" for name in names if name.endswith(separator + wanted)]:
+                return self.folder / found[0]
+        raise ResultsError(f"{self.folder} holds no {suffix}")
+
+    def result(self) -> ScenarioResult | None:
+        """Read the result (for a drill, that of its load); None for a series or an incomplete run."""
+        path = self.path_or_none("summary.json")
+        is_trial = self.manifest.figures.state == State.OVER_LIMIT
+        return None if path is None else replace(read_summary(path)[0], is_trial=is_trial)
+
+    def drill(self) -> DrillEnded | None:
+        path = self.path_or_none("drill.json") if self.manifest.kind == "drill" else None
+        return None if path is None else read_drill(path)
+
+    def series(self) -> RunSeries | None:
+        if self.manifest.kind not in SERIES_KINDS:
+            return None
+        for kind in (ending[1:] for ending in SERIES_SUFFIXES):
+            if (path := self.path_or_none(kind)) is not None:
+                return read_series(path)
+        return None
+
+    def experiment(self) -> Experiment | None:
+        return read_experiment(self.folder) if self.manifest.kind == EXPERIMENT else None
+
+    def document(self, suffix: str) -> Any:
+        """Parse one of the run's JSON files; None if it is missing."""
+        path = self.path_or_none(suffix)
+        if path is None:
+            return None
+        try:
+            return read_json(path, suffix)
+        except INVALID_DOCUMENT_ERRORS as error:
+            raise ResultsError(f"{path} is broken") from error
+
+    def path_or_none(self, suffix: str) -> Path | None:
+        try:
+            return self.path(suffix)
+        except ResultsError:
+            return None
+
+
+def read_manifest_with_verdict(folder: Path) -> Manifest:
+    """Read a manifest, correcting old verdicts: early versions saved no state, and up to 0.3.0, over-limit trials and
+    runs stopped in warm-up were saved as failed. Raises ResultsError."""
+    manifest = read_manifest(folder)
+    metrics = manifest.figures
+    overloaded = metrics.state == State.FAILED and metrics.exit_code in OVERLOAD_CODES
+    unmeasured = overloaded and manifest.stopped_early and metrics.requests == 0
+    if overloaded and not unmeasured and _is_capacity_trial(manifest, folder):
+        metrics = msgspec.structs.replace(metrics, state=State.OVER_LIMIT.value, exit_code=EXIT_OK)
+        return msgspec.structs.replace(manifest, figures=metrics)
+    if (metrics.state and not unmeasured) or not manifest.complete:
+        return manifest
+    run = StoredRun(manifest, folder)
+    try:
+        ended = run.drill() or run.series() or run.result()
+    except ResultsError:
+        return manifest
+    if ended is None:
+        return manifest
+    return msgspec.structs.replace(manifest, figures=with_verdict_of(metrics, ended))
+
+
+def _is_capacity_trial(step: Manifest, folder: Path) -> bool:
+    with contextlib.suppress(ResultsError, ValueError):
+        return bool(step.parent and read_manifest(folder.with_name(step.parent)).objective)
+    return False
+
+
+@dataclass(slots=True)
+class RunStore:
+    """The saved runs under ``output_dir``. No file stays open, so other threads and processes can use the runs."""
+
+    output_dir: Path
+    problems: tuple[str, ...] = ()
+    """One message for each damaged or duplicate run found by the latest listing; other runs are not affected."""
+    damaged: dict[str, str] = field(default_factory=dict)
+    """The error message by run ID for each unreadable manifest. The messages are also in ``problems``."""
+
+    @property
+    def folder(self) -> Path:
+        return self.output_dir / RUNS_FOLDER
+
+    def runs(
+        self, scenario: str | Sequence[str] | None = None, since: float | None = None, label: str | None = None
+    ) -> tuple[Manifest, ...]:
+        """Return the matching runs, newest first. ``scenario`` is a scenario's name (with any user count) or a run's
+        name or kind; ``since`` is in epoch seconds. Raises ResultsError if the output folder can't be read."""
+        names = (scenario,) if isinstance(scenario, str) else tuple(scenario or ())
+        fitting = [
+            one
+            for one in self._read_manifests()
+            if (not names or one.scenario in names or one.of_scenario in names or one.kind in names)
+            and (since is None or one.started >= since)
+            and (label is None or one.label == label)
+        ]
+        return tuple(sorted(fitting, key=_start_time_sort_key, reverse=True))
+
+    def _read_manifests(self) -> list[Manifest]:
+        if not self.output_dir.is_dir():
+            what = "is a file; it must be a folder" if self.output_dir.exists() else "is not there"
+            raise ResultsError(f"--output-dir: {self.output_dir} {what}")
+        problems = list(migrate_early_results(self.output_dir))
+        manifests, damaged = _manifests_in(self.folder, problems)
+        originals = {one.copy_identity: one.id for one in without_copies(manifests)}
+        copies = [one.id for one in manifests if originals[one.copy_identity] != one.id]
+        problems += [f"{id} is a copy of another run, and is not compared beside it" for id in copies]
+        self.problems, self.damaged = (*problems, *damaged.values()), damaged
+        return manifests
+
+    def find(self, reference: str) -> StoredRun:
+        """Find a run by directory, unique part of its ID, or ``latest`` (newest run or series). Raises UsageError."""
+        return _run_in_directory(reference) or self._find_among(self.runs(), reference)
+
+    def _find_among(self, runs: Sequence[Manifest], reference: str) -> StoredRun:
+        if not runs:
+            raise UsageError(
+                f"no runs are saved in {self.output_dir}; a run with --headless or in the dashboard creates some"
+            )
+        if reference == LATEST:
+            return self._to_stored_run(next((one for one in runs if one.id == runs[0].parent), runs[0]))
+        for fits in (str.__eq__, str.startswith, str.__contains__):
+            found = [one for one in runs if reference and fits(one.id, reference)]
+            if len(found) == 1:
+                return self._to_stored_run(found[0])
+            if found:
+                names = ", ".join(one.id for one in found[:_MAX_CANDIDATES_SHOWN])
+                more = f" and {len(found) - _MAX_CANDIDATES_SHOWN:,} more" if len(found) > _MAX_CANDIDATES_SHOWN else ""
+                raise UsageError(f"'{one_line(reference, 80)}' matches {len(found):,} runs: {names}{more}")
+        raise UsageError(
+            f"no run in {self.output_dir} has the id '{one_line(reference, 80)}'; `confman-tui runs` lists them"
+        )
+
+    def _to_stored_run(self, manifest: Manifest) -> StoredRun:
+        return StoredRun(manifest, self.folder / manifest.id)
+
+    def runs_with_label(self, label: str) -> tuple[StoredRun, ...]:
+        """Return the runs with this label, newest first, leaving out copies of another run's folder."""
+        return tuple(
+            self._to_stored_run(one)
+            for one in sorted(without_copies(self.runs(label=label)), key=_start_time_sort_key, reverse=True)
+        )
+
+    def repeats(self, run: StoredRun) -> tuple[StoredRun, ...]:
+        """Return all repeats (``--repeat``) of the run, including itself; only the run if it was not repeated."""
+        return run.siblings(related_runs_in(run.folder.parent).repeats(run.manifest)) if run.manifest.group else (run,)
+
+    def steps(self, run: StoredRun) -> tuple[StoredRun, ...]:
+        """Return the runs that are the parts of a series, sweep or experiment; empty for any other kind of run."""
+        return (
+            run.siblings(related_runs_in(run.folder.parent).steps(run.manifest))
+            if run.manifest.kind in PARENT_KINDS
+            else ()
+        )
+
+    def set_label(self, id: str, text: str) -> None:
+        """Set the run's label, or remove it if ``text`` is empty. Raises UsageError."""
+        run = self.find(id)
+        write_manifest(run.folder, msgspec.structs.replace(read_manifest(run.folder), label=text))
+
+    def remove(self, ids: Iterable[str]) -> tuple[str, ...]:
+        return remove_runs(self.select_for_removal(ids))
+
+    def select_for_removal(self, ids: Iterable[str]) -> tuple[StoredRun, ...]:
+        """Return the runs and their steps. Raises UsageError if an ID is unknown, ambiguous or still running."""
+        found: dict[str, StoredRun] = {}
+        runs = cache(self.runs)
+        for text in ids:
+            run = _run_in_directory(text) or self._find_among(runs(), text)
+            # a directory elsewhere may hold the user's own files
+            if run.folder.parent.name != RUNS_FOLDER and run.folder.parent != Path(os.path.realpath(self.folder)):
+                raise UsageError(f"{run.folder} is not removed: only runs in a directory called {RUNS_FOLDER} are")
+            for one in (run, *self.steps(run)):
+                if is_in_progress(one.manifest):
+                    raise UsageError(f"{one.id} is in progress: stop it first")
+                found[os.path.realpath(one.folder)] = one
+        return tuple(found.values())
+
+    def prunable(self, keep: int) -> tuple[Manifest, ...]:
+        """Return the runs that pruning removes: all except the ``keep`` newest and those in progress. The steps of a
+        series are kept or removed with it, and don't count towards ``keep``."""
+        runs = self.runs()
+        known = {one.id for one in runs}
+        alone = [one for one in runs if one.parent not in known]
+        staying = {one.id for one in alone[:keep]}
+        return tuple(one for one in runs if not ({one.id, one.parent} & staying or is_in_progress(one)))
+
+    def prune(self, keep: int) -> tuple[str, ...]:
+        """Delete the `prunable` runs and return their IDs. Raises ResultsError at the first failure."""
+        return remove_runs([self._to_stored_run(one) for one in self.prunable(keep)])
+
+
+def _run_in_directory(reference: str) -> StoredRun | None:
+    """Return the run in the folder ``reference``; else raise UsageError for a path, or return None for a bare name."""
+    # unlike those of Path, these functions raise nothing for a name that is too long or not accessible
+    if reference and os.path.lexists(Path(reference, FILE_NAME)):
+        folder = Path(os.path.realpath(reference))
+        return StoredRun(read_manifest_with_verdict(folder), folder)
+    if os.sep in reference or reference in (os.curdir, os.pardir):
+        why = f"holds no {FILE_NAME}" if os.path.isdir(reference) else "is not a directory"  # noqa: PTH112
+        raise UsageError(
+            f"'{one_line(reference, 200)}' {why}; a run is an ID, {LATEST}, or a directory such as runs/ID"
+        )
+    return None
+
+
+def related_runs_in(folder: Path) -> RelatedRuns:
+    """Index the runs in this folder by repeat group and series; the index is empty if the folder can't be listed."""
+    with contextlib.suppress(ResultsError):
+        return RelatedRuns(_manifests_in(folder, [])[0])
+    return RelatedRuns(())
+
+
+def _manifests_in(parent: Path, problems: list[str]) -> tuple[list[Manifest], dict[str, str]]:
+    """Return the readable manifests, and errors by run ID. A folder without a manifest is reported in ``problems``."""
+    manifests, damaged = list[Manifest](), dict[str, str]()
+    for folder in _subfolders(parent):
+        names = _file_names(folder)  # none in a folder that another program is just creating or removing
+        if names and FILE_NAME not in names:
+            problems.append(f"{folder} holds no {FILE_NAME}, so the run is left out")
+        elif names != []:
+            try:
+                manifests.append(read_manifest_with_verdict(folder))
+            except ResultsError as error:
+                if names is None or (folder / FILE_NAME).exists():
+                    damaged[folder.name] = str(error)
+    return manifests, damaged
+
+
+def _subfolders(folder: Path) -> list[Path]:
+    try:
+        with os.scandir(folder) as entries:
+            return [folder / name for name in sorted(entry.name for entry in entries if entry.is_dir())]
+    except FileNotFoundError:
+        return []
+    except OSError as error:
+        raise ResultsError(f"{folder} can't be read: {os_error_text(error)}") from error
+
+
+def _file_names(folder: Path) -> list[str] | None:
+    """Return the sorted names of the visible files; None if the folder exists but can't be listed."""
+    try:
+        return sorted(name for name in os.listdir(folder) if not name.startswith("."))  # noqa: PTH208 (faster)
+    except FileNotFoundError:
+        return []
+    except OSError:
+        return None
+
+
+def _start_time_sort_key(run: Manifest) -> tuple[float, str]:
+    return run.started, run.id
+
+
+def remove_runs(runs: Sequence[StoredRun]) -> tuple[str, ...]:
+    """Delete the runs' folders and return their IDs. Raises ResultsError at the first failure."""
+    for run in runs:
+        _remove_folder(run.folder)
+    return tuple(run.id for run in runs)
+
+
+def _remove_folder(folder: Path) -> None:
+    try:
+        shutil.rmtree(folder)
+    except FileNotFoundError:
+        pass  # another program has already removed it
+    except OSError as error:
+        raise ResultsError(f"{folder} can't be removed: {os_error_text(error)}") from error
+
+
+def is_in_progress(run: Manifest) -> bool:
+    if run.complete or run.writer_pid is None:
+        return False
+    try:
+        started = started_at(run.writer_pid)
+    except ProcessLookupError:
+        return False
+    # the pid may have been reused by another process
+    return started is None or run.writer_started is None or abs(started - run.writer_started) < 1.0

@@ -1,0 +1,57 @@
+"""Runs the checks again over the history of a saved run."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from confman_tui.checks.durability.evidence import Violations
+from confman_tui.checks.durability.finding import durability_finding
+from confman_tui.checks.durability.read_back import verify_again
+from confman_tui.checks.reads.finding import check_reads
+from confman_tui.checks.registry import run_checks
+from confman_tui.history.finding import Finding, FindingStatus
+from confman_tui.results.findings import findings_of
+from confman_tui.results.model import ScenarioResult
+from confman_tui.settings.tiers import REGISTER_NAMESPACE
+from confman_tui.storage.files.history_file import HISTORY_CHECK, SavedHistory, read_history, truncation_finding
+from confman_tui.storage.files.output_folder import ResultsError
+from confman_tui.storage.runs.run_store import RunStore, StoredRun
+
+
+def check_saved(store: RunStore | None, run: StoredRun) -> dict[str, list[Finding]]:
+    """Return the findings by run ID, for the run and, if it is in a store, its repeats or series steps."""
+    family = () if store is None else store.steps(run) or store.repeats(run)
+    return {one.id: _check_run(one) for one in family or (run,)}
+
+
+def _check_run(run: StoredRun) -> list[Finding]:
+    result = None
+    try:
+        result = run.result()
+        saved = read_history(run.folder)
+        if result is None:
+            raise ResultsError("the run has no summary, which names the nodes that were read")
+    except ResultsError as error:
+        findings = [Finding(HISTORY_CHECK, FindingStatus.INCONCLUSIVE, str(error))]
+    else:
+        findings = _check_history(saved, result)
+    # what failed or was inconclusive stays so if it can't be checked again
+    checked = {one.check for one in findings}
+    for one in findings_of(result) if result is not None else ():
+        if one.exit_code and one.check not in checked:
+            findings.append(replace(one, summary=f"as recorded, not checked again: {one.summary}"))
+    return findings
+
+
+def _check_history(saved: SavedHistory, result: ScenarioResult) -> list[Finding]:
+    history, findings = saved.history, list[Finding]()
+    if result.verification is not None and not saved.truncated:
+        violations = Violations()
+        verification = verify_again(history.log, replace(result.verification, asked=True), violations)
+        findings.append(replace(durability_finding(verification), evidence=violations.evidence(history)))
+    if (reads := result.reads_verdict) is not None and REGISTER_NAMESPACE not in saved.truncated:
+        findings.append(check_reads(history, strict=result.strict_reads, promise=(reads.promised, reads.promise))[1])
+    # in part of a history, a missing operation would look like a violation
+    findings += [truncation_finding(FindingStatus.INCONCLUSIVE)] if saved.truncated else run_checks(history)
+    nothing = "nothing to check: the run wrote nothing, and --check-reads was off"
+    return findings or [Finding(HISTORY_CHECK, FindingStatus.INCONCLUSIVE, nothing)]
