@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import re
 import shlex
+import sys
 from collections.abc import Sequence
 from dataclasses import dataclass
+from itertools import pairwise, takewhile
 
 import click
 from click.core import ParameterSource
@@ -15,7 +17,7 @@ from confman_tui.core.errors import UsageError
 from confman_tui.core.streams import write_result
 from confman_tui.settings.options import BY_NAME, SETTINGS
 from confman_tui.settings.resolution import Flags
-from confman_tui.settings.setting import ARGUMENT_USAGE, BENCH, DOCS, PROGRAM, SUBCOMMANDS, Setting
+from confman_tui.settings.setting import ARGUMENT_USAGE, BENCH, DOCS, NEEDS_CLUSTER, PROGRAM, SUBCOMMANDS, Setting
 from confman_tui.settings.values import boolean, closest
 from confman_tui.settings.values.input_text import with_suggestion
 
@@ -40,12 +42,17 @@ def _click_option(setting: Setting) -> click.Option:
 
 
 _NON_SETTING_FLAGS = ("--help", "--help-all", "--help-keys", "--help-thresholds", "--version")
+_SPAWN_RATE_FLAGS = ("--spawn-rate", "-r")
+"""Locust's users per second. It must not become ``--rate``, which would turn a copied command into another load."""
+_ENDPOINT = r"(?:https?://[^\s,]+|(?:[\w.-]+|\[[\w:.%]+\]):[0-9]{1,5}/?)"
+_ENDPOINT_LIST = re.compile(rf"{_ENDPOINT}(?:,{_ENDPOINT})*,?", re.IGNORECASE)
 _COMMAND_LINE = click.Command(
     PROGRAM,
     params=[
         # Flags may come before or after the command; whether the command takes them is checked afterwards.
         *(_click_option(setting) for setting in SETTINGS if not setting.env_only),
         *(click.Option([flag, "-h"] if flag == "--help" else [flag], is_flag=True) for flag in _NON_SETTING_FLAGS),
+        click.Option(_SPAWN_RATE_FLAGS),
         click.Argument(["words"], nargs=-1),
     ],
     add_help_option=False,
@@ -54,7 +61,7 @@ _COMMAND_LINE = click.Command(
 _FLAG_SYNONYMS = {
     **dict.fromkeys(("time", "run-time", "length", "period"), "duration"),
     **dict.fromkeys(("clients", "concurrency", "connections", "threads", "vus"), "users"),
-    **dict.fromkeys(("qps", "rps", "throughput", "spawn-rate"), "rate"),
+    **dict.fromkeys(("qps", "rps", "throughput"), "rate"),
     **dict.fromkeys(("endpoint", "servers", "url", "urls"), "nodes"),
     **dict.fromkeys(("val-size", "value-size"), "payload"),
 }
@@ -68,6 +75,7 @@ def parse(argv: Sequence[str]) -> ParsedCommandLine:
     if len(argv) > 1 and argv[0].lower() == DOCS and not {"-h", "--help", "--"} & set(argv):
         return ParsedCommandLine(DOCS, {}, words=tuple(argv[1:]))  # a flag is a word to look up
     argv, off = _expand_switch_values(argv)
+    _refuse_long_flags_with_one_dash(argv)
     try:
         context = _COMMAND_LINE.make_context(PROGRAM, list(argv))
     except click.NoSuchOption as error:
@@ -75,11 +83,18 @@ def parse(argv: Sequence[str]) -> ParsedCommandLine:
     except click.BadOptionUsage as error:
         raise UsageError(_wrong_value_message(error.option_name)) from None
     flags = {**_given_flags(context), **dict.fromkeys(off, False)}
-    command, *words = _command_and_arguments(context.params["words"])
-    if context.params["version"]:
+    words = list(context.params["words"])
+    first = words[0].lower() if words else ""
+    if first == "help" and words[1:] and words[1].lower() not in (*SUBCOMMANDS, "help"):
+        return ParsedCommandLine(DOCS, {}, words=tuple(words[1:]))
+    wants_help = first == "help" or (first in SUBCOMMANDS and first != DOCS and words[1:] == ["help"])
+    if wants_help:
+        words = [word for word in words if word.lower() in SUBCOMMANDS][:1]
+    if context.params["version"] or words == ["version"]:
         write_result(f"{PROGRAM} {__version__}")
         raise SystemExit(0)
-    if context.params["help"] or context.params["help_all"]:
+    command, words = _command_and_arguments(words)
+    if wants_help or context.params["help"] or context.params["help_all"]:
         from confman_tui.settings.help import help_text
 
         write_result(help_text(command, all_flags=context.params["help_all"]))
@@ -91,13 +106,39 @@ def parse(argv: Sequence[str]) -> ParsedCommandLine:
     if context.params["help_thresholds"]:
         return ParsedCommandLine(command, {}, help_thresholds=True)
     for name in flags:
-        takers = BY_NAME[name].commands
-        if command not in takers:
-            owners = " and ".join(_command_display_name(owner) for owner in (BENCH, *SUBCOMMANDS) if owner in takers)
-            raise UsageError(f"--{name} can't be used with {_command_display_name(command)}; it belongs to {owners}")
+        _require_command_takes(command, f"--{name}", BY_NAME[name].commands)
+    if (spawn_rate := context.params["spawn_rate"]) is not None:
+        _note_ignored_spawn_rate(command, spawn_rate)
     if locust_words:
         flags["locust-args"] = shlex.join(locust_words)
+    if words and command in NEEDS_CLUSTER:
+        flags["nodes"] = ",".join(str(one).strip(",") for one in (flags.get("nodes"), *words) if one)
+        words = []
     return ParsedCommandLine(command, flags, words=tuple(words))
+
+
+def _require_command_takes(command: str, flag: str, takers: frozenset[str]) -> None:
+    if command not in takers:
+        owners = " and ".join(_command_display_name(owner) for owner in (BENCH, *SUBCOMMANDS) if owner in takers)
+        raise UsageError(f"{flag} can't be used with {_command_display_name(command)}; it belongs to {owners}")
+
+
+def _note_ignored_spawn_rate(command: str, value: str) -> None:
+    _require_command_takes(command, "-r", BY_NAME["users"].commands)
+    if not re.fullmatch(r"[0-9]*\.?[0-9]+", value):
+        raise UsageError(_wrong_value_message("-r"))
+    note = "Locust's spawn rate (-r) has no effect, as all users start at once; --rate sets requests per second"
+    sys.stderr.write(f"{PROGRAM}: {note}\n")
+
+
+def _refuse_long_flags_with_one_dash(argv: Sequence[str]) -> None:
+    """Raise UsageError for a word such as ``-users``, which click would read as ``-u sers``."""
+    with_value = {flag for one in SETTINGS if not one.switch for flag in (one.flag, one.short, one.alias) if flag}
+    for before, word in pairwise(["", *takewhile(lambda word: word != "--", argv)]):
+        flag = word.partition("=")[0]
+        is_long = re.match("-[rtu][a-z]", flag) or (flag.startswith("-") and flag[1:] in BY_NAME)
+        if is_long and before not in with_value:
+            raise UsageError(_unknown_flag_message(flag, argv))
 
 
 def _split_off_locust_words(argv: Sequence[str]) -> tuple[Sequence[str], Sequence[str]]:
@@ -148,16 +189,15 @@ def _given_flags(context: click.Context) -> dict[str, str | bool | Sequence[str]
     return flags
 
 
-def _command_and_arguments(words: Sequence[str]) -> Sequence[str]:
-    if not words:
-        return [BENCH]
-    words = [words[0].lower() if words[0].lower() in SUBCOMMANDS else words[0], *words[1:]]
-    if words[0] in ARGUMENT_USAGE:
-        return words
-    stray = words[1:] if words[0] in SUBCOMMANDS else words
-    if stray:
-        raise UsageError(_unexpected_argument_message(stray[0]))
-    return words
+def _command_and_arguments(words: list[str]) -> tuple[str, list[str]]:
+    """Split off the command. The arguments of a command that needs a cluster are its endpoints."""
+    has_command = bool(words) and words[0].lower() in SUBCOMMANDS
+    command, arguments = (words[0].lower(), words[1:]) if has_command else (BENCH, words)
+    for word in () if command in ARGUMENT_USAGE else arguments:
+        if command not in NEEDS_CLUSTER or not _ENDPOINT_LIST.fullmatch(word):
+            hint = "; an endpoint is written HOST:PORT" if has_command and command in NEEDS_CLUSTER else ""
+            raise UsageError(_unexpected_argument_message(word) + hint)
+    return command, arguments
 
 
 def _command_display_name(command: str) -> str:
@@ -182,6 +222,8 @@ def _unknown_flag_message(option: str, argv: Sequence[str]) -> str:
 
 
 def _wrong_value_message(flag: str) -> str:
+    if flag in _SPAWN_RATE_FLAGS:
+        return f"{flag} is Locust's spawn rate, and needs a number"
     setting = BY_NAME.get(flag.removeprefix("--")) or next(
         (one for one in SETTINGS if flag in (one.short, one.alias)), None
     )

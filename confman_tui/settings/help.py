@@ -17,9 +17,11 @@ from confman_tui.settings.setting import (
     CHECK,
     CLEAN,
     COMPARE,
+    DEMO,
     DOCS,
     DRILL,
     EXPORT,
+    NEEDS_CLUSTER,
     PROGRAM,
     REPLAY,
     REPORT,
@@ -76,24 +78,11 @@ HELP_OVERRIDES = {
     },
 }
 """Descriptions of settings whose meaning or default differs in a command."""
+_CONNECTION_FLAGS = ("nodes", "api-key", "user", "ca-file", "cert", "key", "from-env", "context")
 _COMMON_FLAGS = {
     BENCH: (
-        *(
-            "demo",
-            "launch",
-            "nodes",
-            "api-key",
-            "tier",
-            "headless",
-            "scenario",
-            "workload",
-            "locustfile",
-            "users",
-            "duration",
-            "payload",
-            "rate",
-        ),
-        *("faults", "threshold", "label", "output-dir", "json"),
+        *("demo", "launch", "nodes", "headless", "scenario", "locustfile"),
+        *("users", "duration", "rate", "faults", "threshold"),
     ),
     DRILL: ("demo", "nodes", "api-key", "allow-faults", "fault", "rounds", "max-unavailable", "label", "json"),
     CAPACITY: ("demo", "nodes", "scenario", "workload", "threshold", "step", "max-rate", "workers", "label", "json"),
@@ -102,12 +91,19 @@ _COMMON_FLAGS = {
         *("fail-on", "label", "json"),
     ),
     SWEEP: ("demo", "nodes", "api-key", "entries", "payload", "duration", "repeat", "label", "json"),
+    STATUS: (*_CONNECTION_FLAGS, "discover", "compare-data", "json"),
+    WATCH: (*_CONNECTION_FLAGS, "discover", "for", "threshold", "listen", "headless", "json"),
+    CLEAN: (*_CONNECTION_FLAGS, "tier", "yes"),
+    WORKER: ("master", "worker-token", "nodes", "api-key", "ca-file", "cert", "key", "wait"),
+    DEMO: ("system", "launch", "demo-nodes", "demo-ports", "demo-election-timeout", "demo-rtt", "demo-data"),
 }
 """For commands with many flags: the settings that the short ``--help`` shows, in this order."""
 _SHORT_HELP = {
+    "demo": "start a demo cluster; --system etcd: real etcd",
+    "launch": "start your own build as a local cluster",
+    "ca-file": "CA bundle (PEM) for https endpoints",
     "nodes": "your cluster's endpoints",
     "api-key": "API key or token; prefer CONFMAN_BENCH_API_KEY",
-    "tier": "data to seed: small, large, xlarge or large-1mb",
     "scenario": "such as write-10u; all: the default scenarios",
     "users": "concurrent users; a list (1,10,50) runs a series",
     "duration": "length of a run, such as 30s or 2m",
@@ -115,7 +111,6 @@ _SHORT_HELP = {
     "rate": "requests per second (open loop)",
     "faults": "such as 'kill leader @10s for 8s'",
     "threshold": "such as 'write.p(99)<50ms'; exit 9 if it fails",
-    "output-dir": "results directory (default: results)",
     "workload": "a TOML file, ycsb-a, ycsb-b or kubernetes",
     "locustfile": "your own locustfile as a scenario (repeatable)",
     "fault": "kill (default), pause, rolling-restart …",
@@ -133,48 +128,49 @@ _FLAG_WIDTH = 26
 
 
 def help_text(command: str, *, all_flags: bool = False) -> str:
+    """Return the command's help, which fits 40 lines of 80 columns unless ``all_flags`` is set."""
     short = () if all_flags else _COMMON_FLAGS.get(command, ())
     formatter = click.HelpFormatter(max_width=10_000)
-    general = [("-h, --help", "show this help message and exit")]
-    if command in _COMMON_FLAGS:
-        whole = "list every flag, environment variable and exit code" if command == BENCH else "list every flag"
-        general.append(("--help-all", f"{whole}, and exit"))
+    _write_introduction(formatter, command)
+    if command == DOCS:
+        return formatter.getvalue().rstrip()
+    groups = (
+        [("most used", [_short_flag_row(BY_NAME[name], command) for name in short])] if short else _flag_groups(command)
+    )
+    width = min(_FLAG_WIDTH, max(len(left) for _, rows in groups for left, _ in rows))
+    for name, rows in groups:
+        with formatter.section(name):
+            formatter.write_dl([(f"{left:<{width}}", right) for left, right in rows], col_max=width)
+    if command == BENCH:
+        with formatter.section("commands"):
+            formatter.write_dl(list(SUBCOMMANDS.items()))
+        formatter.write("\nMore: help COMMAND, --help-all, --help-keys, --help-thresholds, --version\n")
+        formatter.write("" if short else _environment_and_exit_codes_text())
+    elif short:
+        formatter.write(f"\nEvery flag: {PROGRAM} {command} --help-all")
+    else:
+        formatter.write(f"\nEnvironment variables and exit codes: {PROGRAM} --help-all")
+    return formatter.getvalue().rstrip()
+
+
+def _write_introduction(formatter: click.HelpFormatter, command: str) -> None:
     if command == BENCH:
         formatter.write_usage(PROGRAM, "[flags] [COMMAND]", prefix="usage: ")
         formatter.write(
             "\n"
-            "Benchmark an etcd, Consul or Confman cluster and watch its elections under load.\n"
-            "Without a command or --headless, it opens the dashboard.\n\n"
-            f"Try it on a demo cluster:  {PROGRAM} --demo\n"
-            f"Check your own, read-only: {PROGRAM} status --nodes HOST:PORT\n"
-            f"Read the manual:           {PROGRAM} {DOCS}\n"
+            "Benchmark Confman, etcd, Consul or Vault, and watch its elections under load.\n"
+            f"Try the dashboard on a demo cluster:  {PROGRAM} --demo\n"
+            f"Check your own cluster, read-only:    {PROGRAM} {STATUS} HOST:PORT\n"
         )
-        general.append(("--help-keys", "list the key bindings and their names for the settings file, and exit"))
-        general.append(("--help-thresholds", "show the syntax and metrics of thresholds, and exit"))
-        general.append(("--version", "show program's version number and exit"))
+        return
+    arguments = "[HOST:PORT…]" if command in NEEDS_CLUSTER else ARGUMENT_USAGE.get(command, "")
+    formatter.write_usage(f"{PROGRAM} {command}", f"[flags] {arguments}".rstrip(), prefix="usage: ")
+    summary = SUBCOMMANDS[command]
+    formatter.write(f"\n{summary[0].upper()}{summary[1:]}.\n")
+    if command == DOCS:
+        formatter.write_text(f"The topics are {', '.join(docs.topics())}.")
     else:
-        summary = SUBCOMMANDS[command]
-        formatter.write_usage(
-            f"{PROGRAM} {command}", f"[flags] {ARGUMENT_USAGE.get(command, '')}".rstrip(), prefix="usage: "
-        )
-        formatter.write(f"\n{summary[0].upper()}{summary[1:]}.\n")
-        if command == DOCS:
-            formatter.write_text(f"The topics are {', '.join(docs.topics())}.")
-            return formatter.getvalue().rstrip()
         formatter.write(f"Manual: {PROGRAM} {DOCS} {_MANUAL_TOPIC_BY_COMMAND.get(command, 'commands')}\n")
-    groups = (
-        [("most used", [_short_flag_row(BY_NAME[name], command) for name in short])] if short else _flag_groups(command)
-    )
-    if command == BENCH:
-        groups.insert(len(short), ("commands", list(SUBCOMMANDS.items())))
-    width = min(_FLAG_WIDTH, max(len(left) for _, rows in groups for left, _ in rows))
-    for name, rows in [*groups, ("options", general)] if short else [("options", general), *groups]:
-        with formatter.section(name):
-            formatter.write_dl([(f"{left:<{width}}", right) for left, right in rows], col_max=width)
-    if all_flags or not short:
-        more = f"\nEnvironment variables and exit codes: {PROGRAM} --help-all"
-        formatter.write(_environment_and_exit_codes_text() if command == BENCH else more)
-    return formatter.getvalue()
 
 
 def _flag_groups(command: str) -> list[tuple[str, list[tuple[str, str]]]]:
@@ -186,9 +182,8 @@ def _flag_groups(command: str) -> list[tuple[str, list[tuple[str, str]]]]:
 
 
 def _short_flag_row(setting: Setting, command: str) -> tuple[str, str]:
-    if setting.name in HELP_OVERRIDES.get(command, {}) or setting.name not in _SHORT_HELP:
-        return flag_row(setting, command)
-    return f"{setting.flag} {setting.metavar}".rstrip(), _SHORT_HELP[setting.name]
+    usage, text = flag_row(setting, command)
+    return usage, text if setting.name in HELP_OVERRIDES.get(command, {}) else _SHORT_HELP.get(setting.name, text)
 
 
 def flag_row(setting: Setting, command: str) -> tuple[str, str]:

@@ -26,7 +26,7 @@ SUBCOMMANDS = {
     WORKER: "generate load for a benchmark on another machine",
     RUNS: "list, show, label or remove saved runs",
     COMPARE: "compare saved runs, or the runs of two labels",
-    REPORT: "write an HTML, Markdown or JUnit report of saved runs or two labels",
+    REPORT: "write an HTML, Markdown or JUnit report of runs or two labels",
     REPLAY: "replay a saved run in the dashboard",
     EXPORT: "export a run's terminal recording or operation history",
     CHECK: "check a saved run again, or a history file for linearizability",

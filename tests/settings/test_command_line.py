@@ -14,6 +14,7 @@ from confman_tui.core.errors import EXIT_CODES, UsageError
 from confman_tui.settings import resolve
 from confman_tui.settings.command_line import ParsedCommandLine, parse
 from confman_tui.settings.options import BY_NAME, SETTINGS
+from confman_tui.settings.setting import SUBCOMMANDS
 
 _SECRET = "S3cret-of-the-test"
 
@@ -63,6 +64,16 @@ def test_a_flag_with_a_usual_value_may_stand_alone():
         (["--Users", "5"], "did you mean --users?"),
         (["-x"], "unknown flag -x; confman-tui --help lists the flags"),
         (["-demo"], "unknown flag -demo; did you mean --demo?"),
+        (["-users", "5"], "unknown flag -users; did you mean --users?"),
+        (["-rate=5"], "unknown flag -rate; did you mean --rate?"),
+        ([f"-token={_SECRET}"], "unknown flag -token"),
+        (["report", "-format", "junit"], "did you mean --format?"),
+        (["-r", _SECRET], "-r is Locust's spawn rate, and needs a number"),
+        (["-r"], "-r is Locust's spawn rate, and needs a number"),
+        (["status", "-r", "5"], "-r can't be used with confman-tui status"),
+        (["-u"], "-u needs a value: N"),
+        (["status", _SECRET], "an endpoint is written HOST:PORT"),
+        (["demo", "a:1"], "neither a flag's value nor a command"),
         (["dril"], "did you mean drill?"),
         (
             ["benchmark"],
@@ -141,17 +152,58 @@ def test_help_names_every_flag_variable_and_exit_code(capsys, monkeypatch):
     assert max(map(len, text.splitlines())) <= 90
 
 
-@pytest.mark.parametrize("command", [[], ["drill"], ["sweep"]])
-def test_help_fits_a_page_and_points_to_help_all(command, capsys, monkeypatch):
+def help_of(argv, capsys):
+    with pytest.raises(SystemExit) as caught:
+        parse(argv)
+    assert caught.value.code == 0
+    return capsys.readouterr().out
+
+
+@pytest.mark.parametrize("command", [[], *([name] for name in SUBCOMMANDS)])
+def test_help_fits_40_lines_and_points_to_help_all(command, capsys, monkeypatch):
     monkeypatch.setenv("COLUMNS", "80")
-    with pytest.raises(SystemExit):
-        parse([*command, "--help"])
-    text = capsys.readouterr().out
-    assert len(text.splitlines()) <= 66
-    assert "--help-all" in text
-    for flag in re.findall(r"^  (--[a-z-]+)", text.partition("options:")[0], re.MULTILINE):
-        setting = BY_NAME[flag.removeprefix("--")]
-        assert (command or ["bench"])[0] in setting.commands
+    text = help_of([*command, "--help"], capsys)
+    assert len(text.splitlines()) <= 40
+    assert max(map(len, text.splitlines())) <= 80
+    assert "--help-all" in text or command == ["docs"]
+    for flag in re.findall(r"^  (?:-\w, )?(--[a-z-]+)", text, re.MULTILINE):
+        assert (command or ["bench"])[0] in BY_NAME[flag.removeprefix("--")].commands
+
+
+@pytest.mark.parametrize(
+    ("typed", "meant"),
+    [("help", ""), ("help help", ""), ("help drill", "drill"), ("HELP Runs rm", "runs"), ("status help", "status")],
+)
+def test_help_is_also_a_word(typed, meant, capsys):
+    assert help_of(typed.split(), capsys) == help_of([*meant.split(), "--help"], capsys)
+
+
+def test_help_on_another_word_looks_in_the_manual():
+    assert parse(["help", "exit", "codes"]) == ParsedCommandLine("docs", {}, words=("exit", "codes"))
+
+
+@pytest.mark.parametrize(
+    ("typed", "command", "nodes"),
+    [
+        ("status etcd-1:2379", "status", "etcd-1:2379"),
+        ("watch a:1,b:2 [::1]:3 https://c.example", "watch", "a:1,b:2,[::1]:3,https://c.example"),
+        ("clean --nodes a:1, b:2, c:3", "clean", "a:1,b:2,c:3"),
+        ("127.0.0.1:6100", "bench", "127.0.0.1:6100"),
+    ],
+)
+def test_endpoints_need_no_flag(typed, command, nodes):
+    assert parse(typed.split()) == ParsedCommandLine(command, {"nodes": nodes})
+
+
+def test_locusts_letters_are_taken_and_its_spawn_rate_is_no_request_rate(capsys):
+    parsed = parse(["-u", "10", "-r", "2", "-t1m30s", "-H", "http://a:1"])
+    settings = resolve(parsed.command, parsed.flags, {}).settings
+    assert (settings.users, settings.duration_s, settings.host, settings.rate) == (10, 90, "http://a:1", None)
+    assert "spawn rate (-r) has no effect" in capsys.readouterr().err
+
+
+def test_a_value_may_look_like_a_flag_with_one_dash():
+    assert parse(["--label", "-users"]).flags == {"label": "-users"}
 
 
 @pytest.mark.parametrize("command", ["demo", "clean", "drill", "worker"])

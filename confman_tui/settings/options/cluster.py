@@ -50,7 +50,9 @@ class ClusterOptions:
     up. ``poll_s`` is the health polling interval, and ``poll_alert_s`` the shorter interval during incidents. With
     ``discover``, addresses that members advertise are used too; ``from_env`` reads other clients' variables."""
 
-    host: str = _option("--host URL", NEEDS_CLUSTER, "first endpoint to contact", values.urls, "http://127.0.0.1:6100")
+    host: str = _option(
+        "--host URL", NEEDS_CLUSTER, "first endpoint to contact", values.urls, "http://127.0.0.1:6100", short="-H"
+    )
     """The first endpoint, not yet normalised (`confman_tui.clients.addresses`)."""
     nodes: str | None = _option(
         "--nodes URL,URL,URL",

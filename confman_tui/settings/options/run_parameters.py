@@ -36,6 +36,7 @@ class RunParameters:
         f"concurrent users, 1 to {values.MAX_USERS} (default: the scenario's; with --rate, enough for 2 s of "
         "requests or for a longer --request-timeout, up to 256); a list such as 1,10,50 runs a series",
         values.ascending_list_parser(values.integer_parser(1, values.MAX_USERS), "1,10,50,100"),
+        short="-u",
         listed=True,
         initial=None,
         saved=Saved("users", "{:,}"),
@@ -59,6 +60,7 @@ class RunParameters:
         BENCH_OR_SWEEP,
         "length of a run, such as 30s, 2m or 1h (default: the scenario's; 5s in a sweep)",
         parse_run_length,
+        short="-t",
         initial=None,
         saved=Saved(),
         editable=Editable("such as 30 or 2m", "per scenario"),
