@@ -72,6 +72,8 @@ class NodeStatus:
     version: str = ""
     not_ready: str = ""
     """Why the node takes no requests, such as ``sealed``."""
+    cluster_id: str = ""
+    """The same on all nodes of one cluster, and on no other node."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -136,7 +138,8 @@ class Plugin(ABC):
     reads_need_leader = True
     """Whether `get` fails on a node that has no working leader, so that a served `get` proves that the node works."""
     advice: Mapping[str, str] = {}
-    """What the user can do about an error, by a text within the first 100 characters of the response's body."""
+    """What the user can do about an error, by a text within the first 100 characters of the response's body, or
+    within `NodeStatus.not_ready`."""
     metrics_path = ""
     """The URL path of the nodes' Prometheus metrics; empty if there are none."""
     metrics: Mapping[str, str] = {}

@@ -45,7 +45,7 @@ class _EndpointReport:
         return self.status.member if self.status and not self.is_balancer else None
 
     def __str__(self) -> str:
-        if self.member_list is None:
+        if self.member_list is None or not self.member_list.members:
             return self.endpoint
         cluster = f"cluster {self.member_list.cluster_id}" if self.member_list.cluster_id else "servers"
         return f"{self.endpoint} ({cluster}: {', '.join(sorted(member.name for member in self.member_list.members))})"
@@ -57,7 +57,7 @@ async def read_membership(
     """Read the membership from the most up-to-date endpoint, or assume that the endpoints are the members. ``discover``
     adds endpoints for members that the user did not list. Raise MixedClustersError if two endpoints belong to different
     clusters or are the same member."""
-    if not isinstance(client.system, ListsMembers):
+    if not (isinstance(client.system, ListsMembers) or client.system.facts.is_plugin):
         return Membership.assumed(endpoints)
     reports = await asyncio.gather(*(_query_endpoint(client, url, timeout_s) for url in endpoints))
     membership = _membership_from_reports(reports)
@@ -115,7 +115,7 @@ async def _query_endpoint(client: ClusterClient, endpoint: str, timeout_s: float
         report.error = f"no response from {endpoint} within {timeout_s:g} s"
     except ClusterError as error:
         report.error = str(error)
-    return report
+    return report if isinstance(client.system, ListsMembers) else replace(report, error="")
 
 
 async def _is_balancer(client: ClusterClient, report: _EndpointReport) -> bool:
@@ -135,12 +135,14 @@ def _membership_from_reports(reports: Sequence[_EndpointReport]) -> Membership:
     balancers = tuple(report.endpoint for report in reports if report.is_balancer)
     proxies = (*(report.endpoint for report in reports if report.status and report.status.proxy), *balancers)
     best = max(reports, key=_freshness_sort_key)
-    assumed = replace(Membership.assumed(endpoints, best.error), proxies=proxies, balancers=balancers)
+    found = replace(Membership.assumed(endpoints, best.error), proxies=proxies, balancers=balancers)
     if best.member_list is None:
         learners = {report.endpoint for report in reports if report.status and report.status.learner}
-        members = (replace(member, voter=member.endpoint not in learners) for member in assumed.members)
-        return replace(assumed, members=tuple(members))
-    return assumed.updated(best.member_list, {report.endpoint: report.raft_id for report in reports if report.raft_id})
+        found = replace(found, members=tuple(replace(one, voter=one.endpoint not in learners) for one in found.members))
+    else:
+        found = found.updated(best.member_list, {one.endpoint: one.raft_id for one in reports if one.raft_id})
+    ready = [report for report in reports if report.status and report.status.ready]
+    return replace(found, is_one_cluster=bool(ready) and all(report.cluster_identity for report in ready))
 
 
 def _freshness_sort_key(report: _EndpointReport) -> tuple[int, ...]:

@@ -40,6 +40,8 @@ class Membership:
     """Endpoints at which different members responded at the start: load balancers, gateways and proxies."""
     counted: MemberCount | None = None
     """The size of the cluster, if its member list has no IDs."""
+    is_one_cluster: bool = False
+    """Whether all endpoints that named a leader at the start shared a cluster ID or a member list."""
 
     @classmethod
     def assumed(cls, endpoints: Sequence[str], unreadable: str = "") -> Membership:
@@ -89,7 +91,7 @@ class Membership:
         listed = Membership.assumed([url for url in self.endpoints if url not in self.proxies]).members
         names = (f"member-{number + 1}" for number in range(len(listed), count.members))
         members = (*listed, *(Member(name, name, name) for name in names))
-        return Membership(self.endpoints, members, proxies=self.proxies, balancers=self.balancers, counted=count)
+        return replace(self, members=members, reported=False, unreadable="", counted=count)
 
     @property
     def is_assumed(self) -> bool:

@@ -38,7 +38,7 @@ from confman_tui.systems.interface import (
 )
 from confman_tui.systems.json_list import JsonListing
 from confman_tui.systems.members import Member, MemberList
-from confman_tui.systems.vitals import Vitals
+from confman_tui.systems.vitals import Vitals, unsigned
 
 _T = TypeVar("_T")
 
@@ -51,6 +51,8 @@ _LEADER_REQUEST: Final = Request("GET", "/v1/status/leader")
 _SERVERS_REQUEST: Final = Request("GET", "/v1/operator/raft/configuration?stale")
 _SERVER_ID: Final = re.compile(r" ID:(\S+)")
 _STATUS_PERMISSION_ADVICE: Final = "it needs a token with agent:read (--api-key or CONFMAN_BENCH_API_KEY)"
+_MAX_ACL_ERROR_CHARS: Final = 400
+"""An ACL error names the missing permission last, after the token's ID."""
 _CLIENT_AGENT_STATUS_RETRIES: Final = 4
 _REFRESH_EVERY_POLLS: Final = 40
 """Term and voting status are re-read after this many polls without a change."""
@@ -172,7 +174,7 @@ class Consul:
             votes = f"Suffrage:Voter ID:{agent['Config']['NodeID']} " in raft["latest_configuration"]
             learns = f"Suffrage:Nonvoter ID:{agent['Config']['NodeID']} " in raft["latest_configuration"]
             servers = tuple(map(line, _SERVER_ID.findall(raft["latest_configuration"])))
-            version = line(agent["Config"]["Version"])
+            version, intended_voters = line(agent["Config"]["Version"]), unsigned(member["Tags"].get("expect"))
         except (ValueError, KeyError, TypeError, RecursionError):
             outcome = self.outcome(code, body)
             if outcome.meaning in UNKNOWN_CLIENT:
@@ -195,6 +197,7 @@ class Consul:
             learner=learns,
             vitals=consul_health.vitals_of(version, raft),
             connection_limit=_max_connections_per_client(agent),
+            intended_voters=intended_voters,
         )
 
     def members(self, body: bytes) -> MemberList:
@@ -225,7 +228,8 @@ class Consul:
         return datetime.fromisoformat(expiry).timestamp() if expiry else None
 
     def outcome(self, code: int, body: bytes | None) -> Outcome:
-        text = line((body or b"")[:200].decode("utf-8", "replace"), 100)
+        whole = line((body or b"")[:_MAX_ACL_ERROR_CHARS].decode("utf-8", "replace"), _MAX_ACL_ERROR_CHARS)
+        text = whole if "Permission denied" in whole else line(whole, 100)
         if code == 404 and not text:
             return Outcome(Meaning.MISSING, False)
         if code == 429 and _AUTOPILOT_HEALTH.match(body or b""):
@@ -403,7 +407,8 @@ class _StatusReader:
             return None
         self._consecutive_errors = 0
         leader = line(body.decode("utf-8", "replace")).strip('"') if code == 200 else ""
-        return replace(cached, ready=bool(leader), leader=leader or None)
+        detail = "" if code == 200 else "it reaches no server"
+        return replace(cached, ready=bool(leader), leader=leader or None, detail=detail, reaches_members=code == 200)
 
 
 class _Writer:

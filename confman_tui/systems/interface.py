@@ -156,6 +156,10 @@ class Status:
     """Health data such as log indexes and database size; None if the system has none or this status is cached."""
     detail: str = ""
     """The node's reason for not being ready, if it gives one."""
+    reaches_members: bool = True
+    """False for a proxy that gets no response from any member, and so knows nothing about the leader."""
+    intended_voters: int | None = field(default=None, compare=False)
+    """How many voters the cluster is configured to have; None if the node does not say."""
 
 
 class StatusError(ValueError):
@@ -272,9 +276,12 @@ class Facts:
 
     def explain(self, outcome: Outcome) -> str:
         """Return the server's reason for a refusal and the advice for it; empty if there is no advice."""
-        specific = (advice for part, advice in self.advice_by_reason.items() if part in outcome.text)
-        advice = next(specific, self.advice.get(outcome.meaning, ""))
+        advice = self.advice_on(outcome.text) or self.advice.get(outcome.meaning, "")
         return f"{outcome.text}; {advice}" if advice and outcome.text else advice
+
+    def advice_on(self, reason: str) -> str:
+        """Return the advice for a server's error text or its reason for not being ready; empty if there is none."""
+        return next((advice for part, advice in self.advice_by_reason.items() if part in reason), "")
 
     limits: HealthLimits = field(default_factory=HealthLimits)
     transfers_leadership: bool = False

@@ -55,11 +55,13 @@ class MemberList:
     cluster_id: str = ""
     count: MemberCount | None = None
     """Set instead of ``members`` if the list has no IDs."""
+    names: tuple[str, ...] = ()
+    """The addresses or names in a list without IDs."""
 
     @property
     def identity(self) -> tuple[str, ...]:
         """The cluster's ID or, without one, its members' IDs (as `Status.identity`)."""
-        return (self.cluster_id,) if self.cluster_id else tuple(member.id for member in self.members)
+        return (self.cluster_id,) if self.cluster_id else tuple(member.id for member in self.members) or self.names
 
 
 @runtime_checkable

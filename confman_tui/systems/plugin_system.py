@@ -5,6 +5,7 @@ from __future__ import annotations
 import inspect
 from collections.abc import Sequence
 from contextlib import suppress
+from dataclasses import replace
 from typing import Final, NoReturn
 
 from confman_tui import plugin as public
@@ -272,7 +273,8 @@ class _StatusReader:
                 self._set_next_request(self._steps.send(cached))
         except StopIteration as end:
             status: Status = end.value
-            return status
+            # Where members are listed by ID, those IDs tell the clusters apart.
+            return replace(status, identity=()) if status.member and self._system.guard.supports("members") else status
         except PluginCallError as error:
             if error.intended:
                 raise StatusError(f"is not usable: {error}", foreign=False) from None
@@ -292,7 +294,8 @@ def member_list(found: Sequence[public.Member]) -> MemberList:
     if not 0 < (voters := sum(bool(one.voter) for one in found)) <= len(found) <= MAX_MEMBERS:
         raise ClusterError(f"the cluster lists no voter, or more than {MAX_MEMBERS} members")
     if any(_printable_id(one.id) is None for one in found):
-        return MemberList((), count=MemberCount(len(found), voters))
+        names = tuple(filter(None, (line(one.url, 200) or line(one.name) for one in found)))
+        return MemberList((), count=MemberCount(len(found), voters), names=names)
     named = [(_printable_id(one.id) or "", one) for one in found]
     return MemberList(
         tuple(
@@ -318,4 +321,5 @@ def _convert_status(reported: public.NodeStatus) -> Status:
     version = line(reported.version)
     vitals = Vitals(version, unsigned(reported.commit_index), unsigned(reported.applied_index))
     term, detail = unsigned(reported.term), line(reported.not_ready)
-    return Status(leads, leader is not None, term, leader, own, version, vitals=vitals, detail=detail)
+    identity = tuple(filter(None, [line(reported.cluster_id)]))
+    return Status(leads, leader is not None, term, leader, own, version, identity, vitals=vitals, detail=detail)

@@ -26,7 +26,8 @@ class Vault(Plugin):
     forwards_requests = True
     advice: Mapping[str, str] = {
         "check-and-set parameter required": "the mount has cas_required, which rules out plain writes: name another "
-        "KV mount with --system-option mount=PATH"
+        "KV mount with --system-option mount=PATH",
+        "sealed": "unseal it with `vault operator unseal`",
     }
 
     def __init__(self) -> None:
@@ -63,17 +64,24 @@ class Vault(Plugin):
         node = response.json()
         if not node["ha_enabled"]:
             raise PluginError("high availability is off; only Vault with Raft storage is supported")
-        seal = yield Request("GET", "/v1/sys/seal-status", cached=True)
+        seal = (yield Request("GET", "/v1/sys/seal-status", cached=True)).json()
         return NodeStatus(
             leader=node.get("leader_address"),
             is_leader=node.get("is_self", False),
             commit_index=node.get("raft_committed_index"),
             applied_index=node.get("raft_applied_index"),
-            version=seal.json()["version"],
+            version=seal["version"],
+            cluster_id=seal.get("cluster_id", ""),
         )
 
     def members(self) -> Steps[Sequence[Member]]:
         response = yield Request("GET", "/v1/sys/storage/raft/configuration")
+        if response.status == 404:
+            storage = (yield Request("GET", "/v1/sys/seal-status")).json().get("storage_type", "other")
+            raise PluginError(
+                f"Vault on {storage} storage has no Raft of its own; status, watch and runs work, "
+                "but for the quorum and for faults, give the storage's servers as --nodes"
+            )
         return [Member(voter=server["voter"]) for server in response.json()["data"]["config"]["servers"]]
 
     def token_ttl(self) -> Steps[float | None]:

@@ -98,6 +98,14 @@ def test_a_node_that_names_an_old_leader_is_stale_and_no_split_brain():
     assert (health.state, [one.kind for one in health.findings]) == ("degraded", ["member_not_ready"])
 
 
-def test_two_leaders_that_both_serve_are_a_split_brain():
-    (finding,) = health_of(observed(counted(3, 3), {A: A, B: B, C: A})).contradictions
+def test_of_two_leaders_that_both_serve_the_one_without_a_majority_is_named():
+    health = health_of(observed(counted(3, 3), {A: A, B: B, C: A}))
+    (finding,) = health.contradictions
+    assert finding.text.startswith("two leaders in one cluster: :6200 claims to lead, but can't write")
+    assert (finding.kind, "restart it" in finding.advice) == ("split_brain", True)
+    assert [member.evidence.agrees for member in health.members] == [True, False, True]
+
+
+def test_two_leaders_that_both_serve_without_a_known_majority_are_a_split_brain():
+    (finding,) = health_of(observed(counted(5, 5), {A: A, B: B, C: A})).contradictions
     assert finding.text.startswith("split brain: (:6100, :6300) and (:6200)")

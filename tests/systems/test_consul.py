@@ -171,3 +171,11 @@ def test_a_list_of_servers_that_is_refused_is_not_needed_and_not_asked_for_again
 )
 def test_autopilots_report_of_an_unhealthy_server_is_no_throttling(body, meaning):
     assert CONSUL.outcome(429, body).meaning is meaning
+
+
+def test_an_acl_error_keeps_the_permission_that_is_missing():
+    text = (
+        "rpc error making call: Permission denied: token with AccessorID '6a1253d2-1785-24fd-91c2-f8e78c745511' "
+        "lacks permission 'key:write' on \"bench-small-000/key-1\""
+    )
+    assert CONSUL.outcome(403, text.encode()) == (Meaning.FORBIDDEN, True, text)

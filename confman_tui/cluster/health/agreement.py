@@ -112,7 +112,8 @@ class ContradictionFinder:
         lists = self._member_list_conflicts(members, membership, now)
         # Two leaders that serve under contradicting lists are no momentary difference, and one finding is enough.
         (split if lists else suspects).update(serving_apart)
-        return self._data_conflicts() | (_split_brain_conflicts(responding, split) or lists), suspects
+        deposed = {} if lists else _deposed_leader_conflicts(responding, split, membership)
+        return self._data_conflicts() | (deposed or _split_brain_conflicts(responding, split) or lists), suspects
 
     def _compare_revisions(self, one: EndpointReports, other: EndpointReports) -> bool:
         """Record whether two members differ in revision at one applied index; return True if that is not yet sure."""
@@ -151,6 +152,23 @@ class ContradictionFinder:
         others = ", ".join(name for name in counts if name not in odd) or "each other"
         text = f"the data of {', '.join(odd)} has diverged from {others} ({next(iter(pairs.values()))})"
         return dict.fromkeys(odd, (Problem.DATA_DIVERGED, text))
+
+
+def _deposed_leader_conflicts(
+    responding: Sequence[EndpointReports], leaders: set[str], membership: Membership
+) -> dict[str, Conflict]:
+    """Return a conflict for each of these serving leaders that the majority does not follow. Only without terms: there,
+    a server that has missed its own replacement stays active and serves what it has."""
+    polls = {one.name: one.poll for one in responding if one.poll and one.poll.term is None}
+    followed = [
+        name
+        for name in leaders & polls.keys()
+        if membership.spare_votes(poll.node for poll in polls.values() if poll.leader == polls[name].leader) >= 0
+    ]
+    text = "two leaders in one cluster: {} claims to lead, but can't write, because the majority follows {}"
+    if len(followed) != 1:
+        return {}
+    return {name: (Problem.SPLIT_BRAIN, text.format(name, *followed)) for name in leaders.difference(followed)}
 
 
 def _split_brain_conflicts(responding: Sequence[EndpointReports], leaders: set[str]) -> dict[str, Conflict]:

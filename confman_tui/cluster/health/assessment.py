@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import replace
 from functools import cache
@@ -105,8 +106,10 @@ def _split_brain_and_divergence_findings(members: Sequence[MemberHealth]) -> Ite
         "the right list: stop the others, wipe them and add them anew.",
         Problem.DATA_DIVERGED: "Remove the member whose data is wrong, wipe its data directory, and add it anew.",
     }
-    for kind, text in dict.fromkeys(filter(None, (member.evidence.conflict for member in members))):
-        yield HealthFinding(kind, Severity.CRITICAL, text, advice[kind])
+    alone = "It may serve old data: restart it. If it was forced to be a cluster of its own, wipe it and add it anew."
+    for (kind, text), count in Counter(filter(None, (member.evidence.conflict for member in members))).items():
+        is_deposed_leader = kind is Problem.SPLIT_BRAIN and count == 1
+        yield HealthFinding(kind, Severity.CRITICAL, text, alone if is_deposed_leader else advice[kind])
 
 
 def _outage_findings(health: ClusterHealth, has_leader: bool, may_serve: bool) -> Iterator[HealthFinding]:

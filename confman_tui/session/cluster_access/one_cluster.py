@@ -16,7 +16,8 @@ _FOLLOWING = frozenset((NodeState.FOLLOWER,))
 
 
 async def require_one_cluster(monitor: Monitor, *, writing: bool) -> None:
-    """Raise UsageError if the endpoints differ in cluster ID or leader, or if ``writing`` to learners only."""
+    """Raise UsageError if the endpoints differ in cluster ID or, without one, in leader, or if ``writing`` to learners
+    only."""
     membership = monitor.membership
     for node in monitor.view.nodes:
         if node.other_cluster:
@@ -25,8 +26,8 @@ async def require_one_cluster(monitor: Monitor, *, writing: bool) -> None:
         raise UsageError(f"{membership.endpoints[0]} is a learner, which takes no requests: add a voter to --nodes")
     if writing and monitor.facts.is_plugin and not membership.serving:
         require_matching_ids(monitor.view, *monitor.view_machine.reported_ids)
-    if membership.reported:
-        return
+    if membership.reported or membership.is_one_cluster:
+        return  # leaders that differ are then a finding of the health check
     within_s = MAX_ELECTION_TIMEOUTS_TO_AGREE * monitor.facts.longest_election_timeout_s
     names = monitor.view_machine.names
     if await monitor.wait_for(lambda view: not _nodes_disagreeing_on_leader(view, names, writing), within_s):
