@@ -241,7 +241,8 @@ def _show_manual(words: Sequence[str]) -> int:
             check_terminal_supports_tui(os.environ)
             from confman_tui.tui.screens.manual import ManualApp
 
-            return ManualApp(found[0].topic, themes.last_chosen_theme(), found[0].number).run_until_exit()
+            best = found[0]
+            return ManualApp(best.topic, themes.last_chosen_theme(), best.number, best.explanation).run_until_exit()
     write_result(plain_result(found))
     return errors.EXIT_OK
 

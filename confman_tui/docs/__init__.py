@@ -4,14 +4,53 @@ from __future__ import annotations
 
 import re
 from collections.abc import Sequence
+from dataclasses import dataclass
+from functools import cache
 from pathlib import Path
 
 from confman_tui.core.errors import UsageError
 
 FOLDER = Path(__file__).parent
-INDEX = "index"
-_LINK = re.compile(r"\[([^]]+)\]\((?:([a-z-]+)\.md)?(?:#[\w-]+)?\)")
-"""A link within the manual: its text, and its topic unless that is the same page."""
+INDEX, GLOSSARY = "index", "glossary"
+_LINK = re.compile(r"\[([^]]+)\]\((?:([a-z-]+)\.md)?(?:#([\w-]+))?\)")
+"""A link within the manual: its text, its topic unless that is the same page, and its section's anchor."""
+_COUNT_OR_UNIT = re.compile(r"^[\d,]+ (?!%)|,? (?:ms|s|mb|b)$|(?<=[a-z]),? %$")
+
+
+@dataclass(frozen=True, slots=True)
+class Explanation:
+    """A line of the glossary, and the section of the manual that says more."""
+
+    terms: str
+    text: str
+    topic: str
+    anchor: str
+    """Empty for the top of the page."""
+
+    def __str__(self) -> str:
+        return f"{self.terms}: {self.text}"
+
+
+def explain(word: str) -> Explanation | None:
+    """Return the glossary's line on a tile, column, warning or verdict. Case, hyphens, the plural, a leading count
+    (``3 lost writes``) and a trailing unit (``p99 ms``) don't matter."""
+    return _glossary(FOLDER).get(_glossary_key(word))
+
+
+def _glossary_key(term: str) -> str:
+    words = re.split(r"[-_\s]+", _COUNT_OR_UNIT.sub("", term.lower().strip()))
+    return " ".join(word.removesuffix("s") for word in words)
+
+
+@cache
+def _glossary(folder: Path) -> dict[str, Explanation]:
+    page = read_page(GLOSSARY) if (folder / f"{GLOSSARY}.md").exists() else ""
+    found = {}
+    for terms, meaning in re.findall(r"^\| (.+?) \| (.+) \|$", page, flags=re.MULTILINE):
+        if link := _LINK.search(meaning):
+            line = Explanation(terms, without_links(meaning).replace("`", ""), link[2], link[3] or "")
+            found |= dict.fromkeys(map(_glossary_key, terms.split(", ")), line)
+    return found
 
 
 def read_page(topic: str) -> str:
@@ -21,7 +60,7 @@ def read_page(topic: str) -> str:
 
 
 def topics() -> list[str]:
-    return list(dict.fromkeys([INDEX, *(topic for _, topic in _LINK.findall(read_page(INDEX)) if topic)]))
+    return list(dict.fromkeys([INDEX, *(topic for _, topic, _ in _LINK.findall(read_page(INDEX)) if topic)]))
 
 
 def topic_of(words: Sequence[str]) -> str:

@@ -7,6 +7,8 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from difflib import get_close_matches
 from functools import cache
+from itertools import pairwise, takewhile
+from operator import itemgetter
 
 from confman_tui import docs
 from confman_tui.core.errors import UsageError
@@ -14,7 +16,10 @@ from confman_tui.core.errors import UsageError
 _HEADING = re.compile(r"(#+) (.+)")
 _FIRST_LINK = re.compile(r"\]\(([a-z-]+\.md)?(?:#([\w-]+))?\)")
 _COMMANDS_PAGE, _FLAGS_PAGE = "commands", "settings"
+_REFERENCE_PAGES = frozenset({"formats", _FLAGS_PAGE, docs.GLOSSARY, docs.INDEX})
+"""Pages of lists, which mention most words without explaining them."""
 _MAX_OTHER_SECTIONS = 5
+_FILLER_WORDS = frozenset({"a", "an", "the", "how", "what", "why", "do", "does", "i", "is", "to", "my", "of", "mean"})
 
 
 @dataclass(frozen=True, slots=True)
@@ -29,6 +34,10 @@ class Section:
     lines: tuple[str, ...]
     matching_line: str = ""
     """In a search's result, the first line that has the words."""
+    explanation: str = ""
+    """In a search's best result, the glossary's line on the words."""
+    excerpt_of: tuple[str, ...] = ()
+    """The words searched for, if the section only mentions them, so that most of it is about something else."""
 
     @property
     def anchor(self) -> str:
@@ -60,22 +69,52 @@ def _split_page(topic: str, page: str) -> Sequence[Section]:
 
 def search(query: str) -> list[Section]:
     """Return the sections for ``query``, best first: a page of that name, the section of a command, a heading, the
-    row of a flag, a part of a heading, and then the sections that mention it most often."""
+    glossary's link, the row of a flag, a part of a heading, and then mentions. Lists come after explanations."""
     words = " ".join(query.lower().split())
     if not words.strip("-"):
         return []
     sections = [section for topic in docs.topics() for section in sections_of(topic)]
-    mentions = {section: _mentions(section, words) for section in sections}
     named, partly_named = _sections_by_heading(words, sections)
-    ranked = [
+    line = None if words.startswith("-") else docs.explain(words)
+    titled = [
         *(one for one in sections if not one.number and one.topic == words.replace(" ", "-").removesuffix(".md")),
         *_command_sections(words, sections),
-        *named,
-        *(section for section in sections if section.topic == _FLAGS_PAGE and _defines_flag(section, words)),
-        *partly_named,
-        *sorted((one for one in sections if mentions[one]), key=lambda one: -len(mentions[one])),
     ]
-    return [replace(one, matching_line=next(iter(mentions[one]), "")) for one in dict.fromkeys(ranked)]
+    about = [
+        *titled,
+        *(one for one in named if not _is_reference(one)),
+        *(_linked_sections(line.topic, line.anchor, sections) if line else ()),
+        *(section for section in sections if section.topic == _FLAGS_PAGE and _defines_flag(section, words)),
+        *named,
+        *sorted(partly_named, key=_is_reference),
+    ]
+    found = {one: replace(one, matching_line=next(iter(_mentions(one, words)), "")) for one in about}
+    for section, parts in _mentioning_sections(words, sections):
+        found.setdefault(section, replace(section, matching_line=_mentions(section, parts[0])[0], excerpt_of=parts))
+    ranked = list(found.values())
+    if line and ranked and not titled:
+        ranked[0] = replace(ranked[0], explanation=str(line))
+    return ranked
+
+
+def _is_reference(section: Section) -> bool:
+    return section.topic in _REFERENCE_PAGES
+
+
+def _mentioning_sections(phrase: str, sections: Sequence[Section]) -> list[tuple[Section, tuple[str, ...]]]:
+    """Return the sections that have the phrase, and those that have each of its words, with what they have."""
+    words = tuple(word for word in phrase.rstrip("?").split() if word not in _FILLER_WORDS)
+    scored = []
+    for parts in dict.fromkeys(filter(None, ((phrase,), words))):
+        for section in sections:
+            if count := min(len(_mentions(section, part)) for part in parts):
+                together = sum(all(part in line.lower() for part in parts) for line in section.lines)
+                scored.append(((_is_reference(section), parts != (phrase,), -together, -count), section, parts))
+    return [(section, parts) for _, section, parts in sorted(scored, key=itemgetter(0))]
+
+
+def _linked_sections(topic: str, anchor: str, sections: Sequence[Section]) -> list[Section]:
+    return [one for one in sections if one.topic == topic and anchor == (one.anchor if one.number else "")]
 
 
 def _sections_by_heading(words: str, sections: Sequence[Section]) -> tuple[list[Section], list[Section]]:
@@ -124,9 +163,7 @@ def _command_sections(command: str, sections: Sequence[Section]) -> Iterator[Sec
         for rest in (rest for first, rest in _rows(table) if f"`{command}`" in first):
             if (link := _FIRST_LINK.search(rest)) is not None:
                 topic = (link[1] or _COMMANDS_PAGE).removesuffix(".md")
-                yield from (
-                    one for one in sections if one.topic == topic and link[2] == (one.anchor if one.number else None)
-                )
+                yield from _linked_sections(topic, link[2] or "", sections)
             yield table
 
 
@@ -141,15 +178,26 @@ def look_up(words: Sequence[str]) -> list[Section]:
 
 
 def plain_result(found: Sequence[Section]) -> str:
-    """Return the best section with its subsections for a pipe, and name the next best ones. A page is printed whole."""
+    """Return the best section for a pipe, below the glossary's line, and name the next best ones. A page is printed
+    whole, and a section with its subsections, only if the words are its name."""
     best = found[0]
-    if not best.number:
+    is_part = bool(best.excerpt_of or best.explanation)
+    if not (best.number or is_part):
         return docs.plain_text(best.topic)
-    lines: list[str] = []
-    for section in sections_of(best.topic)[best.number :]:
-        if lines and section.level <= best.level:
-            break
-        lines += [f"{'#' * section.level} {section.heading}", *section.lines]
+    lines = [best.explanation, ""] if best.explanation else []
+    lines += [f"{'#' * best.level} {best.heading}", *_without_other_rows(best)]
+    for section in takewhile(lambda one: one.level > best.level, sections_of(best.topic)[best.number + 1 :]):
+        if best.number and not best.excerpt_of:
+            lines += [f"{'#' * section.level} {section.heading}", *section.lines]
     others = "; ".join(one.title for one in found[1 : 1 + _MAX_OTHER_SECTIONS])
     source = f"From docs {best.topic}." + (f" See also {others}." if others else "")
     return docs.plain_links("\n".join(lines)) + f"\n\n{source}"
+
+
+def _without_other_rows(section: Section) -> Iterator[str]:
+    """Yield the section's lines. Of a list that only mentions the words, leave out the rows without them."""
+    words = section.excerpt_of if _is_reference(section) else ()
+    for line, following in pairwise((*section.lines, "")):
+        is_row = line.startswith("| ") and not following.startswith("|-")
+        if not (words and is_row) or any(word in line.lower() for word in words):
+            yield line

@@ -23,7 +23,7 @@ def test_the_index_needs_no_topic_and_no_valid_settings(small_manual, capsys, mo
     assert capsys.readouterr().out == "# Manual\n\nFaults, [a site](https://example.com/a.md) and flags.\n"
 
 
-@pytest.mark.parametrize("words", [["nothing"], ["../docs/faults"], ["faults", "flags"]])
+@pytest.mark.parametrize("words", [["nothing"], ["../docs/faults"], ["faults", "nothing"]])
 def test_an_unknown_topic_gets_the_topics(small_manual, capsys, words):
     assert cli.main(["docs", *words]) == 2
     assert capsys.readouterr() == (
@@ -46,6 +46,32 @@ def test_an_unknown_topic_gets_the_topics(small_manual, capsys, words):
 def test_a_command_a_heading_or_a_flag_gets_its_section(capsys, words, first_line):
     assert cli.main(["docs", *words]) == 0
     assert capsys.readouterr().out.splitlines()[0] == first_line
+
+
+@pytest.mark.parametrize(
+    ("words", "start"),
+    [
+        ("p99", "p99, p50"),
+        ("lost", "lost, lost writes"),
+        ("indeterminate", "indeterminate: A write without a clear response"),
+        ("kill follower", "## Injecting faults"),
+        ("how do I kill a follower?", "## Injecting faults"),
+    ],
+)
+def test_an_ordinary_word_gets_a_short_explanation_and_no_schema(capsys, words, start):
+    assert cli.main(["docs", *words.split()]) == 0
+    text = capsys.readouterr().out
+    assert text.startswith(start)
+    assert len(text.splitlines()) <= 60
+    assert "| field |" not in text
+
+
+def test_a_field_gets_only_its_rows_of_the_schema(capsys):
+    assert cli.main(["docs", "schema_version"]) == 0
+    head, *rows = (line for line in capsys.readouterr().out.splitlines() if line.startswith("| "))
+    assert head.startswith("| field |")
+    assert rows
+    assert all("schema_version" in row for row in rows)
 
 
 def test_a_misspelled_heading_gets_a_suggestion(capsys):

@@ -41,6 +41,19 @@ async def test_links_lead_to_their_section_and_backspace_leads_back(small_manual
     assert app.crash is None
 
 
+async def test_a_word_of_the_glossary_is_explained_above_its_section_until_the_reader_moves_on():
+    app = ManualApp("start")
+    async with app.run_test(size=(80, 24)) as pilot:
+        await pilot.press("slash", *"phantom", "enter")
+        await until(lambda: app.screen is app.screen_stack[0], "the page")
+        _, explained_at = await shown(app, "Rejected writes")
+        _, section_at = await shown(app, "After a run, its writes are read back")
+        assert explained_at < section_at
+        await pilot.press("backspace")
+        await until(lambda: not any("Rejected writes" in row.text for row in shown_rows(app)), "no explanation")
+    assert app.crash is None
+
+
 async def test_keys_alone_reach_every_topic(small_manual):
     app = ManualApp("index")
     async with app.run_test(size=(80, 24)) as pilot:

@@ -11,7 +11,7 @@ from typing import ClassVar
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.screen import ModalScreen
-from textual.widgets import Footer, MarkdownViewer
+from textual.widgets import Footer, MarkdownViewer, Static
 
 from confman_tui import docs
 from confman_tui.core import signals
@@ -23,7 +23,7 @@ from confman_tui.tui.textual_hacks import CrashRecordingApp, ScreenUnderDialogs
 
 MIN_WIDTH_FOR_CONTENTS = 140
 """In a terminal at least this wide, the table of contents is shown when the manual opens."""
-_REFERENCE_TABLE_PATTERN = re.compile(r"^\| (?:flag|field|column) \|.*\n\|-.*\n((?:\|.*\n)+)", re.MULTILINE)
+_REFERENCE_TABLE_PATTERN = re.compile(r"^\| (?:flag|field|column|term) \|.*\n\|-.*\n((?:\|.*\n)+)", re.MULTILINE)
 
 
 def compact_tables(page: str) -> str:
@@ -42,6 +42,8 @@ class PageViewer(MarkdownViewer):
     def __init__(self) -> None:
         super().__init__(open_links=False)
         self.topic = ""
+        self.explanation = Static(id="explanation", markup=False)
+        """The glossary's line on the word that led here, for the screen to show above the page."""
         self._back_stack: list[tuple[str, float]] = []
         self._pending_scroll: Callable[[], object] | None = None
 
@@ -57,10 +59,10 @@ class PageViewer(MarkdownViewer):
         self._remember_position()
         await self._open_page(topic, partial(self.document.goto_anchor, anchor))
 
-    async def go_to_heading(self, topic: str, number: int) -> None:
+    async def go_to_heading(self, topic: str, number: int, explanation: str = "") -> None:
         """Open a page at the heading with this number, from 0."""
         self._remember_position()
-        await self._open_page(topic, partial(self._scroll_to_heading, number) if number else None)
+        await self._open_page(topic, partial(self._scroll_to_heading, number) if number else None, explanation)
 
     def _scroll_to_heading(self, number: int) -> None:
         for *_, block_id in self.document.table_of_contents[number : number + 1]:
@@ -75,8 +77,10 @@ class PageViewer(MarkdownViewer):
             topic, scroll_y = self._back_stack.pop()
             await self._open_page(topic, partial(self.scroll_to, y=scroll_y, animate=False, immediate=True))
 
-    async def _open_page(self, topic: str, scroll: Callable[[], object] | None) -> None:
+    async def _open_page(self, topic: str, scroll: Callable[[], object] | None, explanation: str = "") -> None:
         self._pending_scroll = None
+        self.explanation.update(explanation)
+        self.explanation.display = bool(explanation)
         if topic != self.topic:
             self.topic = topic
             await self.document.update(compact_tables(docs.read_page(topic)))
@@ -94,7 +98,10 @@ class PageViewer(MarkdownViewer):
 
 class ManualScreen(ScreenUnderDialogs[None], ModalScreen[None]):
     AUTO_FOCUS = "Markdown"
-    DEFAULT_CSS = "ManualScreen { background: $surface; MarkdownTableOfContents { max-width: 44; } }"
+    DEFAULT_CSS = """
+    ManualScreen { background: $surface; MarkdownTableOfContents { max-width: 44; } }
+    ManualScreen #explanation { background: $panel; padding: 0 2; }
+    """
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("slash", "search", "search"),
         Binding("t", "topics", "topics"),
@@ -103,23 +110,24 @@ class ManualScreen(ScreenUnderDialogs[None], ModalScreen[None]):
         Binding("escape,q", "close", "close"),
     ]
 
-    def __init__(self, topic: str = docs.INDEX, heading_number: int = 0) -> None:
+    def __init__(self, topic: str = docs.INDEX, heading_number: int = 0, explanation: str = "") -> None:
         super().__init__()
-        self._first_heading = topic, heading_number
+        self._first_place = topic, heading_number, explanation
         self.viewer = PageViewer()
 
     def compose(self) -> ComposeResult:
+        yield self.viewer.explanation
         yield self.viewer
         yield Footer(show_command_palette=False)
 
     async def on_mount(self) -> None:
         self.viewer.show_table_of_contents = self.app.size.width >= MIN_WIDTH_FOR_CONTENTS
-        await self.viewer.go_to_heading(*self._first_heading)
+        await self.viewer.go_to_heading(*self._first_place)
 
     def action_search(self) -> None:
         async def on_chosen(section: Section | None) -> None:
             if section is not None:
-                await self.viewer.go_to_heading(section.topic, section.number)
+                await self.viewer.go_to_heading(section.topic, section.number, section.explanation)
 
         self.app.push_screen(SearchDialog(), on_chosen)
 
@@ -156,13 +164,13 @@ class ManualApp(CrashRecordingApp):
     ENABLE_COMMAND_PALETTE = False
     BINDINGS: ClassVar[list[BindingType]] = [Binding("ctrl+c", "quit", show=False, priority=True)]
 
-    def __init__(self, topic: str, theme: str | None = None, heading_number: int = 0) -> None:
+    def __init__(self, topic: str, theme: str | None = None, heading_number: int = 0, explanation: str = "") -> None:
         super().__init__()
-        self._first_heading = topic, heading_number
+        self._first_place = topic, heading_number, explanation
         self.theme = theme or self.theme
 
     def get_default_screen(self) -> ManualScreen:
-        return ManualScreen(*self._first_heading)
+        return ManualScreen(*self._first_place)
 
     def copy(self, text: str, label: str) -> None:
         """Copy ``text`` to the clipboard; ``label`` is unused."""

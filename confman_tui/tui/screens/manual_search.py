@@ -41,7 +41,8 @@ class SearchDialog(Dialog[Section]):
     def on_input_changed(self, event: Input.Changed) -> None:
         self._found = search(event.value)[:_MAX_RESULTS]
         options = [
-            Option(Content.assemble((one.title, "bold"), (f"  {one.matching_line}", "dim"))) for one in self._found
+            Option(Content.assemble((one.title, "bold"), (f"  {one.explanation or one.matching_line}", "dim")))
+            for one in self._found
         ]
         if event.value.strip() and not options:
             options = [Option("nothing found", disabled=True)]
