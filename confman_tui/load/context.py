@@ -140,7 +140,8 @@ class RunContext:
             self.schedule.stop(now())
 
     def begin(self, started: float, seconds: float | None) -> None:
-        """Start an open loop's schedule at ``started``, for ``seconds`` (None: until the run ends)."""
+        """Start the warm-up and an open loop's schedule at ``started``, for ``seconds`` (None: until the run ends)."""
+        self.writes.warmup_ends = started + self.plan.warmup_s
         if self.schedule is not None:
             self.schedule.begin(started, inf if seconds is None else started + seconds)
 

@@ -109,6 +109,9 @@ class RunPlan(RunParameters):
     """Whether Locust's ``_stats_history.csv`` has rows for each kind of request (`CsvFiles`)."""
     key_space: KeySpace | None = None
     """The keys that overwrites, deletes, lists and compare-and-swaps work on; None until they are seeded."""
+    warmup_keys: tuple[tuple[str, str], ...] = ()
+    """The (namespace, key) pairs that the warm-up overwrites in place of its puts and deletes, so that the store stays
+    as full as it was; none until they are seeded."""
     routing: Routing = Routing.HEALTHY
 
     @property

@@ -211,6 +211,7 @@ def manifest_fields_of(result: ScenarioResult) -> dict[str, Any]:
         "ended": outcome.ended,
         "stopped_early": outcome.stopped_early,
         "duration_s": result.duration_s,
+        "entries_before": result.entries_before if result.entries_before >= 0 else None,
         "figures": scenario_run_metrics(result),
     }
     if (usage := result.watch) is not None:

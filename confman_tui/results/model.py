@@ -38,6 +38,8 @@ class Trend:
 
     first_rps: float
     last_rps: float
+    piled_up_keys: int = 0
+    """The keys that the run added, if its throughput fell and they made the store much fuller."""
 
 
 @dataclass(frozen=True, slots=True)

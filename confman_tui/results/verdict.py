@@ -154,7 +154,10 @@ def _threshold_reasons(result: ScenarioResult, *, has_unmeasured_run: bool) -> I
 
 def not_steady_text(trend: Trend) -> str:
     direction = "climbed" if trend.last_rps > trend.first_rps else "fell"
-    return f"{Reason.NOT_STEADY}: throughput {direction} from {rate(trend.first_rps)} to {rate(trend.last_rps)} req/s"
+    text = f"{Reason.NOT_STEADY}: throughput {direction} from {rate(trend.first_rps)} to {rate(trend.last_rps)} req/s"
+    if trend.piled_up_keys:
+        text += f" as the run's own {trend.piled_up_keys:,} keys piled up; --workload ycsb-a overwrites keys instead"
+    return text
 
 
 def generator_bound_reasons(result: ScenarioResult) -> Iterator[ExitReason]:

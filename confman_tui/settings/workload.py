@@ -16,6 +16,8 @@ MAX_LEASES = 10_000
 MAX_SEEDED_BYTES = 512 * MB
 MAX_LISTED_VALUE_BYTES = 32 * KB
 """The max value size in a workload with list operations, because Confman leaves 64 KB values out of a list response."""
+MAX_WARMUP_KEYS = 16
+"""A warm-up writes at most this many keys, which is little even beside the smallest tier."""
 MIN_UNIQUE_VALUE_BYTES = 16
 """The minimum size in bytes at which each written value can be unique."""
 
@@ -37,6 +39,7 @@ class OperationKind(StrEnum):
 
 READ_KINDS = frozenset((OperationKind.GET, OperationKind.LIST))
 WRITE_KINDS = frozenset(OperationKind) - READ_KINDS
+KINDS_THAT_CHANGE_KEY_COUNT = (OperationKind.PUT, OperationKind.DELETE)
 _KINDS_NEEDING_KEYS = (OperationKind.GET, OperationKind.OVERWRITE, OperationKind.DELETE, OperationKind.LIST)
 
 

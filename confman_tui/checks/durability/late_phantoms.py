@@ -46,11 +46,17 @@ class RefusedWrites:
         return self._log.read_back_write_count()
 
     async def add_run(
-        self, run: str, log: OperationLog, payload_bytes: int, entries_before: int, phantoms: Collection[str]
+        self,
+        run: str,
+        log: OperationLog,
+        payload_bytes: int,
+        entries_before: int,
+        phantoms: Collection[str],
+        warmup_keys: Collection[tuple[str, str]] = (),
     ) -> None:
         """Add a run's refused writes, whose values must all differ. ``run`` is the name under which its phantoms are
         reported. ``entries_before`` is the cluster's key count before the run. ``phantoms`` has the ``namespace/key``
-        of the phantoms that are already known."""
+        of the phantoms that are already known. ``warmup_keys`` are left out, since their values may repeat."""
         self._known_phantoms |= set(phantoms)
         self._payload_bytes = max(self._payload_bytes, payload_bytes)
         self._max_cluster_keys = max(self._max_cluster_keys, entries_before + log.read_back_write_count())
@@ -58,7 +64,8 @@ class RefusedWrites:
             async for write in iterate_cooperatively(
                 log.writes(namespace, WriteOutcome.REFUSED, WriteOutcome.NOT_SENT)
             ):
-                if write.kind is Kind.DELETE:  # it has no value that could appear
+                # a delete has no value that could appear
+                if write.kind is Kind.DELETE or (namespace, write.key) in warmup_keys:
                     continue
                 # the field of the node holds the run, so that a phantom can be attributed to it
                 self._log.extend([replace(write, node=run)])
@@ -78,9 +85,13 @@ class RefusedWrites:
         reader = NodeReader(client, nodes, self._payload_bytes, stop)
         others = self._max_cluster_keys // max(1, len(self._log.namespaces))
         for namespace in self._log.namespaces:
+            keys = 0
             async with aclosing(slices_of(self._log, namespace, None, others)) as key_slices:
                 async for key_slice in key_slices:
                     await self._find_phantoms_in(reader, key_slice, all_nodes, result)
+                    keys += len(key_slice.expectations)
+            # one read checks all writes of a key
+            result.write_count -= self._log.read_back_write_count(namespace) - keys
         if result.read_count == result.write_count:
             self.unread_count = 0
 

@@ -13,7 +13,7 @@ from confman_tui.history.operation import Kind
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load.operations.reads_and_writes import Mutation, WriteMaker
 from confman_tui.load.run_model import RunPlan
-from confman_tui.settings.workload import OperationKind
+from confman_tui.settings.workload import MAX_WARMUP_KEYS, OperationKind
 from confman_tui.systems import SYSTEMS
 from confman_tui.systems.cas import MALFORMED, Swaps, Versioned
 from confman_tui.systems.interface import Meaning, Outcome, Read, Request
@@ -45,19 +45,21 @@ class CasRequests:
         self._system: Swaps = system
         self._read = system.read
         self._keys = keys
-        self._payload = writes.make_payload
+        self._writes = writes
         self._choose_key_number = key_chooser(keys.count, plan.workload.distribution)
         self._cached_states: dict[int, _CounterState | None] = {}
 
     def next(self) -> tuple[OperationKind, _Increment | _CounterRead]:
         """Return (operation kind, request): an increment of a random counter, or a read if its state is unknown."""
         number = self._choose_key_number()
+        if self._writes.is_warming_up:  # a counter's first swap adds a key
+            number %= MAX_WARMUP_KEYS
         namespace, key = self._keys.namespaces.counters, self._keys.name(number)
         seen = self._cached_states.get(number, _ABSENT)
         on_state = partial(self._update_cache, number, seen)
         if seen is None:
             return OperationKind.GET, _CounterRead(self._read(namespace, key), self._system, on_state)
-        value = counter_text(seen.value + 1, self._payload(b"").decode())
+        value = counter_text(seen.value + 1, self._writes.make_payload(b"").decode())
         request = self._system.swap(namespace, key, seen.revision, value)
         return OperationKind.CAS, _Increment(namespace, key, request, seen.value, self._system, on_state)
 

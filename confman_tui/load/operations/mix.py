@@ -10,7 +10,7 @@ from confman_tui.load.operations.cas_requests import CasRequests
 from confman_tui.load.operations.key_requests import KeyRequests
 from confman_tui.load.operations.reads_and_writes import WriteMaker
 from confman_tui.load.run_model import RunPlan
-from confman_tui.settings.workload import OperationKind
+from confman_tui.settings.workload import KINDS_THAT_CHANGE_KEY_COUNT, OperationKind
 from confman_tui.systems.interface import Read, Request
 from confman_tui.workloads.keyspace import weighted_chooser
 
@@ -44,7 +44,13 @@ def request_factories(plan: RunPlan, reads: Sequence[Read], writes: WriteMaker) 
         makers[OperationKind.LIST] = lambda: (OperationKind.LIST, keys.list())
         if OperationKind.CAS in plan.workload.mix:
             makers[OperationKind.CAS] = CasRequests(plan, plan.key_space, writes).next
+    for kind in makers.keys() & KINDS_THAT_CHANGE_KEY_COUNT if plan.warmup_keys else ():
+        makers[kind] = _overwriting_in_warmup(kind, makers[kind], writes)
     return makers
+
+
+def _overwriting_in_warmup(kind: OperationKind, usual: RequestFactory, writes: WriteMaker) -> RequestFactory:
+    return lambda: (kind, writes.next_in_warmup()) if writes.is_warming_up else usual()
 
 
 def weighted_mix(

@@ -7,7 +7,9 @@ import random
 from binascii import b2a_base64
 from collections.abc import Callable, Iterable
 from functools import partial
+from itertools import cycle
 
+from confman_tui.core.clock import now
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.write_outcome import WriteOutcome, bytes_digest
 from confman_tui.load.run_model import RunPlan
@@ -106,14 +108,22 @@ class Write(Mutation):
         return self._writer.is_done(body, self._confirmation)
 
 
+class _WarmupWrite(Write):
+    kind = Kind.OVERWRITE
+
+
 class WriteMaker:
-    """Builds writes to keys that were never used before."""
+    """Builds writes to keys that were never used before, and those of the warm-up."""
 
     def __init__(self, plan: RunPlan, *, digests: bool) -> None:
         """With ``digests``, each value's digest is computed, so that the write can be verified later."""
         system = SYSTEMS[plan.access.system]
         self._writers = tuple((name, system.writer(name, "key-")) for name in plan.namespaces)
-        self._token = new_key_token(plan.keys)
+        writer_of = dict(self._writers)
+        self._warmup_keys = cycle([(name, key.removeprefix("key-"), writer_of[name]) for name, key in plan.warmup_keys])
+        self.warmup_ends = 0.0
+        """When the warm-up ends, on the program's clock."""
+        self._token = new_key_token((*plan.keys, *plan.warmup_keys))
         self._sequence = 0
         sizes = plan.workload.size_weights(plan.payload_bytes)
         makers = [payload_factory(plan.payload_kind, size) for size in sizes]
@@ -135,6 +145,14 @@ class WriteMaker:
         unique = f"{self._token}{number:07x}"
         namespace, writer = self._writers[number % len(self._writers)]
         return Write(namespace, unique, writer, *(self._constant_value or self._value_and_digest(unique.encode())))
+
+    @property
+    def is_warming_up(self) -> bool:
+        return now() < self.warmup_ends
+
+    def next_in_warmup(self) -> Write:
+        """Return a write to the next of `RunPlan.warmup_keys`."""
+        return _WarmupWrite(*next(self._warmup_keys), *(self._constant_value or self.next_value()))
 
     def next_value(self) -> tuple[bytes, int]:
         """Return an encoded value that no other write has, and its digest."""

@@ -32,8 +32,9 @@ class TrendDetector:
             return
         self._rates_by_users_and_target.setdefault((sample.users, sample.rate), array("d")).append(sample.ok / seconds)
 
-    def trend(self) -> Trend | None:
-        """Return the first and last rate, each the median of a tenth of the run; None if the run was steady."""
+    def trend(self, keys_before: int = 0, added_keys: int = 0) -> Trend | None:
+        """Return the first and last rate, each the median of a tenth of the run; None if the run was steady. The run
+        began with ``keys_before`` keys, and wrote ``added_keys`` new ones."""
         rates = max(self._rates_by_users_and_target.values(), key=len, default=array("d"))
         if len(rates) < _MIN_SECONDS:
             return None
@@ -46,4 +47,6 @@ class TrendDetector:
             or sum(fast) - sum(slow) <= _MIN_DEVIATIONS * math.sqrt(sum(fast) + sum(slow))
         ):
             return None
-        return Trend(median(rates[:tenth]), median(rates[-tenth:]))
+        first, last = median(rates[:tenth]), median(rates[-tenth:])
+        piled_up = last < first and keys_before + added_keys >= TREND_FACTOR * keys_before
+        return Trend(first, last, added_keys if piled_up else 0)

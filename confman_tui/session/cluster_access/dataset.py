@@ -28,7 +28,7 @@ from confman_tui.settings.tiers import (
     namespaces_of,
     workload_namespaces,
 )
-from confman_tui.settings.workload import OperationKind, Workload
+from confman_tui.settings.workload import MIN_UNIQUE_VALUE_BYTES, OperationKind, Workload
 from confman_tui.storage.files.output_folder import os_error_text
 from confman_tui.workloads.data import key_registry, removal, seeding
 from confman_tui.workloads.data.lease import RELEASE_TIMEOUT_AFTER_STOP_S, TierLease
@@ -295,6 +295,12 @@ class Dataset:
             self._client, self._leader, self.namespaces, count, self.seeded_value_bytes, progress, self._stop
         )
         self.keys = (*self.keys, *more)
+
+    async def seed_warmup_keys(self, count: int) -> tuple[tuple[str, str], ...]:
+        """Create keys for one run's warm-up to overwrite; fewer after a stop. They go with the run's other writes."""
+        return await seeding.seed_more_keys(
+            self._client, self._leader, self.namespaces, count, MIN_UNIQUE_VALUE_BYTES, lambda *_: None, self._stop
+        )
 
     async def remove_extra_keys(self) -> None:
         """Remove the keys written by `seed_extra_keys`, even after a stop."""

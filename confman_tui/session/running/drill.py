@@ -47,7 +47,7 @@ LOAD_STARTUP_S = 0.5
 
 
 async def run_drill(session: Session, warmup_s: float = 0.0) -> DrillEnded | None:
-    """Run the drill, with ``warmup_s`` more of its load before the first round, and write its files; None if it was
+    """Run the drill, with ``warmup_s`` seconds of warm-up before its first round, and write its files; None if it was
     stopped before it began. Raises UsageError for an impossible fault or user count, and ClusterError if there is no
     leader, a node is down, or seeding fails."""
     load = session.settings.drill_scenario
@@ -62,7 +62,7 @@ async def run_drill(session: Session, warmup_s: float = 0.0) -> DrillEnded | Non
         )
     session.begin_activity()
     plan = await _plan_drill(session)
-    run = await _prepare_load(session)
+    run = await _prepare_load(session, warmup_s)
     ended: DrillEnded | None = None
     if run is not None and await run.streams.start(session.stop_requested):
         rounds = f"{plan.rounds} round{'s' if plan.rounds != 1 else ''} of {plan.kind}"
@@ -79,7 +79,7 @@ async def run_drill(session: Session, warmup_s: float = 0.0) -> DrillEnded | Non
     return ended
 
 
-async def _prepare_load(session: Session) -> ScenarioRun | None:
+async def _prepare_load(session: Session, warmup_s: float) -> ScenarioRun | None:
     """Seed the data and prepare the load's run; return None if the user stopped the drill."""
     if session.stopping():
         return None
@@ -88,7 +88,7 @@ async def _prepare_load(session: Session) -> ScenarioRun | None:
     if await session.cluster.wait_for_leader() is None or session.stopping():
         return None
     load = replace(
-        plan_for(session, session.settings.drill_scenario), scenario=DRILL_NAME, duration_s=None, warmup_s=0.0
+        plan_for(session, session.settings.drill_scenario), scenario=DRILL_NAME, duration_s=None, warmup_s=warmup_s
     )
     run = await new_run(session, load)
     return None if session.stopping() else run

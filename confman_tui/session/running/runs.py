@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import time
 from collections.abc import Awaitable, Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
@@ -27,6 +28,7 @@ from confman_tui.session.running.locustfiles import (
     reject_unsupported_locustfile_options,
     with_locustfile_loaded,
 )
+from confman_tui.session.running.warmup import recount_keys_after_warmup, with_warmup_keys_seeded
 from confman_tui.session.saving.run_recorder import MAX_STOP_DELAY_S, ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.settings import Settings
@@ -229,6 +231,7 @@ async def new_run(
     )
     if plan.workload.locustfile:  # on a small machine, its import can delay the polls
         await session.cluster.monitor.wait_for_normal_polling(NORMAL_POLLING_TIMEOUT_S, session.stopping)
+    plan = await with_warmup_keys_seeded(session, plan)
     await session.cluster.generator_monitor.prepare_run()
     entries_before = await session.cluster.count_keys(plan.workload) or 0  # None after a stop: the run will not begin
     space = await session.cluster.dataset.fetch_free_quota() if plan.write_share else QuotaSpace()
@@ -319,10 +322,12 @@ def as_current_run(session: Session, run: ScenarioRun) -> Iterator[None]:
     cluster.incidents.load_changed()
     cluster.read_check.begin(run.plan.scenario)
     canaries = asyncio.create_task(write_canaries(cluster, run), name="canaries")
+    recount = asyncio.create_task(recount_keys_after_warmup(cluster, run), name="key count")
     try:
         yield
     finally:
         canaries.cancel()
+        recount.cancel()
         session.set_run(None)
         run.streams.close()
         cluster.read_check.abort()
@@ -347,13 +352,16 @@ class _LogOnlyRecorder:
 async def write_canaries(cluster: ClusterConnection, run: ScenarioRun) -> None:
     """Write canaries (unique keys that are never overwritten) until the load of a verified run has ended, if its
     workload overwrites or deletes keys. Reading an overwritten key back shows only its last write, which can hide lost
-    Raft log entries; a lost canary is always noticed by the durability check."""
+    Raft log entries; a lost canary is always noticed by the durability check. A warm-up overwrites too, and gets
+    canaries if the run has a fault schedule."""
     keys, monitor = run.plan.key_space, cluster.monitor
     masks_losses = run.plan.workload.request_share(*WRITE_KINDS - {OperationKind.PUT})
     # a locustfile's writes are not recorded, so without the probe there would be nothing to read back
     unprobed = run.plan.workload.locustfile and run.settings.probe_s == 0
-    if not ((keys is not None and masks_losses) or unprobed) or run.settings.verify.mode == "off":
+    throughout = (keys is not None and masks_losses) or unprobed
+    if not (throughout or (run.plan.warmup_keys and run.faults.schedule)) or run.settings.verify.mode == "off":
         return
+    warmup_ends = time.monotonic() + run.plan.warmup_s
     # Without nodes of its own to try, the probe writes only when it is nudged.
     probe = WriteProbe(
         cluster.client,
@@ -366,7 +374,7 @@ async def write_canaries(cluster: ClusterConnection, run: ScenarioRun) -> None:
     )
     probe.start()
     try:
-        while run.outcome is None:
+        while run.outcome is None and (throughout or time.monotonic() < warmup_ends):
             if (endpoint := monitor.view.write_endpoint) is not None:
                 probe.write_now(endpoint)
             await asyncio.sleep(CANARY_INTERVAL_S)

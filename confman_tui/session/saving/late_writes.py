@@ -45,7 +45,9 @@ class LateWriteCheck:
 
     async def add_run(self, run: ScenarioRun, log: OperationLog, phantoms: set[str]) -> None:
         """Remember a just verified run's rejected writes. ``phantoms`` are their keys already known to be applied."""
-        await self._rejected_writes.add_run(run.stem, log, run.plan.payload_bytes, run.entries_before, phantoms)
+        await self._rejected_writes.add_run(
+            run.stem, log, run.plan.payload_bytes, run.entries_before, phantoms, run.plan.warmup_keys
+        )
         if len(self._rejected_writes):
             self._runs[run.stem] = run
 

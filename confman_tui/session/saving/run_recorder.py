@@ -52,6 +52,7 @@ from confman_tui.settings import Settings
 from confman_tui.settings.fault_schedule import Schedule, format_schedule
 from confman_tui.settings.scenarios import Target, name_with_users
 from confman_tui.settings.values import MAX_RATE, MIN_RATE
+from confman_tui.settings.workload import OperationKind
 from confman_tui.storage.files.timeline_csv import downtime_mark, election_mark
 from confman_tui.storage.runs.run_folder import RunFolder
 from confman_tui.storage.runs.writer import ResultWriter
@@ -340,7 +341,8 @@ class ScenarioRun:
         if planned_stop and not aborted:
             outcome = replace(outcome, stopped_early=False)
         began = outcome.started - self.plan.warmup_s
-        trend = None if self.faults.cycles else self._trend.trend()
+        puts = None if self.plan.workload.locustfile else outcome.operations.get(OperationKind.PUT)
+        trend = None if self.faults.cycles else self._trend.trend(self.entries_before, puts.ok if puts else 0)
         written_bytes = self.plan.payload_bytes if outcome.writes_ok else 0
         result = ScenarioResult(
             name=self.name,

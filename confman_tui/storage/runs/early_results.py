@@ -96,7 +96,6 @@ def _run_manifest(result: ScenarioResult) -> Manifest:
         payload_bytes=result.payload_bytes,
         reads=result.reads,
         warmup_s=result.warmup_s,
-        entries_before=result.entries_before,
         request_timeout_s=result.request_timeout_s,
         **manifest_fields_of(result),
     )

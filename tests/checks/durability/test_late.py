@@ -5,9 +5,10 @@ import asyncio
 from confman_tui.checks.durability.late_phantoms import LatePhantomResult, RefusedWrites
 from confman_tui.clients.client import ClusterClient
 from confman_tui.history.log import OperationLog
+from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.write_outcome import WriteOutcome, value_digest
 from confman_tui.history.write_verdict import Breach
-from tests.support.operations import put
+from tests.support.operations import log_of, put
 from tests.support.three_servers import Trio
 
 SPACES = ("bench-small-000", "bench-small-001")
@@ -75,3 +76,15 @@ async def test_unreadable_keys_are_counted():
                 2,
                 2,
             )
+
+
+async def test_refused_writes_of_one_key_take_one_read_and_those_of_the_warm_up_none():
+    def refused(key, value):
+        return Operation(Kind.OVERWRITE, SPACES[0], key, value, 1, 2, "node", REFUSED)
+
+    late, log = RefusedWrites(), log_of(refused("item", 1), refused("item", 2), refused("warm", 3))
+    await late.add_run("run", log, 16, 100, (), [(SPACES[0], "warm")])
+    assert len(late) == 2
+    async with Trio() as trio:
+        reading = await reading_of(late, trio, 0, 1, 2)
+    assert (reading.read_count, reading.write_count, late.unread_count) == (1, 1, 0)

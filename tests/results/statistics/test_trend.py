@@ -9,7 +9,7 @@ import pytest
 from confman_tui.results.model import Trend
 from confman_tui.results.statistics.repeats import merge_repeats
 from confman_tui.results.statistics.trend import TrendDetector
-from confman_tui.results.verdict import verdict_of
+from confman_tui.results.verdict import not_steady_text, verdict_of
 from confman_tui.storage.files.scenario_json import result_from, scenario_document
 from tests.support import result_samples
 
@@ -69,3 +69,23 @@ def test_the_verdict_warns_also_after_saving_and_after_a_steady_repeat():
         verdict = verdict_of(result)
         assert (str(verdict), verdict.exit_code) == ("passed with warnings: not steady", 0)
         assert verdict.reasons[0].text.startswith("not steady: throughput climbed from 259")
+
+
+@pytest.mark.parametrize(
+    ("rates", "keys_before", "added_keys", "blames_keys"),
+    [
+        ([1000, 900, 700, 600, 500], 100, 3700, True),
+        ([1000, 900, 700, 600, 500], 100_000, 3700, False),
+        ([1000, 900, 700, 600, 500], 100, 0, False),
+        ([500, 600, 700, 900, 1000], 100, 3700, False),
+    ],
+)
+def test_a_rate_that_falls_as_the_runs_keys_pile_up_names_a_load_that_overwrites(
+    rates, keys_before, added_keys, blames_keys
+):
+    detector = TrendDetector()
+    for rate in rates:
+        detector.add(second(rate))
+    text = not_steady_text(detector.trend(keys_before, added_keys))
+    assert ("as the run's own 3,700 keys piled up; --workload ycsb-a overwrites" in text) == blames_keys
+    assert ("keys" in text) == blames_keys

@@ -24,7 +24,7 @@ from confman_tui.load.workers.protocol.envelope import Stats
 from confman_tui.load.workers.protocol.messages import SecondCounted, WritesReported, sanitize_text
 from confman_tui.settings.tiers import is_benchmark_namespace
 from confman_tui.settings.values import MAX_PAYLOAD, MAX_RATE, MAX_SWEEP_KEYS, MAX_USERS
-from confman_tui.settings.workload import MAX_KEYS, MAX_LIST_SIZE, WRITE_KINDS, OperationKind
+from confman_tui.settings.workload import MAX_KEYS, MAX_LIST_SIZE, MAX_WARMUP_KEYS, WRITE_KINDS, OperationKind
 
 MAX_CLOCK_ERROR_S = 5.0
 """The max error of a worker's clock after its offset is corrected."""
@@ -49,6 +49,7 @@ class WorkerReportChecker:
         self._share = share
         self._namespaces = frozenset(plan.namespaces)
         self._key_space = plan.key_space
+        self._warmup_keys = frozenset(plan.warmup_keys)
         self._kinds = {Kind[kind.name] for kind in plan.workload.mix if kind in WRITE_KINDS}
         self._match_own_key = re.compile(rf"key-{re.escape(share.token)}[0-9a-f]{{7}}").fullmatch
         self._last_second_number = 0
@@ -107,6 +108,8 @@ class WorkerReportChecker:
     def _writes_assigned_key(self, write: Operation) -> bool:
         if write.kind is Kind.PUT:
             return write.namespace in self._namespaces and self._match_own_key(write.key) is not None
+        if write.kind is Kind.OVERWRITE and (write.namespace, write.key) in self._warmup_keys:
+            return True
         keys = self._key_space
         return write.kind in self._kinds and keys is not None and keys.contains(write.namespace, write.key)
 
@@ -164,6 +167,8 @@ def _has_plausible_limits(plan: RunPlan) -> bool:
         and plan.csv_prefix is None
         and len(plan.keys) <= _MAX_SEEDED_KEYS
         and len(plan.namespaces) <= _MAX_NAMESPACES
+        and len(plan.warmup_keys) <= MAX_WARMUP_KEYS
+        and all(name in plan.namespaces and re.fullmatch("key-[0-9a-f]{12}", key) for name, key in plan.warmup_keys)
     )
 
 

@@ -1,0 +1,37 @@
+"""Keeps a run's warm-up from changing how full the store is, because a fuller store is often slower."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+from dataclasses import replace
+
+from confman_tui.core.errors import ConfmanTuiError
+from confman_tui.load.run_model import RunPlan
+from confman_tui.session.cluster_access.connection import ClusterConnection
+from confman_tui.session.saving.run_recorder import ScenarioRun
+from confman_tui.session.session import Session
+from confman_tui.settings.workload import KINDS_THAT_CHANGE_KEY_COUNT, MAX_WARMUP_KEYS, OperationKind
+
+_RECOUNT_LEAD_S = 0.25
+"""Keys are counted this long before the measurement starts, so that counting does not slow it down."""
+
+
+async def with_warmup_keys_seeded(session: Session, plan: RunPlan) -> RunPlan:
+    """Seed the few keys that the warm-up overwrites in place of its puts and deletes, and return the plan with them."""
+    workload = plan.workload
+    if workload.locustfile or not (plan.warmup_s and workload.request_share(*KINDS_THAT_CHANGE_KEY_COUNT)):
+        return plan
+    return replace(plan, warmup_keys=await session.cluster.dataset.seed_warmup_keys(min(plan.users, MAX_WARMUP_KEYS)))
+
+
+async def recount_keys_after_warmup(cluster: ClusterConnection, run: ScenarioRun) -> None:
+    """Correct the run's key count at the end of a warm-up that may add keys: a locustfile's, or one with counters. The
+    earlier count stays if the cluster does not respond."""
+    workload = run.plan.workload
+    if not (run.plan.warmup_s and (workload.locustfile or OperationKind.CAS in workload.mix)):
+        return
+    await asyncio.sleep(run.plan.warmup_s - _RECOUNT_LEAD_S)
+    if (node := cluster.monitor.view.write_endpoint) is not None:
+        with contextlib.suppress(ConfmanTuiError):
+            run.entries_before = await cluster.dataset.count_keys(node, workload)

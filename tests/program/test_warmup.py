@@ -1,0 +1,53 @@
+"""A warm-up leaves the store as full as it found it, and a result's keys are those at the measurement's start."""
+
+import json
+
+import pytest
+
+from tests.support.program import run
+
+pytestmark = pytest.mark.heavy
+
+DEMO = ["--headless", "--demo", "--demo-ports", "auto", "--demo-nodes", "1", "--demo-election-timeout", "150-300"]
+
+
+def measured(home, *flags):
+    """The last scenario's JSON, which its manifest must agree with."""
+    done = run([*DEMO, "--warmup", "1", "--duration", "0.3", "--json", *flags], home)
+    assert done.returncode == 0, done.stderr
+    results = json.loads(done.stdout)["scenarios"]
+    manifests = [json.loads(path.read_text()) for path in home.glob("results/runs/*/run.json")]
+    assert sorted(one["entries_before"] for one in manifests) == sorted(one["entries_before"] for one in results)
+    return results
+
+
+@pytest.mark.parametrize("workers", ["0", pytest.param("2", marks=pytest.mark.slow)])
+def test_the_warm_up_of_a_scenario_adds_one_key_for_each_user(tmp_path, workers):
+    writes, reads = measured(tmp_path, "--scenario", "write-stress-10u", "--scenario", "read-1u", "--workers", workers)
+    assert writes["entries_before"] == 110
+    assert writes["opening"]["requests"] > 10
+    # requests that were in flight when the warm-up ended are measured, and have added no key
+    assert 110 + writes["requests"] - 20 <= reads["entries_before"] <= 110 + writes["requests"]
+    assert (writes["verification"]["lost"], reads["failures"]) == (0, 0)
+
+
+def test_the_warm_up_of_a_workload_deletes_nothing(tmp_path):
+    (tmp_path / "drain.toml").write_text("users = 2\nkeys = 20\n[operations]\ndelete = 1\n")
+    (result,) = measured(tmp_path, "--workload", "drain.toml", "--duration", "0.001")
+    assert result["entries_before"] == 20
+    assert result["verification"]["acknowledged"] > result["requests"] + 20, "deletes of missing keys would not count"
+
+
+def test_keys_that_a_locustfile_adds_in_its_warm_up_are_counted(tmp_path):
+    (tmp_path / "own.py").write_text(
+        "import os\nfrom locust import HttpUser, constant, task\n"
+        "class Writer(HttpUser):\n"
+        "    wait_time = constant(0.01)\n"
+        "    @task\n"
+        "    def write(self):\n"
+        "        self.count = getattr(self, 'count', 0) + 1\n"
+        "        path = f'/api/v1/namespaces/bench-small-000/config/own-{self.count % 5}'\n"
+        "        self.client.put(path, json={'value': 'x'}, headers={'X-Api-Key': os.environ['BENCH_API_KEY']})\n"
+    )
+    (result,) = measured(tmp_path, "-f", "own.py", "--users", "1", "--warmup", "3")
+    assert result["entries_before"] == 105
