@@ -45,7 +45,7 @@ def _glossary_key(term: str) -> str:
 @cache
 def _glossary(folder: Path) -> dict[str, Explanation]:
     page = read_page(GLOSSARY) if (folder / f"{GLOSSARY}.md").exists() else ""
-    found = {}
+    found: dict[str, Explanation] = {}
     for terms, meaning in re.findall(r"^\| (.+?) \| (.+) \|$", page, flags=re.MULTILINE):
         if link := _LINK.search(meaning):
             line = Explanation(terms, without_links(meaning).replace("`", ""), link[2], link[3] or "")

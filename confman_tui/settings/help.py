@@ -43,7 +43,7 @@ HELP_OVERRIDES = {
         "warmup": "warm-up of each scenario (default: the longer one of the two SPECs)",
         "fault": "make each sample one drill round: kill, pause …",
         "headless": "print progress as lines instead of the live view",
-        "report": "write a report of the experiment (repeatable): html, markdown or junit",
+        "report": "write a report of the experiment (repeatable): html, markdown, junit or a FILE so named",
     },
     CLEAN: {
         "tier": "remove only this tier: small, large, xlarge or large-1mb (default: all)",
@@ -73,7 +73,8 @@ HELP_OVERRIDES = {
         "yes": "remove without asking",
     },
     EXPORT: {
-        "format": "asciicast (the default): a terminal recording in asciinema's format 3; history: JSON Lines",
+        "format": "asciicast: a terminal recording in asciinema's format 3; history: JSON Lines (default: by the name "
+        "of --output, else asciicast)",
         "output": "file to write, or - for stdout (default: replay.cast in the run's directory; a history to stdout)",
     },
 }

@@ -114,7 +114,7 @@ def test_server_name_context_and_a_certificate_with_a_common_name(tmp_path):
         enable_users(call)
         variables = {"CONFMAN_BENCH_PASSWORD": "s3cret", "CONFMAN_BENCH_PROTOCOL": "http"}
         refused = run([*flags, "etcd.test", "--user", "root"], tmp_path, **variables)
-    assert " lab " in run(["runs"], tmp_path).stdout
+    assert "lab" in run(["runs"], tmp_path).stdout.split()
     assert refused.returncode == 3
     assert "common name" in refused.stderr
     assert "password" not in refused.stderr.lower()

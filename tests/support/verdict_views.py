@@ -24,7 +24,7 @@ def said_by_all(output_dir: Path, run: str = LATEST) -> tuple[str, int]:
     reason = next(iter(document["reasons"]), None)
     whole = document["state"] if reason is None else f"{document['state']}: {reason['word']}"
     listed = run_runs(resolve("runs", {"output-dir": str(output_dir)}, {}, arguments=("list",)).settings)[0]
-    [row] = [line for line in listed.splitlines() if line.startswith(f"{held.id} ")]
+    [row] = [entry for entry in re.split(r"\n(?! )", listed) if entry.split()[0] == held.id]
     as_json = run_runs(
         resolve("runs", {"output-dir": str(output_dir), "json": True}, {}, arguments=("list",)).settings
     )[0]
@@ -35,7 +35,7 @@ def said_by_all(output_dir: Path, run: str = LATEST) -> tuple[str, int]:
     labels = [label_of(word) for word in whole.split(": ", 1)]
     shown, headline = ": ".join(labels), labels[0] if reason is None else "{} ({})".format(*labels)
     assert badge is not None
-    assert row.endswith(f"  {shown}"), row
+    assert shown in re.split(r"\s{2,}| · ", row), row
     assert ": ".join([figures["state"], *figures["reasons"][:1]]) == whole
     assert badge[1] == shown
     assert f"{headline}: " in report_text(store, [held], MARKDOWN)

@@ -4,18 +4,19 @@ from __future__ import annotations
 
 import json
 import sys
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Sequence
 from typing import Any
 
 import msgspec
 
+from confman_tui.presentation.commands.run_table import RunRow, run_table_lines
 from confman_tui.presentation.headline import TONE_BY_STATE
 from confman_tui.presentation.overview.terminal_summary import drill_on_terminal, runs_on_terminal
 from confman_tui.presentation.tables.drill_table import drill_table
 from confman_tui.presentation.tables.model import Table
 from confman_tui.presentation.tables.results_table import results_table
 from confman_tui.presentation.tables.series_table import series_summary_text
-from confman_tui.presentation.tables.terminal import PLAIN, terminal_of
+from confman_tui.presentation.tables.terminal import terminal_of
 from confman_tui.results.formatting import count, iso, milliseconds, one_line, rate, seconds, wrap_for_terminal
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.monitoring_text import polling_text
@@ -66,34 +67,41 @@ def list_runs(store: RunStore, settings: Settings) -> str:
 def _run_list_lines(runs: Sequence[Manifest]) -> list[str]:
     folded = collapsed_steps(runs)
     hidden = {step.id for steps in folded.values() for step in steps}
-    rows = [run for run in runs if run.id not in hidden]
-    notes = {run.id: f" ({step_count_text(run, len(folded[run.id]))})" for run in rows if run.id in folded}
+    rows = [
+        _row_of(run, _origin_cells(run), step_count_text(run, len(folded[run.id])) if run.id in folded else "")
+        for run in runs
+        if run.id not in hidden
+    ]
     hint = [f"`{PROGRAM} runs show ID` lists the steps or trials of a row"] * bool(folded)
-    return [*_table_lines(rows, ("run", "label", "cluster"), map(_table_row, rows), notes), *hint]
-
-
-def _table_lines(
-    runs: Sequence[Manifest], text_headings: tuple[str, ...], rows: Iterable[tuple[str, ...]], notes: Mapping[str, str]
-) -> list[str]:
-    """Format a table of runs without shortening their IDs. ``notes`` maps a run ID to text added after its verdict."""
-    lines = Table("", (*text_headings, *METRIC_COLUMNS), list(rows), texts=len(text_headings)).lines(sys.maxsize)
-    verdicts = ("verdict", *(one_line(run_state_text(run), 60) + notes.get(run.id, "") for run in runs))
-    heading, *others = zip(lines, verdicts, strict=True)
-    paint = (terminal_of(sys.stdout) or PLAIN).paint
-    tones = (_TONES.get(run.figures.state, "plain") if run.complete else "warn" for run in runs)
-    painted = (f"{line}  {paint(verdict, tone)}" for (line, verdict), tone in zip(others, tones, strict=True))
-    return [paint("  ".join(heading), "dim"), *painted]
+    return [*run_table_lines("run", rows), *hint]
 
 
 def steps_list_text(series: Manifest, steps: Sequence[Manifest]) -> str:
     """Format the steps of a series, or the trials of a capacity search, as a table with one row each."""
-    rows = ((one_line(one.id, 200), step_setting_text(one, series), *_table_row(one)[3:]) for one in steps)
-    return "\n".join(_table_lines(steps, (step_noun(series), "at"), rows, {}))
+    rows = [_row_of(one, {"at": step_setting_text(one, series)}) for one in steps]
+    return "\n".join(run_table_lines(step_noun(series), rows))
 
 
-def _table_row(run: Manifest) -> tuple[str, ...]:
-    metrics = (written(getattr(run.figures, field)) for field, written in METRIC_COLUMNS.values())
-    return one_line(run.id, 200), one_line(run.label, 20), one_line(run.cluster.name, 40), *metrics
+def _origin_cells(run: Manifest) -> dict[str, str]:
+    cluster = run.cluster
+    is_demo = cluster.demo and not cluster.launch
+    return {
+        "label": one_line(run.label, 20),
+        "system": one_line(f"demo {cluster.system}" if is_demo else cluster.system, 20),
+        "cluster": "" if is_demo else one_line(cluster.name, 40),
+    }
+
+
+def _row_of(run: Manifest, texts: dict[str, str], steps: str = "") -> RunRow:
+    values = {title: (getattr(run.figures, field), written) for title, (field, written) in METRIC_COLUMNS.items()}
+    return RunRow(
+        id=one_line(run.id, 200),
+        texts=texts,
+        numbers={title: written(value) for title, (value, written) in values.items()},
+        unremarkable=frozenset(title for title, (value, _) in values.items() if not value),
+        verdict=one_line(run_state_text(run), 60) + (f" ({steps})" if steps else ""),
+        tone=_TONES.get(run.figures.state, "plain") if run.complete else "warn",
+    )
 
 
 def run_state_text(run: Manifest) -> str:

@@ -25,6 +25,7 @@ from confman_tui.results.monitoring_text import monitoring_headline_text
 from confman_tui.results.statistics.repeats import merge_repeats
 from confman_tui.results.timeline.run_timeline import RunTimeline
 from confman_tui.results.verdict import ABORTED, Verdict, label_of
+from confman_tui.settings.options.results import format_of_file
 from confman_tui.storage.files.output_folder import ResultsError, os_error_text, replacing
 from confman_tui.storage.files.series_files import SERIES_SUFFIXES
 from confman_tui.storage.runs.loader import open_run
@@ -36,8 +37,10 @@ STEP_SUMMARY_VARIABLE = "GITHUB_STEP_SUMMARY"
 _SERIES_FILE_ENDINGS = tuple(ending[1:] for ending in SERIES_SUFFIXES)
 
 
-def report_text(store: RunStore, runs: Sequence[StoredRun], format: str, *, anyway: bool = False) -> str:
-    """Render a report on the runs, with a comparison if there are several. ``anyway`` (the ``--anyway`` flag) allows
+def report_text(
+    store: RunStore, runs: Sequence[StoredRun], format: str, *, anyway: bool = False, compares: bool = True
+) -> str:
+    """Render a report on the runs, with a comparison if there are several and it ``compares``. ``anyway`` allows
     comparing runs whose settings differ. Raises ResultsError if a compared run is unreadable."""
     if (experiment := _only_experiment(runs)) is not None:
         return _experiment_report_text(ExperimentResult(experiment), runs[0].folder.parent, format)
@@ -50,7 +53,7 @@ def report_text(store: RunStore, runs: Sequence[StoredRun], format: str, *, anyw
 
         return render_junit(data)
     return _render_html_or_markdown(
-        [build_report(one) for one in data], comparison_of(store, runs, anyway=anyway), format
+        [build_report(one) for one in data], comparison_of(store, runs, anyway=anyway) if compares else None, format
     )
 
 
@@ -140,15 +143,24 @@ def append_github_summary(text: str, environ: Mapping[str, str]) -> Path | None:
 def write_reports_for_own_runs(
     output_dir: Path, formats: Sequence[str], began: float, environ: Mapping[str, str]
 ) -> Iterator[str]:
-    """Write reports on this process's runs since the epoch time ``began``; yield status lines. Raises ResultsError."""
+    """Write reports on this process's runs since the epoch time ``began``: one per run for each of ``formats``, or one
+    of all runs where that is a file's name. Yield status lines. Raises ResultsError."""
     store = RunStore(output_dir)
-    for manifest in _runs_of_this_process(store.runs(since=began)):
-        run = StoredRun(manifest, store.folder / manifest.id)
-        for format in dict.fromkeys(formats):
-            text = report_text(store, [run], format)
-            yield f"report: {save_report_text(text, store, [run], format, None)}"
-            if format == MARKDOWN and append_github_summary(text, environ):
-                yield f"report: appended to {STEP_SUMMARY_VARIABLE}"
+    own = [StoredRun(one, store.folder / one.id) for one in _runs_of_this_process(store.runs(since=began))]
+    wanted = dict.fromkeys(formats)
+    reports: list[tuple[list[StoredRun], str, Path | None]] = [
+        ([run], format, None) for run in own for format in wanted if format in FILE_NAMES
+    ]
+    reports += [(own, format, path) for path in map(Path, wanted) if own and (format := format_of_file(path))]
+    for runs, format, path in reports:
+        if path is not None:
+            with contextlib.suppress(OSError):  # saving names the cause
+                path.parent.mkdir(parents=True, exist_ok=True)
+        text = report_text(store, runs, format, compares=False)
+        yield f"report: {save_report_text(text, store, runs, format, path)}"
+        is_new_markdown = format == MARKDOWN and (path is None or MARKDOWN not in wanted)
+        if is_new_markdown and append_github_summary(text, environ):
+            yield f"report: appended to {STEP_SUMMARY_VARIABLE}"
 
 
 def _runs_of_this_process(runs: Sequence[Manifest]) -> list[Manifest]:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+from confman_tui.cluster.health.causes import findings_by_cause
 from confman_tui.cluster.health.model import (
     HEALTH_SIGNALS,
     ClusterHealth,
@@ -125,7 +126,8 @@ def _member_row_tone(member: MemberHealth, health: ClusterHealth) -> Tone:
 
 
 def health_findings_table(health: ClusterHealth) -> Table:
-    pairs = [(one.severity, f"{one.text}. {one.advice}", SEVERITY_TONES[one.severity]) for one in health.findings]
+    causes = findings_by_cause(health.findings)
+    pairs = [(one.severity, f"{one.text}. {one.advice}", SEVERITY_TONES[one.severity]) for one in causes]
     if health.not_checked:
         pairs.append((Severity.INFO, f"not checked: {'; '.join(health.unknown_labels(_UNKNOWN_SIGNALS))}.", "plain"))
     return Table.of_pairs("", *pairs)
@@ -133,6 +135,7 @@ def health_findings_table(health: ClusterHealth) -> Table:
 
 def findings_history_table(record: HealthRecord) -> Table:
     seen = record.seen
+    lasting = findings_by_cause(one.finding for one in seen if not one.cleared)
     rows = [
         (
             clock_time(one.first_at, "%Y-%m-%d %H:%M:%S"),
@@ -148,7 +151,7 @@ def findings_history_table(record: HealthRecord) -> Table:
         "Health findings",
         ("first seen", "severity", "finding", "at the end", "times", "total duration"),
         rows,
-        notes=[f"{one.finding.text}: {one.finding.advice}" for one in seen if not one.cleared],
+        notes=[f"{one.text}: {one.advice}" for one in lasting],
         texts=4,
         tones=[SEVERITY_TONES[one.finding.severity] for one in seen],
     )

@@ -3,16 +3,17 @@
 The grammar is k6's (its documentation, "Thresholds": an aggregation, an operator, a number) with the metric in front.
 Units, windows, the scenario and ``abort`` are additions::
 
-    threshold   = [scenario ":"] metric ["{name:" request "}"] "." aggregation [window] operator number [unit] ["abort"]
-    aggregation = "avg" | "min" | "med" | "max" | "p(" number ")" | "count" | "rate" | "rps" | "total"
+    threshold   = [scenario ":"] [metric ["{name:" request "}"] "."] aggregation [window] operator limit ["abort"]
+    aggregation = "avg" | "min" | "med" | "max" | "p(" number ")" | "p" number | "count" | "rate" | "rps" | "total"
     window      = "[" whole seconds "s" "]"
     operator    = "<" | "<=" | ">" | ">=" | "==" | "===" | "!="
+    limit       = number [unit]
     number      = digits ["." digits]
     unit        = "us" | "ms" | "s" | "%" | "kb" | "mb" | "gb"
 
 Spaces are allowed between all of these, and letters of any case. Numbers may have the same digit separators as in
 command-line options. A latency without a unit is in milliseconds, as in k6; any other time needs its unit. A ratio is a
-fraction below 1, or a percentage with ``%``.
+fraction below 1, or a percentage with ``%``. The metric is ``requests`` if left out.
 """
 
 from __future__ import annotations
@@ -51,7 +52,8 @@ _UNITS = {
 _NUMBER_RE = re.compile(r"[0-9]+(?:[.,_][0-9]+| [0-9]{3}(?![0-9]))*")
 _PERCENTILE_RE = re.compile(r"[0-9]+(?:[.,][0-9]+)?")
 _MAX_PERCENT_DECIMALS = 4
-_WORD_RE = re.compile(r"[A-Za-z_][A-Za-z0-9_]*")
+_WORD_RE = re.compile(r"p(?=[0-9])|[A-Za-z_][A-Za-z0-9_]*")
+_DEFAULT_METRIC = "requests"
 _SCENARIO_RE = re.compile(r"([^:<>=!\[\]()%{]*):")
 _NAME_RE = re.compile(r"\{ *name *:(.+)\}", re.IGNORECASE)
 _METRICS_WITH_NAMES = ("requests", "failures")
@@ -226,6 +228,8 @@ class _Parser:
                 break
         aggregation, at = words.pop()
         name = ".".join(word for word, _ in words)
+        if not name and aggregation != "count" and aggregation in METRICS_BY_NAME[_DEFAULT_METRIC].units:
+            name = _DEFAULT_METRIC
         if not name:
             if aggregation in METRICS_BY_NAME:
                 allowed = ", ".join(METRICS_BY_NAME[aggregation].aggregation_labels)
@@ -249,16 +253,17 @@ class _Parser:
         self._selected_request_name = match[1].strip()
 
     def _parse_percentile(self) -> float:
-        if not self._take("("):
-            raise self._error("a percentile is written p(99)")
+        has_bracket = self._take("(")
         at, number = self._skip_spaces(), self._take(_PERCENTILE_RE).replace(",", ".")
+        if not (has_bracket or number):
+            raise self._error("a percentile is written p(99)")
         too_fine = len(number.partition(".")[2]) > _MAX_PERCENT_DECIMALS
         if not number or too_fine or float(number) > 100:
             raise self._error("a percentile is a number from 0 to 100 with at most 4 decimals, such as p(99.9)", at)
         if 0 < float(number) < 1:
             why = f"{number} can mean p({float(number) * 100:g}) or less than 1 %; a percentile is 0, or from 1 to 100"
             raise self._error(why, at)
-        if not self._take(")"):
+        if has_bracket and not self._take(")"):
             raise self._error("the percentile's bracket is not closed by )")
         return float(number)
 

@@ -14,6 +14,7 @@ _INTRO_PARAGRAPHS = (
     "METRIC.AGGREGATION[WINDOW] OPERATOR NUMBER[UNIT] [abort]",
     "Examples: 'write.p(99)<50ms', 'read.rps>1000', 'failures.rate<1%', 'unavailable.max<5s', 'elections.count==0', "
     "'lost.count==0', 'write-10u: write.p(99)[10s]<80ms abort'",
+    "Without a metric it is about all requests, and p(99) may be written p99: 'p99<50ms' is 'requests.p(99)<50ms'.",
     "With -f, one request name is selected as in 'requests{name:login}.p(99)<50ms' or 'failures{name:login}.rate<1%'.",
     f"Operators: {' '.join(OPERATORS)}. Times take us, ms or s (a latency without a unit is in ms, as in k6); "
     "sizes take kb, mb or gb; "

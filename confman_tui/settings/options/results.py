@@ -25,6 +25,31 @@ from confman_tui.settings.setting import (
 
 REPORT_FORMATS = ("html", "markdown", "junit")
 EXPORT_FORMATS = ("asciicast", "history")
+_FORMAT_BY_SUFFIX = {
+    ".html": "html",
+    ".htm": "html",
+    ".md": "markdown",
+    ".markdown": "markdown",
+    ".xml": "junit",
+    ".cast": "asciicast",
+    ".jsonl": "history",
+    ".ndjson": "history",
+}
+
+
+def format_of_file(path: Path) -> str | None:
+    """Return the format of ``report`` or ``export`` that a file's name stands for."""
+    return _FORMAT_BY_SUFFIX.get(path.suffix.lower())
+
+
+def _parse_report(text: str) -> str:
+    """Parse a report's format, or a file whose name tells it."""
+    if "." not in text:
+        return values.choice(REPORT_FORMATS)(text)
+    if format_of_file(path := values.parse_file_path(text)) not in REPORT_FORMATS:
+        raise ValueError(f"{values.quote_input(text)} tells no format; a report's name ends in .html, .md or .xml")
+    return str(path)
+
 
 _option = partial(setting, "results")
 
@@ -53,18 +78,18 @@ class ResultOptions:
     )
     """List only runs started after this time, in seconds since the epoch; None: all runs."""
     reports: tuple[str, ...] = _option(
-        "--report FORMAT",
+        "--report FORMAT|FILE",
         LOAD_COMMANDS,
-        "headless: write a report into each run's directory (repeatable): html, markdown or junit; Markdown is also "
-        "appended to $GITHUB_STEP_SUMMARY",
-        values.choice(REPORT_FORMATS),
+        "headless: write a report into each run's directory (repeatable): html, markdown or junit; or one of all runs "
+        "to a FILE named .html, .md or .xml. Markdown is also appended to $GITHUB_STEP_SUMMARY",
+        _parse_report,
         many=True,
         listed=True,
     )
     format: str | None = _option(
         "--format FORMAT",
         frozenset({REPORT, EXPORT}),
-        "report format: html (the default), markdown or junit",
+        "report format: html, markdown or junit (default: by the name of --output, else html)",
         values.choice((*REPORT_FORMATS, *EXPORT_FORMATS)),
         flag_only=True,
     )

@@ -34,7 +34,8 @@ def test_it_reads_back_as_it_was_written(folder):
     assert (again["answer"], again["samples"], again["format_version"]) == (document["answer"], document["samples"], 1)
 
 
-def test_it_is_one_row_that_shows_its_result_and_goes_with_its_samples(command):
+def test_it_is_one_row_that_shows_its_result_and_goes_with_its_samples(command, monkeypatch):
+    monkeypatch.setenv("COLUMNS", "160")
     rows = [line for line in command("runs")[1].splitlines() if "write-stress" in line or "the-experiment" in line]
     assert len(rows) == 1
     assert rows[0].endswith("B is worse (1 run)")

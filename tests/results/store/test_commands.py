@@ -3,19 +3,22 @@
 import json
 import os
 import pty
+import re
 import subprocess
 import time
+from pathlib import Path
 
 import pytest
 
 from confman_tui.core.errors import UsageError
+from confman_tui.presentation.commands.run_listing import run_state_text
 from confman_tui.presentation.commands.runs import run_runs
-from confman_tui.results.manifest import SCHEMA_VERSION
+from confman_tui.results.manifest import SCHEMA_VERSION, ClusterInfo
 from confman_tui.settings import resolve
 from confman_tui.settings.command_line import parse
 from confman_tui.storage.runs.manifest_file import FILE_NAME
 from confman_tui.storage.runs.run_store import RunStore
-from tests.support import result_samples
+from tests.support import report_runs, result_samples
 from tests.support.kept_runs import HOUR_S, kept
 from tests.support.program import PROGRAM, environment
 from tests.support.waiting import DEADLINE_S
@@ -36,7 +39,34 @@ def refused(folder, *words):
     return str(caught.value)
 
 
-def test_the_list_has_a_row_for_each_run(tmp_path):
+@pytest.mark.parametrize("release", range(2, 7))
+def test_the_list_fits_80_columns_with_whole_ids_systems_and_verdicts(monkeypatch, release):
+    monkeypatch.setenv("COLUMNS", "80")
+    folder = Path(__file__).parents[2] / "data" / "stored" / f"results-{release}"
+    text = said(folder)
+    assert max(map(len, text.splitlines())) <= 80
+    runs = {run.id: run for run in RunStore(folder).runs()}
+    entries = [entry for entry in re.split(r"\n(?! )", text) if entry.split()[0] in runs]
+    assert entries
+    for entry in entries:
+        run = runs[entry.split()[0]]
+        assert f"{'demo ' * run.cluster.demo}{run.cluster.system}" in entry
+        assert run_state_text(run) in entry
+        assert run.label in entry
+
+
+def test_demo_etcd_is_named_and_a_long_id_stays_whole(tmp_path, monkeypatch):
+    monkeypatch.setenv("COLUMNS", "80")
+    long_id = "2026-11-24T13.30.09-" + "checkout" * 6
+    report_runs.keep(tmp_path, long_id, cluster=ClusterInfo(demo=True, system="etcd"))
+    lines = said(tmp_path).splitlines()
+    assert lines[1] == long_id
+    assert "demo etcd" in lines[2]
+    assert max(map(len, lines)) <= 80
+
+
+def test_a_wide_list_has_a_row_for_each_run(tmp_path, monkeypatch):
+    monkeypatch.setenv("COLUMNS", "160")
     folders = [kept(tmp_path, 0, label="before"), kept(tmp_path, 1, complete=False)]
     heading, newest, oldest = said(tmp_path).splitlines()
     assert heading.split("  ")[0] == "run"
@@ -45,6 +75,7 @@ def test_the_list_has_a_row_for_each_run(tmp_path):
     assert oldest.split() == [
         folders[0].id,
         "before",
+        "Confman",
         folders[0].manifest.cluster.name,
         "88.0",
         "110",

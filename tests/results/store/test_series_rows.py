@@ -33,7 +33,8 @@ def said(output_dir, *words):
     return COMMANDS[words[0]](resolve(parsed.command, parsed.flags, {}, arguments=parsed.words).settings)[0]
 
 
-def test_a_search_is_one_row_that_opens_into_its_trials(tmp_path):
+def test_a_search_is_one_row_that_opens_into_its_trials(tmp_path, monkeypatch):
+    monkeypatch.setenv("COLUMNS", "160")
     search, trials = kept_search(tmp_path)
     _, row, hint = said(tmp_path, "runs").splitlines()
     assert row.startswith(search.id)
@@ -95,7 +96,7 @@ def test_a_repeat_stopped_in_its_warmup_does_not_fail_the_earlier_ones():
 def test_a_warmup_stop_that_an_earlier_release_saved_as_failed_is_listed_as_inconclusive(tmp_path):
     old = ManifestMetrics(requests=0, state="failed", exit_code=1, reasons=("no request succeeded",))
     kept(tmp_path, 0, stopped(), stopped_early=True, figures=old)
-    assert said(tmp_path, "runs").endswith("inconclusive: stopped in warm-up")
+    assert "  inconclusive: stopped in warm-up" in said(tmp_path, "runs")
 
 
 @pytest.fixture

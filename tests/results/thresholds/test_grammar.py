@@ -109,9 +109,10 @@ def test_window_scenario_and_abort():
     [
         ("wirte.p(99)<50ms", 1, ["'wirte'", "did you mean write?", "unavailable"]),
         ("writes.stalled.count==0", 1, ["did you mean writes.stale?"]),
-        ("p(99)<50", 1, ["a metric and a dot", "requests"]),
+        ("count<50", 1, ["a metric and a dot", "requests"]),
         ("write<50ms", 6, ["write needs an aggregation", "p(N)", "rps"]),
-        ("write.p99<50ms", 7, ["write has no 'p99'", "p(N)"]),
+        ("write.pct<50ms", 7, ["write has no 'pct'", "p(N)"]),
+        ("p999<50ms", 2, ["from 0 to 100", "p(99.9)"]),
         ("write.total<50ms", 7, ["write has no 'total'"]),
         ("write.p(99.99999)<50ms", 9, ["at most 4 decimals"]),
         ("write.p(99)<50mz", 15, ["'mz'", "us, ms, s"]),
@@ -182,3 +183,18 @@ def test_any_text_is_a_threshold_or_an_error_with_a_column_in_it(text):
         error = caught
     assert error is None or 1 <= error.column <= len(text) + 1
     assert "\n" not in str(error)
+
+
+@pytest.mark.parametrize(
+    ("typed", "meant"),
+    [
+        ("p99<50ms", "requests.p(99)<50ms"),
+        ("P99.9 < 1s", "requests.p(99.9)<1s"),
+        ("p(95)<200", "requests.p(95)<200"),
+        ("rps>1000", "requests.rps>1000"),
+        ("write-10u: write.p99[10s]<80ms abort", "write-10u: write.p(99)[10s]<80ms abort"),
+        ("requests{name:p99}.p50<5ms", "requests{name:p99}.p(50)<5ms"),
+    ],
+)
+def test_the_short_forms_that_people_type(typed, meant):
+    assert str(parse(typed)) == meant
