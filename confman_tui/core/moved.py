@@ -638,10 +638,9 @@ tui.charts.reads_lane > tui.charts.lanes
 tui.charts.renderer: NICE>NICE_INCREMENT
 tui.charts.renderer_client: MODULE>RENDERER_MODULE Answer>OnDrawn RESTART_S>MIN_RESTART_GAP_S
   PATIENCE_S>RESPONSE_TIMEOUT_S
-tui.charts.sizing: LEFT>Y_AXIS_WIDTH LABELS_FROM>MIN_WIDTH_FOR_LINE_LABELS columns_of>plot_area_columns
-  fit_axis>set_y_axis
+tui.charts.sizing: spec_of>picture_of LEFT>Y_AXIS_WIDTH LABELS_FROM>MIN_WIDTH_FOR_LINE_LABELS
 tui.charts.spark > tui.widgets.cards
-tui.charts.spec: Mark>MarkSpec
+tui.charts.spec: Mark>tui.charts.marks.MarkSpec MarkSpec>tui.charts.marks.MarkSpec
 tui.charts.strips: Picture>StripCache
 tui.charts.ticks: linear_top>linear_top_and_step
 tui.charts.vitals > tui.charts.health: Vital>HealthMetric VITALS>HEALTH_METRICS VitalPlot>HealthMetricPlot
@@ -732,7 +731,7 @@ tui.widgets.card_metrics > tui.widgets.cards: LATELY_S>DURATIONS_WINDOW_S NEWS_S
 tui.widgets.cards: LEAST_SPARK>MIN_SPARKLINE_WIDTH KEEP_UNDONE_S>UNDONE_FAULT_DISPLAY_S HEAD_WIDTH>HEADING_WIDTH
 tui.widgets.change > tui.widgets.row_fields: change_words>format_change MOST>MAX_SHOWN_PERCENT
   change_of>throughput_change_of
-tui.widgets.graph > tui.widgets.graphs.graph: Graph>GraphWidget Build>SpecBuilder
+tui.widgets.graph > tui.widgets.graphs.graph: Graph>ResultGraph GraphWidget>ResultGraph
 tui.widgets.graph_base > tui.widgets.graphs.base: PictureWidget>ChartWidget
 tui.widgets.keybar: packed>pack_rows
 tui.widgets.live_histogram > tui.widgets.graphs.graph

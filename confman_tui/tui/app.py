@@ -169,8 +169,8 @@ class ConfmanApp(
         elif sampled:
             # All at once: with text and graphs apart, Textual would compose and write the screen three times, and
             # requests of the load wait for this thread each time.
-            self.draw(Panes.GRAPHS)
-            self.renderer.deliver_together(lambda: self.draw(Panes.TEXT | Panes.LANES), GRAPH_WAIT_S)
+            self.draw(Panes.CHARTS)
+            self.renderer.deliver_together(lambda: self.draw(Panes.TEXT), GRAPH_WAIT_S)
         elif message.draw_gauges:
             self.draw()
 

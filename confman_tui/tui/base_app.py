@@ -43,7 +43,7 @@ STYLESHEET_DIR = Path(__file__).parent / "styles"
 
 class Panes(Flag):
     """The parts of the dashboard that a redraw covers; `LANES` is the timeline with its graphs, and `GRAPHS` the
-    histogram, which the renderer draws."""
+    histogram."""
 
     TEXT = auto()
     LANES = auto()

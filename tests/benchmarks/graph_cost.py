@@ -10,11 +10,14 @@ import argparse
 import statistics
 import time
 
+import msgspec
 from rich.style import Style
 
 from confman_tui.session.events import SampleRecorded
 from confman_tui.tui.charts.axis import TimeWindow
+from confman_tui.tui.charts.drawing import draw
 from confman_tui.tui.charts.graphs import LatencyPlot, ThroughputPlot
+from confman_tui.tui.charts.spec import GraphSpec, Rows
 from confman_tui.tui.charts.strips import StripCache, row_of
 from confman_tui.tui.history.history import History
 from tests.support.chart_history import NODES, T0, Feed
@@ -26,8 +29,8 @@ SIZES = {"120x40": (118, 24), "200x50": (130, 38)}
 STYLES = [Style(color="#56b4e9", bgcolor="#121212")] * 100
 
 
-def drawing_times_ms(size: tuple[int, int], times: int) -> list[float]:
-    """Draw a full minute that scrolls on by a second each time."""
+def drawing_times_ms(size: tuple[int, int], times: int) -> list[tuple[float, float]]:
+    """Draw a full minute that scrolls on by a second each time. Return the times of the TUI and of the renderer."""
     history, feed, window, strips = History(), Feed(T0), TimeWindow(60.0), StripCache()
     stack, numbers, took = stack_of(ThroughputPlot(), LatencyPlot()), dict[str, int](), []
     ends = (T0 + number / 200 + number * 7 % 11 / 100 for number in range((60 + times) * 200))
@@ -38,11 +41,15 @@ def drawing_times_ms(size: tuple[int, int], times: int) -> list[float]:
                 history.apply(event)
         history.apply(SampleRecorded("mixed-10u", sample, NODES[0], 6))
         started = time.thread_time()
-        rows = stack.rows(window.axis(sample.end), history, NAMES, size, None)
+        picture = stack.picture(window.axis(sample.end), history, NAMES, size, None)
+        request, paused = msgspec.json.encode(picture.spec), time.thread_time()
+        response = msgspec.json.encode(draw(msgspec.json.decode(request, type=GraphSpec)))
+        renderer_s = time.thread_time() - paused
+        rows = picture.with_series(msgspec.json.decode(response, type=Rows))
         strips.update(
             [row_of(row, lambda role: numbers.setdefault(role, len(numbers))) for row in rows], STYLES, size[0]
         )
-        took.append((time.thread_time() - started) * 1000)
+        took.append(((time.thread_time() - started - renderer_s) * 1000, renderer_s * 1000))
     return took[60:]
 
 
@@ -51,9 +58,10 @@ def main() -> int:
     parser.add_argument("--times", type=int, default=60)
     times, worst = parser.parse_args().times, 0.0
     for name, size in SIZES.items():
-        took = drawing_times_ms(size, times)
+        took, renderer = zip(*drawing_times_ms(size, times), strict=True)
         worst = max(worst, statistics.median(took))
-        print(f"{name}: median {statistics.median(took):.2f} ms, max {max(took):.2f} ms")
+        print(f"{name}: median {statistics.median(took):.2f} ms, max {max(took):.2f} ms", end="; ")
+        print(f"in the renderer process {statistics.median(renderer):.2f} ms")
     print(f"worst median {worst:.2f} ms, limit {LIMIT_MS} ms: {'kept' if worst <= LIMIT_MS else 'BROKEN'}")
     return 0 if worst <= LIMIT_MS else 1
 

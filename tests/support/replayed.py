@@ -16,7 +16,7 @@ from confman_tui.tui.mailbox import EventsArrived
 from confman_tui.tui.replay.app import ReplayApp
 from confman_tui.tui.start_options import UiOptions
 from confman_tui.tui.textual_hacks import shown_rows
-from tests.support.screen import NOTES_STAY_S
+from tests.support.screen import NOTES_STAY_S, draw_in_process
 from tests.support.waiting import until
 
 
@@ -69,7 +69,7 @@ async def open_replay(
     passed = [0.0]
     made = UiOptions(path.parent, **options)  # type: ignore[arg-type]
     app = ReplayApp(RecordedEvents(path), made, wall_clock=lambda: passed[0], lag=lag)
-    app.renderer.start = lambda: None  # type: ignore[method-assign]
+    draw_in_process(app.renderer)
     notify = app.notify
     app.notify = lambda message, **options: notify(message, **{**options, "timeout": NOTES_STAY_S})  # type: ignore[method-assign]
     async with app.run_test(size=size, notifications=True) as pilot:

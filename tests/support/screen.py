@@ -13,12 +13,12 @@ from textual.pilot import Pilot
 from confman_tui.session.events import Event
 from confman_tui.tui.app import ConfmanApp
 from confman_tui.tui.base_app import Panes
+from confman_tui.tui.charts.drawing import draw
 from confman_tui.tui.lag import LagMeter
 from confman_tui.tui.mailbox import EventsArrived
 from confman_tui.tui.start_options import UiOptions
 from tests.support import screen_story
 from tests.support.fake_session import FakeSession
-from tests.support.waiting import until
 
 # What they copy must not end up with whoever runs the tests.
 os.environ.pop("TMUX", None)
@@ -76,13 +76,9 @@ class ScreenUnderTest:
         await self.pilot.pause()
 
     async def drawn(self) -> None:
-        """Draw all of the present moment and wait for the graphs' child process."""
+        """Draw all of the present moment."""
         self.app.draw(Panes.ALL)
         await self.pilot.pause()
-        while not self.app.renderer.idle:
-            await until(lambda: self.app.renderer.idle, "graphs drawn")
-            # a picture that has come may change what else is to be drawn
-            await self.pilot.pause()
 
     def lines(self) -> list[str]:
         """The screen as text."""
@@ -106,11 +102,16 @@ class ScreenUnderTest:
         return [call for call in self.session.calls if call[0] == command]
 
 
+def draw_in_process(renderer) -> None:
+    """Let plotext draw at once in the test's process: a renderer process for each app would take most of its time."""
+    renderer.start = lambda: None
+    renderer.request = lambda key, spec, on_drawn: on_drawn(draw(spec))
+
+
 def make_app(folder: Path, session: FakeSession, clock: TestClock, **options: object) -> ConfmanApp:
     """An app over the fake session."""
     app = ConfmanApp(session, UiOptions(folder, clock=clock, **options), lag=NoLag())  # type: ignore[arg-type]
-    # The graphs' child process starts at the first graph; most tests draw none, and starting early costs them time.
-    app.renderer.start = lambda: None  # type: ignore[method-assign]
+    draw_in_process(app.renderer)
     # Notes stay: the five seconds after which they go are those of the wall clock.
     notify = app.notify
     app.notify = lambda message, **options: notify(message, **{**options, "timeout": NOTES_STAY_S})  # type: ignore[method-assign]

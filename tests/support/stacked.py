@@ -11,6 +11,7 @@ from confman_tui.load.run_model import Cause, SecondSample
 from confman_tui.load.targets import TargetBoard
 from confman_tui.load.transport.failures import RequestFailure
 from confman_tui.tui.charts.columns import Grid, RequestColumns
+from confman_tui.tui.charts.drawing import draw
 from confman_tui.tui.charts.graphs import PlotView
 from confman_tui.tui.charts.lanes import Lanes
 from confman_tui.tui.charts.stack import TimeStack
@@ -22,8 +23,17 @@ MARGIN = 7
 """The columns of the labels."""
 
 
-def stack_of(*plots) -> TimeStack:
-    stack = TimeStack(Lanes())
+def cells_of(picture):
+    return picture.with_series(draw(picture.spec))
+
+
+class DrawnStack(TimeStack):
+    def rows(self, *arguments):
+        return cells_of(self.picture(*arguments))
+
+
+def stack_of(*plots) -> DrawnStack:
+    stack = DrawnStack(Lanes())
     stack.plots = plots
     return stack
 

@@ -170,7 +170,7 @@ async def test_a_drills_verdict_is_its_own(tmp_path):
         assert "✓ drill passed · 0 of 0 rounds checked · 0 of 10 acknowledged writes lost" in board.text()
         await board.pilot.resize_terminal(200, 50)
         await board.drawn()
-        assert "█ drill" in board.text(), "the histogram of a large screen holds it too"
+        assert "■ drill" in board.text(), "the histogram of a large screen holds it too"
 
 
 class Farewell:

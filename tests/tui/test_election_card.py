@@ -192,7 +192,7 @@ async def test_a_large_screen_has_the_last_election_and_a_histogram(tmp_path):
         await board.play(screen_story.election_run(T))
         await board.drawn()
         text = board.text()
-        assert "█ last 15 s" in text
+        assert "■ last 15 s" in text
         stall = replace(measured(), fault=None, origin=T + 70, new_leader=NODES[1], old_leader=NODES[1], term_before=7)
         await board.emit(ElectionMeasured(stall))
         pane = board.lines()[board.app.dashboard.elections.region.y]
@@ -201,7 +201,7 @@ async def test_a_large_screen_has_the_last_election_and_a_histogram(tmp_path):
         await board.pilot.resize_terminal(120, 40)
         await board.pilot.pause()
         await board.drawn()
-        assert "█ last 15 s" not in board.text()
+        assert "■ last 15 s" not in board.text()
 
 
 @pytest.mark.heavy

@@ -1,191 +1,191 @@
-"""Draws one graph with plotext, in the renderer process. Uses few points, since each point adds drawing time."""
+"""Draws the series of every graph with plotext, in the renderer process. Its axes and ticks are off, and one unit is
+one cell, so that the series line up with the axes, lanes and marks that the TUI puts around them."""
 
 from __future__ import annotations
 
 import math
 import re
-from collections.abc import Sequence
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
+from itertools import groupby
+from operator import itemgetter
 from typing import Any
 
 import plotext
 
-from confman_tui.tui.charts.spec import GraphSpec, Layer, MarkSpec, Rows, label_start
+from confman_tui.tui.charts.cells import BAR_GLYPHS, BLANK, EIGHTHS, Cell, Cells, drawn_over
+from confman_tui.tui.charts.spec import GraphSpec, Layer, Point, Rows
 
 _ANSI_STYLE_SEQUENCE = re.compile(r"\x1b\[([0-9;]*)m")
-_FIRST_STYLE_COLOR = 16
-"""Style number n is passed through plotext as 256-colour index 16 + n; plotext treats lower ones as theme colours."""
+_FIRST_ROLE_COLOR = 16
+"""Role number n is passed through plotext as 256-colour index 16 + n; plotext treats lower ones as theme colours."""
+_DOTS = 4
+"""The rows of Braille dots in a cell."""
+
+_BarPart = tuple[int, str]
+"""The top of one series' bar, in eighths of a row above the picture's lower edge, and its colour role."""
 
 
 def draw(spec: GraphSpec) -> Rows:
-    styles = {role: number for number, role in enumerate(spec.colour_roles())}
-    plotext.terminal.limit(False, False)
-    figure = plotext.figure
-    figure.clear.data()
-    figure.clear.settings()
-    figure.plot_size(spec.width, spec.height)
-    figure.canvas("default")
-    _draw_axes(figure, spec, styles)
-    columns, rows = _plot_columns_and_rows(spec)
-    # A mark is drawn over filled areas, which would hide it, but under lines and points, which it must not hide.
-    _draw_layers(figure, spec, styles, columns, areas=True)
-    for mark in spec.marks:
-        if mark.has_line:
-            # As a signal, since plotext draws its own lines below all signals.
-            marker = plotext.line("v", _plotext_pixel_for_style(styles[mark.role]))
-            _fill_whole_columns(figure, spec, [_column_of(spec, mark.x, columns)], marker, columns)
-    _draw_layers(figure, spec, styles, columns, areas=False)
-    for mark in spec.marks:
-        if mark.label:
-            _draw_mark_label(figure, spec, mark, styles[mark.role], columns, rows)
-    return ansi_to_rows(figure.build().string(), spec.width)
-
-
-def _plotext_pixel_for_style(style: int) -> Any:
-    return plotext.pixel(foreground=_FIRST_STYLE_COLOR + style)
-
-
-def _y_position(spec: GraphSpec, value: float) -> float:
-    """Return the y coordinate to give plotext: the value or, on a logarithmic axis, its logarithm."""
-    if not spec.log:
-        return value
-    return math.log10(max(value, spec.y_low / 10))
-
-
-def _y_limits(spec: GraphSpec) -> tuple[float, float]:
-    return _y_position(spec, spec.y_low), _y_position(spec, spec.y_high)
-
-
-def _plot_columns_and_rows(spec: GraphSpec) -> tuple[int, int]:
-    left = max((len(text) for _, text in spec.y_ticks), default=0)
-    right = max((len(text) for _, text, _ in spec.right_labels), default=0)
-    return max(spec.width - left - 1 - right, 1), max(spec.height - 1 - bool(spec.x_ticks), 1)
-
-
-def _draw_axes(figure: Any, spec: GraphSpec, styles: dict[str, int]) -> None:
-    axis, text = _plotext_pixel_for_style(0), _plotext_pixel_for_style(1)
-    figure.axes(True, pixel=axis)
-    figure.axes(False, axis=0, side=1)
-    figure.axes(False, axis=1, side=1)
-    low, high = _y_limits(spec)
-    across = figure.ruler(0, 0)
-    across.lim(0, spec.x_end).alignment(lim="edge")
-    across.ticks([x for x, _ in spec.x_ticks], [label for _, label in spec.x_ticks]).pixel(text)
-    left = [(y, label, "text") for y, label in spec.y_ticks]
-    for side, ticks in ((0, left), (1, spec.right_labels)):
-        upward = figure.ruler(1, side)
-        upward.lim(low, high).alignment(lim="edge")
-        labels = [plotext.colorize(label).fill(_plotext_pixel_for_style(styles[role])) for _, label, role in ticks]
-        upward.ticks([_y_position(spec, y) for y, _, _ in ticks], labels).pixel(text)
-
-
-def _fill_whole_columns(figure: Any, spec: GraphSpec, indexes: Sequence[int], marker: Any, column_count: int) -> None:
-    if not indexes:
-        return
-    low, high = _y_limits(spec)
-    inner = (high - low) * 1e-6
-    xs = [(cell + 0.5) * spec.x_end / column_count for cell in indexes for _ in (0, 1)]
-    _draw_bars(figure, xs, [low + inner, high - inner] * len(indexes), marker)
-
-
-def _draw_bars(figure: Any, xs: list[float], ys: list[float], marker: Any) -> None:
-    signal = figure.signal(xs, ys, marker=marker)
-    for index in range(1, len(xs), 2):
-        signal.line(index)
-    figure.draw(signal.density("full", "line"))
-
-
-def _draw_layers(figure: Any, spec: GraphSpec, styles: dict[str, int], columns: int, areas: bool) -> None:
-    """Draw only the area layers if ``areas`` is true, else all other layers."""
+    """Draw the bars, and then lines and points over them: in one pass, a line would cut a hole into a bar's cell."""
+    canvas = _Canvas(spec.width, spec.height)
+    _draw_bars(canvas, [layer for layer in spec.layers if layer.kind == "bars"])
+    rows = canvas.finish()
     for layer in spec.layers:
-        if (layer.kind == "area") is areas:
-            _draw_layer(figure, spec, layer, styles[layer.role], columns)
+        if layer.kind != "bars":
+            _draw_line_or_points(canvas, layer)
+    for row, above in zip(rows, canvas.finish(), strict=True):
+        for column, cell in enumerate(above):
+            if cell != BLANK:
+                row[column] = drawn_over(row[column], *cell)
+    return [[("".join(map(itemgetter(0), run)), role) for role, run in groupby(row, itemgetter(1))] for row in rows]
 
 
-def _draw_layer(figure: Any, spec: GraphSpec, layer: Layer, style: int, columns: int) -> None:
-    kind, runs = layer.kind, layer.segments
-    if kind == "area":
-        dots = columns * 2
-        runs = [resample(xs, ys, spec.x_end / dots, dots) for xs, ys in runs]
-    xs = [x for run in runs for x in run[0]]
-    ys = [_y_position(spec, y) for run in runs for y in run[1]]
-    if not xs:
+class _Canvas:
+    """plotext's figure, with colour roles in place of colours."""
+
+    def __init__(self, width: int, height: int) -> None:
+        self._width, self._height = width, height
+        self._roles: dict[str, int] = {}
+        self._markers: dict[Cell, Any] = {}
+        self._is_empty = True
+        plotext.terminal.limit(False, False)
+        figure = plotext.figure
+        figure.clear.data()
+        figure.clear.settings()
+        figure.plot_size(self._width, self._height)
+        figure.canvas("default")
+        figure.axes(False)
+        self._set_limits()
+
+    def _set_limits(self) -> None:
+        for axis, cells in enumerate((self._width, self._height)):
+            plotext.figure.ruler(axis, 0).lim(0, cells).alignment(lim="edge").ticks([])
+
+    def signal(self, points: Sequence[Point], cells: Sequence[Cell]) -> Any:
+        """Return a signal whose points have these (marker, colour role) pairs, which repeat if they are too few."""
+        for glyph, role in set(cells) - self._markers.keys():
+            color = _FIRST_ROLE_COLOR + self._roles.setdefault(role, len(self._roles))
+            self._markers[glyph, role] = plotext.marker(glyph, plotext.pixel(foreground=color))
+        markers = [self._markers[cell] for cell in cells]
+        return plotext.figure.signal([x for x, _ in points], [y for _, y in points], marker=markers)
+
+    def add(self, signal: Any) -> None:
+        plotext.figure.draw(signal)
+        self._is_empty = False
+
+    def finish(self) -> list[Cells]:
+        """Return the cells of all signals so far, and begin an empty figure."""
+        if self._is_empty:
+            return [[BLANK] * self._width for _ in range(self._height)]
+        ansi, self._is_empty = plotext.figure.build().string(), True
+        plotext.figure.clear.data()
+        self._set_limits()
+        return ansi_to_rows(ansi, list(self._roles))
+
+
+def _draw_bars(canvas: _Canvas, layers: Sequence[Layer]) -> None:
+    """Draw each bar as a stem of full blocks with an eighth block on top. Lower bars are in front of higher ones."""
+    bars = defaultdict[tuple[int, int], list[tuple[float, str]]](list)
+    for layer in layers:
+        for column, height in filter(None, layer.points):
+            bars[layer.left + int(column), layer.bottom].append((height, layer.role))
+    stems = defaultdict[tuple[int, int, str], list[tuple[int, int]]](list)
+    caps: dict[Point, Cell] = {}
+    for (column, bottom), heights in sorted(bars.items()):
+        parts = _bar_parts(heights, bottom)
+        for depth, (top, role) in enumerate(reversed(parts)):
+            row, eighths = divmod(top, EIGHTHS)
+            if row > bottom:
+                stems[depth, bottom, role].append((column, row))
+            if eighths:
+                caps[column + 0.5, row + 0.5] = _cap(parts, row)
+    for (_, bottom, role), tops in sorted(stems.items()):
+        _draw_stems(canvas, tops, bottom, role)
+    if caps:
+        canvas.add(canvas.signal(list(caps), list(caps.values())))
+
+
+def _draw_stems(canvas: _Canvas, tops: Sequence[tuple[int, int]], bottom: int, role: str) -> None:
+    """Fill each (column, row) down to ``bottom``. Level neighbours share one line, since each point takes 40 µs."""
+    edges: list[Point] = []
+    joined = []
+    for _, same in groupby(enumerate(tops), lambda one: (one[1][0] - one[0], one[1][1])):
+        (first, row), *others = (top for _, top in same)
+        edges.append((first + 0.5, row - 0.5))
+        if others:
+            joined.append(len(edges))
+            edges.append((others[-1][0] + 0.5, row - 0.5))
+    block = [(BAR_GLYPHS[-1], role)]
+    signal = canvas.signal(edges, block).fill(canvas.signal([(x, bottom + 0.5) for x, _ in edges], block))
+    for index in joined:
+        signal.line(index)
+    canvas.add(signal.density("full"))
+
+
+def _bar_parts(heights: list[tuple[float, str]], bottom: int) -> list[_BarPart]:
+    """Round a column's bars to eighths, lowest first. Each gets at least one, so that no value above zero vanishes."""
+    parts, top = [], 0
+    for height, role in sorted(heights, key=itemgetter(0)):
+        top = max(round(height * EIGHTHS), top + 1)
+        parts.append((top, role))
+    limit = max(math.ceil(max(heights)[0]), 1) * EIGHTHS
+    return [(bottom * EIGHTHS + min(top, limit), role) for top, role in parts]
+
+
+def _cap(parts: Sequence[_BarPart], row: int) -> Cell:
+    """Return the cell in which a bar ends. It has only two colours, so a higher bar that also ends there is rounded to
+    the cell's top or takes the lower one's colour, whichever is closer to the truth."""
+    inside = [(min(top - row * EIGHTHS, EIGHTHS), role) for top, role in parts if top > row * EIGHTHS]
+    (low, low_role), (high, high_role) = inside[0], inside[-1]
+    if low == high:
+        return BAR_GLYPHS[low], low_role
+    if EIGHTHS - high <= min(low, high - low):
+        return BAR_GLYPHS[low], f"{low_role} on {high_role}"
+    return BAR_GLYPHS[high], low_role if 2 * low > high else high_role
+
+
+def _draw_line_or_points(canvas: _Canvas, layer: Layer) -> None:
+    given = list(_step_corners(layer.points)) if layer.kind == "steps" else layer.points
+    stretches = [list(filter(None, points)) for known, points in groupby(given, bool) if known]
+    points = [(layer.left + x, layer.bottom + y) for stretch in stretches for x, y in stretch]
+    if not points:
         return
-    marker = plotext.marker(
-        layer.glyph or ("hd" if kind == "area" or layer.heavy else "braille"), _plotext_pixel_for_style(style)
-    )
-    if kind == "columns":
-        _draw_bars(figure, xs, ys, marker)
-        return
-    signal = figure.signal(xs, ys, marker=marker)
-    if kind != "points":
+    signal = canvas.signal(points, [(layer.glyph or "braille", layer.role)])
+    if layer.kind != "points":
         signal.lines(True)
-        position = 0
-        for run in runs:
-            signal.line(position, False)
-            position += len(run[0])
-        if kind == "area":
-            signal.fillx()
-        else:
-            signal.density("full", "line")
-    figure.draw(signal)
+        first = 0
+        for stretch in stretches:
+            signal.line(first, False)
+            first += len(stretch)
+    canvas.add(signal)
 
 
-def resample(xs: list[float], ys: list[float], step: float, count: int) -> tuple[list[float], list[float]]:
-    """Interpolate (xs, ys) at up to ``count`` x positions ``step`` apart, so that a filled area has no holes."""
-    out_x: list[float] = []
-    out_y: list[float] = []
-    index = 0
-    for dot in range(max(math.ceil(xs[0] / step - 0.5), 0), min(math.floor(xs[-1] / step - 0.5) + 1, count)):
-        x = (dot + 0.5) * step
-        while index + 2 < len(xs) and xs[index + 1] < x:
-            index += 1
-        left, right = xs[index], xs[min(index + 1, len(xs) - 1)]
-        share = (x - left) / (right - left) if right > left else 0.0
-        low, high = ys[index], ys[min(index + 1, len(ys) - 1)]
-        out_x.append(x)
-        out_y.append(low + (high - low) * min(max(share, 0.0), 1.0))
-    return (out_x, out_y) if out_x else (xs[:1], ys[:1])
+def _step_corners(points: Sequence[Point | None]) -> Iterator[Point | None]:
+    """Yield the corners of a line that is level in each column, and is interrupted where a column is missing."""
+    last: Point | None = None
+    for column, height in filter(None, points):
+        level = (int(height * _DOTS) + 0.5) / _DOTS
+        if last is None or column != last[0] + 1:
+            yield from ((last[0] + 0.75, last[1]), None) if last else ()
+            yield column + 0.25, level
+        elif level != last[1]:
+            yield from ((column + 0.25, last[1]), (column + 0.25, level))
+        last = column, level
+    if last is not None:
+        yield last[0] + 0.75, last[1]
 
 
-def _column_of(spec: GraphSpec, x: float, columns: int) -> int:
-    return min(max(math.floor(x * columns / spec.x_end + 1e-6), 0), columns - 1)
-
-
-def _draw_mark_label(figure: Any, spec: GraphSpec, mark: MarkSpec, style: int, columns: int, rows: int) -> None:
-    start, label = label_start(mark, spec.x_end, columns), mark.label
-    low, high = _y_limits(spec)
-    top = high - (high - low) / rows / 2
-    text = plotext.colorize(label).fill(_plotext_pixel_for_style(style))
-    figure.draw(figure.text((start + 0.5) * spec.x_end / columns, top, text, alignment="left"))
-
-
-def ansi_to_rows(ansi: str, width: int) -> Rows:
-    """Turn plotext's ANSI text into rows. Spaces keep the preceding style, since a style change costs some 20 bytes."""
-    rows: Rows = []
-    for line in ansi.rstrip("\n").split("\n"):
-        row: list[str | int] = []
-        style = 1
-        parts = _ANSI_STYLE_SEQUENCE.split(line)
-        length = 0
-        for index, part in enumerate(parts):
-            if index % 2:
-                codes = part.split(";")
-                if codes[:2] == ["38", "5"] and len(codes) == 3:
-                    style = max(int(codes[2]) - _FIRST_STYLE_COLOR, 0)
-                continue
-            if not part:
-                continue
-            part = part[: width - length]
-            length += len(part)
-            if row and (row[-1] == style or part.isspace()):
-                row[-2] = str(row[-2]) + part
-            else:
-                row += [part, style]
-        if length < width:
-            blank = " " * (width - length)
-            if row:
-                row[-2] = str(row[-2]) + blank
-            else:
-                row = [blank, 1]
+def ansi_to_rows(ansi: str, roles: Sequence[str]) -> list[Cells]:
+    """Turn plotext's ANSI text into cells; ``roles`` are the colour roles by their numbers."""
+    rows = []
+    for line in ansi.removesuffix("\n").split("\n"):
+        row: Cells = []
+        role = BLANK[1]
+        for index, part in enumerate(_ANSI_STYLE_SEQUENCE.split(line)):
+            if index % 2 == 0:
+                row += [BLANK if glyph == " " else (glyph, role) for glyph in part]
+            elif part.startswith("38;5;"):
+                role = roles[int(part[5:]) - _FIRST_ROLE_COLOR]
         rows.append(row)
     return rows

@@ -1,20 +1,69 @@
-"""Keeps the labels of a graph's marks from overlapping."""
+"""Draws marks over a graph's series: vertical lines, shaded bands, and labels that don't overlap."""
 
 from __future__ import annotations
 
-import math
+from collections.abc import Sequence
+from dataclasses import dataclass
 
-from confman_tui.tui.charts.spec import MarkSpec, label_start
+from confman_tui.tui.charts.cells import BAR_GLYPHS, BLANK, RULE, Cell, Cells, drawn_over, write_text
+from confman_tui.tui.charts.palette import LANE_GLYPHS
+
+DOWNTIME_GLYPH, FAULT_LINE, LEADER_LINE, CURSOR_LINE = "░", "┆", "│", "┃"
+_CROSSABLE_GLYPHS = frozenset((*BAR_GLYPHS[1:], *LANE_GLYPHS.values(), DOWNTIME_GLYPH, FAULT_LINE, LEADER_LINE))
+"""A vertical line passes behind all other glyphs, such as labels, failures and the latency lines."""
 
 
-def resolve_label_overlaps(marks: list[MarkSpec], columns: int, x_end: float) -> None:
-    """Shorten or drop labels that would overlap the next mark; the newest labels win. A label moves left of its line
-    only as a last resort, since it may then seem to name the line before."""
-    free = columns + 1
-    for mark in reversed(marks):
-        line = math.floor(mark.x * columns / x_end + 1e-6)
-        forms = (mark.label, *mark.short_labels)
-        starts = {form: label_start(MarkSpec(mark.x, form, mark.role, mark.has_line), x_end, columns) for form in forms}
-        fitting = [form for form, start in starts.items() if start + len(form) < free]
-        mark.label = next((form for form in fitting[:2] if starts[form] >= line), fitting[0] if fitting else "")
-        free = min(free, line, label_start(mark, x_end, columns)) if mark.label else min(free, line)
+@dataclass(frozen=True, slots=True)
+class MarkSpec:
+    """A vertical line in a column of the picture, with a label at its top."""
+
+    column: int
+    labels: Sequence[str]
+    """The label's forms, the preferred one first."""
+    role: str
+
+
+def draw_marks(rows: Sequence[Cells], marks: Sequence[MarkSpec], left: int) -> None:
+    """Draw the marks' lines through the rows, and their labels into the first, from the column ``left`` on."""
+    for mark in marks:
+        # a bar's top and a low bar stay visible
+        crossed = [
+            row for row in rows if row[mark.column] == BLANK or (row[mark.column][0] == "█" and row is not rows[-1])
+        ]
+        draw_vertical_line(crossed, mark.column, LEADER_LINE, mark.role)
+    for start, label, role in resolve_label_overlaps(marks, left, len(rows[0])):
+        write_text(rows[0], start, label, role)
+
+
+def resolve_label_overlaps(marks: Sequence[MarkSpec], left: int, right: int) -> list[tuple[int, str, str]]:
+    """Return (first column, label, colour role) of the labels that fit before the next mark; the last ones win. A label
+    moves left of its line only at the right edge and as a last resort, since it may seem to name the line before."""
+    placed, free = list[tuple[int, str, str]](), right + 1
+    for mark in sorted(marks, key=lambda mark: mark.column)[::-1]:
+        beside = [(mark.column + 1, label) for label in mark.labels]
+        before = [(mark.column - len(label), label) for start, label in beside if start + len(label) > right]
+        fitting = (one for one in (*beside, *before) if left <= one[0] and one[0] + len(one[1]) < free)
+        if found := next(fitting, None):
+            placed.append((*found, mark.role))
+        free = min(free, mark.column, found[0] if found else free)
+    return placed
+
+
+def draw_vertical_line(rows: Sequence[Cells], column: int, glyph: str, role: str) -> None:
+    for row in rows:
+        cell = row[column]
+        if cell == BLANK or (cell[0] in _CROSSABLE_GLYPHS and not cell[1].startswith("label")):
+            row[column] = drawn_over(cell, glyph, role)
+
+
+def shade(rows: Sequence[Cells], columns: range, fill: Cell) -> None:
+    """Give these columns the background of the cell ``fill``, which also replaces their blanks."""
+    background = fill[1].partition(" on ")[2]
+
+    def shaded(cell: Cell) -> Cell:
+        if cell in (BLANK, RULE):
+            return fill
+        return cell if " on " in cell[1] or "reverse" in cell[1] else (cell[0], f"{cell[1]} on {background}")
+
+    for row in rows:
+        row[columns.start : columns.stop] = map(shaded, row[columns.start : columns.stop])

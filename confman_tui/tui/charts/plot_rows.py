@@ -1,28 +1,17 @@
-"""Draws one `Plot` as rows of cells: a line with its title and legend, and below it the values with their ticks."""
+"""Lays out one `Plot`: a line with its title and legend, the ticks of both axes, and its series for the renderer."""
 
 from __future__ import annotations
 
 import math
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 
-from confman_tui.tui.charts.cells import (
-    BLANK,
-    DOTS,
-    EIGHTHS,
-    Cell,
-    Cells,
-    bar_column,
-    draw_steps,
-    text_cells,
-    write_text,
-)
+from confman_tui.tui.charts.cells import BLANK, RULE, Cells, text_cells, write_text
 from confman_tui.tui.charts.graphs import Plot, Series
+from confman_tui.tui.charts.spec import Layer, Point
 from confman_tui.tui.charts.ticks import LinearScale, LogScale, RowScale
 from confman_tui.tui.text import clean
 
-RULE: Cell = ("─", "rule")
-"""Fills the line of a graph's title."""
-_LINE_GLYPH = "⠒"
+LINE_GLYPH = "⠒"
 _SCALE_STEPS = 20
 """An axis grows and shrinks in about this many steps."""
 
@@ -45,7 +34,7 @@ class PlotScale:
 
 def title_row(plot: Plot, width: int, cursor: int | None) -> Cells:
     """Return the title and as much of the legend as fits. The legend has the values in the column ``cursor``."""
-    row = text_cells(f"{_one_cell_each(plot.title)} "[:width], "label bold")
+    row = text_cells(f"{one_cell_each(plot.title)} "[:width], "label bold")
     entries = [_legend_entry(plot, one, cursor) for one in plot.series if one.name]
     legend: Cells = []
     for entry in [*entries, *([text_cells(f" {plot.hint} ", "dim")] if entries and plot.hint else [])]:
@@ -55,53 +44,61 @@ def title_row(plot: Plot, width: int, cursor: int | None) -> Cells:
 
 
 def _legend_entry(plot: Plot, series: Series, cursor: int | None) -> Cells:
-    glyph = series.glyph or ("■" if any(series is bar for bar in plot.bars) else _LINE_GLYPH)
+    glyph = series.glyph or ("■" if any(series is bar for bar in plot.bars) else LINE_GLYPH)
     value = None if cursor is None else series.values[cursor]
     reading = "" if value is None else f" {value:,.0f}" if value >= 100 else f" {value:.3g}"
-    name = f" {_one_cell_each(series.name)}"
+    name = f" {one_cell_each(series.name)}"
     entry = [(glyph, series.role), *text_cells(name, "label"), *text_cells(reading, "strong bold")]
     return [(" ", "label"), *entry, (" ", "label")]
 
 
-def _one_cell_each(text: str) -> str:
+def one_cell_each(text: str) -> str:
     return "".join(letter if ord(letter) < 0x300 or letter == "★" else "?" for letter in clean(text, 100))
 
 
-def value_rows(plot: Plot, scale: RowScale, columns: int) -> list[Cells]:
-    """Return the rows of the plot's values, from the top down."""
-    rows = [[BLANK] * columns for _ in range(scale.rows)]
-    tops = [_bar_tops(plot.bars, values, scale) for values in zip(*(one.values for one in plot.bars), strict=True)]
-    if tops:
-        rows = list(map(list, zip(*(bar_column(column, scale.rows) for column in tops), strict=True)))
-    filled = [math.ceil(column[-1][0] / EIGHTHS) if column else 0 for column in tops] or [0] * columns
-    for series in plot.failures:
-        _stack_failures(rows, filled, series, scale)
-    highest = scale.rows * DOTS - 1
+def tick_rows(scale: RowScale, margin: int, width: int) -> list[Cells]:
+    """Return a graph's rows from the top down: blank, but for the ticks in the first ``margin`` columns."""
+    labels = (f"{label} _" if (label := scale.labels.get(row)) else "" for row in reversed(range(scale.rows)))
+    return [text_cells(label.rjust(margin)[-margin:], "dim") + [BLANK] * (width - margin) for label in labels]
+
+
+def axis_row(ticks: Sequence[tuple[int, str]], width: int) -> Cells:
+    """Return a horizontal axis with each (column, label) that has room. The last label matters most."""
+    row, free = [BLANK] * width, width
+    for column, label in reversed(ticks):
+        fits_right = column + len(label) < width
+        start = column if fits_right else column - len(label)
+        if start >= 0 and start + len(label) < free:
+            write_text(row, start, f"╵{label}" if fits_right else f"{label}╵", "dim")
+            free = start
+    return row
+
+
+def layers_of(plot: Plot, scale: RowScale, columns: int) -> Iterator[Layer]:
+    """Yield the plot's series in the order of drawing, with heights in rows."""
+    totals = [0.0] * columns
+    for series in plot.bars:
+        tops: list[Point | None] = []
+        for column, value in enumerate(series.values):
+            if value:
+                totals[column] = value if scale.log else totals[column] + value
+                tops.append((column, scale.height_inside(totals[column])))
+        yield Layer("bars", series.role, tops)
     for series in plot.lines:
-        levels = (None if one is None else min(int(scale.height(one) * DOTS), highest) for one in series.values)
-        draw_steps(rows, levels, series.role)
-    return rows[::-1]
+        levels = ((column, value) for column, value in enumerate(series.values) if value is not None)
+        yield Layer("steps", series.role, [(column, scale.height_inside(value)) for column, value in levels])
+    filled = [max(math.ceil(scale.height(total) - 1 / 16), 1) if total else 0 for total in totals] * bool(plot.failures)
+    for series in plot.failures:
+        yield Layer("points", series.role, list(_stacked_cells(series, filled, scale)), series.glyph)
 
 
-def _bar_tops(bars: Sequence[Series], values: Sequence[float | None], scale: RowScale) -> tuple[tuple[int, str], ...]:
-    """Return (top in eighths, role) of each part of a column's bar; any value above zero gets an eighth."""
-    tops, total, top = [], 0.0, 0
-    for series, value in zip(bars, values, strict=True):
-        if value:
-            total = value if scale.log else total + value
-            top = max(round(scale.height(total) * EIGHTHS), top + 1)
-            tops.append((top, series.role))
-    return tuple(tops)
-
-
-def _stack_failures(rows: Sequence[Cells], filled: list[int], series: Series, scale: RowScale) -> None:
-    """Draw a cause's failures above the ``filled`` rows of each column, and add their rows to ``filled``."""
+def _stacked_cells(series: Series, filled: list[int], scale: RowScale) -> Iterator[Point]:
+    """Yield the cells of a cause's failures above the ``filled`` rows of each column, and add them to ``filled``."""
     for column, rate in enumerate(series.values):
         if rate:
             bottom = min(filled[column], scale.rows - 1)
             filled[column] = min(bottom + max(math.floor(scale.height(rate) + 0.5), 1), scale.rows)
-            for row in rows[bottom : filled[column]]:
-                row[column] = series.glyph, series.role
+            yield from ((column + 0.5, row + 0.5) for row in range(bottom, filled[column]))
 
 
 def placeholder_rows(texts: Sequence[str], width: int, height: int) -> list[Cells]:

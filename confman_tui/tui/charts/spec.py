@@ -2,74 +2,39 @@
 
 from __future__ import annotations
 
-import math
 from typing import Literal
 
 import msgspec
 
-LayerKind = Literal["area", "line", "points", "columns"]
+Point = tuple[float, float]
 
 
 class Layer(msgspec.Struct, array_like=True):
-    """One series of a graph's points, and how it is drawn."""
+    """One series of a graph, and how it is drawn."""
 
-    kind: LayerKind
-    """``area``: filled; ``line``: connected; ``points``: a glyph each; ``columns``: a bar per pair of points."""
+    kind: Literal["bars", "steps", "line", "points"]
+    """``bars`` and ``steps`` have a point for each column with a value; ``line`` joins its points directly."""
     role: str
     """The name under which the widget looks up the series' colour, such as ``p99``."""
-    segments: list[tuple[list[float], list[float]]]
-    """The (xs, ys) of each unbroken part of the series; x runs from 0 to `GraphSpec.x_end`, y is in the axis' unit."""
+    points: list[Point | None]
+    """In cells from the lower left corner of the series' graph. None interrupts a line."""
     glyph: str = ""
-    """The character of each point; if empty, Braille dots or, for areas and heavy lines, half blocks."""
-    heavy: bool = False
-    """Whether to draw with thick half blocks instead of Braille dots."""
-
-
-class MarkSpec(msgspec.Struct, array_like=True):
-    """A vertical line on a graph with a label at its top, or the label alone. ``role`` selects the colour."""
-
-    x: float
-    label: str
-    role: str
-    has_line: bool = True
-    short_labels: tuple[str, ...] = ()
-    """Labels to use where ``label`` does not fit, the preferred one first."""
-
-
-def label_start(mark: MarkSpec, x_end: float, columns: int) -> int:
-    """Return the first column of a mark's label: to the right of the line or, if it does not fit, to the left."""
-    start = math.floor((mark.x + (x_end / columns if mark.has_line else 0)) * columns / x_end + 1e-6)
-    return start if start + len(mark.label) <= columns else max(start - 1 - len(mark.label), 0)
+    """A character or a marker of plotext for lines and points; if empty, Braille dots."""
+    left: int = 0
+    bottom: int = 0
+    """The position of that corner in the picture, which may hold several graphs."""
 
 
 class GraphSpec(msgspec.Struct):
-    """One graph to draw; x runs from 0 to ``x_end``. The widget chooses the colours of the roles named here."""
+    """The series to draw on a canvas of ``width`` times ``height`` cells."""
 
     width: int
     height: int
-    """In cells, including axes and labels."""
-    x_end: float
-    y_low: float
-    y_high: float
-    log: bool = False
-    """Whether y is logarithmic; ``y_low`` is then above zero."""
-    x_ticks: list[tuple[float, str]] = []
-    y_ticks: list[tuple[float, str]] = []
-    right_labels: list[tuple[float, str, str]] = []
-    """The (y, text, colour role) of each label at the right edge."""
     layers: list[Layer] = []
-    marks: list[MarkSpec] = []
-
-    def colour_roles(self) -> list[str]:
-        names = ["axis", "text", "dim"]
-        names += [layer.role for layer in self.layers]
-        names += [role for _, _, role in self.right_labels]
-        names += [mark.role for mark in self.marks]
-        return list(dict.fromkeys(names))
 
 
-Rows = list[list[str | int]]
-"""A drawn graph: each row alternates between a piece of text and its index in `GraphSpec.colour_roles`."""
+Rows = list[list[tuple[str, str]]]
+"""A drawn canvas: from the top down, each row's pieces of text with their colour roles."""
 
 
 class DrawGraph(msgspec.Struct, frozen=True):

@@ -7,14 +7,18 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import accumulate, pairwise
 
+from msgspec import structs
+
 from confman_tui.settings.fault_kinds import ALL_FAULTS
 from confman_tui.tui.charts.axis import TimeAxis
-from confman_tui.tui.charts.cells import BAR_GLYPHS, BLANK, Cell, Cells, drawn_over, text_cells, write_text
+from confman_tui.tui.charts.cells import BLANK, Cells, text_cells, write_text
 from confman_tui.tui.charts.columns import Grid, RequestColumns
 from confman_tui.tui.charts.graphs import PlotView, TimePlot
 from confman_tui.tui.charts.lanes import Lanes, fit_label, label_width
-from confman_tui.tui.charts.palette import LANE_GLYPHS
-from confman_tui.tui.charts.plot_rows import RULE, PlotScale, placeholder_rows, title_row, value_rows
+from confman_tui.tui.charts.marks import CURSOR_LINE, DOWNTIME_GLYPH, FAULT_LINE, LEADER_LINE, draw_vertical_line, shade
+from confman_tui.tui.charts.picture import Picture
+from confman_tui.tui.charts.plot_rows import PlotScale, axis_row, layers_of, placeholder_rows, tick_rows, title_row
+from confman_tui.tui.charts.spec import GraphSpec, Layer
 from confman_tui.tui.charts.ticks import time_ticks
 from confman_tui.tui.history.history import History
 
@@ -22,9 +26,7 @@ MIN_GRAPH_ROWS = 3
 """The rows of the flattest graph, including its title."""
 _MAX_ROWS_WITHOUT_BARS = 5
 """So flat a latency graph has only lines, since a bar and a line can't share a cell."""
-DOWNTIME_GLYPH, FAULT_LINE, LEADER_LINE, CURSOR_LINE = "░", "┆", "│", "┃"
-_CROSSABLE_GLYPHS = frozenset((*BAR_GLYPHS[1:], *LANE_GLYPHS.values(), DOWNTIME_GLYPH, FAULT_LINE, LEADER_LINE))
-"""A vertical line passes behind all other glyphs, such as labels, failures and the latency lines."""
+_DOWNTIME_FILL = DOWNTIME_GLYPH, "shade on downtime"
 
 
 class TimeStack:
@@ -42,10 +44,10 @@ class TimeStack:
         self._scales.clear()
         self.lanes.reset_scale()
 
-    def rows(
+    def picture(
         self, axis: TimeAxis, history: History, names: Mapping[str, str], size: tuple[int, int], cursor: int | None
-    ) -> list[Cells]:
-        """Draw ``size`` (width, height) cells. ``cursor`` is the column to highlight, counted after the labels."""
+    ) -> Picture:
+        """Lay out ``size`` (width, height) cells. ``cursor`` is the column to highlight, counted after the labels."""
         if axis.view_key != self._last_view_key:
             self._last_view_key = axis.view_key
             self.reset_scales()
@@ -54,42 +56,45 @@ class TimeStack:
         grid = Grid.of(axis, max(width - margin, 1))
         lanes = self.lanes.rows(axis, grid, history, names)[:height]
         rows = [text_cells(fit_label(label, margin), role) + cells for label, role, cells in lanes]
-        room = height - len(rows) - 1
-        if plots := self.plots[: max(room, 0) // MIN_GRAPH_ROWS]:
-            view = PlotView(axis, grid, history, names, self._requests.of(grid, history, axis.now))
-            for plot, plot_height in zip(plots, _share_rows(plots, room), strict=True):
-                rows += self._graph_rows(plot, view, margin, plot_height, cursor)
+        room, spec = height - len(rows) - 1, GraphSpec(margin + grid.cells, height, [])
+        view = PlotView(axis, grid, history, names, self._requests.of(grid, history, axis.now))
+        plots = self.plots[: max(room, 0) // MIN_GRAPH_ROWS]
+        for plot, plot_height in zip(plots, _share_rows(plots, room), strict=True):
+            graph_rows, layers = self._graph(plot, view, margin, plot_height, cursor)
+            rows += graph_rows
+            spec.layers += [structs.replace(one, left=margin, bottom=height - len(rows)) for one in layers]
+        if plots:
             _name_scenarios(rows[len(lanes) + 1], margin, view)
-        for cells in _downtime_cells(axis, grid, history):
-            _shade(rows, range(margin + cells.start, margin + cells.stop))
-        for column, glyph, role in _vertical_lines(grid, history, cursor):
-            if 0 <= column < grid.cells:
-                _draw_vertical_line(rows, margin + column, glyph, role)
-        return [*rows, _axis_row(axis, grid, margin)] if room >= 0 else rows
+        marked = len(rows)
+        downtimes, lines = list(_downtime_cells(axis, grid, history)), list(_vertical_lines(grid, history, cursor))
 
-    def _graph_rows(self, graph: TimePlot, view: PlotView, margin: int, height: int, cursor: int | None) -> list[Cells]:
+        def add_marks(drawn: list[Cells]) -> None:
+            for cells in downtimes:
+                shade(drawn[:marked], range(margin + cells.start, margin + cells.stop), _DOWNTIME_FILL)
+            for column, glyph, role in lines:
+                if 0 <= column < grid.cells:
+                    draw_vertical_line(drawn[:marked], margin + column, glyph, role)
+
+        return Picture([*rows, _time_axis_row(axis, grid, margin)] if room >= 0 else rows, spec, add_marks)
+
+    def _graph(
+        self, graph: TimePlot, view: PlotView, margin: int, height: int, cursor: int | None
+    ) -> tuple[list[Cells], list[Layer]]:
+        """Return a graph's rows with its title and ticks, and its series."""
         plot, width = graph.plot(view), margin + view.grid.cells
         if plot.log_ms and height <= _MAX_ROWS_WITHOUT_BARS:
             plot = replace(plot, bars=(), lines=(*plot.bars, *plot.lines))
         title = title_row(plot, width, cursor)
         if not plot.series:
-            return [title, *placeholder_rows(graph.placeholders_for(view), width, height - 1)]
+            return [title, *placeholder_rows(graph.placeholders_for(view), width, height - 1)], []
         scale = self._scales.setdefault((graph, plot.log_ms), PlotScale()).fit(plot, height - 1, view.axis.now)
-        labels = [scale.labels.get(row) for row in reversed(range(scale.rows))]
-        gutters = (f"{label} _" if label else "" for label in labels)
-        return [
-            title,
-            *(
-                text_cells(gutter.rjust(margin)[-margin:], "dim") + cells
-                for gutter, cells in zip(gutters, value_rows(plot, scale, view.grid.cells), strict=True)
-            ),
-        ]
+        return [title, *tick_rows(scale, margin, width)], list(layers_of(plot, scale, view.grid.cells))
 
 
 def _share_rows(plots: Sequence[TimePlot], rows: int) -> list[int]:
     """Divide the rows between the plots by their weights; each gets at least `MIN_GRAPH_ROWS`."""
     spare, sums = rows - MIN_GRAPH_ROWS * len(plots), [0.0, *accumulate(plot.weight for plot in plots)]
-    ends = [round(spare * weight / sums[-1]) for weight in sums]
+    ends = [round(spare * weight / (sums[-1] or 1)) for weight in sums]
     return [MIN_GRAPH_ROWS + end - start for start, end in pairwise(ends)]
 
 
@@ -118,17 +123,6 @@ def _downtime_cells(axis: TimeAxis, grid: Grid, history: History) -> Iterator[ra
             yield grid.cells_of(start, end)
 
 
-def _shade(rows: Sequence[Cells], columns: range) -> None:
-    for row in rows:
-        row[columns.start : columns.stop] = map(_shaded, row[columns.start : columns.stop])
-
-
-def _shaded(cell: Cell) -> Cell:
-    if cell in (BLANK, RULE):
-        return DOWNTIME_GLYPH, "shade on downtime"
-    return cell if " on " in cell[1] or "reverse" in cell[1] else (cell[0], f"{cell[1]} on downtime")
-
-
 def _vertical_lines(grid: Grid, history: History, cursor: int | None) -> Iterator[tuple[int, str, str]]:
     """Yield (column, glyph, colour role) of each vertical line; a later line covers an earlier one."""
     for fault in history.timeline.faults_between(grid.start, grid.end):
@@ -139,22 +133,6 @@ def _vertical_lines(grid: Grid, history: History, cursor: int | None) -> Iterato
         yield cursor, CURSOR_LINE, "strong"
 
 
-def _draw_vertical_line(rows: Sequence[Cells], column: int, glyph: str, role: str) -> None:
-    for row in rows:
-        cell = row[column]
-        if cell == BLANK or (cell[0] in _CROSSABLE_GLYPHS and not cell[1].startswith("label")):
-            row[column] = drawn_over(cell, glyph, role)
-
-
-def _axis_row(axis: TimeAxis, grid: Grid, margin: int) -> Cells:
-    """Return the labels of the time axis, each with a tick in the column of its time."""
-    row = [BLANK] * (margin + grid.cells)
-    free = len(row)
-    for offset_s, label in reversed(time_ticks(axis, grid.cells)):
-        column = margin + min(max(grid.cell_at(axis.start + offset_s), 0), grid.cells - 1)
-        fits_right = column + len(label) < len(row)
-        start = column if fits_right else column - len(label)
-        if start >= 0 and start + len(label) < free:
-            write_text(row, start, f"╵{label}" if fits_right else f"{label}╵", "dim")
-            free = start
-    return row
+def _time_axis_row(axis: TimeAxis, grid: Grid, margin: int) -> Cells:
+    ticks = ((grid.cell_at(axis.start + offset_s), label) for offset_s, label in time_ticks(axis, grid.cells))
+    return axis_row([(margin + min(max(at, 0), grid.cells - 1), label) for at, label in ticks], margin + grid.cells)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 
 from confman_tui.presentation.graphs.model import Axis, milliseconds_label, nice_step, rate_label
@@ -21,11 +21,6 @@ def linear_top_and_step(highest: float, max_steps: int) -> tuple[float, float]:
     wanted = max(highest, 1.0)
     step = max(nice_step(wanted, max(max_steps, 1)), 1.0)
     return math.ceil(wanted / step - 1e-9) * step, step
-
-
-def headroom(rows: int) -> float:
-    """Return the factor by which a y axis is extended, so that the top row stays free for labels."""
-    return rows / (rows - 1) if rows >= 6 else 1.0
 
 
 def time_step(span_s: float, columns: int, min_columns: int = 9) -> int:
@@ -80,12 +75,14 @@ class RowScale:
     """The tick labels by row, counted from the bottom."""
 
     @classmethod
-    def linear(cls, highest: float, rows: int) -> RowScale:
-        """Return an axis from zero that reaches ``highest`` and has round ticks."""
+    def linear(
+        cls, highest: float, rows: int, min_step: float = 1.0, label: Callable[[float], str] = rate_label
+    ) -> RowScale:
+        """Return an axis from zero that reaches ``highest`` and has round ticks, at least ``min_step`` apart."""
         spacings = range(1 if rows < 5 else 2, max(min(rows - 1, _MAX_ROWS_PER_TICK), 1) + 1)
-        options = [(max(nice_step(highest * every, rows), 1.0) / every, every) for every in spacings]
+        options = [(max(nice_step(highest * every, rows), min_step) / every, every) for every in spacings]
         per_row, every = next(one for one in options if one[0] <= min(options)[0] * _MAX_SPARE_FACTOR)
-        labels = {row: rate_label(round(row * per_row)) for row in range(0, rows, every)}
+        labels = {row: label(round(row * per_row, 9)) for row in range(0, rows, every)}
         return cls(rows, False, 0.0, per_row, labels)
 
     @classmethod
@@ -105,8 +102,13 @@ class RowScale:
 
     def height(self, value: float) -> float:
         """Return how many rows above the lowest edge a value lies."""
-        position = math.log10(max(value, 1e-9)) if self.log else value
-        return max((position - self.bottom) / self.per_row, 0.0)
+        position = (math.log10(value) if value > 0 else -math.inf) if self.log else value
+        return (position - self.bottom) / self.per_row if position > self.bottom else 0.0
+
+    def height_inside(self, value: float) -> float:
+        """Return `height`, but never at or above the upper edge, which belongs to the graph above."""
+        height, limit = self.height(value), self.rows - 0.01
+        return height if height < limit else limit
 
 
 @dataclass(slots=True)

@@ -67,9 +67,10 @@ class AckStore:
         for second in range(math.floor(start), math.ceil(end)):
             slots = self._slots.get(second)
             if slots is not None and not by_second:
+                first, span = (second - start) / width, SLOT_S / width
                 for index, count in enumerate(slots):
                     if count:
-                        _spread_over_cells(counts, (second + index * SLOT_S - start) / width, SLOT_S / width, count)
+                        _spread_over_cells(counts, first + index * span, span, count)
                 continue
             total = sum(slots) if slots is not None else self._counts_per_second.get(second, 0)
             total_or_average = total or self._counts_per_ten_seconds.get(second // 10, 0) / 10

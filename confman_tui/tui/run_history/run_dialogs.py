@@ -95,7 +95,9 @@ class OpenedScenario(DetailsDialog, SavedRunDialog):
         self._window = TimeWindow()
         self.graph_data: GraphData | None = None
         self._stop = Stop()
-        self._timeline = ClusterTimeline(self._window, show_writes=manifest.kind != "watch", id="kept-timeline")
+        self._timeline = ClusterTimeline(
+            self._window, renderer, show_writes=manifest.kind != "watch", id="kept-timeline"
+        )
         self._timeline.display = False
 
     def compose_above_metrics(self) -> ComposeResult:

@@ -62,7 +62,7 @@ class Dashboard(ScreenUnderDialogs[None]):
         self._read_only = state.watch_summary is not None
         self.header = Header(id="header")
         self.cards = NodeCards(id="cards")
-        self.timeline = ClusterTimeline(window, show_writes=not self._read_only, id="timeline")
+        self.timeline = ClusterTimeline(window, renderer, show_writes=not self._read_only, id="timeline")
         self.members = MembersPane(id="members")
         self.threshold_row = ThresholdRow(id="thresholds")
         self.last_run = LastRun(id="last-run")

@@ -379,9 +379,9 @@ def test_a_picture_gives_only_what_changed():
     assert picture.update(rows, [Style(), Style()], 43) is None, "other colours: everything"
 
 
-def test_ansi_becomes_rows_of_whole_width():
-    ansi = "\x1b[0m\x1b[38;5;17mab\x1b[0m  \x1b[38;5;18mc\x1b[0m\n\x1b[48;5;15mzz"
-    assert ansi_to_rows(ansi, 8) == [["ab  ", 1, "c   ", 2], ["zz      ", 1]]
+def test_ansi_becomes_cells_with_their_roles():
+    ansi = "\x1b[0m\x1b[38;5;16ma\x1b[0m \x1b[38;5;17mc\x1b[0m\n"
+    assert ansi_to_rows(ansi, ["p50", "p99"]) == [[("a", "p50"), (" ", "text"), ("c", "p99")]]
 
 
 # Graphs

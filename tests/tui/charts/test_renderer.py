@@ -46,8 +46,8 @@ async def test_draws_in_a_child_process_of_low_priority(renderer):
     await until(lambda: bool(answers))
     rows = answers[0]
     assert len(rows) == 12
-    assert all(sum(len(str(text)) for text in row[::2]) == 60 for row in rows)
-    assert any("█" in str(text) for row in rows for text in row[::2])
+    assert all(sum(len(text) for text, _ in row) == 60 for row in rows)
+    assert any("█" in text for row in rows for text, _ in row)
     assert renderer.pid is not None
     child = psutil.Process(renderer.pid)
     assert child.nice() >= 10
@@ -60,7 +60,7 @@ async def test_of_waiting_requests_the_newest_counts(renderer):
     widths: list[int] = []
 
     def answered(rows):
-        widths.append(sum(len(str(text)) for text in rows[0][::2]))
+        widths.append(sum(len(text) for text, _ in rows[0]))
 
     for width in range(30, 60):
         renderer.request("a", spec(width), answered)
@@ -181,7 +181,7 @@ async def test_a_command_that_does_not_exist_is_reported():
 async def test_a_graph_that_can_not_be_drawn_is_reported_and_the_child_lives(renderer):
     answers: list[Rows] = []
     broken = spec()
-    broken.layers[0].segments = [([0.0, 1.0], ["x", "y"])]  # type: ignore[list-item]
+    broken.layers[0].points = [("x", "y")]  # type: ignore[list-item]
     renderer.request("a", broken, answers.append)
     await until(lambda: renderer.idle)
     assert answers == []

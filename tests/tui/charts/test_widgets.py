@@ -1,6 +1,8 @@
 """The graphs and the timeline in a running app, drawn by the real renderer."""
 
+import math
 import re
+from dataclasses import replace
 
 import pytest
 from textual.app import App
@@ -9,20 +11,24 @@ from textual.widget import Widget
 from textual.widgets import Static
 
 from confman_tui.cluster.states import ClusterView, NodeState, NodeView
+from confman_tui.presentation.graphs.model import Axis, Graph, Line
 from confman_tui.session import events
 from confman_tui.tui.base_app import STYLESHEET_DIR
 from confman_tui.tui.charts.axis import TimeWindow, format_clock
+from confman_tui.tui.charts.drawing import draw
 from confman_tui.tui.charts.graphs import LatencyPlot, ThroughputPlot
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.history.history import History
+from confman_tui.tui.widgets.graphs import base
 from confman_tui.tui.widgets.graphs.base import ChartWidget
-from confman_tui.tui.widgets.graphs.graph import GraphWidget
+from confman_tui.tui.widgets.graphs.graph import ResultGraph
 from confman_tui.tui.widgets.graphs.timeline import ClusterTimeline
 from tests.support.chart_history import Feed
-from tests.support.graph_spec import spec
+from tests.support.screen import draw_in_process
 from tests.support.waiting import until
 
 T0 = 1_800_000_000.0
+GRAPH = Graph("Bars", "", Axis(0, 10), Axis(0, 10), (Line("bar", "", [(0, 0), (5, 9)], "bars"),))
 
 
 class Board(App[None]):
@@ -30,12 +36,12 @@ class Board(App[None]):
 
     CSS_PATH = STYLESHEET_DIR / "dashboard.tcss"
     CSS = """
-    ClusterTimeline, GraphWidget { border: round $primary; }
+    ClusterTimeline, ResultGraph { border: round $primary; }
     ClusterTimeline { height: 2fr; }
     .hidden { display: none; }
     """
 
-    def __init__(self):
+    def __init__(self, *, process=False):
         super().__init__()
         self.time = T0
         self.feed = Feed(T0)
@@ -43,9 +49,11 @@ class Board(App[None]):
         self.window = TimeWindow()
         self.notices: list[str] = []
         self.renderer = ChartRenderer(self.notices.append, restart_gap_s=0.2)
-        self.timeline = ClusterTimeline(self.window)
+        if not process:
+            draw_in_process(self.renderer)
+        self.timeline = ClusterTimeline(self.window, self.renderer)
         self.timeline.plots = ThroughputPlot(), LatencyPlot()
-        self.graph = GraphWidget(self.renderer, empty_text="no result yet")
+        self.graph = ResultGraph(self.renderer, empty_text="no result yet")
 
     def compose(self):
         yield self.timeline
@@ -79,16 +87,16 @@ def lines(widget):
 
 
 def drawn(widget):
-    return any("└" in line for line in lines(widget))
+    return any("█" in line for line in lines(widget))
 
 
 @pytest.mark.heavy
 async def test_a_change_of_size_at_any_moment_ends_with_the_right_picture():
-    app = Board()
+    app = Board(process=True)
     async with app.run_test(size=(120, 40)) as pilot:
         await pilot.pause()
         assert any("no result yet" in line for line in lines(app.graph))
-        app.graph.show(spec)
+        app.graph.show_graph(GRAPH)
         for width, height in ((80, 24), (61, 20), (200, 50), (90, 30)):
             await pilot.resize_terminal(width, height)
             app.advance(20)
@@ -96,17 +104,17 @@ async def test_a_change_of_size_at_any_moment_ends_with_the_right_picture():
         for widget in app.query(ChartWidget):
             assert {len(line) for line in lines(widget)} == {widget.size.width}
         assert lines(app.timeline)[-1].endswith("now╵")
-        assert lines(app.graph)[-2].startswith("    └")
+        assert lines(app.graph)[-2].startswith("   0 _█")
         assert app.notices == []
 
 
 @pytest.mark.heavy
 async def test_a_hidden_graph_asks_for_nothing_and_is_drawn_when_shown():
-    app = Board()
+    app = Board(process=True)
     async with app.run_test(size=(120, 40)) as pilot:
         app.graph.add_class("hidden")
         await pilot.pause()
-        app.graph.show(spec)
+        app.graph.show_graph(GRAPH)
         assert app.renderer.pid is None
         app.graph.remove_class("hidden")
         await until(lambda: drawn(app.graph))
@@ -148,18 +156,41 @@ async def test_the_picture_follows_the_theme():
 
 @pytest.mark.heavy
 async def test_a_dead_renderer_comes_back_by_itself():
-    app = Board()
+    app = Board(process=True)
     async with app.run_test(size=(120, 40)):
-        app.graph.show(spec)
+        app.graph.show_graph(GRAPH)
         await until(lambda: drawn(app.graph))
         first = app.renderer.pid
         assert app.renderer._child is not None
         app.renderer._child.process.kill()
         await until(lambda: app.notices == ["graph renderer restarted"])
-        app.graph.show(lambda width, height: spec(width, height - 1))
+        app.graph.show_graph(replace(GRAPH, x=Axis(0, 20)))
         await until(lambda: app.renderer.idle and app.renderer.pid not in (None, first))
         assert drawn(app.graph)
     assert app.renderer.pid is None
+
+
+async def test_lanes_wait_for_their_series_but_go_on_without_a_renderer(monkeypatch):
+    app, requests = Board(), []
+    async with app.run_test(size=(120, 40)) as pilot:
+        app.advance(8)
+        await pilot.pause()
+        before = lines(app.timeline)
+        app.renderer.request = lambda key, spec, on_drawn: requests.append((spec, on_drawn))
+        app.timeline.action_move(-1)
+        assert not requests, "the cursor needs no new series"
+        app.timeline.action_drop_cursor()
+        monkeypatch.setattr(base, "MAX_SERIES_WAIT_S", math.inf)
+        app.advance(10)
+        assert lines(app.timeline) == before, "new lanes would not line up with the old series"
+        monkeypatch.setattr(base, "MAX_SERIES_WAIT_S", -1.0)
+        app.show()
+        assert "╳" in lines(app.timeline)[0]
+        assert "drawing …" in lines(app.timeline)[-2]
+        ((spec, on_drawn),) = requests
+        on_drawn(draw(spec))
+        assert "█" in lines(app.timeline)[-2]
+        assert "drawing" not in lines(app.timeline)[-2]
 
 
 async def test_keys_move_a_cursor_that_shows_past_metrics():

@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Sequence
-from typing import Any, Self
+from functools import partial
+from itertools import count
+from typing import Any, NamedTuple, Self
 
 from rich.style import Style
 from textual.content import Content
@@ -11,20 +14,45 @@ from textual.geometry import Region, Size
 from textual.strip import Strip
 from textual.style import Style as VisualStyle
 
+from confman_tui.tui.charts.cells import write_text
 from confman_tui.tui.charts.palette import faint_colors, role_colors
-from confman_tui.tui.charts.strips import Row, StripCache
+from confman_tui.tui.charts.picture import Picture
+from confman_tui.tui.charts.renderer_client import ChartRenderer
+from confman_tui.tui.charts.spec import GraphSpec, Rows
+from confman_tui.tui.charts.strips import Row, StripCache, row_of
 from confman_tui.tui.textual_hacks import DirectCellsWidget
 
 TitlePart = tuple[str, str]
 """A piece of a border's title, as (text, colour role). The empty role stands for the border's own colour."""
+MAX_SERIES_WAIT_S = 2.0
+"""If the renderer takes longer than this, pictures are shown without their series, so that the lanes go on."""
+_NO_SERIES_TEXT = " drawing … "
+
+_graph_numbers = count(1)
+
+
+class _Shown(NamedTuple):
+    picture: Picture
+    size: Size
+    title: Sequence[TitlePart]
+    subtitle: Sequence[TitlePart]
 
 
 class ChartWidget(DirectCellsWidget):
-    """Base of the graphs and the timeline: shows rows of (text, role number) in the theme's colours. A role is a style
-    name: a colour from `palette.role_colors`, any of ``bold`` and ``reverse``, and ``on`` with a background colour."""
+    """Base of the graphs and the timeline: shows a `Picture` in the theme's colours, once the renderer process has
+    drawn its series. A cell's role is a colour from `palette.role_colors`, any of ``bold`` and ``reverse``, and ``on``
+    with a background colour."""
 
-    def __init__(self, *, id: str | None = None) -> None:
+    def __init__(self, renderer: ChartRenderer, *, id: str | None = None) -> None:
         super().__init__(id=id)
+        self._renderer = renderer
+        self._key = f"graph-{next(_graph_numbers)}"
+        self._latest: _Shown | None = None
+        self._requested: GraphSpec | None = None
+        self._waits_since = 0.0
+        self._series: tuple[GraphSpec, Rows] | None = None
+        """The renderer's last drawing, which serves again while only the lanes, the marks or the cursor change."""
+        self._painted_size: Size | None = None
         self._strip_cache = StripCache()
         self._role_numbers: dict[str, int] = {}
         self._rows: list[Row] = []
@@ -36,6 +64,9 @@ class ChartWidget(DirectCellsWidget):
     def on_mount(self) -> None:
         # Textual calls the handler of each class, also where a subclass has one.
         self.app.theme_changed_signal.subscribe(self, lambda _: self._recolour_borders())
+
+    def on_unmount(self) -> None:
+        self._renderer.cancel(self._key)
 
     def _recolour_borders(self) -> None:
         if self._titles is not None:
@@ -51,25 +82,44 @@ class ChartWidget(DirectCellsWidget):
         """Return the number that stands for a colour role in rows, assigning one on first use."""
         return self._role_numbers.setdefault(role, len(self._role_numbers))
 
-    def paint(self, rows: Sequence[Row], roles: Sequence[str] | None = None, size: Size | None = None) -> None:
-        """Show ``rows``, unless ``size``, for which they were drawn, is no longer the widget's size. Role numbers in
-        the rows are indexes into ``roles`` if that is given, and otherwise come from `role_number`."""
-        if size is not None and size != self.size:
+    def show_picture(self, picture: Picture, title: Sequence[TitlePart], subtitle: Sequence[TitlePart]) -> None:
+        """Show a picture with its border's titles. The previous one stays until the series are drawn, because parts of
+        different pictures would not line up."""
+        shown = self._latest = _Shown(picture, self.size, title, subtitle)
+        spec = picture.spec
+        if not spec.layers or (self._series is not None and self._series[0] == spec):
+            self._renderer.cancel(self._key)
+            self._requested = None
+            self._paint(shown, self._series[1] if self._series and spec.layers else [])
             return
-        if roles is not None:
-            numbers = [self.role_number(role) for role in roles]
-            rows = [[numbers[int(part)] if at % 2 else part for at, part in enumerate(row)] for row in rows]
-        self._rows = list(rows)
+        if self._requested is None:
+            self._waits_since = time.monotonic()
+        if spec != self._requested:
+            self._requested = spec
+            self._renderer.request(self._key, spec, partial(self._on_series_drawn, shown))
+        is_late = time.monotonic() - self._waits_since > MAX_SERIES_WAIT_S
+        if self._requested is not None and (is_late or self._painted_size != self.size):
+            self._paint(shown, None)
+
+    def _on_series_drawn(self, shown: _Shown, series: Rows) -> None:
+        self._series, self._waits_since = (shown.picture.spec, series), time.monotonic()
+        if self._latest is not None and self._latest.picture.spec == shown.picture.spec:
+            shown, self._requested = self._latest, None
+        if shown.size == self.size and self.is_attached:
+            self._paint(shown, series)
+
+    def _paint(self, shown: _Shown, series: Rows | None) -> None:
+        """Write the cells that changed. ``series`` is None while the renderer has yet to draw them."""
+        rows = shown.picture.with_series(series or [])
+        if series is None and len(rows) > 1 and len(rows[-2]) > len(_NO_SERIES_TEXT):
+            write_text(rows[-2], (len(rows[-2]) - len(_NO_SERIES_TEXT)) // 2, _NO_SERIES_TEXT, "dim")
+        self._rows, self._painted_size = [row_of(row, self.role_number) for row in rows], shown.size
         changed = self._strip_cache.update(self._rows, self._current_styles(), self.size.width)
         if changed is None:
             super().refresh()
         elif changed:
             self.repaint(*changed)
-        if roles is not None:
-            self.on_painted()
-
-    def on_painted(self) -> None:
-        """Hook for subclasses, called after `paint` has shown a drawing from the renderer process."""
+        self.set_border_titles(shown.title, shown.subtitle)
 
     def render_line(self, y: int) -> Strip:
         self.forget_dirty_regions()
@@ -109,6 +159,15 @@ class ChartWidget(DirectCellsWidget):
             bold="bold" in words or None,
             reverse="reverse" in words or None,
         )
+
+    def parts_that_fit(self, parts: Sequence[TitlePart], gap: str) -> list[TitlePart]:
+        """Return the first parts that have room in the border, with ``gap`` between them."""
+        shown, room = list[TitlePart](), self.outer_size.width - 6 + len(gap)
+        for text, role in parts:
+            if (room := room - len(gap + text)) < 0:
+                break
+            shown += (gap, ""), (text, role)
+        return shown[1:]
 
     def set_border_titles(self, title: Sequence[TitlePart], subtitle: Sequence[TitlePart]) -> None:
         titles = (tuple(title), tuple(subtitle))

@@ -1,115 +1,53 @@
-"""The widgets for graphs of results: while visible, they show the renderer's latest drawing and request the next."""
+"""The widgets for graphs of results."""
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from functools import partial
-from itertools import count
 from typing import ClassVar
 
 from confman_tui.presentation.graphs import model
 from confman_tui.presentation.graphs.of_latency import histogram_graph
 from confman_tui.results.latencies import Latencies
+from confman_tui.tui.charts.picture import Picture
 from confman_tui.tui.charts.plot_rows import placeholder_rows
 from confman_tui.tui.charts.renderer_client import ChartRenderer
-from confman_tui.tui.charts.sizing import LegendItem, legend_of, spec_of
+from confman_tui.tui.charts.sizing import legend_of, picture_of
 from confman_tui.tui.charts.spec import GraphSpec
-from confman_tui.tui.charts.strips import row_of
 from confman_tui.tui.state.latency_buckets import sum_buckets
 from confman_tui.tui.state.rows import LIVE_HISTOGRAM_WINDOW_S
 from confman_tui.tui.state.ui_state import UiState
-from confman_tui.tui.widgets.graphs.base import ChartWidget, TitlePart
-
-SpecBuilder = Callable[[int, int], GraphSpec | None]
-"""Takes (width, height) in cells and returns the graph's spec; None when there is nothing to draw."""
-
-_graph_id_counter = count(1)
+from confman_tui.tui.widgets.graphs.base import ChartWidget
 
 
-class GraphWidget(ChartWidget):
-    """One graph, drawn by the renderer process: Textual has no plots, and drawing here would delay the load."""
+class ResultGraph(ChartWidget):
+    """Shows a `model.Graph` of a run's results, the same graph that reports draw."""
 
     TITLE: ClassVar[str] = ""
 
     def __init__(self, renderer: ChartRenderer, *, empty_text: str = "", id: str | None = None) -> None:
-        super().__init__(id=id)
-        self._renderer = renderer
+        super().__init__(renderer, id=id)
         self._empty_text = empty_text
-        self._key = f"graph-{next(_graph_id_counter)}"
-        self._build: SpecBuilder | None = None
-        self._requested_spec: GraphSpec | None = None
-
-    @property
-    def legend(self) -> tuple[LegendItem, ...]:
-        return ()
-
-    @property
-    def title(self) -> str:
-        return self.TITLE
+        self._graph: model.Graph | None = None
 
     def on_mount(self) -> None:
-        self.show(self._build)
+        self.show_graph(self._graph)
 
     def on_resize(self) -> None:
-        self.show(self._build)
+        self.show_graph(self._graph)
 
     def on_show(self) -> None:
-        self.show(self._build)
-
-    def on_unmount(self) -> None:
-        self._renderer.cancel(self._key)
-
-    def show(self, build: SpecBuilder | None) -> None:
-        """Request the drawing that ``build`` describes, unless the widget is hidden or nothing changed."""
-        self._build = build
-        if not self.is_drawable:
-            return
-        width, height = self.size
-        spec = build(width, height) if build is not None else None
-        if spec is None or spec == self._requested_spec or self._titles is None:
-            self._set_legend()
-        if spec is None:
-            if self._requested_spec is not None or not self._rows or len(self._rows) != height:
-                self._renderer.cancel(self._key)
-            self._requested_spec = None
-            self.paint([row_of(row, self.role_number) for row in placeholder_rows([self._empty_text], width, height)])
-        elif spec != self._requested_spec:
-            self._requested_spec = spec
-            on_drawn = partial(self.paint, roles=spec.colour_roles(), size=self.size)
-            self._renderer.request(self._key, spec, on_drawn)
-
-    def on_painted(self) -> None:
-        """Show the legend along with its graph: separate changes would make Textual compose the screen twice."""
-        self._set_legend()
-
-    def _set_legend(self) -> None:
-        room = self.outer_size.width - 6
-        subtitle: list[TitlePart] = []
-        for glyph, word, role in self.legend:
-            text = f"{'  ' if subtitle else ''}{glyph} {word}"
-            if len(text) > room:
-                break
-            room -= len(text)
-            subtitle.append((text, role))
-        self.set_border_titles([(self.title, "")], subtitle)
-
-
-class ResultGraph(GraphWidget):
-    """Shows a `model.Graph` of a run's results, the same graph that reports draw."""
-
-    _graph: model.Graph | None = None
-
-    @property
-    def legend(self) -> tuple[LegendItem, ...]:
-        return legend_of(self._graph) if self._graph else ()
-
-    @property
-    def title(self) -> str:
-        return self._graph.heading if self._graph else self.TITLE
+        self.show_graph(self._graph)
 
     def show_graph(self, graph: model.Graph | None) -> None:
+        """Show the graph, or the text for none; a hidden widget draws it when it is shown."""
         self._graph = graph
-        self.show(partial(spec_of, graph) if graph else None)
+        if not self.is_drawable:
+            return
+        if graph is None:
+            empty = Picture(placeholder_rows([self._empty_text], *self.size), GraphSpec(*self.size))
+            self.show_picture(empty, [(self.TITLE, "")], [])
+            return
+        legend = [(f"{glyph} {word}", role) for glyph, word, role in legend_of(graph)]
+        self.show_picture(picture_of(graph, *self.size), [(graph.heading, "")], self.parts_that_fit(legend, "  "))
 
 
 class LiveHistogram(ResultGraph):

@@ -17,9 +17,10 @@ from confman_tui.tui.charts.columns import Grid
 from confman_tui.tui.charts.graphs import TimePlot
 from confman_tui.tui.charts.inside_nodes import LOG_ERROR, LOG_MARK, mark_glyph
 from confman_tui.tui.charts.lanes import STALE_GLYPH, Lanes, label_width
+from confman_tui.tui.charts.marks import DOWNTIME_GLYPH, LEADER_LINE
 from confman_tui.tui.charts.palette import FAULT_GLYPH, FAULT_UNDONE_GLYPH, LANE_GLYPHS, STATE_GLYPHS
-from confman_tui.tui.charts.stack import DOWNTIME_GLYPH, LEADER_LINE, TimeStack
-from confman_tui.tui.charts.strips import row_of
+from confman_tui.tui.charts.renderer_client import ChartRenderer
+from confman_tui.tui.charts.stack import TimeStack
 from confman_tui.tui.history.history import History, Moment
 from confman_tui.tui.node_names import display_names, name_of
 from confman_tui.tui.numbers import short_seconds
@@ -49,8 +50,10 @@ class ClusterTimeline(ChartWidget, can_focus=True):
     class ViewChanged(Message):
         """Posted when the user zooms or scrolls the timeline, so that the app redraws all graphs on that time axis."""
 
-    def __init__(self, window: TimeWindow, *, show_writes: bool = True, id: str | None = None) -> None:
-        super().__init__(id=id)
+    def __init__(
+        self, window: TimeWindow, renderer: ChartRenderer, *, show_writes: bool = True, id: str | None = None
+    ) -> None:
+        super().__init__(renderer, id=id)
         self._window = window
         self.lanes = Lanes(writes=show_writes)
         self._stack = TimeStack(self.lanes)
@@ -175,19 +178,13 @@ class ClusterTimeline(ChartWidget, can_focus=True):
             return
         axis, history = self._axis_and_history
         cursor = self._cursor_column(grid)
-        rows = self._stack.rows(axis, history, self._names, self.size, cursor)
-        self.paint([row_of(row, self.role_number) for row in rows])
-        room = self.outer_size.width - 6
         if cursor is None:
             # blanks, since a dot is one of the glyphs
-            subtitle = _parts_that_fit(
-                [*self._subtitle_for_visible_period(axis, history), *_glyph_legend(axis, history)], room, "  "
-            )
+            parts, gap = [*self._subtitle_for_visible_period(axis, history), *_glyph_legend(axis, history)], "  "
         else:
-            subtitle = _parts_that_fit(
-                self._subtitle_at_cursor(history.moment_at(grid.cell_midpoint_time(cursor), axis.now)), room
-            )
-        self.set_border_titles([(f"cluster · {self._window.title}", "")], subtitle)
+            parts, gap = self._subtitle_at_cursor(history.moment_at(grid.cell_midpoint_time(cursor), axis.now)), " · "
+        picture = self._stack.picture(axis, history, self._names, self.size, cursor)
+        self.show_picture(picture, [(f"cluster · {self._window.title}", "")], self.parts_that_fit(parts, gap))
 
     def _subtitle_for_visible_period(self, axis: TimeAxis, history: History) -> list[TitlePart]:
         changes = len(history.timeline.roles.leader_changes(axis.start, axis.end))
@@ -239,14 +236,3 @@ def _glyph_legend(axis: TimeAxis, history: History) -> list[TitlePart]:
     if history.reads.has_reads:
         labels.insert(len(usual), f"reads: {STALE_GLYPH} stale, × failed")
     return [(word, "dim") for word in labels]
-
-
-def _parts_that_fit(parts: list[TitlePart], width: int, gap: str = " · ") -> list[TitlePart]:
-    shown: list[TitlePart] = []
-    for text, role in parts:
-        joined = text if not shown else gap + text
-        if len(joined) > width:
-            break
-        width -= len(joined)
-        shown += [(joined, role)] if not shown else [(gap, ""), (text, role)]
-    return shown
