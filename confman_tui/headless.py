@@ -20,6 +20,7 @@ from confman_tui.core.streams import write_result
 from confman_tui.presentation.overview.terminal_summary import drill_on_terminal, runs_on_terminal
 from confman_tui.presentation.printed_summary import CommandOutput, drill_summary, runs_summary
 from confman_tui.results.comparison.experiment import ExperimentResult
+from confman_tui.results.comparison.experiment_text import sample_text
 from confman_tui.session.cluster_access.connection import MakeDemo
 from confman_tui.session.event_printer import PLAIN_PROGRESS_INTERVAL_S as PLAIN_PROGRESS_INTERVAL_S
 from confman_tui.session.event_printer import PROGRESS_UNITS as PROGRESS_UNITS
@@ -220,7 +221,7 @@ def run_experiment(plan: ExperimentPlan, make_demo: MakeDemo, printer: Printer |
         for sample in progress.result.experiment.samples[printed_samples:]:
             printed_samples += 1
             left = f"; {time_text(progress.left_s)} left" if progress.left_s and sample.finished else ""
-            output.print_line(f"{progress.place}: {progress.result.sample_text(sample)}{left}")
+            output.print_line(f"{progress.place}: {sample_text(progress.result.experiment, sample)}{left}")
 
     def stop(name: str) -> None:
         runner.stop(interrupted=True)

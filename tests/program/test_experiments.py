@@ -28,7 +28,7 @@ def test_an_experiment_from_python_is_one_saved_run_with_a_new_cluster_for_each_
     assert result.passed, result.summary
     throughput = result.json["comparisons"][0]["metrics"][0]
     assert (len(throughput["old_values"]), len(throughput["new_values"])) == (3, 3)
-    assert throughput["p"] is not None, "it was tested; the verdict itself is wrong by chance in up to 5 %"
+    assert (throughput["p"], result.json["answer"]) == (None, "too few pairs to say, after 3 pairs")
     assert result.log[0].startswith("3 pairs of write-stress-10u, with 1 s of warm-up on each new cluster: about ")
     assert result.summary.startswith(result.json["answer"])
     store = RunStore(tmp_path)

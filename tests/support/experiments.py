@@ -29,13 +29,14 @@ def experiment_of(pairs, *, reasons=None, **changes):
         for side, loads in zip("AB", pair, strict=True)
     ]
     fields = {
+        "loads": tuple(MeasuredLoad(name, "rps") for name in pairs[0][0]),
         "a": "old-build",
         "b": "new-build",
         "warmup_s": 2.0,
         "planned_pairs": len(pairs),
         "samples": tuple(samples),
     }
-    return Experiment(loads=tuple(MeasuredLoad(name, "rps") for name in pairs[0][0]), **fields | changes)
+    return Experiment(**fields | changes)
 
 
 def drifting_pairs(count, factor=1.0):

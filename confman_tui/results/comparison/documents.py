@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from confman_tui import __version__
-from confman_tui.results.comparison.model import ComparisonVerdict, MetricComparison, RunComparison, Side
+from confman_tui.results.comparison.model import SMALL_CHANGE, ComparisonVerdict, MetricComparison, RunComparison, Side
 from confman_tui.results.comparison.text import overall_verdict, summary_line
 from confman_tui.results.formatting import iso, rounded
 
@@ -67,7 +67,7 @@ def _metric_json(compared: MetricComparison) -> dict[str, Any]:
         "change_high": rounded(compared.change_high),
         "least_change": compared.metric.min_change,
         "detectable": rounded(compared.detectable),
-        "pairs_for_5_percent": compared.pairs_needed,
+        "pairs_for_5_percent": compared.pairs_needed if compared.metric.small_change == SMALL_CHANGE else None,
         "p": rounded(compared.p),
         "p_together": rounded(compared.adjusted_p),
         "verdict": str(compared.verdict),

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from enum import StrEnum
 from typing import Literal
 
 import msgspec
@@ -29,7 +30,48 @@ class Measurement(msgspec.Struct, frozen=True):
     load: str
     run_id: str
     values: dict[str, float]
-    """The known metrics by name; empty if the run was cut short or is invalid."""
+    """The known metrics by name; empty if the run was cut short or is invalid, or a node crashed."""
+
+
+class DifferenceKind(StrEnum):
+    PROGRAM = "program"
+    LAUNCH_FILE = "launch file"
+    VARIABLE = "variable"
+    PARAMETER = "parameter"
+
+
+class Difference(msgspec.Struct, frozen=True):
+    """One thing in which the sides differ, with its value on each: a short hash for a program or a launch file."""
+
+    kind: DifferenceKind
+    name: str
+    """The variable or flag; empty for the other kinds."""
+    a: str | None
+    b: str | None
+    """None if it is not set on that side."""
+
+
+class LogMention(msgspec.Struct, frozen=True):
+    """A line of a node's log that names a variable in which the sides differ."""
+
+    side: SideName
+    variable: str
+    line: str
+
+
+class Disturbance(StrEnum):
+    SUSPENDED = "suspended"
+    CLOCK_JUMPED = "clock jumped"
+    """This includes the machine's sleep."""
+
+
+class RetakenPair(msgspec.Struct, frozen=True):
+    """A pair that was begun anew because the sample of ``side`` was disturbed for ``seconds``."""
+
+    pair: int
+    side: SideName
+    cause: Disturbance
+    seconds: float
 
 
 class ExperimentSample(msgspec.Struct, frozen=True, kw_only=True):
@@ -42,7 +84,9 @@ class ExperimentSample(msgspec.Struct, frozen=True, kw_only=True):
     reasons: tuple[ExitReason, ...] = ()
     """Its failures and warnings."""
     finished: bool = True
-    """False if the experiment ended during this sample, which then belongs to no pair."""
+    """False if the sample belongs to no pair: the experiment ended during it, or its pair was taken again."""
+    crash_log: str = ""
+    """If a node crashed, the name of the file in the experiment's folder that has the nodes' logs."""
 
     def values_of(self, load: str) -> dict[str, float]:
         return next((one.values for one in self.measurements if one.load == load), {})
@@ -54,12 +98,21 @@ class Experiment(msgspec.Struct, frozen=True, kw_only=True):
     a: str
     b: str
     """What the two sides are: a SPEC, or the value of ``--vary``."""
+    fingerprints: tuple[str, ...] = ()
+    """A short hash of what A runs, and one of B; none in the file of a version that took none."""
+    differences: tuple[Difference, ...] = ()
+    same_spec: bool = False
+    """Whether the user asked for an A/A test, by naming one SPEC twice or varying nothing."""
     loads: tuple[MeasuredLoad, ...]
     fault: str = ""
     """The fault of the drill round in each sample; empty for scenarios."""
     warmup_s: float
     planned_pairs: int
     fail_on_worse: bool = False
+    file_system: str = ""
+    """The type of file system that held the nodes' data, such as ``ext4``; empty if unknown."""
+    log_mentions: tuple[LogMention, ...] = ()
+    retaken: tuple[RetakenPair, ...] = ()
     samples: tuple[ExperimentSample, ...] = ()
     """In the order in which they ran."""
     troubles: tuple[ExitReason, ...] = ()
@@ -70,6 +123,15 @@ class Experiment(msgspec.Struct, frozen=True, kw_only=True):
         """The (A, B) samples of each finished pair."""
         a, b = ({one.pair: one for one in self.samples if one.finished and one.side == side} for side in SIDES)
         return [(a[number], b[number]) for number in a if number in b]
+
+    @property
+    def is_aa_test(self) -> bool:
+        """Whether the sides are known to be the same."""
+        return bool(self.fingerprints) and not self.differences
+
+    @property
+    def varied_variables(self) -> list[str]:
+        return [one.name for one in self.differences if one.kind is DifferenceKind.VARIABLE]
 
     def title_of(self, side: SideName) -> str:
         return self.a if side == "A" else self.b

@@ -9,6 +9,8 @@ from enum import StrEnum
 from confman_tui.core.errors import UsageError
 from confman_tui.results.manifest import Manifest
 
+SMALL_CHANGE = 0.05
+
 
 class ComparisonVerdict(StrEnum):
     BETTER = "better"
@@ -61,6 +63,11 @@ class ComparedMetric:
         """Whether changes are expressed as a fraction of the old value, rather than as a difference."""
         return self.unit is not ComparisonUnit.SHARE
 
+    @property
+    def small_change(self) -> float:
+        """The change for which an experiment estimates its pairs. One of just `min_change` is missed half the time."""
+        return max(SMALL_CHANGE, 2 * self.min_change)
+
     def verdict_on(self, shift: float) -> ComparisonVerdict:
         """Return whether a change by ``shift``, which is known to be real, is better or worse."""
         return ComparisonVerdict.BETTER if (shift > 0) == self.more_is_better else ComparisonVerdict.WORSE
@@ -88,7 +95,7 @@ class MetricComparison:
     detectable: float | None = None
     """In an experiment: the smallest `change` that it would probably have found."""
     pairs_needed: int | None = None
-    """In an experiment: how many pairs would probably find a change of 5 %."""
+    """In an experiment: how many pairs would probably find `ComparedMetric.small_change`."""
 
     @property
     def change(self) -> float | None:

@@ -20,8 +20,7 @@ from confman_tui.results.comparison.model import (
 from confman_tui.results.statistics.joint_test import ERROR_RATE
 from confman_tui.results.statistics.paired_test import MIN_PAIRS, PairedDifferences, PairedResult, paired_results
 
-SMALL_CHANGE = 0.05
-"""An experiment says how many pairs would detect a change of this size."""
+_MIN_PAIRS_TO_SHOW = 3
 
 
 @dataclass(frozen=True, slots=True)
@@ -78,7 +77,7 @@ def _paired_values(load: str, pairs: Sequence[tuple[ExperimentSample, Experiment
         )
         for metric in metrics_to_compare([side for pair in values for side in pair if side])
     ]
-    needed = min(MIN_PAIRS, sum(map(all, values)))
+    needed = min(_MIN_PAIRS_TO_SHOW, sum(map(all, values)))
     return [row for row in rows if len(row.known) >= max(1, needed)]
 
 
@@ -104,12 +103,17 @@ def _compare(row: _PairedValues, result: PairedResult | None) -> MetricCompariso
     compared = replace(
         compared, shift_low=low, shift_high=high, p=result.p, adjusted_p=result.adjusted_p, verdict=verdict
     )
-    if not (metric.is_relative and a > 0 and result.deviation):
+    if not (metric.is_relative and a > 0 and result.deviation and math.isfinite(result.needed_t)):
         return compared
+
+    def as_difference(change: float) -> float:
+        return math.log1p(change) if row.is_ratio else change * a
+
+    least, small = map(as_difference, (max(metric.min_change, metric.floor / a - 1), metric.small_change))
     return replace(
         compared,
-        detectable=max(as_shift(result.detectable) / a, metric.min_change),
-        pairs_needed=result.pairs_to_detect(math.log1p(SMALL_CHANGE) if row.is_ratio else SMALL_CHANGE * a),
+        detectable=as_shift(result.detectable_above(least)) / a,
+        pairs_needed=result.pairs_to_detect(small, least) if small > least else None,
     )
 
 

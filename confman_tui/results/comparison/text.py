@@ -125,9 +125,8 @@ def summary_line(comparison: RunComparison) -> str:
     if (common := _common_verdict(comparison)) in _UNDECIDED:
         main = [one for one in comparison.metrics if one.metric.name in _MAIN_METRICS] or comparison.metrics[:3]
         changes = ", ".join(f"{one.metric.label} {change_text(one)}" for one in main)
-        return (
-            f"{comparison.name}: {changes}; {'too few runs to tell' if common is ComparisonVerdict.TOO_FEW else common}"
-        )
+        too_few = "too few pairs to say" if comparison.old.sample_kind == "sample" else "too few runs to tell"
+        return f"{comparison.name}: {changes}; {too_few if common is ComparisonVerdict.TOO_FEW else common}"
     parts = []
     for verdict in (ComparisonVerdict.WORSE, ComparisonVerdict.BETTER):
         if found := sorted(

@@ -57,7 +57,7 @@ class LiveExperiment(ExperimentDialog):
     def head_sentences(self) -> list[tuple[str, Tone]]:
         result = self.shown.result
         so_far: tuple[str, Tone] = (f"so far: {result.answer}", result.tone if self.shown.history else "plain")
-        return [(self.status, "plain"), so_far, (result.sensitivity, "plain")]
+        return [(self.status, "plain"), so_far, *super().head_sentences()[1:]]
 
     def warnings(self) -> list[str]:
         return [*super().warnings(), *self.notices]

@@ -56,17 +56,18 @@ class ExperimentDialog(ResultDialog):
 
     def head_sentences(self) -> list[tuple[str, Tone]]:
         result = self.shown.result
-        return [(result.answer, result.tone), (result.sensitivity, "plain")]
+        return [(result.answer, result.tone), (result.sensitivity, "plain"), (result.beside, "plain")]
 
     def update_content(self) -> None:
         result, (load, name) = self.shown.result, self._chosen_metric()
-        sides: list[tuple[str, Tone]] = [(text, "plain") for text in result.side_lines()[:2]]
+        sides: list[tuple[str, Tone]] = [(text, "plain") for text in result.identity_lines()]
         self.write("verdict", text_block(*self.head_sentences(), *sides))
         steps = [one.metric(name) for comparisons in self.shown.history for one in comparisons if one.name == load]
         blocks: list[Block] = [
             partial(sample_dots, result.experiment, load, _METRIC_BY_NAME[name]),
             partial(narrowing_intervals, list(filter(None, steps))),
             text_block(*((f"▲ {text}", "warn") for text in self.warnings())),
+            text_block(*((text, "plain") for text in result.notes())),
         ]
         self.write("rest", *blocks, *result.tables())
 

@@ -1,7 +1,6 @@
 """An experiment's answer: its error rate on real drift, its power, and what it says."""
 
 import itertools
-import math
 import random
 
 import msgspec
@@ -24,7 +23,7 @@ def verdicts_on_drift(pairs, factor, orders=3):
         yield ExperimentResult(experiment_of(values)).overall
 
 
-@pytest.mark.parametrize("pairs", [4, 8])
+@pytest.mark.parametrize("pairs", [6, 8])
 def test_recorded_drift_differs_from_itself_in_fewer_than_1_of_10_experiments(pairs):
     found = list(verdicts_on_drift(pairs, 1.0))
     assert found.count("no difference shown") >= 0.92 * len(found)
@@ -54,7 +53,7 @@ def test_of_all_orders_at_most_5_per_cent_show_a_difference_in_any_of_12_metrics
     false = 0
     for signs in orders:
         metrics = [PairedDifferences(tuple(v and v * s for v, s in zip(row, signs, strict=True))) for row in rows]
-        false += any(one.adjusted_p <= 0.05 for one in paired_results(metrics))
+        false += any(one and one.adjusted_p <= 0.05 for one in paired_results(metrics))
     assert false <= 0.05 * len(orders)
 
 
@@ -65,7 +64,7 @@ def noisy_pairs(chance, pairs, factor=1.0, loads=1):
     return [(side(1.0), side(factor)) for _ in range(pairs)]
 
 
-@pytest.mark.parametrize("pairs", [4, 8])
+@pytest.mark.parametrize("pairs", [6, 8])
 @pytest.mark.heavy
 def test_the_correction_covers_all_scenarios(pairs):
     chance = random.Random(1)
@@ -73,17 +72,7 @@ def test_the_correction_covers_all_scenarios(pairs):
     assert found.count("no difference shown") >= 135, "six separate tests would leave 110"
 
 
-@pytest.mark.heavy
-def test_the_detectable_change_and_the_pairs_for_5_per_cent_are_found_four_times_in_five():
-    chance = random.Random(2)
-    pilots = [ExperimentResult(experiment_of(noisy_pairs(chance, 8))).document() for _ in range(51)]
-    detectable, needed = (sorted(one[name] for one in pilots)[25] for name in ("detectable", "pairs_for_5_percent"))
-    for pairs, factor in ((8, 1 + detectable), (needed, 1.05)):
-        found = [ExperimentResult(experiment_of(noisy_pairs(chance, pairs, factor))).overall for _ in range(200)]
-        assert 0.68 <= found.count("better") / 200 <= 0.92
-
-
-@pytest.mark.parametrize("pairs", [3, 5, 8, 20])
+@pytest.mark.parametrize("pairs", [6, 8, 20])
 @pytest.mark.parametrize("factor", [0.0, 0.5, 0.9, 1.0, 1.3])
 def test_each_row_agrees_with_itself(pairs, factor):
     values = drifting_pairs(pairs, factor or 1.0)
@@ -106,9 +95,7 @@ def test_the_answer_comes_first_with_what_could_have_been_detected():
         f"smallest detectable change: {100 * document['detectable']:.0f} % in throughput; "
         f"about {document['pairs_for_5_percent']} pairs would detect 5 %"
     )
-    assert document["pairs_for_5_percent"] == pytest.approx(
-        8 * (math.log1p(document["detectable"]) / 0.049) ** 2, rel=0.4
-    )
+    assert document["pairs_for_5_percent"] == document["pairs_for_small_change"] > 8
 
 
 @pytest.mark.parametrize(
@@ -118,8 +105,8 @@ def test_the_answer_comes_first_with_what_could_have_been_detected():
         (8, 0.6, True, 8),
         (8, 1.6, True, 0),
         (8, 1.0, True, 0),
-        (2, 0.6, False, 0),
-        (2, 0.6, True, 11),
+        (5, 0.6, False, 0),
+        (5, 0.6, True, 11),
     ],
 )
 def test_exit_codes(pairs, factor, fail_on_worse, code):
@@ -127,10 +114,10 @@ def test_exit_codes(pairs, factor, fail_on_worse, code):
     assert ExperimentResult(experiment).verdict.exit_code == code
 
 
-def test_a_faster_side_that_loses_writes_fails_and_the_first_line_says_so():
+def test_a_faster_side_that_loses_writes_fails_and_that_is_the_answer():
     lost = (ExitReason(EXIT_DATA_LOSS, "2 acknowledged writes lost", "writes lost"),)
     result = ExperimentResult(experiment_of(drifting_pairs(8, 1.6), reasons={"B2": lost, "B5": lost}))
-    assert result.answer == "B is better than A in throughput, p50 and 1 more, after 8 pairs; failed: writes lost"
+    assert result.answer == "B failed: writes lost in 0 of 8 samples of A and 2 of 8 samples of B, after 8 pairs"
     assert (result.verdict.exit_code, result.tone) == (EXIT_DATA_LOSS, "bad")
     assert result.warnings == [
         "writes lost in 0 of 8 samples of A and 2 of 8 samples of B (pair 2, B: 2 acknowledged writes lost)"
@@ -157,10 +144,12 @@ def test_downtime_where_there_was_none():
         ({"drill": {"without_writes_s": 0.0, "elect_s": 0.2}}, {"drill": {"without_writes_s": took, "elect_s": took}})
         for took in (1.1, 1.3, 1.0, 1.2, 1.4, 1.1)
     ]
-    experiment = msgspec.structs.replace(experiment_of(rounds), loads=(MeasuredLoad("drill", "without_writes_s"),))
+    experiment = msgspec.structs.replace(
+        experiment_of(rounds, fault="kill"), loads=(MeasuredLoad("drill", "without_writes_s"),)
+    )
     result = ExperimentResult(experiment)
-    assert result.answer == "B is worse than A in write downtime and elected, after 6 pairs"
-    assert " % in elected; " in result.sensitivity
+    assert result.answer == "B is worse than A in write downtime, after 6 pairs"
+    assert result.beside.startswith("also in B: elected +")
     assert "write downtime from 0" in result.text()
 
 

@@ -36,6 +36,7 @@ from confman_tui.presentation.commands.compare import comparisons_document
 from confman_tui.presentation.commands.run_listing import list_runs, run_details_json
 from confman_tui.results.capacity import Capacity, Trial, TrialOutcome
 from confman_tui.results.client_findings import client_findings
+from confman_tui.results.comparison.experiment_model import Difference, LogMention, RetakenPair
 from confman_tui.results.comparison.model import ComparisonVerdict, MetricComparison, RunComparison
 from confman_tui.results.findings import locustfile_finding
 from confman_tui.results.manifest import Manifest
@@ -155,7 +156,11 @@ def _results(folder: Path) -> Samples:
 def _saved_runs(folder: Path) -> Samples:
     yield "manifest", to_json(full(Manifest))
     reasons = (full(ExitReason),)
-    experiment = experiment_of(drifting_pairs(3), reasons={"A1": reasons}, troubles=reasons)
+    parts = {"differences": Difference, "log_mentions": LogMention, "retaken": RetakenPair}
+    more = {name: (full(kind),) for name, kind in parts.items()}
+    experiment = experiment_of(
+        drifting_pairs(6), reasons={"A1": reasons}, troubles=reasons, fingerprints=("a", "b"), **more
+    )
     saved = StoredRun(full(Manifest, kind="experiment"), keep_experiment(folder / "ab", experiment))
     yield "runs show", json.loads(run_details_json(saved))
     damaged = folder / "runs" / "damaged"

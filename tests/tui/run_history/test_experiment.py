@@ -29,7 +29,7 @@ def test_the_interval_narrows_until_it_leaves_zero(width):
     history = ShownExperiment.of(ExperimentResult(experiment_of(drifting_pairs(30, 0.8)))).history
     lines = [line.plain for line in narrowing_intervals([step[0].metric("rps") for step in history], width, LOOK)]
     first, last = lines[1], lines[-2]
-    assert (first.split()[0], last.split()[0]) == ("3", "30")
+    assert (first.split()[0], last.split()[0]) == ("6", "30")
     assert first.count("─") > last.count("─")
     assert "┼" in first
     assert last.index("●") < last.index("│")
