@@ -15,7 +15,7 @@ from confman_tui.core.paths import config_file, ensure_home
 from confman_tui.core.streams import check_terminal_supports_tui, open_missing_streams, try_print, write_result
 from confman_tui.settings import ResolvedSettings, Settings, check_key_bindings, resolve, themes
 from confman_tui.settings.command_line import parse
-from confman_tui.settings.fault_injection import FaultInjectionMethods, can_relay_etcd
+from confman_tui.settings.fault_injection import FaultInjectionMethods
 from confman_tui.settings.options.cluster import AUTO
 from confman_tui.settings.resolution import Flags
 from confman_tui.settings.setting import (
@@ -40,6 +40,7 @@ from confman_tui.settings.setting import (
     WORKER,
 )
 from confman_tui.systems import SYSTEMS
+from confman_tui.systems.launch import LaunchKind
 from confman_tui.systems.registry import reference
 
 if TYPE_CHECKING:
@@ -101,19 +102,24 @@ def make_demo(settings: Settings) -> DemoCluster | LaunchedCluster:
     ports: Sequence[int] | Literal["auto"] | None = "auto" if settings.demo_ports == () else settings.demo_ports
     common = (settings.demo_nodes, ports, settings.demo_election_timeout_ms, settings.demo_data)
     heartbeat_ms, rtt_ms, spec = settings.demo_heartbeat_ms, settings.demo_rtt_ms, settings.launch_spec
-    if can_relay_etcd(vars(settings)):
+    relay = settings.demo_relay
+    cluster: LaunchedCluster | None = None
+    if settings.system == "etcd" if spec is None else spec.kind is LaunchKind.ETCD:
         from confman_tui.launch.etcd import EtcdCluster
 
-        relay = settings.demo_relay
-        return EtcdCluster(
+        cluster = EtcdCluster(
             *common, program=settings.etcd, heartbeat_ms=heartbeat_ms, rtt_ms=rtt_ms, relay=relay, spec=spec
         )
-    if spec is not None:
+    elif spec is not None:
         from confman_tui.launch.launched import LaunchedCluster
         from confman_tui.session.cluster_access.identify import api_key_for
 
         system = SYSTEMS[reference(spec.system, dict(settings.system_options))]
-        return LaunchedCluster(spec, *common, system=system, api_key=api_key_for(system, settings))
+        api_key = api_key_for(system, settings)
+        cluster = LaunchedCluster(spec, *common, system=system, api_key=api_key, rtt_ms=rtt_ms, relay=relay)
+    if cluster is not None:
+        cluster.results_folder = settings.output_dir if spec is not None else None
+        return cluster
     from confman_tui.demo.supervisor import DemoCluster
 
     return DemoCluster(*common, fsync=settings.demo_fsync, heartbeat_ms=heartbeat_ms, rtt_ms=rtt_ms)

@@ -137,6 +137,8 @@ class Plugin(ABC):
     """Whether followers refuse `get` instead of serving, forwarding or redirecting it. Only the leader is then read."""
     reads_need_leader = True
     """Whether `get` fails on a node that has no working leader, so that a served `get` proves that the node works."""
+    linearizable_reads = False
+    """Whether the store promises that `get` never returns an outdated value. A stale read then fails the run."""
     advice: Mapping[str, str] = {}
     """What the user can do about an error, by a text within the first 100 characters of the response's body, or
     within `NodeStatus.not_ready`."""

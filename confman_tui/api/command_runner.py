@@ -22,7 +22,7 @@ from confman_tui.session.cluster_access.identify import nodes_of
 from confman_tui.session.exit_reasons import ExitReasons
 from confman_tui.settings import Settings, resolve
 from confman_tui.settings.command_line import parse
-from confman_tui.settings.fault_injection import can_relay_etcd
+from confman_tui.settings.fault_injection import can_relay
 from confman_tui.settings.options import SETTINGS
 from confman_tui.settings.resolution import Flags
 from confman_tui.settings.setting import AB, BENCH, CAPACITY, DEMO, DRILL, STATUS
@@ -119,10 +119,8 @@ class CommandRunner:
         resolved = resolve(command, _parse_flags(command, given, variables), variables)
         if check:
             cli.check_settings(resolved)
-        # Any later command may cut a link, so etcd always gets its relay.
-        settings = replace(
-            resolved.settings, demo_relay=resolved.settings.demo and can_relay_etcd(vars(resolved.settings))
-        )
+        # Any later command may cut a link, so the relay is always there.
+        settings = replace(resolved.settings, demo_relay=resolved.settings.demo and can_relay(vars(resolved.settings)))
         # With a data folder, each run removes its keys instead of leaving that to the end of the demo cluster.
         return replace(settings, demo_data=self._demo.data_folder) if self._demo else settings
 

@@ -182,6 +182,8 @@ demo.ending > launch.node_processes: why_ended>exit_reason word_for>short_exit_r
 demo.etcd > launch.etcd: LONGEST_TIMEOUT_MS>MAX_ELECTION_TIMEOUT_MS HEARTBEATS>HEARTBEATS_PER_ELECTION_TIMEOUT
   KEPT_HISTORY>COMPACTION_RETENTION
 demo.etcd_node > launch.node_program
+demo.processes.etcd_links > launch.links: EtcdLinks>Links
+launch.relay: socket_name>launch.etcd.socket_name MAX_BUFFERED_BYTES>launch.relayed_connection.MAX_BUFFERED_BYTES
 demo.processes.supervisor > demo.supervisor
 demo.processes.etcd_node > launch.node_program
 demo.foreground: READY_S>READY_TIMEOUT_S LOOK_EVERY_S>EXIT_POLL_INTERVAL_S
@@ -572,6 +574,7 @@ session.watch.watch_lines: lines_of>json_lines_of last_line>summary_json_line
 session.workers: invitation>join_command_text open_bind>public_bind_warning REPORT_S>PROGRESS_INTERVAL_S
   SETTLE_S>WORKER_REPORT_WAIT_S WorkerWait>WorkerWaiter
 settings: Resolved>ResolvedSettings check_keys>check_key_bindings Verify>VerifyMode
+settings.fault_injection: can_relay_etcd>can_relay
 settings.client_variables > settings.sources.client_variables: variables_set>present_variable_names
 settings.command_line: Parsed>ParsedCommandLine
 settings.fault_kinds: drill_kind>fault_kind_of_drill amount_words>format_amount done_words>format_fault DONE>PAST_TENSE
@@ -579,6 +582,7 @@ settings.fault_kinds: drill_kind>fault_kind_of_drill amount_words>format_amount 
 settings.fault_means > settings.fault_injection: Target>CommandTarget COMMANDED>FAULT_CMD_KINDS UNDOING>REQUIRED_UNDO
   FaultMeans>FaultInjectionMethods FLAGS>COMMAND_FLAGS node_command>parse_node_command fault_command>parse_fault_command
 settings.fault_schedule: written>format_schedule draw>random_schedule NODE>NODE_TARGET_PREFIX MOST_STEPS>MAX_STEPS
+  random_schedule>settings.random_faults.random_schedule
   LONGEST_DELAY_S>MAX_DELAY_S EXAMPLE>EXAMPLE_SCHEDULE from_setting>parse_faults_option
 settings.help: BY_COMMAND>HELP_OVERRIDES
 settings.options: Verify>VerifyMode

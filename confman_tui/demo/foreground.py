@@ -12,6 +12,7 @@ from confman_tui.core import signals
 from confman_tui.core.errors import EXIT_INTERRUPTED, EXIT_OK, ClusterError
 from confman_tui.launch.node_processes import ProcessCluster
 from confman_tui.systems import SYSTEMS
+from confman_tui.systems.placeholders import API_KEY_FILE, SETUP_FOLDER
 
 READY_TIMEOUT_S = 15.0
 """After this long without a leader a message is printed; the cluster keeps trying."""
@@ -76,6 +77,8 @@ def _wait_and_print_banner(cluster: ProcessCluster, print_line: Callable[[str], 
         print_line(
             "API keys, in the header X-Api-Key: confman_dev_abc123 has full access, confman_dev_reader may read."
         )
+    if cluster.issued_api_key and cluster.data_folder is not None:
+        print_line(f"The API key, for CONFMAN_BENCH_API_KEY, is in {cluster.data_folder / SETUP_FOLDER / API_KEY_FILE}")
     source = unquote(SYSTEMS.reference_to(cluster.system).partition("?")[0])
     system = "" if source in SYSTEMS else f"--system {shlex.quote(source)} "
     print_line(f"In another terminal: confman-tui {system}--host {cluster.urls[0]} --nodes {','.join(cluster.urls)}")

@@ -10,7 +10,7 @@ import sys
 from types import ModuleType
 from typing import Any, cast
 
-from confman_tui.core.child_process.inside import EXIT_ORPHANED, STDIN, end_with_program
+from confman_tui.core.child_process.inside import EXIT_ORPHANED, STDIN, allow_many_open_files, end_with_program
 from confman_tui.core.child_process.pipes import receive
 from confman_tui.demo.node_contract import NodeOptions
 
@@ -29,6 +29,7 @@ def block_unused_imports() -> None:
 def main() -> None:
     # Before the slow imports, so that the program's death is noticed almost from the beginning.
     _name, folder = end_with_program()
+    allow_many_open_files()
     os.chdir(folder)
     try:
         options = receive(STDIN, NodeOptions)

@@ -12,8 +12,9 @@ from confman_tui.core.plural import plural_s
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.injector import FaultInjector, FaultPlan
 from confman_tui.faults.local_process import redact_secrets
+from confman_tui.faults.power_cut import preview_power_cut
 from confman_tui.settings.fault_injection import FaultInjectionMethods
-from confman_tui.settings.fault_kinds import ROLLING_RESTART, UNDONE_BY, FaultKind, fault_kind_of_drill
+from confman_tui.settings.fault_kinds import POWER_CUT, ROLLING_RESTART, UNDONE_BY, FaultKind, fault_kind_of_drill
 from confman_tui.settings.fault_schedule import ALL, FaultStep, Schedule
 
 
@@ -28,6 +29,8 @@ def preview_drill(injector: FaultInjector, fault: str, rounds: int) -> FaultPlan
     kind, view = fault_kind_of_drill(fault), injector.log.view
     if view.leader is None:
         raise FaultRefusedError(f"the drill was not started: {view.why_no_leader}")
+    if fault == POWER_CUT:
+        return preview_power_cut(injector, kind)
     plans = [
         injector.preview(kind, node)
         for node in (restart_order(injector) if fault == ROLLING_RESTART else [view.leader])

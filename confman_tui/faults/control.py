@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import NamedTuple, Protocol
 
@@ -58,6 +58,8 @@ class EndedNode(NamedTuple):
     """The full reason, and what the user can do."""
     reason: str = ""
     """The explanation without its advice."""
+    cause: str = ""
+    """The last error in the node's log, and its exit code or signal."""
 
 
 class DemoControl(NodeControl, Protocol):
@@ -81,6 +83,23 @@ class DemoControl(NodeControl, Protocol):
     @property
     def secrets(self) -> tuple[str, ...]:
         """The credentials that the nodes were given, and may log."""
+
+    @property
+    def issued_api_key(self) -> str:
+        """The API key that the cluster's setup has created; empty if there is none."""
+
+    def check_links(self, *nodes: str) -> None:
+        """Raise FaultRefusedError if a link fault would not reach the traffic of these nodes."""
+
+    def placeholder_values(self, node: str) -> Mapping[str, str]:
+        """Return a launched node's folder and named ports, for fault commands."""
+
+    def last_logged_error(self, node: str) -> str:
+        """Return what the node's log says about why it does not work."""
+
+    def signal_together(self, nodes: Sequence[str], name: str) -> Sequence[FaultCommand | None]:
+        """Send the signal ``name``, such as KILL, to all ``nodes`` before any is waited for. Return what `kill`,
+        `terminate` or `pause` would for each."""
 
     def start(self) -> None:
         """Start the nodes without waiting for them; raises UsageError if a port or the data folder is unusable."""

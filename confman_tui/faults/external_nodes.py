@@ -6,7 +6,7 @@ import atexit
 import os
 import shlex
 import signal
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from concurrent.futures import Future
 from contextlib import suppress
 from math import inf
@@ -31,7 +31,7 @@ from confman_tui.settings.fault_injection import (
 )
 from confman_tui.settings.fault_kinds import FaultKind
 
-LINK_FAULTS_DEMO_ONLY_TEXT = "isolating nodes and impairing their links is possible on the demo cluster only (--demo)"
+LINK_FAULTS_DEMO_ONLY_TEXT = "isolating nodes and impairing their links is possible on local clusters only"
 PROCESS_LOOKUP_VALID_S = 3.0
 _GUARD_PROCESS_TIMEOUT_S = 10.0
 _MAX_COMMAND_LINE_CHARS = 2000
@@ -58,6 +58,7 @@ class ExternalNodes:
         name_of: Callable[[str], str] = host_of,
         clock: Clock = now,
         member_of: Callable[[str], str] = lambda node: "",
+        launch_values_of: Callable[[str], Mapping[str, str]] = lambda node: {},
     ) -> None:
         """Restarted nodes log to ``node-{port}.log`` in ``log_folder``. ``nodes`` are in the user's order. ``name_of``
         returns a node's self-reported name, and ``member_of`` its name in the member list (empty if absent)."""
@@ -67,6 +68,7 @@ class ExternalNodes:
         self._name_of = name_of
         self._clock = clock
         self._member_of = member_of
+        self._launch_values_of = launch_values_of
         self._member_names: dict[str, str] = {}
         """The last known names: Consul removes a dead server from its list, and we still have to restart it."""
         self._peers: dict[str, str] = {}
@@ -210,7 +212,9 @@ class ExternalNodes:
     def _placeholder_values(self, node: str) -> CommandTarget:
         member = self._member_names[node] = self._member_of(node) or self._member_names.get(node, "")
         number = self._nodes.index(node) + 1 if node in self._nodes else 0  # see `names_nodes_by_position`
-        return CommandTarget(host_of(node), port_of(node), number, self._name_of(node), member)
+        return CommandTarget(
+            host_of(node), port_of(node), number, self._name_of(node), member, self._launch_values_of(node)
+        )
 
     def _argv(self, kind: FaultKind, node: str, peer: str = "") -> tuple[str, ...]:
         if why := self._methods.why_unsupported(kind):

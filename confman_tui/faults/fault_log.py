@@ -87,7 +87,9 @@ class FaultLog:
             )
             if cycle.ended_at is None or cycle.node not in view.responding:
                 cycle.missed_index = self._log_positions.committed
-            lagging = self._log_positions.is_behind(cycle.node, cycle.missed_index)
+            # A cluster that has lost its log counts anew. The read-back reports that loss.
+            target = min(cycle.missed_index, self._log_positions.committed or cycle.missed_index)
+            lagging = self._log_positions.is_behind(cycle.node, target)
             self._changes.extend((cycle, change) for change in cycle.observe(view, lagging))
         self._tracked_cycles = [cycle for cycle in self._tracked_cycles if cycle.needs_observation(view.at)]
 

@@ -10,7 +10,7 @@ from threading import RLock
 from confman_tui.clients.node_names import short_names
 from confman_tui.cluster.elections import BY_USER, Fault, FaultCommand, FaultKind
 from confman_tui.core.clock import Clock, now
-from confman_tui.faults.control import FaultRefusedError, NodeControl
+from confman_tui.faults.control import DemoControl, FaultRefusedError, NodeControl
 from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.lifecycle import FaultCycle
 from confman_tui.faults.quorum import quorum_risk
@@ -56,17 +56,23 @@ class FaultInjector:
         *,
         exited_nodes: Callable[[], Sequence[str]] = tuple,
         clock: Clock = now,
+        local: DemoControl | None = None,
     ) -> None:
-        """``exited_nodes`` returns the nodes whose process has exited; these may always be restarted."""
+        """``exited_nodes`` returns the nodes whose process has exited; these may always be restarted. ``local`` is the
+        demo or launched cluster, which injects the faults that have no command."""
+        self.local = local
         self.log = log
         self.fault_methods = fault_methods
         self._control = control
         self._exited_nodes = exited_nodes
-        self._clock = clock
+        self.clock = clock
         self._lock = RLock()
 
     def short_name(self, node: str) -> str:
         return short_names(self.log.view.membership.endpoints)[node]
+
+    def _control_for(self, kind: FaultKind) -> NodeControl:
+        return self._control if self.local is None or kind in self.fault_methods.commands else self.local
 
     def active_faults(self) -> tuple[Fault, ...]:
         return tuple(cycle.fault for cycle in self.log.awaiting_undo())
@@ -76,14 +82,15 @@ class FaultInjector:
             node, peer = self._node_and_peer(kind, node, peer)
             self._check(kind, node, peer)
             hurts, risk = kind in UNDONE_BY, self.quorum_risk(kind, node, peer)
-            target = self._control.describe(node, kind, peer) if hurts else self.short_name(node)
+            target = self._control_for(kind).describe(node, kind, peer) if hurts else self.short_name(node)
             effect = "Writes may fail" if kind.takes_amount else "No write will succeed"
             warnings = [f"{effect} until a node is back: {risk}."] if risk else []
             if kind.ends_process and (why := self.fault_methods.why_unsupported(FaultKind.RESTART)):
                 warnings.append(f"This can't be undone from here: {why}.")
             if kind in (FaultKind.PAUSE, FaultKind.ISOLATE) and not self.fault_methods.demo:
                 warnings.append(_HANGING_CLIENTS_WARNING)
-            confirm = hurts and (bool(risk) or not self.fault_methods.demo)
+            by_command = kind in self.fault_methods.commands
+            confirm = hurts and (bool(risk) or not self.fault_methods.demo or by_command)
             lines = (
                 (
                     self.confirmation_line(kind, node, target, peer),
@@ -92,7 +99,6 @@ class FaultInjector:
                 if hurts
                 else ()
             )
-            by_command = kind in self.fault_methods.commands
             return FaultPlan(node, kind, target, confirm, " ".join(warnings), by_command, bool(risk), lines)
 
     def quorum_risk(self, kind: FaultKind, node: str, peer: str = "") -> str:
@@ -124,9 +130,11 @@ class FaultInjector:
         return f"{kind} {self.short_name(node)}" + (f" ({process})" if process else "")
 
     def check_commands(self, kind: FaultKind, node: str, peer: str = "") -> None:
-        """Raise FaultRefusedError if the command for this fault or its undo is incomplete or could hit another node:
-        discovered members may share a host, and etcd's may share a name."""
+        """Raise FaultRefusedError if the command for this fault or its undo is incomplete or could hit another node
+        (members may share a host, and etcd's may share a name), or if a link fault would miss the traffic."""
         peer = self._node_and_peer(kind, node, peer)[1]
+        if kind.affects_links and self.local is not None and kind not in self.fault_methods.commands:
+            self.local.check_links(node)
         for action in (kind, UNDONE_BY[kind]):
             if action not in self.fault_methods.commands:
                 continue
@@ -160,14 +168,14 @@ class FaultInjector:
         (None: the default). Pass ``keep_quorum=False`` only if the user chose to lose the quorum."""
         with self._lock:
             node, peer = self._node_and_peer(kind, node, peer)
-            self._check(kind, node, peer)
+            self._check(kind, node, peer, may_take_last=self.fault_methods.demo and by != BY_USER and not keep_quorum)
             if keep_quorum and (risk := self.quorum_risk(kind, node, peer)):
                 raise FaultRefusedError(f"{self.short_name(node)} was not {PAST_TENSE[kind]}: {risk}")
             try:
                 request = self._apply(kind, node, by, amount, peer)
             except FaultRefusedError as error:
                 if kind not in UNDONE_BY:
-                    self.log.record(Fault(kind, node, self._clock(), by), str(error))
+                    self.log.record(Fault(kind, node, self.clock(), by), str(error))
                 raise
             if kind in UNDONE_BY:
                 self.log.cycles[-1].may_lose_quorum = not keep_quorum
@@ -202,8 +210,11 @@ class FaultInjector:
                     self.inject(FaultKind.RESUME, fault.node, "exit")
 
     def recovery_advice(self, cycle: FaultCycle) -> str:
-        """Return advice on how to bring back a node that this fault left down; empty on the demo cluster."""
+        """Return advice on how to bring back a node that this fault left down, or a local node's logged error."""
         undo = UNDONE_BY[cycle.fault.kind]
+        if self.local is not None and undo is FaultKind.RESTART and cycle.overdue_reason:
+            has_ended = cycle.node in self.local.ended  # then its crash has named the cause
+            return "" if has_ended else f"from its log: {self.local.last_logged_error(cycle.node)}"
         if undo in self.fault_methods.commands:
             with suppress(FaultRefusedError):
                 return f"to {undo} it, run: {self._control.describe(cycle.node, undo)}"
@@ -213,12 +224,12 @@ class FaultInjector:
         return ""
 
     def _apply(self, kind: FaultKind, node: str, by: str, amount: float | None, peer: str = "") -> Fault:
-        at = self._clock()
+        at = self.clock()
         amount = kind.traits.default_amount if amount is None else amount
         command = self._send_to_nodes(kind, node, amount, peer)
         if command is None and not self.fault_methods.demo:
             # The signal was sent last: finding the process and starting the guard take a while.
-            at = self._clock()
+            at = self.clock()
         if kind is FaultKind.HEAL:
             peer = max((cycle.fault.peer for cycle in self.log.awaiting_undo(node)), default="")
         fault = Fault(kind, node, at, by, amount, command, peer)
@@ -226,7 +237,7 @@ class FaultInjector:
         return fault
 
     def _send_to_nodes(self, kind: FaultKind, node: str, amount: float | None, peer: str) -> FaultCommand | None:
-        control = self._control
+        control = self._control_for(kind)
         if kind.traits.impairment is not None:
             return control.impair(node, kind.traits.impairment(amount or 0.0))
         actions: dict[FaultKind, Callable[[str], FaultCommand | None]] = {
@@ -241,7 +252,7 @@ class FaultInjector:
         }
         return actions[kind](node)
 
-    def _check(self, kind: FaultKind, node: str, peer: str) -> None:
+    def _check(self, kind: FaultKind, node: str, peer: str, *, may_take_last: bool = False) -> None:
         """Raise FaultRefusedError unless this fault or undo is possible on the node now."""
         view = self.log.view
         if node not in view.membership.endpoints:
@@ -252,7 +263,12 @@ class FaultInjector:
             raise FaultRefusedError(f"{node} is not one of this cluster's nodes ({known})")
         if why := self.fault_methods.why_unsupported(kind):
             raise FaultRefusedError(f"{self.short_name(node)}: {why}")
-        if why := self._why_fault_refused(kind, node) if kind in UNDONE_BY else self._why_undo_refused(kind, node):
+        is_fault = kind in UNDONE_BY
+        if (
+            why := self._why_fault_refused(kind, node, may_take_last)
+            if is_fault
+            else self._why_undo_refused(kind, node)
+        ):
             raise FaultRefusedError(f"{self.short_name(node)} {why}")
         if kind is FaultKind.PARTITION and (peer == node or peer not in view.responding):
             raise FaultRefusedError(f"{self.short_name(node)} can only be partitioned from another node that is up")
@@ -270,7 +286,7 @@ class FaultInjector:
         hurt = next(PAST_TENSE[fault] for fault, undo in UNDONE_BY.items() if undo is kind)
         return f"was not {hurt} from here, so there is nothing to undo"
 
-    def _why_fault_refused(self, kind: FaultKind, node: str) -> str:
+    def _why_fault_refused(self, kind: FaultKind, node: str, may_take_last: bool) -> str:
         for active in (cycle.fault.kind for cycle in self.log.awaiting_undo(node)):
             if active.ends_process:
                 return f"was {PAST_TENSE[active]} already: bring it back first"
@@ -286,6 +302,6 @@ class FaultInjector:
         serving = set(self.log.view.responding) - away
         if node not in serving:
             return "does not answer like a node of the cluster, so the process there is left alone"
-        if len(serving) == 1 and kind.removes_node:
+        if len(serving) == 1 and kind.removes_node and not may_take_last:
             return "is the last live node, and a cluster without any can't be measured"
         return ""

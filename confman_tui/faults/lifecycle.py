@@ -159,10 +159,10 @@ class FaultCycle:
         self.undo, self.undo_error, self.overdue_reason, self._recovery_wait_started_at = undo, problem, "", undo.at
         self.undo_applied = undo.command is None and not problem
 
-    def record_crash(self) -> None:
+    def record_crash(self, cause: str = "") -> None:
         """Stop waiting for the recovery of a node whose process has ended by itself."""
         if self.open and self.ended_at is not None:
-            self.overdue_reason = "it crashed"
+            self.overdue_reason = f"it crashed: {cause}" if cause else "it crashed"
 
     def observe(self, view: ClusterView, lagging: bool = False) -> Iterator[FaultTransition]:
         """Update from the latest poll's view, and yield transitions. ``lagging``: the node's log is still behind."""

@@ -4,11 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import os
-import re
 import secrets
-import shlex
-import shutil
-import signal
 import time
 from collections.abc import Sequence
 from pathlib import Path
@@ -16,36 +12,47 @@ from typing import Literal
 
 import psutil
 
-from confman_tui.core.child_process.start import KILL_TIMEOUT_S, ChildProcess, inherited_environment, start
-from confman_tui.core.errors import ClusterError, UsageError
-from confman_tui.core.link_impairment import Impair
-from confman_tui.core.log_lines import LOG_FILE
+from confman_tui.core.child_process.start import ChildProcess
+from confman_tui.core.errors import UsageError
 from confman_tui.faults.control import EndedNode, FaultRefusedError
-from confman_tui.launch import ports as ports_of
 from confman_tui.launch import process_tree
+from confman_tui.launch.commands import CommandRunner
 from confman_tui.launch.data_folder import DataFolder
-from confman_tui.launch.node_exit import exit_reason, last_error
-from confman_tui.launch.node_processes import NodeProcess, ProcessCluster
-from confman_tui.launch.node_program import Program
+from confman_tui.launch.hooks import Hooks
+from confman_tui.launch.link_faults import RelayedCluster
+from confman_tui.launch.link_states import RelayPlan
+from confman_tui.launch.node_ports import NodePorts
+from confman_tui.launch.node_processes import NodeProcess
+from confman_tui.launch.program_check import likely_mistake
 from confman_tui.launch.readiness import accepts_connections, readiness_of
 from confman_tui.systems import SYSTEMS
 from confman_tui.systems.interface import System
 from confman_tui.systems.launch import LaunchKind, LaunchSpec
-from confman_tui.systems.placeholders import Placeholders, node_values, placeholders_of
+from confman_tui.systems.placeholders import (
+    Command,
+    Placeholders,
+    node_values,
+    placeholders_of,
+    secrets_of,
+    supports_relay,
+)
 
 _POLL_INTERVAL_S = 0.02
 
 
-class LaunchedCluster(ProcessCluster):
+class LaunchedCluster(RelayedCluster):
     """A `DemoControl` for the nodes that ``spec`` describes. A fault reaches all processes of a node.
 
     ``system`` replaces that of the spec, to add options. ``api_key`` is sent when the nodes are asked whether they are
-    ready. The other arguments are those of `DemoCluster`. Raises UsageError for a wrong argument.
+    ready. ``relay`` sends the nodes' traffic through the relay even without ``rtt_ms``, as link faults require. The
+    other arguments are those of `DemoCluster`. Raises UsageError for a wrong argument.
     """
 
     title = "launched cluster"
     fsync = True
     has_demo_exit_codes = False
+    _runner: CommandRunner
+    _hooks: Hooks
 
     def __init__(
         self,
@@ -57,6 +64,8 @@ class LaunchedCluster(ProcessCluster):
         *,
         system: System | None = None,
         api_key: str = "",
+        rtt_ms: int = 0,
+        relay: bool = False,
     ) -> None:
         super().__init__(spec.nodes or 3 if nodes is None else nodes, ports, election_timeout_ms, data_dir)
         self.spec = spec
@@ -64,30 +73,48 @@ class LaunchedCluster(ProcessCluster):
         self.marks = spec.marks
         self._api_key = api_key
         self._secret = secrets.token_hex(16)
-        self.secrets = (self._secret, *spec.secret_values)
-        self._extra_ports = ports_of.free_ports(len(self._ports) * len(spec.ports), besides=self._ports)
-        self._setup: NodeProcess | None = None
+        self._rtt_ms = rtt_ms
+        self._uses_relay = len(self._ports) > 1 and (relay or rtt_ms > 0) and supports_relay(spec)
+        self._node_ports = NodePorts(spec, self._ports, relay=self._uses_relay)
         self._ready_by: float | None = None
         """The monotonic time by which the cluster must get ready; None once it was."""
 
     # -- starting
 
-    def start(self) -> None:
-        with self._lock:
-            if self._folder is None:
-                self._ready_by = time.monotonic() + self.spec.start_timeout_s
-            super().start()
+    def _before_first_start(self, folder: DataFolder) -> None:
+        self._ready_by = time.monotonic() + self.spec.start_timeout_s
+        nodes = list(self._nodes.values())
+        self._runner = CommandRunner(self.spec, folder, self.redact)
+        self._hooks = Hooks(self.spec, folder.path, self._runner, self._placeholders, self.redact)
+        self.secrets = (
+            self._secret,
+            *{one for node in nodes for one in secrets_of(self.spec, self._placeholders(node))},
+        )
+        super()._before_first_start(folder)
+
+    def _relay_plan(self) -> RelayPlan:
+        return self._node_ports.relay_plan([node.name for node in self._nodes.values()])
 
     def _launch(self, node: NodeProcess, folder: DataFolder, log_fd: int, *, first: bool) -> ChildProcess:
         placeholders = self._placeholders(node)
+        self._write_files(node, placeholders)
+        self._hooks.on_start(node)
+        return self._runner.run(
+            node,
+            self._command(node, placeholders),
+            log_fd,
+            on_terminal=self.spec.kind is LaunchKind.FILE,
+            before_exec=lambda group: self._tell_relay_of_start(node, group),
+        )
+
+    def _write_files(self, node: NodeProcess, placeholders: Placeholders) -> None:
         for name, template in self.spec.files.items():
             if not (path := node.folder / name).exists():
                 path.parent.mkdir(parents=True, exist_ok=True)
                 path.write_bytes(os.fsencode(placeholders.text(template)))
-        return self._run(node, self._command(node, placeholders), placeholders, folder, log_fd)
 
-    def _command(self, node: NodeProcess, placeholders: Placeholders) -> list[str]:
-        return placeholders.words(self.spec.command)
+    def _command(self, node: NodeProcess, placeholders: Placeholders) -> Command:
+        return placeholders.command(self.spec.command)
 
     def _placeholders(self, node: NodeProcess) -> Placeholders:
         nodes = list(self._nodes.values())
@@ -98,161 +125,108 @@ class LaunchedCluster(ProcessCluster):
                 nodes=len(nodes),
                 folder=str(each.folder),
                 url=each.url,
-                ports=self._extra_ports[index :: len(nodes)],
+                ports=self._node_ports.named(index),
                 secret=self._secret,
             )
+            | self._node_ports.relay_values(index)
             for index, each in enumerate(nodes)
         ]
         return placeholders_of(self.spec, values, nodes.index(node))
 
-    def _run(
-        self, owner: NodeProcess, words: list[str], placeholders: Placeholders, folder: DataFolder, log_fd: int
-    ) -> ChildProcess:
-        """Start a command in the folder of ``owner``, with the launch's variables. Raises OSError or UsageError."""
-        environment = {
-            **{name: text for name, text in inherited_environment().items() if self._is_inherited(name)},
-            **placeholders.variables,
-            "PWD": str(owner.folder),
-            process_tree.FOLDER_VARIABLE: str(owner.folder),
-        }
-        words = [self._find_program(words[0], environment.get("PATH")), *words[1:]]
-        owner.command_line = self.redact(shlex.join(words))
-        process = start(
-            "confman_tui.launch.node_program", output=log_fd, own_session=True, inherit=folder.inherited_fds
-        )
-        owner.group = process.pid
-        folder.set_process_groups(self._process_groups())
-        encoded = {os.fsencode(name): os.fsencode(text) for name, text in environment.items()}
-        with contextlib.suppress(OSError):  # it has already ended, which `wait_ready` will notice
-            process.send(Program(os.fsencode(owner.folder), list(map(os.fsencode, words)), encoded))
-        return process
-
-    def _is_inherited(self, name: str) -> bool:
-        return re.fullmatch(self.spec.not_inherited, name) is None
-
-    def _find_program(self, program: str, search_path: str | None) -> str:
-        """Return a program's absolute path; a relative path starts at the launch file's folder. Raises UsageError."""
-        is_path = os.sep in program
-        found = shutil.which(self.spec.source.parent / program if is_path else program, path=search_path)
-        if found is not None:
-            return str(Path(found).absolute())
-        if self.spec.kind is LaunchKind.CONFMAN:
-            raise UsageError(f"--launch {self.spec.name}: there is no dotnet on the PATH; install ASP.NET Core.")
-        if is_path:
-            raise UsageError(f"{self.spec.name}: {self.spec.source.parent / program} is not an executable file.")
-        raise UsageError(f"{self.spec.name}: there is no {program} on the PATH; for one beside it, write ./{program}.")
+    def placeholder_values(self, node: str) -> dict[str, str]:
+        with self._lock:
+            placeholders = self._placeholders(self._find_node(node))
+            return {name: placeholders.nodes[placeholders.index][name] for name in self.spec.fault_placeholders}
 
     def wait_ready(self, deadline_s: float = 6.0) -> bool:
-        """Also run the launch's setup command. Raises ClusterError if that fails, or if the cluster was never ready
-        within the launch's start timeout."""
+        """Also run the launch's ``setup`` and ``after_start``. Raises ClusterError if ``setup`` fails or the cluster
+        was never ready within the launch's start timeout, and UsageError if ``rtt_ms`` has no traffic to delay."""
         end = time.monotonic() + deadline_s
-        while not (self._advance_setup() and super().wait_ready(0.0)):
+        while not (self._advance_hooks() and super().wait_ready(0.0)):
             if self._ready_by is not None and time.monotonic() > self._ready_by:
-                raise ClusterError(
-                    f"The {self.title} was not ready within {self.spec.start_timeout_s:g} s (start_timeout): "
-                    f"{self.redact(self._why_not_ready())}."
-                )
+                limit = f"{self.spec.start_timeout_s:g} s (start_timeout)"
+                raise self._start_error(f"The {self.title} was not ready within {limit}: {self._why_not_ready()}")
             if time.monotonic() >= end:
                 return False
             time.sleep(_POLL_INTERVAL_S)
+        if self._ready_by is not None and self._rtt_ms and self._uses_relay:
+            try:
+                self._links_that_carry(*self.urls)
+            except FaultRefusedError as error:
+                raise UsageError(f"--demo-rtt: {error}") from None
         self._ready_by = None
         return True
 
-    def _advance_setup(self) -> bool:
-        """Start the setup command when it is due, and return whether it has succeeded or there is none."""
-        if not self.spec.setup:
-            return True
-        listening = all(map(accepts_connections, self._surviving_urls())) if self._setup is None else True
-        if self._setup is None and listening and (not self.spec.setup_needs_leader or super().wait_ready(0.0)):
-            self._start_setup()
-        if self._setup is None or (code := self._setup.exit_code) is None:
-            return False
-        if code != 0:
-            hint = "" if self.spec.setup_needs_leader else "; if it needs a leader, add setup_needs_leader = true"
-            why = self.redact(exit_reason(self._setup.folder, code))
-            raise ClusterError(f"The setup command of {self.spec.name} failed: {why}{hint}.")
-        return True
-
-    def _start_setup(self) -> None:
+    def _advance_hooks(self) -> bool:
+        """Start the commands that are due, and return whether all have succeeded."""
+        urls, hooks = self._surviving_urls(), self._hooks
+        is_setup_due = hooks.awaits_setup and all(map(accepts_connections, urls))
+        is_setup_due = is_setup_due and (not self.spec.setup_needs_leader or super().wait_ready(0.0))
         with self._lock:
-            if self._folder is None or self._setup is not None:
-                return
-            placeholders = self._placeholders(next(iter(self._nodes.values())))
-            setup = self._setup = NodeProcess("setup", "", self._folder.path / "setup")
-            try:
-                setup.folder.mkdir(mode=0o700, exist_ok=True)
-                with (setup.folder / LOG_FILE).open("wb") as log:
-                    words = placeholders.words(self.spec.setup)
-                    setup.process = self._run(setup, words, placeholders, self._folder, log.fileno())
-            except OSError as error:
-                raise UsageError(f"The setup command of {self.spec.name} can't be run: {error.strerror}.") from None
+            if self._folder is None:
+                return False
+            if is_setup_due and hooks.awaits_setup:
+                hooks.start_setup(next(iter(self._nodes.values())))
+            if not self.issued_api_key and (key := hooks.issued_api_key()):
+                self._api_key = self.issued_api_key = key
+                self.secrets += (key,)
+            if failure := hooks.setup_failure():
+                raise self._start_error(f"The setup command of {self.spec.name} failed: {failure}")
+            hooks.advance_after_start()
+            return hooks.have_succeeded
 
     def _why_not_ready(self) -> str:
-        if self._setup is not None and self._setup.exit_code is None:
-            return "its setup command has not ended"
         with self._lock:
             nodes = list(self._nodes.values())
+            if unfinished := self._hooks.unfinished_text(nodes):
+                return unfinished
         for node in nodes:
             if not (status := readiness_of(node.url, self.system, self._api_key)).ready:
-                return f"{node.url} {status.problem}; from its log: {last_error(node.folder / LOG_FILE)}"
+                return f"{node.url} {self.redact(status.problem)}; from its log: {self.last_logged_error(node.url)}"
         return "no node is the leader"
+
+    def last_logged_error(self, node: str) -> str:
+        with self._lock:
+            return self._hooks.unfinished_text([self._find_node(node)]) or super().last_logged_error(node)
+
+    def _logs(self) -> dict[str, Path]:
+        return {**super()._logs(), **self._hooks.logs()}
+
+    def _exit_reason(self, node: NodeProcess, code: int) -> str:
+        self._runner.end(node)  # so that its last lines are in its log
+        reason = super()._exit_reason(node, code)
+        if self._ready_by is None or self.spec.kind is not LaunchKind.FILE:
+            return reason
+        words = self._command(node, self._placeholders(node)).words
+        return "; ".join(filter(None, (reason, self.redact(likely_mistake(words, self.spec.source.parent)))))
 
     # -- signals
 
-    def _signal(self, node: NodeProcess, number: int) -> list[psutil.Process]:
-        return process_tree.signal_all(node.folder, node.group, number)
+    def _signal(self, nodes: Sequence[NodeProcess], number: int) -> list[list[psutil.Process]]:
+        return process_tree.signal_trees([(node.folder, node.group) for node in nodes], number)
 
     def _end(self, node: NodeProcess) -> None:
-        """Kill all processes of the node, and wait until they have released its ports and files."""
-        deadline = time.monotonic() + KILL_TIMEOUT_S
-        while node.group is not None and self._signal(node, signal.SIGKILL) and time.monotonic() < deadline:
-            time.sleep(_POLL_INTERVAL_S)
-        self._forget_group(node)
-        super()._end(node)
-
-    def _forget_group(self, node: NodeProcess) -> None:
-        node.group = None
-        if self._folder is not None:
-            self._folder.set_process_groups(self._process_groups())
+        self._hooks.on_end(node)
+        self._runner.end(node)
 
     def _note_exits(self) -> list[EndedNode]:
-        """Also forget the process groups that have become empty, because another program may get their number."""
-        for node in filter(None, (self._setup, *self._nodes.values())):
-            has_ended = node.group is not None and node.exit_code is not None
-            if has_ended and not process_tree.processes_of(node.folder, node.group):
-                self._forget_group(node)
+        """Also advance ``after_start`` for the nodes that were restarted."""
+        if self._folder is None:
+            return []
+        self._runner.forget_empty_groups()
+        with contextlib.suppress(UsageError):  # the node then stays unready, which is reported
+            self._hooks.advance_after_start()
         return super()._note_exits()
-
-    def _process_groups(self) -> list[int]:
-        return [node.group for node in (*self._nodes.values(), self._setup) if node and node.group is not None]
 
     def stop(self, timeout_s: float = 0.0) -> None:
         """Kill the nodes at once, ignoring ``timeout_s``: in a graceful shutdown the last nodes would wait for their
         peers."""
         with self._lock:
-            for node in filter(None, (self._setup, *self._nodes.values())):
-                self._end(node)
-            self._setup = None
-            self._on_nodes_ended()
+            if self._folder is not None:
+                self._runner.end_all()
+                self._close_relay()
+                self._on_nodes_ended(self._folder.path)
             super().stop(0.0)
 
-    def _on_nodes_ended(self) -> None:
-        """Release what the nodes used, before their folder is closed."""
-
-    # -- faults of Raft links (NodeControl)
-
-    def isolate(self, node: str) -> None:
-        raise _link_fault_error("isolate")
-
-    def partition(self, node: str, peer: str) -> None:
-        raise _link_fault_error("partition")
-
-    def impair(self, node: str, impairment: Impair) -> None:
-        raise _link_fault_error("impairing a link")
-
-    def heal(self, node: str) -> None:
-        """Do nothing: no link can have a fault."""
-
-
-def _link_fault_error(kind: str) -> FaultRefusedError:
-    return FaultRefusedError(f"{kind} needs a relay of Raft messages, which these launched nodes don't have")
+    def _on_nodes_ended(self, folder: Path) -> None:
+        """Remove what the nodes have left in the cluster's folder, and is of no use to a later start."""

@@ -3,12 +3,23 @@
 from __future__ import annotations
 
 import os
+import re
 import signal
+from collections.abc import Callable
 from pathlib import Path
 
 from confman_tui.core import disk
 from confman_tui.core.disk import DamagedError
-from confman_tui.core.log_lines import LOG_FILE, LogLevel, is_exception, is_stack_frame, level_of, message_of, printable
+from confman_tui.core.log_lines import (
+    LOG_FILE,
+    LogLevel,
+    is_exception,
+    is_stack_frame,
+    level_of,
+    message_of,
+    printable,
+    time_of,
+)
 from confman_tui.launch.exit_codes import EXIT_DAMAGED, EXIT_DISK
 
 _LOG_TAIL_BYTES = 1024 * 1024
@@ -16,24 +27,32 @@ _LOG_TAIL_BYTES = 1024 * 1024
 _MAX_MESSAGE_CHARS = 600
 _SIGNALS_FROM_OUTSIDE = (signal.SIGKILL, signal.SIGTERM, signal.SIGINT, signal.SIGHUP)
 """A node's log does not explain these."""
+_USAGE = re.compile(r"(?i)\s*usage( of \S+)?:")
+_COMPLAINT = re.compile(r"(?i)(==> )?([\w./-]+: )?(error:|flag (provided|needs)|(unknown|unrecognized|invalid) \w)")
+_NAMES_A_MISTAKE = re.compile(r"(?i)error|flag|option|argument|unknown|invalid|missing|required|expected|must|\bnot\b")
+_HINT = re.compile(
+    r"(?i)\s*(note: .*backtrace|stack backtrace:|(for more information|try|run|see|use)\b.*(--help|\s-h)\b"
+    r"|exit status \d+$|Node\.js v\d|[{}]$|\^+$)"
+)
+_RUST_PANIC = re.compile(r"thread .* panicked at ")
 _HOW_TO_RESTART = "(r in the dashboard, or the next start)"
 
 
-def exit_reason(folder: Path, code: int, log_offset: int = 0) -> str:
-    """Describe a node's exit by the last error that it logged after ``log_offset``, and its exit code or signal."""
+def exit_reason(folder: Path, code: int, log_offset: int = 0, *, redact: Callable[[str], str] = str) -> str:
+    """Describe an exit by the last error that was logged after ``log_offset``, and its exit code or signal."""
     if -code in _SIGNALS_FROM_OUTSIDE:
         return short_exit_reason(code)
-    return (
-        f"{last_error(folder / LOG_FILE, log_offset)} ({short_exit_reason(code) if code < 0 else f'exit code {code}'})"
-    )
+    how = short_exit_reason(code) if code < 0 else f"exit code {code}"
+    return f"{last_error(folder / LOG_FILE, log_offset, redact)} ({how})"
 
 
-def last_error(log: Path, offset: int = 0) -> str:
-    """Return the last fatal message in a log, else its last error, else its last line that is no stack frame."""
-    lines = [line for line in _tail(log, offset) if line.strip() and not is_stack_frame(line)]
+def last_error(log: Path, offset: int = 0, redact: Callable[[str], str] = str) -> str:
+    """Return the last fatal message in a log, else its last error, else its last line. Stack traces, usage texts and
+    hints on how to get them don't count."""
+    lines = _messages([redact(line) for line in log_tail(log, offset) if line.strip()])
     if not lines:
         return "it left no message"
-    levels = [LogLevel.ERROR if is_exception(line) else level_of(line) or LogLevel.DEBUG for line in lines]
+    levels = [_severity_of(line) for line in lines]
     if (worst := max(levels)) < LogLevel.ERROR:
         return message_of(lines[-1])[:_MAX_MESSAGE_CHARS]
     at = max(index for index, level in enumerate(levels) if level is worst)
@@ -47,13 +66,43 @@ def last_error(log: Path, offset: int = 0) -> str:
     return f"{message}; its last line: {message_of(lines[-1])[:_MAX_MESSAGE_CHARS]}"
 
 
-def _tail(log: Path, offset: int) -> list[str]:
+def _severity_of(line: str) -> LogLevel:
+    if _RUST_PANIC.match(line):
+        return LogLevel.FATAL
+    is_error = is_exception(line.removeprefix("Caused by: ")) or _COMPLAINT.match(line)
+    return LogLevel.ERROR if is_error else level_of(line) or LogLevel.DEBUG
+
+
+def _messages(lines: list[str]) -> list[str]:
+    """Drop what can't name a cause, and join each error that ends in a colon with its next line."""
+    usage_at = next((at for at, line in enumerate(lines) if _USAGE.match(line)), len(lines))
+    complaints = [line for line in lines[usage_at + 1 :] if _COMPLAINT.match(line) or time_of(line)]
+    is_explained = complaints or any(_NAMES_A_MISTAKE.search(line) for line in lines[:usage_at][-2:])
+    messages: list[str] = []
+    for line in (*lines[: usage_at if is_explained else usage_at + 1], *complaints):
+        if _HINT.match(line) or (is_stack_frame(line) and not line.startswith("\t* ")):
+            continue
+        if (
+            messages
+            and messages[-1].endswith(":")
+            and _severity_of(messages[-1]) >= LogLevel.ERROR > _severity_of(line)
+        ):
+            messages[-1] += f" {line.strip()}"
+        else:
+            messages.append(line.rstrip())
+    return messages
+
+
+def log_tail(log: Path, offset: int = 0) -> list[str]:
+    """Return the lines at the end of a log, without control characters; none if it can't be read."""
     try:
         with os.fdopen(disk.open_regular_file(log, os.O_RDONLY), "rb") as file:
-            file.seek(max(offset, os.fstat(file.fileno()).st_size - _LOG_TAIL_BYTES))
-            return [printable(line) for line in file.read().decode(errors="replace").split("\n")]
+            start = max(offset, os.fstat(file.fileno()).st_size - _LOG_TAIL_BYTES)
+            file.seek(start)
+            lines = file.read().decode(errors="replace").split("\n")
     except (OSError, DamagedError):
         return []
+    return list(map(printable, lines[start > offset :]))  # a line that was cut may begin within a secret
 
 
 def short_exit_reason(code: int) -> str:
@@ -63,7 +112,7 @@ def short_exit_reason(code: int) -> str:
     return f"killed by {signal.Signals(-code).name if -code in tuple(signal.Signals) else f'signal {-code}'}"
 
 
-def recovery_advice(folder: Path, code: int | None) -> str:
+def recovery_advice(folder: Path, code: int | None, kept_logs: Path | None = None) -> str:
     """Tell the user how to bring back the node in ``folder``. ``code`` is a demo node's exit code."""
     if code == EXIT_DAMAGED:
         return (
@@ -72,4 +121,5 @@ def recovery_advice(folder: Path, code: int | None) -> str:
         )
     if code == EXIT_DISK:
         return f"check the disk, then bring the node back {_HOW_TO_RESTART}"
-    return f"bring it back {_HOW_TO_RESTART}; its log is {folder / LOG_FILE}"
+    log = folder / LOG_FILE if kept_logs is None else kept_logs / f"{folder.name}.log"
+    return f"bring it back {_HOW_TO_RESTART}; its log is {log}"

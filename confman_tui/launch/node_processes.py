@@ -28,7 +28,8 @@ from confman_tui.faults.shutdown import track_shutdown
 from confman_tui.launch import ports as ports_of
 from confman_tui.launch.data_folder import DataFolder, StorageUpgrade
 from confman_tui.launch.exit_codes import EXIT_DAMAGED, EXIT_PORT_TAKEN
-from confman_tui.launch.node_exit import exit_reason, recovery_advice, short_exit_reason
+from confman_tui.launch.kept_logs import keep_logs
+from confman_tui.launch.node_exit import exit_reason, last_error, recovery_advice, short_exit_reason
 from confman_tui.launch.process_tree import is_alive
 from confman_tui.launch.readiness import readiness_of
 from confman_tui.systems import CONFMAN
@@ -78,6 +79,10 @@ class ProcessCluster:
     """Whether the nodes are this program's own, with the exit codes of `node_contract`."""
     marks: tuple[str, ...] = ()
     secrets: tuple[str, ...] = ()
+    results_folder: Path | None = None
+    """Where the nodes' logs are kept after a failed start or a crash; None: nowhere."""
+    issued_api_key = ""
+    """The API key that the cluster's setup has created, if any."""
     _api_key = ""
     _storage_upgrade: StorageUpgrade | None = None
     fsync: bool
@@ -109,6 +114,9 @@ class ProcessCluster:
         """Start the node's process with its output on ``log_fd``; ``first`` is False for a restart. Raises OSError."""
         raise NotImplementedError
 
+    def _before_first_start(self, folder: DataFolder) -> None:
+        """Start what the nodes need. Raises UsageError."""
+
     # -- lifecycle
 
     @property
@@ -133,7 +141,7 @@ class ProcessCluster:
 
     def redact(self, text: str) -> str:
         """Replace the secrets that the nodes were given with ``(hidden)``."""
-        for secret in (*self.secrets, self._api_key):
+        for secret in sorted((*self.secrets, self._api_key), key=len, reverse=True):
             text = text.replace(secret, "(hidden)") if secret else text
         return text
 
@@ -157,6 +165,7 @@ class ProcessCluster:
                 for url, folder in zip(self.urls, self._folder.node_folders, strict=True)
             }
             try:
+                self._before_first_start(self._folder)
                 for node in self._nodes.values():
                     self._spawn(node, self._folder, first=True)
             except BaseException:
@@ -203,11 +212,27 @@ class ProcessCluster:
                 if not (code == EXIT_DAMAGED and self.has_demo_exit_codes) or len(left) <= len(self.urls) // 2:
                     why = self._exit_reason(self._nodes[url], code)
                     how = "did not start: it was" if why == short_exit_reason(code) else "ended at once:"
-                    raise ClusterError(f"The {self.title}'s node {url} {how} {why}.")
+                    raise self._start_error(f"The {self.title}'s node {url} {how} {why}")
             return left
 
+    def _start_error(self, cause: str) -> ClusterError:
+        kept = self._keep_logs()
+        return ClusterError(f"{cause}." + (f" The logs are in {kept}" if kept else ""))
+
+    def _keep_logs(self) -> Path | None:
+        return None if self.results_folder is None else keep_logs(self._logs(), self.results_folder, self.redact)
+
+    def _logs(self) -> dict[str, Path]:
+        return {node.name: node.folder / LOG_FILE for node in self._nodes.values()}
+
+    def last_logged_error(self, node: str) -> str:
+        """Return what the node's log says about why it does not work."""
+        with self._lock:
+            found = self._find_node(node)
+            return last_error(found.folder / LOG_FILE, found.log_offset, self.redact)
+
     def _exit_reason(self, node: NodeProcess, code: int) -> str:
-        return self.redact(exit_reason(node.folder, code, node.log_offset))
+        return exit_reason(node.folder, code, node.log_offset, redact=self.redact)
 
     @property
     def ended(self) -> tuple[str, ...]:
@@ -225,16 +250,18 @@ class ProcessCluster:
             self._lock.release()
 
     def _note_exits(self) -> list[EndedNode]:
-        found = []
-        for node in self._nodes.values():
-            code = node.exit_code
-            if code is not None and not (node.killed or node.exit_reported):
-                node.exit_reported = True
-                self._end(node)  # what it started would keep its ports and files
-                way = recovery_advice(node.folder, code if self.has_demo_exit_codes else None)
-                what = f"{node.url} exited unexpectedly: {self._exit_reason(node, code)}"
-                short = short_exit_reason(code) if self.has_demo_exit_codes or code < 0 else "crashed"
-                found.append(EndedNode(node.url, short, f"{what}; {way}", what))
+        unreported = (node for node in self._nodes.values() if not (node.killed or node.exit_reported))
+        crashes = [(node, code) for node in unreported if (code := node.exit_code) is not None]
+        for node, _ in crashes:
+            node.exit_reported = True
+            self._end(node)  # what it started would keep its ports and files
+        found, kept = [], self._keep_logs() if crashes else None
+        for node, code in crashes:
+            way = recovery_advice(node.folder, code if self.has_demo_exit_codes else None, kept)
+            cause = self._exit_reason(node, code)
+            what = f"{node.url} exited unexpectedly: {cause}"
+            short = short_exit_reason(code) if self.has_demo_exit_codes or code < 0 else "crashed"
+            found.append(EndedNode(node.url, short, f"{what}; {way}", what, cause))
         return found
 
     def alive(self, node: str) -> bool:
@@ -269,11 +296,12 @@ class ProcessCluster:
     def __exit__(self, *_: object) -> None:
         self.stop()
 
-    def _signal(self, node: NodeProcess, number: int) -> list[psutil.Process]:
-        """Signal the node, and return its processes that `NodeProcess.process` does not track."""
-        if node.process is not None:
-            node.process.send_signal(number)
-        return []
+    def _signal(self, nodes: Sequence[NodeProcess], number: int) -> list[list[psutil.Process]]:
+        """Signal the nodes at once, and return each one's processes that `NodeProcess.process` does not track."""
+        for node in nodes:
+            if node.process is not None:
+                node.process.send_signal(number)
+        return [[] for _ in nodes]
 
     def _end(self, node: NodeProcess) -> None:
         """Kill the node, and wait until it is gone."""
@@ -283,32 +311,35 @@ class ProcessCluster:
 
     # -- faults (NodeControl)
 
+    def signal_together(self, nodes: Sequence[str], name: str) -> list[FaultCommand | None]:
+        with self._lock:
+            processes, found = list(map(self._running_process, nodes)), list(map(self._find_node, nodes))
+            number = signal.Signals[f"SIG{name}"]
+            others = self._signal(found, number)
+            for node in found:
+                node.killed = node.killed or number in (signal.SIGKILL, signal.SIGTERM)
+                node.paused = number == signal.SIGSTOP or (node.paused and number != signal.SIGCONT)
+                if number == signal.SIGKILL:
+                    self._end(node)
+            if number == signal.SIGTERM:
+                return list(map(_track_shutdown, processes, others))
+            return [None] * len(nodes)
+
     def kill(self, node: str) -> None:
         """Send SIGKILL, and wait until the process is gone."""
-        with self._lock:
-            self._running_process(node)
-            self._find_node(node).killed = True
-            self._end(self._find_node(node))
+        self.signal_together([node], "KILL")
 
     def terminate(self, node: str) -> FaultCommand:
         """Send SIGTERM without waiting, and return an object that tracks the shutdown."""
-        with self._lock:
-            process = self._running_process(node)
-            self._find_node(node).killed = True
-            others = self._signal(self._find_node(node), signal.SIGTERM)
-            return track_shutdown(process.pid, lambda: process.poll() is None or any(map(is_alive, others)))
+        (shutdown,) = self.signal_together([node], "TERM")
+        assert shutdown is not None
+        return shutdown
 
     def pause(self, node: str) -> None:
-        with self._lock:
-            self._running_process(node)
-            self._signal(self._find_node(node), signal.SIGSTOP)
-            self._find_node(node).paused = True
+        self.signal_together([node], "STOP")
 
     def resume(self, node: str) -> None:
-        with self._lock:
-            self._running_process(node)
-            self._signal(self._find_node(node), signal.SIGCONT)
-            self._find_node(node).paused = False
+        self.signal_together([node], "CONT")
 
     def restart(self, node: str) -> None:
         """Restart a node that was killed or has ended, with its data."""
@@ -338,6 +369,12 @@ class ProcessCluster:
     def prepare(self, node: str) -> None:
         """Do nothing: no process has to be looked up before a fault, because this cluster started the nodes itself."""
 
+    def check_links(self, *nodes: str) -> None:
+        """Do nothing: unless a subclass has a relay, the nodes impair their links themselves."""
+
+    def placeholder_values(self, node: str) -> dict[str, str]:
+        return {}
+
     def _find_node(self, node: str) -> NodeProcess:
         found = self._nodes.get(node.rstrip("/"))
         if found is None:
@@ -354,3 +391,7 @@ class ProcessCluster:
         if found.process is None or found.pid is None:
             raise FaultRefusedError(f"{node} has no running process; restart it first.")
         return found.process
+
+
+def _track_shutdown(process: ChildProcess, others: Sequence[psutil.Process]) -> FaultCommand:
+    return track_shutdown(process.pid, lambda: process.poll() is None or any(map(is_alive, others)))

@@ -3,13 +3,14 @@ comes through standard input, because its variables may hold secrets."""
 
 from __future__ import annotations
 
+import errno
 import os
 import signal
 import sys
 
 import msgspec
 
-from confman_tui.core.child_process.inside import EXIT_ORPHANED, STDIN, end_with_program
+from confman_tui.core.child_process.inside import EXIT_ORPHANED, STDIN, allow_many_open_files, end_with_program
 from confman_tui.core.child_process.pipes import receive
 
 
@@ -23,6 +24,7 @@ class Program(msgspec.Struct, frozen=True):
 
 def main() -> None:
     end_with_program()
+    allow_many_open_files()
     try:
         program = receive(STDIN, Program)
     except EOFError:
@@ -33,7 +35,8 @@ def main() -> None:
         os.chdir(program.folder)
         os.execve(program.words[0], program.words, program.environment)
     except OSError as error:
-        sys.exit(f"error: {os.fsdecode(program.words[0])} can't be run: {error.strerror}")
+        advice = "; a script needs a first line such as #!/bin/sh" if error.errno == errno.ENOEXEC else ""
+        sys.exit(f"error: {os.fsdecode(program.words[0])} can't be run: {error.strerror}{advice}")
 
 
 if __name__ == "__main__":

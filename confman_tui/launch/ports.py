@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import contextlib
+import errno
+import os
 import random
 import socket
 from collections.abc import Sequence
@@ -67,6 +69,9 @@ def reserve(port: int) -> socket.socket:
     reservation = socket.socket(type=socket.SOCK_DGRAM)
     try:
         reservation.bind((HOST, port))
+        # On macOS and BSD, SO_REUSEADDR lets loopback be bound beside a server on all addresses, and takes its clients.
+        if has_listener(port):
+            raise OSError(errno.EADDRINUSE, os.strerror(errno.EADDRINUSE))
         with socket.socket() as probe:
             probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
             probe.bind((HOST, port))
@@ -74,6 +79,13 @@ def reserve(port: int) -> socket.socket:
         reservation.close()
         raise port_taken_error(port, error.strerror) from None
     return reservation
+
+
+def has_listener(port: int) -> bool:
+    with socket.socket() as probe:
+        probe.settimeout(0.5)
+        # A port in the ephemeral range may be connected to itself.
+        return probe.connect_ex((HOST, port)) == 0 and probe.getsockname() != (HOST, port)
 
 
 def port_taken_error(port: int | str, why: str | None) -> UsageError:

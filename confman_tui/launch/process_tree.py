@@ -4,6 +4,7 @@ as daemons do; those are found by a variable that they inherit."""
 from __future__ import annotations
 
 import os
+from collections.abc import Collection, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
 
@@ -25,7 +26,10 @@ def processes_of(folder: Path, group: int | None = None) -> list[psutil.Process]
 
 
 def _belongs_to(process: psutil.Process, folder: Path) -> bool:
-    own = process.environ().get(FOLDER_VARIABLE)
+    try:
+        own = process.environ().get(FOLDER_VARIABLE)
+    except SystemError:  # psutil on macOS, for a process that may not be read or is exiting
+        return False
     return own is not None and Path(own).is_relative_to(folder)
 
 
@@ -37,13 +41,47 @@ def is_alive(process: psutil.Process) -> bool:
 
 
 def signal_all(folder: Path, group: int | None, number: int) -> list[psutil.Process]:
-    """Signal the processes that `processes_of` finds, the group first and at once. Return those that were found."""
-    if group is not None:
-        with suppress(OSError):
-            os.killpg(group, number)
-    found = processes_of(folder, group)
-    for process in found:
-        with suppress(psutil.Error, OSError):
-            if os.getpgid(process.pid) != group:
-                process.send_signal(number)
+    """Signal the processes that `processes_of` finds, and return them."""
+    return signal_trees([(folder, group)], number)[0]
+
+
+def signal_trees(trees: Sequence[tuple[Path, int | None]], number: int) -> list[list[psutil.Process]]:
+    """Do `signal_all` for several folders and groups. All groups get the signal before the slow search for others."""
+    for _, group in trees:
+        if group is not None:
+            with suppress(OSError):
+                os.killpg(group, number)
+    found = [processes_of(folder, group) for folder, group in trees]
+    for processes, (_, group) in zip(found, trees, strict=True):
+        for process in processes:
+            with suppress(psutil.Error, OSError):
+                if os.getpgid(process.pid) != group:
+                    process.send_signal(number)
     return found
+
+
+class SocketOwners:
+    """Finds the node whose processes own a TCP socket. It needs no privileges, because they are the user's own."""
+
+    def __init__(self, cluster_folder: Path) -> None:
+        self._folder = cluster_folder
+        self._processes: dict[str, list[psutil.Process]] = {}
+
+    def find(self, sockets: Collection[tuple[int, int]], groups: Mapping[str, int]) -> dict[tuple[int, int], str]:
+        """Return the node's name for those ``sockets`` (local port, remote port) that belong to one. ``groups`` has
+        each node's process group."""
+        owners = self._owners_among_known_processes() if sockets else {}
+        if not owners.keys() >= set(sockets):
+            self._processes = {node: processes_of(self._folder / node, group) for node, group in groups.items()}
+            owners |= self._owners_among_known_processes()
+        return owners
+
+    def _owners_among_known_processes(self) -> dict[tuple[int, int], str]:
+        owners: dict[tuple[int, int], str] = {}
+        for node, processes in self._processes.items():
+            for process in filter(is_alive, processes):
+                with suppress(psutil.Error, OSError):
+                    owners |= {
+                        (one.laddr[1], one.raddr[1]): node for one in process.net_connections("tcp") if one.raddr
+                    }
+        return owners

@@ -3,11 +3,10 @@
 from __future__ import annotations
 
 import http.client
-import socket
 from typing import NamedTuple
 from urllib.parse import urlsplit
 
-from confman_tui.launch.ports import HOST
+from confman_tui.launch.ports import has_listener
 from confman_tui.systems.interface import UNKNOWN_CLIENT, StatusError, System
 
 
@@ -42,6 +41,4 @@ def readiness_of(url: str, system: System, api_key: str) -> NodeReadiness:
 
 
 def accepts_connections(url: str) -> bool:
-    with socket.socket() as probe:
-        probe.settimeout(0.5)
-        return probe.connect_ex((HOST, int(url.rpartition(":")[2]))) == 0
+    return has_listener(int(url.rpartition(":")[2]))

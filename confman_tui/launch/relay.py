@@ -1,183 +1,109 @@
-"""The process that carries the Raft traffic between the demo's etcd members, and delays or blocks it. Each ordered pair
-of members has its own socket, so the relay knows both ends of a connection without reading it. A cut link buffers its
-bytes, as TCP does while packets are dropped. The process's argument is the folder for the sockets."""
+"""The process that carries the traffic between launched nodes, and delays or blocks it. It reads none of it: the
+entrance gives the callee, and the entrance or the process that owns the calling socket gives the caller. The process's
+argument is the cluster's folder."""
 
 from __future__ import annotations
 
 import asyncio
-import itertools
-import math
 import os
-from collections import deque
-from collections.abc import Sequence
 from functools import partial
-from time import monotonic
-from typing import cast
-
-import msgspec
+from pathlib import Path
 
 from confman_tui.core import event_loop
-from confman_tui.core.child_process.inside import STDIN, STDOUT, end_with_program
-from confman_tui.core.child_process.pipes import MessagePipe, receive
+from confman_tui.core.child_process.inside import STDIN, STDOUT, allow_many_open_files, end_with_program
+from confman_tui.core.child_process.pipes import MessagePipe, receive, send
+from confman_tui.launch.link_states import Entrance, LinkStates, RelayPlan
+from confman_tui.launch.ports import HOST
+from confman_tui.launch.process_tree import SocketOwners
+from confman_tui.launch.relayed_connection import NO_NODE, RelayedConnection
+from confman_tui.launch.socks import SocksHandshake
 
-MAX_BUFFERED_BYTES = 4 * 1024 * 1024
-"""The buffer limit for each direction of a connection. Beyond it the relay stops reading, so the sender has to wait."""
-_CHUNK_OVERHEAD_BYTES = 128
-"""The memory that a buffered chunk needs besides its data."""
-
-
-class LinkStates(msgspec.Struct, frozen=True):
-    """A message to the relay with the state of all links. The relay responds with ``true`` once it is applied."""
-
-    delay_s: dict[str, float]
-    """The one-way delay of what each member sends, by member name."""
-    cut: frozenset[tuple[str, str]] = frozenset()
-    """Pairs of members, in either order, between which nothing passes."""
-
-
-def socket_name(caller: str, callee: str) -> str:
-    return f"{caller}-to-{callee}"
-
-
-class _MemberConnection(asyncio.Protocol):
-    """The relay's connection with one member. What that member sends is passed on to `other`."""
-
-    other: _MemberConnection
-
-    def __init__(self, relay: Relay, member: str) -> None:
-        self._relay = relay
-        self._member = member
-        self._transport: asyncio.Transport | None = None
-        self._buffer: deque[tuple[float, bytes]] = deque()
-        """Chunks that wait to be forwarded, with their arrival times. An empty chunk marks the end of the stream."""
-        self._buffer_bytes = 0
-        self._timer: asyncio.TimerHandle | None = None
-        self._delay_s = 0.0
-        self._cut = self._congested = self._reading_paused = False
-
-    def connection_made(self, transport: asyncio.BaseTransport) -> None:
-        self._transport = cast(asyncio.Transport, transport)
-        if self not in self._relay.open_sides:
-            # The other end is gone already. Left open, this connection would keep the member from dialing again.
-            self.close()
-            return
-        self.apply_link_states()
-        self.other.forward()
-
-    def apply_link_states(self) -> None:
-        network, pair = self._relay.network, (self._member, self.other._member)
-        self._delay_s, self._cut = network.delay_s[self._member], pair in network.cut or pair[::-1] in network.cut
-        self.forward()
-
-    def data_received(self, data: bytes) -> None:
-        target = self.other._transport
-        if target is not None and not (self._buffer or self._delay_s or self._cut or self.other._congested):
-            target.write(data)
-            return
-        self._buffer.append((monotonic(), data))
-        self._buffer_bytes += len(data) + _CHUNK_OVERHEAD_BYTES
-        self.forward()
-
-    def connection_lost(self, exc: Exception | None) -> None:
-        self._transport = None
-        # Members keep reconnecting over a cut link: what they have given up on must not pile up.
-        if self._cut or self.other not in self._relay.open_sides:
-            self.close()
-        else:
-            self.data_received(b"")
-
-    def pause_writing(self) -> None:
-        self._congested = True
-
-    def resume_writing(self) -> None:
-        self._congested = False
-        self.other.forward()
-
-    def forward(self) -> None:
-        """Send the buffered chunks whose delay has passed to the other member, and set a timer for the next chunk."""
-        if self._timer is not None:
-            self._timer.cancel()
-            self._timer = None
-        target = self.other._transport
-        while self._buffer and target is not None and not (self._cut or self.other._congested):
-            if (wait_s := self._buffer[0][0] + self._delay_s - monotonic()) > 0:
-                # Timers have a resolution of milliseconds.
-                self._timer = asyncio.get_running_loop().call_later(math.ceil(wait_s * 1000) / 1000, self.forward)
-                break
-            _, data = self._buffer.popleft()
-            self._buffer_bytes -= len(data) + _CHUNK_OVERHEAD_BYTES
-            if data:
-                target.write(data)
-            else:
-                self.close()
-        if self._transport is not None and self._reading_paused != (self._buffer_bytes > MAX_BUFFERED_BYTES):
-            self._reading_paused = not self._reading_paused
-            (self._transport.pause_reading if self._reading_paused else self._transport.resume_reading)()
-
-    def close(self) -> None:
-        """Close the connections with both members, and drop the buffered data."""
-        for end in (self, self.other):
-            self._relay.open_sides.discard(end)
-            end._buffer.clear()
-            transport, end._transport = end._transport, None
-            if transport is not None:
-                transport.close()
+_IDLE_LOOKUP_INTERVAL_S = 0.2
+"""While no connection waits for it, callers are looked up this seldom: each look-up reads all sockets of the host."""
+_LISTEN_BACKLOG = 1024
 
 
 class Relay:
-    """All connections between the members. Member NAME listens on ``../NAME/NAME:0``."""
+    """All connections between the nodes; implements `Network`."""
 
-    def __init__(self, network: LinkStates) -> None:
-        self.network = network
-        self.open_sides: set[_MemberConnection] = set()
-        """Both ends of each relayed connection that has not been closed."""
+    def __init__(self, folder: Path) -> None:
+        self.states = LinkStates({})
+        self.connections: set[RelayedConnection] = set()
+        self.seen_nodes: set[str] = set()
+        self._owners = SocketOwners(folder)
         self._servers: list[asyncio.Server] = []
         """Kept only as references, because uvloop closes a Unix server that nothing refers to."""
-        self._connect_tasks: set[asyncio.Task[None]] = set()
+        self._lookup: asyncio.Task[None] | None = None
+        self._states_changed = asyncio.Event()
 
-    async def listen(self, members: Sequence[str]) -> None:
-        for pair in itertools.permutations(members, 2):
-            accept = partial(self._accept, *pair)
-            self._servers.append(await asyncio.get_running_loop().create_unix_server(accept, socket_name(*pair)))
+    @property
+    def needs_callers(self) -> bool:
+        return self.states.has_faults or not self.seen_nodes >= self.states.delay_s.keys()
 
-    def apply(self, network: LinkStates) -> None:
-        self.network = network
-        for end in tuple(self.open_sides):
-            end.apply_link_states()
+    async def listen(self, plan: RelayPlan) -> None:
+        loop = asyncio.get_running_loop()
+        listen_on_port = partial(loop.create_server, host=HOST, backlog=_LISTEN_BACKLOG)
+        targets = {port: (node, port) for port, node in plan.node_ports.items()}
+        for entrance in plan.entrances:
+            accept = partial(self._accept, entrance)
+            if isinstance(entrance.address, int):
+                targets[entrance.address] = (entrance.callee, int(entrance.target))
+                self._servers.append(await listen_on_port(accept, port=entrance.address))
+            else:
+                self._servers.append(await loop.create_unix_server(accept, entrance.address))
+        for node, port in plan.proxies.items():
+            self._servers.append(await listen_on_port(partial(SocksHandshake, self, node, targets), port=port))
 
-    def _accept(self, caller: str, callee: str) -> _MemberConnection:
-        near, far = _MemberConnection(self, caller), _MemberConnection(self, callee)
-        near.other, far.other = far, near
-        self.open_sides.update((near, far))
-        task = asyncio.get_running_loop().create_task(self._dial(far, f"../{callee}/{callee}:0"))
-        self._connect_tasks.add(task)
-        task.add_done_callback(self._connect_tasks.discard)
-        return near
+    def apply(self, states: LinkStates) -> None:
+        self.states = states
+        self._states_changed.set()
+        for connection in tuple(self.connections):
+            connection.apply_link_states()
 
-    async def _dial(self, callee_side: _MemberConnection, path: str) -> None:
-        try:
-            await asyncio.get_running_loop().create_unix_connection(lambda: callee_side, path)
-        except OSError:
-            callee_side.close()
+    def _accept(self, entrance: Entrance) -> asyncio.Protocol:
+        connection = RelayedConnection(self, entrance.caller, entrance.callee, entrance.target)
+        if entrance.caller is None and (self._lookup is None or self._lookup.done()):
+            self._lookup = asyncio.create_task(self._find_callers())
+        return connection.near
+
+    async def _find_callers(self) -> None:
+        while unknown := [one for one in self.connections if one.caller is None]:
+            ports = {one: _ports_of(one.near.transport) for one in unknown if one.near.transport is not None}
+            owners = await asyncio.to_thread(self._owners.find, set(ports.values()), self.states.process_groups)
+            for connection in unknown:
+                if connection in ports or connection.near.has_ended:
+                    connection.caller = owners.get(ports.get(connection, (0, 0)), NO_NODE)
+                    connection.apply_link_states()
+            if not self.needs_callers:
+                self._states_changed.clear()
+                await event_loop.sleep_or_until_set(_IDLE_LOOKUP_INTERVAL_S, self._states_changed)
 
 
-async def _serve(network: LinkStates) -> None:
-    relay, ended = Relay(network), asyncio.Event()
-    await relay.listen(tuple(network.delay_s))
+def _ports_of(transport: asyncio.Transport) -> tuple[int, int]:
+    """Return the local and the remote port as the caller sees them; 0 if the socket is gone."""
+    caller, own = (transport.get_extra_info(name) or ("", 0) for name in ("peername", "sockname"))
+    return caller[1], own[1]
 
-    def on_network(changed: LinkStates) -> None:
-        relay.apply(changed)
-        pipe.send(True)
 
-    pipe = MessagePipe(asyncio.get_running_loop(), STDIN, STDOUT, LinkStates, on_network, ended.set)
-    pipe.send(True)
+async def _serve(folder: Path, plan: RelayPlan) -> None:
+    relay, ended = Relay(folder), asyncio.Event()
+    relay.apply(receive(STDIN, LinkStates))
+    await relay.listen(plan)
+
+    def on_states(states: LinkStates) -> None:
+        relay.apply(states)
+        pipe.send(relay.seen_nodes)
+
+    send(STDOUT, relay.seen_nodes)
+    pipe = MessagePipe(asyncio.get_running_loop(), STDIN, STDOUT, LinkStates, on_states, ended.set)
     await ended.wait()
 
 
 def main() -> None:
     (folder,) = end_with_program()
+    allow_many_open_files()
     os.chdir(folder)  # a socket's path may have only about a hundred characters
-    event_loop.run(_serve(receive(STDIN, LinkStates)))
+    event_loop.run(_serve(Path(folder), receive(STDIN, RelayPlan)))
 
 
 if __name__ == "__main__":

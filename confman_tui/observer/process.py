@@ -140,7 +140,7 @@ class ObserverService:
             self._client,
             self._probe_write_reporter,
             self._last_write_time,
-            self._write_target_nodes if system.facts.leader_only else self._serving_endpoints,
+            self._write_target_nodes if system.facts.followers_may_refuse_writes else self._serving_endpoints,
             probe_s=self._pace.probe_interval_s(fast=True, running=False),
             timeout_s=timeout_s,
             hanging_gap_s=HANGING_WRITE_GAP_S if SYSTEMS[options.access.system].facts.connection_limit else 0.0,

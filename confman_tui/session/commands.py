@@ -74,7 +74,7 @@ class SessionCommands(Protocol):
 
     def cause_fault(self, kind: FaultKind, node: str, peer: str = "") -> None:
         """Inject a fault. The caller must have asked the user first if `preview_fault` requires confirmation. ``peer``
-        is the node at the other end of a partition."""
+        is the node at the other end of a partition. The node ``all`` is a power cut."""
 
     def revive(self) -> None:
         """Resume, heal or restart every node that this program faulted, and demo nodes that exited by themselves."""

@@ -16,6 +16,7 @@ from confman_tui.clients.leader_requests import StoppedError, unless_stopped
 from confman_tui.core.clock import Clock, now
 from confman_tui.core.errors import EXIT_DATA_LEFT_BEHIND, ClusterError
 from confman_tui.core.event_loop import threadsafe
+from confman_tui.core.secret import Secret
 from confman_tui.load.engine import Engine
 from confman_tui.load.workers.plan import WorkerError
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
@@ -263,6 +264,8 @@ class Session:
         if demo:
             self.report_phase(Phase.STARTING, settings.local_cluster_text)
             processes = await start_demo(self._make_demo, settings, self.stop_requested)
+            if processes.issued_api_key:
+                settings = self.settings = replace(settings, api_key=Secret(processes.issued_api_key))
             try:
                 found = await find_cluster(settings, processes.urls)
             except BaseException:

@@ -17,6 +17,7 @@ from confman_tui.core.clock import now
 from confman_tui.faults.confirmation import preview_drill
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.injector import FaultInjector, FaultPlan
+from confman_tui.faults.power_cut import preview_power_cut
 from confman_tui.session.cluster_access.connection import ClusterConnection, MakeDemo
 from confman_tui.session.cluster_access.data_hashes import compare_and_publish_result
 from confman_tui.session.events import Phase, PhaseChanged, Sink
@@ -29,6 +30,7 @@ from confman_tui.session.running.series import run_sweep
 from confman_tui.session.session import STOP_WITHIN_S, Session
 from confman_tui.session.watch.watching import session_for
 from confman_tui.settings import Settings
+from confman_tui.settings.fault_schedule import ALL
 from confman_tui.settings.options.run_parameters import NextRuns
 from confman_tui.settings.volume import SeedVolume
 
@@ -221,7 +223,8 @@ class SessionThread:
 
     def preview_fault(self, kind: FaultKind, node: str, peer: str = "") -> FaultPlan:
         """Return what a fault would do, without injecting it. Blocks; raises FaultRefusedError."""
-        plan = self._injector().preview(kind, node, peer)
+        injector = self._injector()
+        plan = preview_power_cut(injector, kind) if node == ALL else injector.preview(kind, node, peer)
         self._fault_previewed_as_losing_quorum = (kind, node) if plan.removes_quorum else None
         return plan
 

@@ -10,13 +10,15 @@ from confman_tui.settings import scenarios, values
 from confman_tui.settings.demo_timing import resolve_demo_timing
 from confman_tui.settings.fault_injection import (
     COMMAND_FLAGS,
+    LINK_COMMAND_KINDS,
     REQUIRED_UNDO,
     FaultInjectionMethods,
-    can_relay_etcd,
+    can_relay,
+    check_link_command,
     has_peer_placeholder,
 )
 from confman_tui.settings.fault_kinds import ROLLING_RESTART, FaultKind, fault_kind_of_drill
-from confman_tui.settings.fault_schedule import RandomFaults, parse
+from confman_tui.settings.fault_schedule import has_link_faults, parse
 from confman_tui.settings.launch_settings import resolve_launch
 from confman_tui.settings.locustfiles import locustfile_scenarios
 from confman_tui.settings.options import BY_NAME, EXPORT_FORMATS, REPORT_FORMATS
@@ -69,7 +71,7 @@ def make_consistent(draft: SettingsDraft) -> None:
     _check_demo_system_and_set_defaults(draft)
     _match_demo_ports_to_node_count(draft)
     resolve_demo_timing(draft)
-    draft.values["demo_relay"] = _needs_peer_proxy(draft)
+    draft.values["demo_relay"] = _needs_relay(draft)
     draft.values["poll_alert_s"] = min(draft.values["poll_alert_s"], draft.values["poll_s"])
     _resolve_series(draft)
     given = tuple(dict.fromkeys(draft.values["thresholds"]))
@@ -248,19 +250,20 @@ def _check_demo_system_and_set_defaults(draft: SettingsDraft) -> None:
         values["demo_ports"] = ()  # the user's own etcd may be on the default ports
 
 
-def _needs_peer_proxy(draft: SettingsDraft) -> bool:
-    """Return whether the demo's etcd peers must talk through a TCP proxy. It costs CPU, so it is used only to add
-    latency or if network faults may be injected."""
+def _needs_relay(draft: SettingsDraft) -> bool:
+    """Return whether a local cluster's peers must talk through the relay. It costs time, so it is used only to add
+    latency or if link faults may be injected."""
     values = draft.values
-    if not can_relay_etcd(values) or not (values["demo"] or draft.command == BENCH):
+    if not can_relay(values) or values["demo_nodes"] == 1 or not (values["demo"] or draft.command == BENCH):
         return False
-    if values["demo_rtt_ms"] or (draft.command == DRILL and fault_kind_of_drill(values["fault"]).affects_links):
+    if values["demo_rtt_ms"]:
         return True
-    if draft.command != BENCH:
+    if not FaultInjectionMethods.from_settings(values, demo=True).has_relay:
         return False
-    steps = parse(values["faults"]) if values["faults"] else ()
-    return not values["headless"] or (
-        not isinstance(steps, RandomFaults) and any(one.kind and one.kind.affects_links for one in steps)
+    if draft.command == DRILL:
+        return fault_kind_of_drill(values["fault"]).affects_links
+    return draft.command == BENCH and (
+        not values["headless"] or bool(values["faults"] and has_link_faults(parse(values["faults"])))
     )
 
 
@@ -388,13 +391,17 @@ def _check_flag_dependencies(draft: SettingsDraft) -> None:
 
 def _check_fault_flags(draft: SettingsDraft) -> None:
     values = draft.values
-    means = FaultInjectionMethods.from_settings(values)
+    means, spec = FaultInjectionMethods.from_settings(values), values["launch_spec"]
     if values["demo"]:
-        _refuse_flags(
-            draft,
-            set(COMMAND_FLAGS) - {"restart-cmd"},
-            "{flag} is for nodes of your own; those of --demo and --launch need no command",
-        )
+        allowed = ("restart", *(LINK_COMMAND_KINDS if spec is not None else ()))
+        refused = set(COMMAND_FLAGS) - {f"{kind}-cmd" for kind in allowed}
+        _refuse_flags(draft, refused, "{flag} is for nodes of your own; those of --demo and --launch need no command")
+    for kind in LINK_COMMAND_KINDS:
+        try:
+            if values[f"{kind}_cmd"] is not None:
+                check_link_command(kind, values[f"{kind}_cmd"], spec.fault_placeholders if spec is not None else ())
+        except ValueError as error:
+            raise UsageError(f"{draft.source_label(f'{kind}-cmd')}: {error}") from None
     for kind, undoing in REQUIRED_UNDO.items():
         if kind in means.commands and undoing not in means.commands:
             raise UsageError(f"--{kind}-cmd needs --{undoing}-cmd, which is run at the end, whatever happens")
@@ -410,7 +417,7 @@ def _check_fault_flags(draft: SettingsDraft) -> None:
         raise UsageError(f"--fault {values['fault']}: {why}{advice}")
     if values["fault"] == ROLLING_RESTART:
         _refuse_flags(draft, ["rounds"], "{flag} does not apply to a rolling restart, which has one round per member")
-    if not (values["allow_faults"] or means.injects_by_command):
+    if not (values["allow_faults"] or (means.injects_by_command and not means.demo)):
         _refuse_flags(draft, ["restart-cmd"], "{flag} needs --allow-faults")
 
 

@@ -26,7 +26,8 @@ def resolve_demo_timing(draft: SettingsDraft) -> None:
         # etcd counts its timeout in whole heartbeats, and each member waits between one and two timeouts.
         low -= low % heartbeat
         high = 2 * low
-    if values["demo_rtt_ms"] >= low:
+    spec = values["launch_spec"]
+    if values["demo_rtt_ms"] >= low and (spec is None or spec.takes_demo_timing):
         raise UsageError(
             f"{draft.source_label('demo-rtt')}: votes would arrive after the election timeout of {low} ms; "
             "give a shorter round-trip time or a longer --demo-election-timeout"

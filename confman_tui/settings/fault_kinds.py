@@ -11,6 +11,9 @@ from confman_tui.core.link_impairment import Impair
 
 ROLLING_RESTART = "rolling-restart"
 """The value of ``--fault`` for a drill that stops and restarts each member in turn."""
+POWER_CUT = "power-cut"
+"""The value of ``--fault`` for a drill that kills all nodes at once and restarts them."""
+POWER_CUT_IS_LOCAL_TEXT = "only the nodes of --demo and --launch can all be hit at once"
 DEFAULT_DELAY_S = 0.2
 DEFAULT_LOSS_SHARE = 0.2
 
@@ -30,7 +33,7 @@ class FaultTraits:
     blocks_incoming: bool = False
     """Whether the node keeps running but gets no Raft message."""
     impairment: Callable[[float], Impair] | None = None
-    """Turns the fault's amount into its effect on single Raft messages, which only the demo cluster can have."""
+    """Turns the fault's amount into its effect on single Raft messages, which only local clusters can have."""
     default_amount: float | None = None
     """A delay in seconds or a share of messages; None if the fault takes no amount."""
 
@@ -135,8 +138,8 @@ ALL_FAULTS = tuple(UNDONE_BY)
 
 
 def fault_kind_of_drill(fault: str) -> FaultKind:
-    """Convert a value of ``--fault`` to the kind that the drill injects: `STOP` for a rolling restart."""
-    return FaultKind.STOP if fault == ROLLING_RESTART else FaultKind(fault)
+    """Convert a value of ``--fault`` to the kind that the drill injects."""
+    return {ROLLING_RESTART: FaultKind.STOP, POWER_CUT: FaultKind.KILL}.get(fault) or FaultKind(fault)
 
 
 def format_amount(kind: FaultKind, amount: float | None) -> str:

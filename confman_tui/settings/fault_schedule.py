@@ -2,7 +2,7 @@
 
 Semicolons separate the steps. Each names a fault, a node, the time after the run's first request and a duration: ``kill
 leader @10s for 8s``, ``pause majority @40s for 3s``, ``slow follower by 200ms @5s for 10s``, ``lose 20% to node:2
-@5s``, ``partition leader from follower @5s``, ``revive all @55s``.
+@5s``, ``partition leader from follower @5s``, ``kill all @45s for 2s``, ``revive all @55s``.
 """
 
 from __future__ import annotations
@@ -10,14 +10,14 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
-from random import Random
 
 from confman_tui.core.quorum import quorum_of
 from confman_tui.core.text_encoding import decode_text
 from confman_tui.settings.fault_injection import FaultInjectionMethods
 from confman_tui.settings.fault_kinds import (
     ALL_FAULTS,
-    UNDONE_BY,
+    POWER_CUT,
+    POWER_CUT_IS_LOCAL_TEXT,
     FaultKind,
 )
 from confman_tui.settings.values import parse_file_path, quote_input, seconds
@@ -37,11 +37,11 @@ _STEP_PATTERN = re.compile(
     r"(?: +from +(?P<peer>[a-z]+(?::[0-9]+)?))?"
     rf"(?: +by +(?P<delay>{_TIME}))? *@ ?(?P<at>{_TIME})(?: +for +(?P<length>{_TIME}))?"
 )
-_RANDOM_PATTERN = re.compile(r"(?ai)random: ?([0-9]{1,9})")
+_RANDOM_PATTERN = re.compile(r"(?ai)random: ?([0-9]{1,9})((?: ?\+ ?[a-z-]+)*)")
+_LINKS = "links"
 _parse_start_time = seconds(0.0, 86_400.0, "0 to 24 h", allow_zero=True)
 _parse_duration = seconds(0.0, 86_400.0, "more than 0 and at most 24 h")
 _parse_delay = seconds(0.0, MAX_DELAY_S, f"more than 0 and at most {MAX_DELAY_S:g} s")
-_MIN_RUN_S_PER_RANDOM_FAULT = 1.0
 
 
 @dataclass(frozen=True, slots=True)
@@ -49,7 +49,7 @@ class FaultStep:
     verb: str
     """What the step does: the name of a fault, such as ``kill``, or ``revive``, which undoes faults."""
     target: str
-    """`LEADER`, `FOLLOWER`, `MAJORITY`, ``node:2`` (from 1 on, in the order of the nodes), or `ALL` for ``revive``."""
+    """`LEADER`, `FOLLOWER`, `MAJORITY`, ``node:2`` (from 1 on, in the order of the nodes), or `ALL`."""
     at_s: float
     """Seconds from the run's first request."""
     for_s: float | None = None
@@ -101,9 +101,12 @@ class RandomFaults:
     """A request for random faults (``random:6``), which `random_schedule` fulfils once the run's length is known."""
 
     count: int
+    links: bool = False
+    """Whether link faults are asked for."""
+    power_cut: bool = False
 
     def __str__(self) -> str:
-        return f"random:{self.count}"
+        return f"random:{self.count}" + f"+{_LINKS}" * self.links + f"+{POWER_CUT}" * self.power_cut
 
 
 Schedule = tuple[FaultStep, ...]
@@ -118,13 +121,25 @@ def parse(text: str) -> Schedule | RandomFaults:
     if match := _RANDOM_PATTERN.fullmatch(text.strip()):
         if not 1 <= int(match[1]) <= MAX_STEPS:
             raise ScheduleError(f"{quote_input(text.strip())} must ask for 1 to {MAX_STEPS} faults")
-        return RandomFaults(int(match[1]))
+        extras = set(re.findall(r"[a-z-]+", match[2].lower()))
+        if not extras <= {_LINKS, POWER_CUT} or len(extras) > int(match[1]):
+            raise ScheduleError(
+                f"{quote_input(text.strip())} may add +{_LINKS} and +{POWER_CUT}, with a fault for each"
+            )
+        return RandomFaults(int(match[1]), _LINKS in extras, POWER_CUT in extras)
     steps = [_parse_step(part) for part in _split_steps(text)]
     if not steps:
         raise ScheduleError(f"it has no steps; a step looks like {EXAMPLE_SCHEDULE}")
     if len(steps) > MAX_STEPS:
         raise ScheduleError(f"it has {len(steps)} steps, and {MAX_STEPS} is the limit")
     return tuple(sorted(steps, key=lambda step: step.at_s))
+
+
+def has_link_faults(faults: Schedule | RandomFaults) -> bool:
+    """Return whether the faults need the relay, on a cluster that has link faults only through it."""
+    if isinstance(faults, RandomFaults):
+        return faults.links
+    return any(step.kind is not None and step.kind.affects_links for step in faults)
 
 
 def format_schedule(schedule: Schedule) -> str:
@@ -163,7 +178,11 @@ def _check_targets(verb: str, target: str, peer: str) -> None:
         raise ValueError(
             "partition takes two different nodes, and no other fault does, such as partition leader from follower @5s"
         )
-    targets = (ALL,) if verb == REVIVE else (LEADER, FOLLOWER) if peer else (LEADER, FOLLOWER, MAJORITY)
+    targets: tuple[str, ...] = (
+        (ALL,) if verb == REVIVE else (LEADER, FOLLOWER) if peer else (LEADER, FOLLOWER, MAJORITY)
+    )
+    if verb != REVIVE and FaultKind(verb).traits.signal:
+        targets += (ALL,)
     for end in (target, peer or target):
         if end not in targets and not re.fullmatch(rf"(?a){NODE_TARGET_PREFIX}[1-9][0-9]{{0,2}}", end):
             raise ValueError(f"{verb} takes {', '.join(targets)} or {NODE_TARGET_PREFIX}N, N from 1 on")
@@ -225,7 +244,9 @@ def check(schedule: Schedule, methods: FaultInjectionMethods, *, nodes: int, end
             raise ScheduleError(f"'{step}': there is no node {number}, the cluster has {_format_node_count(nodes)}")
         if step.peer and nodes < 3:
             raise ScheduleError(f"'{step}' needs at least three nodes, and the cluster has {_format_node_count(nodes)}")
-        if nodes == 1 and step.removes_node:
+        if step.removes_node and step.target == ALL and not methods.demo:
+            raise ScheduleError(f"'{step}': {POWER_CUT_IS_LOCAL_TEXT}")
+        if nodes == 1 and step.removes_node and step.target != ALL:
             raise ScheduleError(f"'{step}' takes the cluster's only node, and a cluster without any can't be measured")
         restarts = step.kind is not None and step.kind.ends_process and step.for_s is not None
         if restarts and (why := methods.why_unsupported(FaultKind.RESTART)):
@@ -233,6 +254,29 @@ def check(schedule: Schedule, methods: FaultInjectionMethods, *, nodes: int, end
         if ends_s is not None and (step.at_s >= ends_s or step.ends_s > ends_s):
             raise ScheduleError(f"'{step}' is after the end of the run, which lasts {_format_time(ends_s)} in all")
     _check_quorum(schedule, nodes)
+    if not methods.demo:
+        _check_one_node_stays(schedule, nodes)
+
+
+def _check_one_node_stays(schedule: Schedule, nodes: int) -> None:
+    """Raise ScheduleError if overlapping steps are certain to take every node."""
+    active: list[FaultStep] = []
+    for step in schedule:
+        active = [one for one in active if one.for_s is None or one.ends_s > step.at_s]
+        if step.kind is None:
+            active = [one for one in active if step.target not in (ALL, one.target)]
+        elif step.removes_node and (step.node_number is None or _names_another_node(step, active)):
+            active.append(step)
+            if step.target != MAJORITY and sum(_node_count_of(one, nodes) for one in active) >= nodes:
+                raise ScheduleError(f"'{step}' would take the last live node, and {POWER_CUT_IS_LOCAL_TEXT}")
+
+
+def _names_another_node(step: FaultStep, earlier: list[FaultStep]) -> bool:
+    return all(one.node_number not in (None, step.node_number) for one in earlier)
+
+
+def _node_count_of(step: FaultStep, nodes: int) -> int:
+    return {ALL: nodes, MAJORITY: quorum_of(nodes)}.get(step.target, 1)
 
 
 def _format_node_count(count: int) -> str:
@@ -249,7 +293,7 @@ def _check_quorum(schedule: Schedule, nodes: int) -> None:
         elif step.removes_node and step.for_s is None and not _is_revived_later(schedule[number:], step):
             if step.node_number is None or step.node_number not in [one.node_number for one in lasting]:
                 lasting.append(step)
-            taken = sum(quorum_of(nodes) if one.target == MAJORITY else 1 for one in lasting)
+            taken = sum(_node_count_of(one, nodes) for one in lasting)
             if nodes - taken < quorum_of(nodes):
                 others = " and ".join(f"'{one}'" for one in lasting[:-1])
                 together = f" together with {others}" if others else ""
@@ -262,43 +306,3 @@ def _check_quorum(schedule: Schedule, nodes: int) -> None:
 
 def _is_revived_later(later_steps: Schedule, step: FaultStep) -> bool:
     return any(one.kind is None and one.target in (ALL, step.target) for one in later_steps)
-
-
-def random_schedule(count: int, seed: int, length_s: float, nodes: int, methods: FaultInjectionMethods) -> Schedule:
-    """Return a reproducible schedule of random faults that don't overlap. Raise ScheduleError if they don't fit."""
-    slot = length_s / count
-    if slot < _MIN_RUN_S_PER_RANDOM_FAULT or nodes < 2:
-        why = (
-            "needs at least two nodes"
-            if nodes < 2
-            else f"needs a run of at least {count * _MIN_RUN_S_PER_RANDOM_FAULT:g} s"
-        )
-        raise ScheduleError(f"random:{count} {why}")
-    known: tuple[FaultKind, ...] = (
-        FaultKind.PAUSE,
-        FaultKind.KILL,
-        FaultKind.ISOLATE,
-        FaultKind.MUTE,
-        FaultKind.DEAFEN,
-        FaultKind.SLOW,
-        FaultKind.LOSE,
-    )
-    if not methods.relays_messages:
-        known = known[:2]  # a seed keeps the schedule that it gave before etcd had link faults
-    # where nothing is possible, `check` says why
-    kinds = [
-        kind for kind in known if not (methods.why_unsupported(kind) or methods.why_unsupported(UNDONE_BY[kind]))
-    ] or known
-    # Only `random`: results of `choice` and the like have changed between versions of Python.
-    chance = Random(seed).random
-    steps = []
-    for number in range(count):
-        kind = kinds[int(chance() * len(kinds))]
-        target = LEADER if chance() < 0.6 else FOLLOWER
-        begin = round(slot * (number + 0.05 + 0.35 * chance()), 1)
-        length = round(slot * (0.2 + 0.3 * chance()), 1)
-        amount = None
-        if kind.takes_amount:
-            amount = round(0.05 + 0.45 * chance(), 2)
-        steps.append(FaultStep(kind.value, target, begin, length, amount))
-    return tuple(steps)

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import os
 import re
-import shlex
 import shutil
 from collections.abc import Callable, Mapping
 from pathlib import Path, PurePosixPath
@@ -14,6 +13,7 @@ from confman_tui.core.errors import UsageError
 from confman_tui.core.log_lines import LOG_FILE
 from confman_tui.settings import values
 from confman_tui.settings.options import BY_NAME
+from confman_tui.settings.shell_words import check_comments, split_command
 from confman_tui.settings.sources.settings_file import read_toml
 from confman_tui.settings.values.input_text import with_suggestion
 from confman_tui.systems import SYSTEMS, registry
@@ -68,8 +68,9 @@ def _spec_at(path: Path) -> LaunchSpec:
     if document is None:
         raise UsageError(f"--launch: {path} does not exist; give the path of {_ALLOWED}")
     try:
+        check_comments(path.read_text(encoding="utf-8", errors="replace") if path.is_file() else "")
         return parse_launch(document, absolute)
-    except ValueError as error:
+    except (ValueError, OSError) as error:
         raise UsageError(f"{path}: {error}") from None
 
 
@@ -101,6 +102,8 @@ def parse_launch(document: Mapping[str, object], path: Path) -> LaunchSpec:
 
 
 def _system_reference(name: str, folder: Path) -> str:
+    if "\\" in name:
+        raise ValueError(f"system: {values.quote_input(name)} seems to be a Windows path; write it with /")
     if name.endswith(".py"):
         return registry.file_reference(folder / values.parse_file_path(name))
     try:
@@ -121,14 +124,14 @@ def _check_templates(spec: LaunchSpec) -> None:
         node = placeholders_of(spec, nodes, 0)
         if any(not name or "=" in name for name in node.variables):
             raise TemplateError("a variable's name can't be empty or contain =")
-        for key, command in (("command", spec.command), ("setup", spec.setup)):  # noqa: B007 (for the message)
-            if any(_SAMPLE_SECRET in word for word in node.words(command)):
+        for key in ("command", "setup", "after_start"):
+            if (command := getattr(spec, key)) and any(_SAMPLE_SECRET in word for word in node.command(command).words):
                 raise TemplateError("other users can see command lines, so {secret} is for [env] and [files] only")
         for name, content in spec.files.items():
             key = f"[files] {name}"
             node.text(content)
     except TemplateError as error:
-        known = (*BUILT_IN, *spec.ports)
+        known = tuple(nodes[0])
         listed = f"there are {', '.join(known)}, and {{{{{error.unknown}}}}} gives the text itself"
         hint = f"; {with_suggestion(error.unknown, known, listed)}" if error.unknown else ""
         raise ValueError(f"{key}: {error}{hint}") from None
@@ -157,16 +160,7 @@ def _boolean(value: object) -> bool:
 
 
 def _command(value: object) -> tuple[str, ...]:
-    if isinstance(value, list):
-        words = tuple(map(_scalar, value))
-    else:
-        line = _string(value).replace("\\\n", " ")
-        try:
-            words = tuple(shlex.split(line))
-        except ValueError:
-            raise ValueError("has a quote that is never closed") from None
-        if operator := next((word for word in words if word in ("|", "||", "&", "&&", ";", ">", ">>", "2>&1")), None):
-            raise ValueError(f"no shell runs it, so {operator} means nothing; put it in a script, or use sh -c '…'")
+    words = tuple(map(_scalar, value)) if isinstance(value, list) else split_command(_string(value))
     if not words or not words[0]:
         raise ValueError("must name a program")
     return words
@@ -223,6 +217,7 @@ _PARSER_BY_KEY: Mapping[str, Callable[[object], object]] = {
     "ports": _port_names,
     "command": _command,
     "setup": _command,
+    "after_start": _command,
     "setup_needs_leader": _boolean,
     "start_timeout": lambda value: values.seconds(1.0, 3600.0, "1 s to 1 h")(_scalar(value)),
     "warmup": lambda value: BY_NAME["warmup"].parse(_scalar(value)),

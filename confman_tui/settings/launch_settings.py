@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 from confman_tui.core.errors import UsageError
+from confman_tui.settings.fault_injection import LINK_COMMAND_KINDS
 from confman_tui.settings.launch_file import load_launch
 from confman_tui.settings.options.cluster import AUTO
 from confman_tui.settings.sources.origins import Origin, Rank, SettingsDraft
 from confman_tui.systems.launch import LaunchKind
+from confman_tui.systems.placeholders import supports_relay
 
 _DEMO_ONLY = ("etcd", "demo-data", "demo-fsync")
-_TIMING = ("demo-election-timeout", "demo-heartbeat", "demo-rtt")
+_TIMING = ("demo-election-timeout", "demo-heartbeat")
 
 
 def resolve_launch(draft: SettingsDraft) -> None:
@@ -27,6 +29,13 @@ def resolve_launch(draft: SettingsDraft) -> None:
             raise UsageError(f"--{name} is for the demo cluster; set up launched nodes by their file or --launch-env")
         if name != "demo-fsync":
             draft.use_default(name, Rank.DEFAULT, "not for --launch")
+    for name in (f"{kind}-cmd" for kind in LINK_COMMAND_KINDS):
+        if not draft.given_as_flag(name):  # that of a settings file or variable is for another cluster
+            draft.use_default(name, Rank.DEFAULT, "only a flag applies to --launch")
+    if not supports_relay(spec):
+        if draft.given_as_flag("demo-rtt") and values["demo_rtt_ms"]:
+            raise UsageError(f"--demo-rtt needs a relay: use {{relay:NAME}} or {{proxy}} in {spec.name}")
+        draft.use_default("demo-rtt", Rank.DEFAULT, "not for a launch without a relay")
     if draft.given_as_flag("system") and values["system"] not in (AUTO, spec.system):
         raise UsageError(f"--launch {spec.name} says which system it starts; leave --system out")
     values.update(demo=True, demo_fsync=False, system=spec.system)

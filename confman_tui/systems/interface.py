@@ -310,6 +310,10 @@ class Facts:
         standbys and any plug-in's nodes may, can redirect after a failed attempt that the leader has committed."""
         return not (self.any_node_writes or self.is_plugin)
 
+    @property
+    def followers_may_refuse_writes(self) -> bool:
+        return self.leader_only or (self.is_plugin and not self.any_node_writes)
+
 
 class Series(NamedTuple):
     """Selects one metric from a node's Prometheus text."""

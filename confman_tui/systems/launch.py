@@ -13,8 +13,6 @@ CONFMAN_PROGRAM = "Confman.Api.dll"
 DEFAULT_WARMUP_S = 5.0
 DEFAULT_START_TIMEOUT_S = 60.0
 _SECRET_NAME = re.compile(r"(?i)token|secret|passw|credential|key(?![a-z])|auth(?![a-z])")
-_MIN_SECRET_CHARS = 6
-"""A shorter value, such as ``true``, is a switch, and would be hidden in every line."""
 _OF_OTHER_CLUSTERS = r"ETCD_(?!UNSUPPORTED_ARCH$).*|ETCDCTL_.*|CONSUL_HTTP_.*|VAULT_\w*ADDR"
 """These would point a node or a setup command at another cluster. etcd needs the one exception on some machines."""
 _ETCD_TIMING_VARIABLES = frozenset(("ETCD_ELECTION_TIMEOUT", "ETCD_HEARTBEAT_INTERVAL"))
@@ -50,6 +48,8 @@ class LaunchSpec:
     setup: tuple[str, ...] = ()
     """The command to run once, when all nodes accept connections; empty for none."""
     setup_needs_leader: bool = False
+    after_start: tuple[str, ...] = ()
+    """The command to run for a node after each of its starts, until it succeeds; empty for none."""
     marks: tuple[str, ...] = ()
     """Regular expressions for the log lines that are shown on a node's lane."""
     warmup_s: float = DEFAULT_WARMUP_S
@@ -67,10 +67,9 @@ class LaunchSpec:
         return self.kind is LaunchKind.ETCD and not _ETCD_TIMING_VARIABLES & self.variables.keys()
 
     @property
-    def secret_values(self) -> tuple[str, ...]:
-        """The values of the variables whose names suggest a credential."""
-        variables = {**self.env, **self.variables}.items()
-        return tuple(value for name, value in variables if is_secret_name(name) and len(value) >= _MIN_SECRET_CHARS)
+    def fault_placeholders(self) -> tuple[str, ...]:
+        """The names of the launch's placeholders that fault commands may use too."""
+        return ("dir", *self.ports)
 
     def with_variables(self, variables: Mapping[str, str]) -> LaunchSpec:
         return replace(self, variables={**self.variables, **variables})
@@ -85,7 +84,7 @@ DEFAULT_MARKS: Mapping[str, tuple[str, ...]] = {
     "confman": (r" (ERR|FTL)\]", r"Creating snapshot", r"Snapshot (created|restored)"),
     "etcd": (
         r'"level":"(error|panic|fatal)"',
-        r'"msg":"(saved snapshot|applied snapshot|sent merged snapshot|compacted Raft logs)"',
+        r'"msg":"(saved snapshot( to disk)?|applied snapshot|sent merged snapshot|compacted Raft logs)"',
         r'"msg":"finished (scheduled compaction|defragmenting directory)"',
     ),
 }
@@ -104,6 +103,8 @@ def confman_launch(build: Path) -> LaunchSpec:
             "{each:members__{index}}": "{url}/",
             # Without a token, the nodes get ready but fail every request for a key.
             "BlobStore__ClusterToken": "{secret}",
+            # Peers and clients share one port, so the relay carries the node's own calls.
+            "http_proxy": "{proxy}",
             # .NET would leave keys in ~/.aspnet, and pipes in the temporary folder after a kill.
             "HOME": "{dir}",
             "TMPDIR": "{dir}",
@@ -117,7 +118,7 @@ def confman_launch(build: Path) -> LaunchSpec:
 
 
 def etcd_launch(program: Path) -> LaunchSpec:
-    """Describe the etcd in the file ``program``. `EtcdCluster` adds the flags, which depend on its relay and timing."""
+    """Describe the etcd in the file ``program``. `EtcdCluster` adds the flags, which depend on its timing."""
     return LaunchSpec(
         kind=LaunchKind.ETCD,
         source=program,

@@ -6,15 +6,29 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
+from typing import NamedTuple
 
-from confman_tui.systems.launch import LaunchKind, LaunchSpec
+from confman_tui.systems.launch import LaunchKind, LaunchSpec, is_secret_name
 
 BUILT_IN = ("number", "index", "name", "dir", "host", "port", "url", "nodes", "here", "secret")
+PROXY, RELAY_PREFIX = "proxy", "relay:"
+SETUP_FOLDER, API_KEY_FILE = "setup", "api-key"
+"""The folder in which ``setup`` runs, beside the nodes' folders, and the file in it that may get the API key."""
 _PLACEHOLDER = re.compile(
     r"(?a)\{(?P<escaped>\{[\w:]+\})\}"
-    r"|(?<!\$)\{(?:(?P<name>[A-Za-z_]\w*)\}|env:(?P<variable>[^{}]+)\}|(?P<list>all|others|first|each):)"
+    r"|(?<!\$)\{(?:(?P<name>(?:relay:)?[A-Za-z_]\w*)\}|env:(?P<variable>[^{}]+)\}|(?P<list>all|others|first|each):)"
 )
 _EACH = "{each:"
+_ASSIGNMENT = re.compile(r"(?as)([A-Za-z_]\w*)=(.*)")
+_SECRET_SETTING = re.compile(r"""(?i)(?:token|secret|password|passwd)["']?\s*[:=]\s*["']?([^\s"',]+)""")
+_MIN_SECRET_CHARS = 6
+"""A shorter value, such as ``true``, is a switch, and would be hidden in every line."""
+
+
+class Command(NamedTuple):
+    words: list[str]
+    variables: Mapping[str, str]
+    """All variables that the launch sets for the command."""
 
 
 class TemplateError(ValueError):
@@ -52,6 +66,15 @@ class Placeholders:
     def words(self, templates: Iterable[str]) -> list[str]:
         """Fill in a command's words; a word ``{each:TEXT}`` becomes one word for each node."""
         return [node.text(text) for template in templates for node, text in self._repeated(template)]
+
+    def command(self, templates: Sequence[str]) -> Command:
+        """Fill in a command, whose first words may set variables: ``NAME=value``."""
+        own = {}
+        while templates and (assignment := _ASSIGNMENT.fullmatch(templates[0])):
+            own[assignment[1]], templates = self.text(assignment[2]), templates[1:]
+        if not templates:
+            raise TemplateError("must name a program after its variables")
+        return Command(self.words(templates), {**self.variables, **own})
 
     def environment(self, templates: Mapping[str, str]) -> dict[str, str]:
         """Fill in variables; a name ``{each:TEXT}`` becomes one variable for each node, with that node's values."""
@@ -95,11 +118,41 @@ def _closing_brace(template: str, start: int) -> int:
 def node_values(
     spec: LaunchSpec, *, number: int, nodes: int, folder: str, url: str, ports: Sequence[int], secret: str
 ) -> dict[str, str]:
-    """Return the placeholders' values for the node ``number`` (from 1). ``ports`` belong to `LaunchSpec.ports`."""
+    """Return the placeholders' values for the node ``number`` (from 1). ``ports`` belong to `LaunchSpec.ports`.
+    The values are those without a relay."""
     host, _, port = url.partition("://")[2].rpartition(":")
     here = spec.source if spec.kind is LaunchKind.CONFMAN else spec.source.parent
     built_in = (number, number - 1, f"node-{number}", folder, host, port, url, nodes, here, secret)
-    return dict(zip((*BUILT_IN, *spec.ports), map(str, (*built_in, *ports)), strict=True))
+    setup_folder = f"{folder.rpartition('/')[0]}/{SETUP_FOLDER}"
+    own_ports = dict(zip(("port", *spec.ports), map(str, (port, *ports)), strict=True))
+    return {
+        **dict(zip(BUILT_IN, map(str, built_in), strict=True)),
+        "setup_dir": setup_folder,
+        "api_key_file": f"{setup_folder}/{API_KEY_FILE}",
+        PROXY: "",
+        **own_ports,
+        **{RELAY_PREFIX + name: number for name, number in own_ports.items()},
+    }
+
+
+def relay_placeholders(spec: LaunchSpec) -> tuple[str, ...]:
+    """Return the names of the launch's placeholders that lead through the relay, such as ``relay:raft``."""
+    templates = (*spec.command, *spec.setup, *spec.after_start, *spec.env, *spec.env.values(), *spec.files.values())
+    names = {found["name"] or "" for template in templates for found in _PLACEHOLDER.finditer(template)}
+    return tuple(sorted(name for name in names - {*spec.ports} if name == PROXY or name.startswith(RELAY_PREFIX)))
+
+
+def supports_relay(spec: LaunchSpec) -> bool:
+    return spec.kind is LaunchKind.ETCD or bool(relay_placeholders(spec))
+
+
+def secrets_of(spec: LaunchSpec, node: Placeholders) -> set[str]:
+    """Return the values of a node's variables, flags and settings whose names suggest a credential, line by line."""
+    commands = [node.command(one) for one in (spec.command, spec.setup, spec.after_start) if one]
+    values = [value for one in commands for name, value in one.variables.items() if is_secret_name(name)]
+    for text in (*map(node.text, spec.files.values()), *(word for one in commands for word in one.words)):
+        values += _SECRET_SETTING.findall(text)
+    return {line.strip() for value in values for line in value.splitlines() if len(line.strip()) >= _MIN_SECRET_CHARS}
 
 
 def placeholders_of(spec: LaunchSpec, nodes: Sequence[Mapping[str, str]], index: int) -> Placeholders:

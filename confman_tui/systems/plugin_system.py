@@ -108,6 +108,7 @@ class PluginSystem:
             request_timeout_s=float(plugin.request_timeout_s),
             takes_key=not guard.supports("login"),
             consistencies=(),
+            stale_reads={"": ""} if plugin.linearizable_reads else {},
             has_namespaces=False,
             ignores_case=False,
             longest_election_timeout_s=float(plugin.election_timeout_s),

@@ -104,11 +104,11 @@ def test_the_fault_is_stamped_when_the_signal_is_sent(is_demo, at):
     kill = control.kill
 
     def slow(node):
-        injector._clock.now += 0.2  # type: ignore[attr-defined]
+        injector.clock.now += 0.2  # type: ignore[attr-defined]
         kill(node)
 
     control.kill = slow  # type: ignore[method-assign]
-    injector = FaultInjector(injector.log, control, DEMO if is_demo else means(), clock=injector._clock)
+    injector = FaultInjector(injector.log, control, DEMO if is_demo else means(), clock=injector.clock)
     assert injector.inject(KILL, A).at == at
 
 
@@ -126,7 +126,7 @@ def test_a_foreign_kill_without_a_restart_command_is_described_as_such():
 @pytest.mark.parametrize("kind", [ISOLATE, HEAL])
 def test_isolating_is_for_the_demo_cluster(kind):
     injector, _ = local()
-    with pytest.raises(FaultRefusedError, match="demo cluster only"):
+    with pytest.raises(FaultRefusedError, match="local clusters only"):
         injector.inject(kind, A)
 
 
@@ -243,7 +243,7 @@ def test_worse_links_take_no_node_away_and_one_healing_undoes_all_of_them():
 @pytest.mark.parametrize("kind", [FaultKind.MUTE, FaultKind.DEAFEN, FaultKind.SLOW, FaultKind.LOSE])
 def test_other_clusters_links_are_not_ours(kind):
     injector, control = local()
-    with pytest.raises(FaultRefusedError, match="on the demo cluster only"):
+    with pytest.raises(FaultRefusedError, match="local clusters only"):
         injector.inject(kind, A)
     assert control.did == []
 

@@ -111,7 +111,7 @@ def test_a_partition_is_healed_at_both_of_its_ends(commanded):
 
 
 def test_no_command_impairs_a_link():
-    with closing(ExternalNodes()) as control, pytest.raises(FaultRefusedError, match="demo cluster only"):
+    with closing(ExternalNodes()) as control, pytest.raises(FaultRefusedError, match="local clusters only"):
         control.impair(B, Impair())
 
 

@@ -318,7 +318,7 @@ def test_a_signal_never_hits_a_process_that_took_over_the_pid():
 
 def test_isolating_is_for_the_demo_cluster(control):
     for act in (control.isolate, control.heal):
-        with pytest.raises(FaultRefusedError, match="demo cluster only"):
+        with pytest.raises(FaultRefusedError, match="local clusters only"):
             act("http://127.0.0.1:1")
 
 

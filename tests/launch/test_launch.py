@@ -160,7 +160,7 @@ def test_faults_and_the_end_reach_all_processes_of_a_node(tmp_path):
         wait_for(lambda: all_stopped(first, True))
         cluster.resume(node)
         wait_for(lambda: all_stopped(first, False))
-        with pytest.raises(FaultRefusedError, match="isolate needs a relay"):
+        with pytest.raises(FaultRefusedError, match="is the only node"):
             cluster.isolate(node)
         cluster.kill(node)
         assert not any(map(runs, first))

@@ -73,7 +73,7 @@ def test_what_is_possible_by_which_means():
     every = of(fault_cmd="fault {fault} {host}", kill_cmd="own {host}")
     assert every.command_line(KILL, NODE) == ("own", "10.0.0.7")
     assert not every.why_unsupported(ISOLATE)
-    assert "demo cluster only" in every.why_unsupported(FaultKind.SLOW)
+    assert "local clusters only" in every.why_unsupported(FaultKind.SLOW)
     local = FaultInjectionMethods.from_settings({**NONE, "allow_faults": True, "restart_cmd": "run {port}"})
     assert [local.injects_by_command, local.why_unsupported(PAUSE), local.why_unsupported(RESTART)] == [False, "", ""]
     assert "--isolate-cmd" in local.why_unsupported(ISOLATE)

@@ -21,8 +21,8 @@ from confman_tui.settings.fault_schedule import (
     format_schedule,
     parse,
     parse_faults_option,
-    random_schedule,
 )
+from confman_tui.settings.random_faults import random_schedule
 
 ms = st.integers(1, 600_000).map(lambda value: round(value / 1000, 9))
 targets = st.sampled_from(["leader", "follower", "majority"]) | st.integers(1, 9).map(lambda n: f"node:{n}")
@@ -74,7 +74,7 @@ def test_the_schedule_of_the_manual():
         ("", "it has no steps"),
         ("kill leader", "'kill leader' is not a step; a step looks like kill leader @10s for 8s"),
         ("kill leader @10s; burn leader @20s", "'burn leader @20s': the faults are kill, pause, isolate, stop"),
-        ("kill all @10s", "kill takes leader, follower, majority or node:N"),
+        ("isolate all @10s", "isolate takes leader, follower, majority or node:N"),
         ("kill node:0 @10s", "node:N, N from 1 on"),
         ("revive leader @10s", "revive takes all or node:N"),
         ("revive all @10s for 2s", "takes no duration (for"),
@@ -153,8 +153,8 @@ def test_schedules_that_leave_a_majority_or_end_are_accepted(text):
         ("kill leader @60s for 1s", {}, "after the end of the run, which lasts 60s in all"),
         ("kill leader @58s for 3s", {}, "'kill leader @58s for 3s' is after the end"),
         ("kill leader @1s", {"demo": False}, "needs --allow-faults"),
-        ("isolate leader @1s for 1s", {"demo": False, "allow": True}, "on the demo cluster only (--demo)"),
-        ("slow leader by 1s @1s", {"demo": False, "allow": True}, "on the demo cluster only (--demo)"),
+        ("isolate leader @1s for 1s", {"demo": False, "allow": True}, "on local clusters only"),
+        ("slow leader by 1s @1s", {"demo": False, "allow": True}, "on local clusters only"),
         ("kill leader @1s for 2s", {"demo": False, "allow": True, "restart": False}, "no --restart-cmd"),
         ("kill leader @1s", {"nodes": 1}, "takes the cluster's only node"),
     ],

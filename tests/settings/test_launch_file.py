@@ -142,7 +142,7 @@ def test_only_the_flag_selects_a_launch(tmp_path):
         ({"nodes": "127.0.0.1:1"}, "--launch starts its own cluster"),
         ({"system": "etcd"}, "leave --system out"),
         ({"demo-data": "kept"}, "--demo-data is for the demo cluster"),
-        ({"demo-rtt": "50"}, "--demo-rtt is for the demo cluster"),
+        ({"demo-rtt": "50"}, "--demo-rtt needs a relay"),
         ({"launch-env": ["GOGC"]}, "must be NAME=VALUE"),
         ({"pause-cmd": "x {port}"}, "need no command"),
         ({"fault": "isolate"}, "isolate needs a relay"),
@@ -158,12 +158,16 @@ def test_variables_need_a_launch():
         settings_of({"demo": True, "launch-env": ["A=1"]})
 
 
-def test_only_an_etcd_program_has_link_faults(tmp_path):
+def test_link_faults_need_a_way_through_the_relay(tmp_path):
     def possible(source):
         methods = FaultInjectionMethods.from_settings(vars(settings_of({"launch": str(source)})))
         return {str(kind) for kind in ALL_FAULTS if not methods.why_unsupported(kind)}
 
     by_signal = {"kill", "stop", "pause"}
-    assert possible(confman_build(tmp_path)[0]) == by_signal
+    relayed = by_signal | {"isolate", "partition", "slow"}
+    assert possible(confman_build(tmp_path)[0]) == relayed
+    assert possible(launch_file(tmp_path, MINIMAL.replace("{port}", "{relay:port}"))) == relayed
+    assert possible(launch_file(tmp_path, MINIMAL.replace("{port}", "{{relay:port}}"))) == by_signal
+    assert possible(launch_file(tmp_path, MINIMAL.replace("{port}", "{proxy}") + 'ports = ["proxy"]')) == by_signal
     assert possible(launch_file(tmp_path, MINIMAL.replace("consul", "etcd"))) == by_signal
-    assert possible(write_program(tmp_path / "etcd", "")) == by_signal | {"isolate", "partition", "slow"}
+    assert possible(write_program(tmp_path / "etcd", "")) == relayed

@@ -167,7 +167,7 @@ _TEXTS = {
 """A text for each setting that the environment and the file can hold."""
 
 _AS_THE_DEFAULT = {
-    *("launch", "launch_env", "launch_spec"),
+    *("launch", "launch_env", "launch_spec", "demo_relay"),
     "vary",
     "watch_s",
     "compare_data",
@@ -313,7 +313,7 @@ def test_wrong_values_name_the_flag_or_the_variable():
         ("sweep", {"payload": "1KB,2KB"}, "--payload: a sweep takes one value"),
         ("sweep", {"demo-nodes": "1"}, "--demo-nodes needs --demo"),
         ("drill", {}, "--allow-faults"),
-        ("drill", {"allow-faults": True, "fault": "isolate"}, "demo cluster only"),
+        ("drill", {"allow-faults": True, "fault": "isolate"}, "local clusters only"),
         ("drill", {"pause-cmd": "p {port}", "fault": "pause"}, "--pause-cmd needs --resume-cmd"),
         ("drill", {"kill-cmd": "k {port}", "fault": "pause"}, "no --pause-cmd says how"),
         ("drill", {"stop-cmd": "s {port}", "fault": "rolling-restart"}, "no --restart-cmd says how"),

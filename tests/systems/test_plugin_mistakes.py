@@ -65,6 +65,7 @@ async def test_a_sound_plugin_passes_the_round_trip(store, tmp_path):
 )
 async def test_the_round_trip_shows_the_mistake_and_leaves_nothing(store, tmp_path, monkeypatch, method, said):
     monkeypatch.setattr(round_trip, "_RETRY_DELAYS_S", (0.0,))
+    monkeypatch.setattr(round_trip, "_APPLY_DELAYS_S", (0.0,))
     with pytest.raises(ConfmanTuiError, match=said) as raised:
         await try_round_trip(store, tmp_path, method)
     assert raised.value.exit_code == 2

@@ -143,8 +143,9 @@ class EndpointReports:
             if (vitals.applied_index, vitals.revision) != (self.vitals.applied_index, self.vitals.revision):
                 self.applied_unchanged_since, self.has_advanced = poll.sent, self.vitals.applied_index is not None
             self.vitals, self.vitals_at = vitals, poll.sent
-            if vitals.commit_index is not None:
-                self.commits.add(poll.answered, vitals.commit_index)
+            committed = vitals.applied_index if vitals.commit_index is None else vitals.commit_index
+            if committed is not None:  # what a node has applied is committed
+                self.commits.add(poll.answered, committed)
 
     def record_scrape(self, scrape: NodeScrape) -> None:
         self.metrics_hint, self.scraped = scrape.hint, True

@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import ctypes
 import os
+import resource
 import signal
 import sys
 
@@ -15,6 +16,8 @@ STDERR = 2
 
 _PR_SET_PDEATHSIG = 1
 """The prctl(2) option that sets the signal a process gets when its parent dies; Linux only."""
+_OPEN_FILE_LIMITS = (65_536, 10_240)
+"""macOS may refuse more than the second, whatever its hard limit says."""
 
 
 def end_with_program() -> list[str]:
@@ -28,6 +31,17 @@ def end_with_program() -> list[str]:
     if os.getppid() != int(sys.argv[1]):
         os._exit(EXIT_ORPHANED)
     return sys.argv[2:]
+
+
+def allow_many_open_files() -> None:
+    """Raise the soft limit of open files, which is 256 in a terminal on macOS, for a server with many clients."""
+    soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+    for wanted in _OPEN_FILE_LIMITS:
+        limit = wanted if hard == resource.RLIM_INFINITY else min(wanted, hard)
+        with contextlib.suppress(OSError, ValueError):
+            if soft != resource.RLIM_INFINITY and soft < limit:
+                resource.setrlimit(resource.RLIMIT_NOFILE, (limit, hard))
+            return
 
 
 def reserve_stdout_for_messages() -> int:

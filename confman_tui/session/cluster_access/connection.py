@@ -219,14 +219,18 @@ class ClusterConnection:
         monitor, clock, demo = self.monitor, self._clock, self.demo
         means = FaultInjectionMethods.from_settings(vars(self._settings), demo=demo is not None)
         limits = FaultTimeLimits(self._settings.wait_s, monitor.facts.longest_election_timeout_s)
-        log = FaultLog(monitor.view, limits, link_faults_end_with_process=means.demo, health=monitor.health.tracker)
-        if demo is not None:
-            return FaultInjector(log, demo, means, exited_nodes=lambda: demo.ended, clock=clock)
+        in_process = means.demo and not means.commands
+        log = FaultLog(monitor.view, limits, link_faults_end_with_process=in_process, health=monitor.health.tracker)
+        if demo is not None and not means.commands:
+            return FaultInjector(log, demo, means, exited_nodes=lambda: demo.ended, clock=clock, local=demo)
         logs = paths.writable_folder_or_fallback(paths.state_dir())
-        self._external_nodes = ExternalNodes(
-            self.nodes, means, logs, monitor.view_machine.names.own_name, clock, log.member_name
+        external = partial(
+            ExternalNodes, self.nodes, means, logs, monitor.view_machine.names.own_name, clock, log.member_name
         )
-        return FaultInjector(log, self._external_nodes, means, clock=clock)
+        self._external_nodes = control = external() if demo is None else external(demo.placeholder_values)
+        return FaultInjector(
+            log, control, means, exited_nodes=lambda: demo.ended if demo else (), clock=clock, local=demo
+        )
 
     # -- what the monitor calls
 
@@ -409,7 +413,7 @@ class ClusterConnection:
         """Resume paused nodes, and end the polls, the connections and the demo cluster's processes."""
         self.incidents.injector.resume_all()
         if self._external_nodes is not None:
-            for down in self.incidents.fault_tracker.exit_reasons_for_down_nodes():
+            for down in self.incidents.fault_tracker.exit_reasons_for_down_nodes() if self.demo is None else ():
                 self._emit(NoticeGiven(Level.WARNING, down.text, self._clock(), calls_for=down.code))
             # while the nodes are still polled, which shows what a command did
             for left in await asyncio.to_thread(self._external_nodes.close):

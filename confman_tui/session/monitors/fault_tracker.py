@@ -14,6 +14,7 @@ from confman_tui.faults.control import EndedNode, FaultRefusedError
 from confman_tui.faults.fault_log import external_undo
 from confman_tui.faults.injector import FaultInjector
 from confman_tui.faults.lifecycle import FaultCycle, FaultTransition
+from confman_tui.faults.power_cut import cut_power
 from confman_tui.faults.recovery_timer import RecoveryTimer
 from confman_tui.session.events import FaultCaused, Level, NoticeGiven, Sink
 from confman_tui.session.monitors.cluster_monitor import Monitor
@@ -64,6 +65,13 @@ class FaultTracker:
         self._on_fault_requested(request)
         return request
 
+    def cut_power(self, kind: FaultKind, by: str) -> list[FaultCycle]:
+        """Kill, stop or pause all nodes at once, and return their faults."""
+        cycles = cut_power(self.injector, kind, by)
+        for cycle in cycles:
+            self._on_fault_requested(cycle.fault)
+        return cycles
+
     def undo_all(self, *, by: str) -> None:
         """Undo all faults that can be undone. Raises FaultRefusedError if there is none, or if an undo fails."""
         done, failed = self.injector.undo_all(by)
@@ -77,7 +85,7 @@ class FaultTracker:
     def on_crash(self, crash: EndedNode) -> None:
         for cycle in self.log.unrecovered():
             if cycle.node == crash.node:
-                cycle.record_crash()
+                cycle.record_crash(crash.cause)
 
     def on_view(self, view: ClusterView) -> None:
         self.log.observe(view)

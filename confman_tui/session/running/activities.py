@@ -26,6 +26,7 @@ from confman_tui.session.events import (
 )
 from confman_tui.session.running.series import run_scenarios_in_turn
 from confman_tui.session.session import Session
+from confman_tui.settings.fault_schedule import ALL
 from confman_tui.settings.volume import SeedVolume, UnconfirmedVolumeError
 
 
@@ -168,7 +169,10 @@ class ActivityRunner:
             self._session.require_writable()
             tracker = self._session.cluster.incidents.fault_tracker
             await tracker.prepare(kind, node, [node], by=BY_USER)
-            tracker.inject(kind, node, BY_USER, keep_quorum=keep_quorum, peer=peer)
+            if node == ALL:
+                tracker.cut_power(kind, BY_USER)
+            else:
+                tracker.inject(kind, node, BY_USER, keep_quorum=keep_quorum, peer=peer)
         except (FaultRefusedError, ConfmanTuiError) as error:
             self._emit_notice(str(error), Level.WARNING)
 

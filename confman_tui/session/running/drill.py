@@ -35,7 +35,7 @@ from confman_tui.session.running.preflight import preflight
 from confman_tui.session.running.runs import announce_run, as_current_run, new_run, plan_for
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
-from confman_tui.settings.fault_kinds import ROLLING_RESTART, fault_kind_of_drill
+from confman_tui.settings.fault_kinds import POWER_CUT, ROLLING_RESTART, fault_kind_of_drill
 from confman_tui.settings.scenarios import DRILL_NAME
 
 NODES_UP_TIMEOUT_S = 5.0
@@ -65,7 +65,7 @@ async def run_drill(session: Session, warmup_s: float = 0.0) -> DrillEnded | Non
     run = await _prepare_load(session, warmup_s)
     ended: DrillEnded | None = None
     if run is not None and await run.streams.start(session.stop_requested):
-        rounds = f"{plan.rounds} round{'s' if plan.rounds != 1 else ''} of {plan.kind}"
+        rounds = f"{plan.rounds} round{'s' if plan.rounds != 1 else ''} of {POWER_CUT if plan.power_cut else plan.kind}"
         session.report_phase(Phase.DRILL, f"rolling restart of {plan.rounds} members" if plan.members else rounds)
         announce_run(session, run)
         cluster = SessionDrillHost(session, run)
@@ -98,6 +98,7 @@ async def _plan_drill(session: Session) -> DrillPlan:
     """Plan the drill before the first write. Raises UsageError or ClusterError if it is impossible or unsafe."""
     settings, monitor, injector = session.settings, session.cluster.monitor, session.cluster.incidents.injector
     plan = DrillPlan(settings.rounds, fault_kind_of_drill(settings.fault), settings.max_unavailable_s)
+    plan = replace(plan, power_cut=settings.fault == POWER_CUT)
     if why := injector.fault_methods.why_drill_unsupported(settings.fault):
         raise UsageError(f"--fault {settings.fault}: {why}")
     with contextlib.suppress(StoppedError):
@@ -120,6 +121,8 @@ async def _plan_drill(session: Session) -> DrillPlan:
         preview = await asyncio.to_thread(preview_drill, injector, settings.fault, plan.rounds)
     except FaultRefusedError as error:
         raise UsageError(str(error)) from None
+    if plan.power_cut:
+        return plan
     if why := why_never_safe(monitor.view.membership, "a drill"):
         raise UsageError(why)
     if preview.needs_confirmation and not session.interactive:  # the TUI has asked in a dialog

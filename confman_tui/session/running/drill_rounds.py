@@ -1,5 +1,6 @@
 """A drill's rounds: wait for a steady state, inject a fault, wait for writes, undo it, wait for recovery. An election
-drill hits the leader each time; a rolling restart stops each member once, the leader last."""
+drill hits the leader each time; a rolling restart stops each member once, the leader last; a power cut kills all nodes,
+and restarts them before it waits for writes."""
 
 from __future__ import annotations
 
@@ -15,7 +16,7 @@ from confman_tui.cluster.states import STATE_TEXT
 from confman_tui.core.errors import ClusterError
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.fault_log import external_undo
-from confman_tui.faults.lifecycle import FaultCycle
+from confman_tui.faults.lifecycle import EFFECT_WITHIN_S, FaultCycle
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.faults.quorum import quorum_risk
 from confman_tui.faults.report import failed_to_recover, leaderless_text, no_effect_text, no_recovery_text
@@ -121,7 +122,7 @@ class _RoundRunner:
 
     async def run(self, number: int) -> DrillRound:
         try:
-            cycle = await self._inject_when_steady()
+            cycle, *others = cycles = await self._inject_when_steady()
         except FaultRefusedError as error:
             if not (self._host.stopping or self.lost_node_text):
                 self.skipped.append(f"round {number} was skipped: {error}")
@@ -129,28 +130,37 @@ class _RoundRunner:
             return DrillRound(number, self._plan.rounds, None, False, str(error), None)
         try:
             await self._wait_for(lambda: not cycle.effect_pending, COMMAND_LIMIT_S)
-            resumed = cycle.effect_at is not None and await self._wait_for_writes_to_resume(cycle)
+            if self._plan.power_cut:
+                resumed = await self._restart_after_power_cut(cycles)
+            else:
+                resumed = cycle.effect_at is not None and await self._wait_for_writes_to_resume(cycle)
         finally:
-            await self._undo(cycle)
+            for one in cycles:
+                if not self._plan.power_cut or one.undo is None:
+                    await self._undo(one)
         back = await self._wait_for_recovery(cycle)
+        await self._wait_for(lambda: not any(one.recovering for one in others), 2 * cycle.limits.recovery_s)
         harmful = cycle.leaderless_s is not None or (bool(self._plan.members) and not resumed)
-        self.halted = harmful or cycle.recovered_at is None
+        self.halted = harmful or any(one.recovered_at is None for one in cycles)
         stall = await self._host.stall_since(cycle.fault.at, wait=not self.halted)
         result = self._round_result(number, cycle, resumed, back)
         return replace(result, client_stall_s=stall.seconds, stalled_users=stall.users) if stall else result
 
-    async def _inject_when_steady(self) -> FaultCycle:
-        """Request the round's fault as soon as the cluster is steady; raises FaultRefusedError."""
+    async def _inject_when_steady(self) -> list[FaultCycle]:
+        """Request the round's faults as soon as the cluster is steady; the leader's is first. Raises
+        FaultRefusedError."""
         host, plan = self._host, self._plan
         began = host.now()
         while not host.stopping:
             if not self._why_not_ready_to_inject():
-                target = "the next member" if plan.members else "the leader"
+                target = "the next member" if plan.members else "all nodes" if plan.power_cut else "the leader"
                 await host.tracker.prepare(plan.kind, target, [self._next_target_node()], by=DRILL_NAME)
             if not (why := self._why_not_ready_to_inject()) and not host.stopping:
                 self.halted = True  # if it is refused in a steady state, it always will be
+                if plan.power_cut:
+                    return sorted(host.tracker.cut_power(plan.kind, DRILL_NAME), key=lambda one: not one.was_leader)
                 host.tracker.inject(plan.kind, self._next_target_node(), DRILL_NAME)
-                return self._log.cycles[-1]
+                return self._log.cycles[-1:]
             self.lost_node_text = self._node_down_too_long_text(began)
             if self.lost_node_text or host.now() - began >= plan.steady_limit_s:
                 self.halted = self.lost_node_text is not None
@@ -166,7 +176,9 @@ class _RoundRunner:
 
     def _why_not_ready_to_inject(self) -> str:
         unsteady = why_not_steady(self._log.view, self._host.writes, self._plan, self._host.now())
-        return unsteady or quorum_risk(self._log, self._plan.kind, self._next_target_node())
+        if unsteady or self._plan.power_cut:
+            return unsteady
+        return quorum_risk(self._log, self._plan.kind, self._next_target_node())
 
     def _node_down_too_long_text(self, wait_began_at: float) -> str | None:
         """Describe a node that has been down for `DrillPlan.down_limit_s` since ``wait_began_at``; None if none has."""
@@ -175,6 +187,19 @@ class _RoundRunner:
             if down_s >= self._plan.down_limit_s:
                 return f"{node.node} did not come back: {STATE_TEXT[node.state]} for {down_s:.0f} s"
         return None
+
+    async def _restart_after_power_cut(self, cycles: list[FaultCycle]) -> bool:
+        """Restart the nodes once polls have shown that all are down. Return whether the cluster takes writes again."""
+        await self._wait_for(lambda: not self._log.view.responding, EFFECT_WITHIN_S)
+        for cycle in cycles:
+            await self._undo(cycle)
+        return await self._wait_for_writes_to_resume(cycles[0])
+
+    def _has_failed_to_restart(self) -> bool:
+        """Return whether too few nodes have come back from a power cut to form a quorum."""
+        failed = [cycle.node for cycle in self._log.unrecovered() if failed_to_recover(cycle)]
+        membership = self._log.view.membership
+        return self._plan.power_cut and len(membership.voters) - membership.votes(failed) < membership.quorum
 
     async def _wait_for_writes_to_resume(self, cycle: FaultCycle) -> bool:
         """Wait until the cluster accepts writes without the faulted node. Returns False if it does not, or if a leader
@@ -198,13 +223,15 @@ class _RoundRunner:
             lambda: resumed() or host.current_election() is not None, IMPAIRED_LINK_ELECTION_WAIT_S
         ):
             return False
-        if not await self._wait_for(lambda: resumed() or cycle.leaderless_s is not None, plan.recovery_limit_s):
+        if not await self._wait_for(
+            lambda: resumed() or cycle.leaderless_s is not None or self._has_failed_to_restart(), plan.recovery_limit_s
+        ):
             self.unrecovered_rounds += (
                 not (host.stopping or self._writes_are_refused())
                 and (host.writes.last_ack or 0.0) < host.now() - ROLLING_RESTART_DOWN_S
             )
             return False
-        if cycle.leaderless_s is not None:
+        if cycle.leaderless_s is not None or self._has_failed_to_restart():
             return False
         if host.election_of(cycle.fault) is not None:
             await self._wait_for(lambda: election_has("recover90_s"), plan.throughput_limit_s)
@@ -290,6 +317,8 @@ class _RoundRunner:
             return leaderless_text(cycle)
         if self._host.stopping:
             return "stopped"
+        if self._has_failed_to_restart():
+            return "the cluster did not start again"
         if cycle.effect_at is None:
             return no_effect_text(cycle)
         if election is None and plan.kind.is_partial:

@@ -50,6 +50,8 @@ class DrillPlan:
     """How long to wait for throughput to recover after writes resume."""
     members: tuple[str, ...] = ()
     """The members to restart in a rolling restart; empty if each round injects its fault into the leader."""
+    power_cut: bool = False
+    """Whether each round hits all nodes, and restarts them as soon as they are seen to be down."""
 
 
 def nodes_down(view: ClusterView) -> tuple[NodeView, ...]:

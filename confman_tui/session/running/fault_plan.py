@@ -19,8 +19,8 @@ from confman_tui.settings.fault_schedule import (
     check,
     format_schedule,
     parse,
-    random_schedule,
 )
+from confman_tui.settings.random_faults import random_schedule
 from confman_tui.settings.setting import DRILL
 from confman_tui.systems.members import MAX_MEMBERS
 
@@ -77,7 +77,15 @@ def faults_of_run(settings: Settings, *, node_count: int, demo: bool, ends_s: fl
         if isinstance(faults, RandomFaults):
             if ends_s is None:
                 return ()
-            faults = random_schedule(faults.count, settings.seed or 0, ends_s, node_count, means)
+            faults = random_schedule(
+                faults.count,
+                settings.seed or 0,
+                ends_s,
+                node_count,
+                means,
+                links=faults.links,
+                power_cut=faults.power_cut,
+            )
         check(faults, means, nodes=node_count, ends_s=ends_s)
     except ScheduleError as error:
         raise UsageError(f"--faults: {error}") from None

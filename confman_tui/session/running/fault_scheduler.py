@@ -7,7 +7,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 from collections import deque
-from collections.abc import AsyncIterator, Awaitable, Callable
+from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
 from dataclasses import dataclass
 from itertools import product
 from math import inf
@@ -43,11 +43,15 @@ class _ActiveFault:
     planned_end_s: float
     undo_immediately: bool = False
     """Set by a ``revive`` step (which undoes faults) and at the end of the run."""
+    together_with: Sequence[FaultCycle] = ()
+    """The faults of the same power cut. No node comes back while another is still shutting down."""
 
     @property
     def undo_at(self) -> float:
         """When to undo the fault; infinite while that is unknown."""
         if not (self.cycle.can_undo and self.cycle.needs_undo):
+            return inf
+        if any(cycle.needs_undo and not cycle.can_undo for cycle in self.together_with):
             return inf
         began = self.cycle.effect_at or inf
         if not self.cycle.fault.kind.ends_process:
@@ -143,6 +147,9 @@ class FaultScheduler:
             self._wait_reason = obstacle
             await self._wait_until(self._now() + _CHECK_EVERY_S)
         self._wait_reason, nodes = "", target_nodes_of_step(self._log, step)
+        if step.target == ALL:
+            self._cut_power(step, kind)
+            return
         if not nodes:
             self._report_missed_step(kind, "", step, step.at_s, _target_not_up_text(step, self._log.view))
         for node in nodes:
@@ -153,6 +160,17 @@ class FaultScheduler:
                 self._active.append(
                     _ActiveFault(self._log.cycles[-1], step, inf if step.for_s is None else step.ends_s)
                 )
+
+    def _cut_power(self, step: FaultStep, kind: FaultKind) -> None:
+        try:
+            cycles = self._tracker.cut_power(kind, BY_SCHEDULE)
+        except FaultRefusedError as error:
+            self._report_missed_step(kind, "", step, step.at_s, str(error))
+            return
+        for cycle in cycles:
+            self._faults.record_scheduled_request(cycle.fault, step, step.at_s)
+            ends_s = inf if step.for_s is None else step.ends_s
+            self._active.append(_ActiveFault(cycle, step, ends_s, together_with=cycles))
 
     def _reason_to_delay(self, step: FaultStep, kind: FaultKind, waited_s: float) -> str:
         """Return why the step is not possible now but may be soon; empty if waiting is pointless."""
@@ -170,7 +188,7 @@ class FaultScheduler:
                 if recovering or (LEADER in (step.target, step.peer) and can_elect)
                 else ""
             )
-        if step.target == MAJORITY and recovering:
+        if step.target in (MAJORITY, ALL) and recovering:
             return "a node is still recovering from an earlier fault"
         if nodes[0] in recovering and (nodes[0] not in view.responding or self._log.awaiting_undo(nodes[0])):
             return f"{nodes[0]} is still recovering from an earlier fault"
@@ -192,7 +210,7 @@ class FaultScheduler:
             if active.cycle.fault.kind.removes_node or active.cycle.fault.kind is FaultKind.PARTITION
         }
         planned_left = len(membership.voters) - membership.votes({*overlapping, node})
-        return step.target == MAJORITY or (bool(overlapping) and planned_left < membership.quorum)
+        return step.target in (MAJORITY, ALL) or (bool(overlapping) and planned_left < membership.quorum)
 
     def _request_fault_or_undo(self, kind: FaultKind, node: str, step: FaultStep, planned_s: float) -> bool:
         """Request a fault, or its undoing, on ``node``. If that is refused, report a missed step and return False."""
@@ -258,6 +276,8 @@ def _partition_node_pair(log: FaultLog, step: FaultStep) -> list[str]:
 def _candidate_nodes_of_step(log: FaultLog, step: FaultStep) -> list[str]:
     """Return the nodes that match the step's target, including every follower where only one is needed."""
     view = log.view
+    if step.target == ALL:
+        return [node.node for node in view.nodes]
     if step.node_number is not None:
         return [node.node for node in view.nodes[step.node_number - 1 : step.node_number]]
     away = {cycle.node for cycle in log.awaiting_undo() if cycle.fault.kind.removes_node}

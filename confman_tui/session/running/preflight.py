@@ -21,7 +21,7 @@ from confman_tui.session.running.runs import max_write_rate, planned_writes, sch
 from confman_tui.session.session import Session
 from confman_tui.settings import volume
 from confman_tui.settings.fault_kinds import ALL_FAULTS, FaultKind
-from confman_tui.settings.fault_schedule import MAJORITY, FaultStep, Schedule
+from confman_tui.settings.fault_schedule import ALL, MAJORITY, FaultStep, Schedule
 from confman_tui.settings.payload_kinds import PayloadKind
 from confman_tui.settings.scenarios import DRILL_NAME
 from confman_tui.settings.workload import OperationKind
@@ -121,7 +121,7 @@ def _check_schedule(injector: FaultInjector, schedule: Schedule) -> None:
             raise UsageError(f"--faults: '{step}': {error}") from None
     # Later steps may overlap with this one, and so ask for the loss of the quorum.
     first = next((step for step in schedule if step.removes_node), None)
-    if first is None or first.target == MAJORITY:
+    if first is None or first.target in (MAJORITY, ALL):
         return
     hits_voter = first.node_number is None or membership.endpoints[first.node_number - 1] in voters
     if hits_voter and (why := why_never_safe(membership, "it")):

@@ -105,12 +105,12 @@ class DemoOptions:
     demo_rtt_ms: int = _option(
         "--demo-rtt MS",
         POLLING_COMMANDS | {DEMO},
-        "round-trip time to add between all demo nodes, such as 50ms; clients are not delayed",
+        "round-trip time to add between all demo or launched nodes, such as 50ms; clients are not delayed",
         _milliseconds_parser(allow_zero=True),
         "0",
     )
     demo_relay: bool = False
-    """Whether the demo's etcd members talk through a TCP proxy, which can delay or cut their Raft traffic."""
+    """Whether launched nodes, or the demo's etcd, talk through the relay, which can delay or cut their traffic."""
     demo_data: Path | None = _option(
         "--demo-data DIR",
         POLLING_COMMANDS | {DEMO},

@@ -7,14 +7,16 @@ from functools import partial
 from typing import Any
 
 from confman_tui.settings import fault_injection, fault_schedule, values
-from confman_tui.settings.fault_kinds import ALL_FAULTS, ROLLING_RESTART, FaultKind
+from confman_tui.settings.fault_kinds import ALL_FAULTS, POWER_CUT, ROLLING_RESTART, FaultKind
 from confman_tui.settings.setting import BENCH_ONLY, BENCH_OR_DRILL, setting
 
 _option = partial(setting, "faults")
 
 
 def _command_option(fault: str, help: str) -> Any:
-    return _option(f"--{fault}-cmd CMD", BENCH_OR_DRILL, help, fault_injection.parse_node_command, repr=False)
+    is_for_links = fault in fault_injection.LINK_COMMAND_KINDS
+    parse = fault_injection.parse_link_command if is_for_links else fault_injection.parse_node_command
+    return _option(f"--{fault}-cmd CMD", BENCH_OR_DRILL, help, parse, repr=False)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -63,8 +65,8 @@ class FaultOptions:
         "--faults SCHEDULE",
         BENCH_ONLY,
         "fault schedule for each run: 'kill leader @10s for 8s; pause follower @20s for 5s; revive all @30s', @FILE "
-        "or random:N. Faults: kill, stop, pause, isolate, partition … from … and, on the demo cluster, slow … by TIME "
-        "and (not on etcd) mute, deafen, lose N% to …. Targets: leader, follower, majority, node:N",
+        "or random:N[+links][+power-cut]. Faults: kill, stop, pause, isolate, partition … from …, slow … by TIME and, "
+        "on Confman's demo cluster, mute, deafen, lose N% to …. Targets: leader, follower, majority, node:N, all",
         fault_schedule.parse_faults_option,
         flag_only=True,
     )
@@ -83,11 +85,11 @@ class FaultOptions:
     fault: str = _option(
         "--fault KIND",
         BENCH_OR_DRILL,
-        "fault that a drill injects on the leader: kill, stop (SIGTERM), pause, isolate (demo cluster or "
-        "--isolate-cmd), partition (from a follower; demo cluster or --partition-cmd) or, on the demo cluster only, "
-        "slow (by 200ms) and, not on etcd, mute (drop outgoing Raft messages), deafen (drop incoming ones) or lose "
-        "(20%); rolling-restart stops and restarts each member in turn, the leader last",
-        values.choice([*(kind.value for kind in ALL_FAULTS), ROLLING_RESTART]),
+        "fault that a drill injects on the leader: kill, stop (SIGTERM), pause, isolate, partition (from a follower), "
+        "slow (by 200ms) or, on Confman's demo cluster, mute (drop outgoing Raft messages), deafen (drop incoming "
+        "ones), lose (20%); rolling-restart stops and restarts each member in turn, the leader last; power-cut kills "
+        "and restarts all nodes of a demo or launched cluster at once",
+        values.choice([*(kind.value for kind in ALL_FAULTS), ROLLING_RESTART, POWER_CUT]),
         FaultKind.KILL.value,
     )
     max_unavailable_s: float | None = _option(

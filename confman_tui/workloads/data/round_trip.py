@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import json
 import secrets
-from collections.abc import Awaitable
+from collections.abc import AsyncIterator, Awaitable
 from contextlib import suppress
 from typing import TypeVar
 
@@ -20,6 +20,9 @@ from confman_tui.systems.interface import Entry, Meaning, line
 _T = TypeVar("_T")
 _RETRY_DELAYS_S = (0.3, 1.0)
 """A mismatch must occur three times: a stale read or an election can cause one."""
+_APPLY_DELAYS_S = (0.02, 0.05, 0.1, 0.3, 0.5, 1.0)
+"""The waits for a store that acknowledges a write before it applies it. That is for the checks to report."""
+_NEVER_APPLIED_TEXT = "; either the plug-in is wrong, or the store acknowledges what it does not apply"
 _DELETE_TIMEOUT_S = 5.0
 
 
@@ -60,6 +63,13 @@ async def _remove(client: KeyByKeyClient, leader_of: LeaderGetter, key: str) -> 
     return False
 
 
+async def _attempts() -> AsyncIterator[None]:
+    yield
+    for delay_s in _APPLY_DELAYS_S:
+        await asyncio.sleep(delay_s)
+        yield
+
+
 def _shown(value: str | None) -> str:
     return "no value" if value is None else f"'{line(value, 100)}'"
 
@@ -69,6 +79,8 @@ class _RoundTrip:
 
     def __init__(self, client: KeyByKeyClient, node: str, key: str) -> None:
         self._client, self._system, self._node, self._key = client, client.system, node, key
+        self._values: list[str | None] = [None]
+        """The values that the key has had."""
 
     async def run(self) -> None:
         client, key, supports = self._client, self._key, self._system.guard.supports
@@ -90,7 +102,8 @@ class _RoundTrip:
 
     def _new_value(self) -> str:
         """Return a unique value with the characters that a wrong encoding would change."""
-        return json.dumps({"test": f"{secrets.token_hex(3)} +/="})
+        self._values.append(value := json.dumps({"test": f"{secrets.token_hex(3)} +/="}))
+        return value
 
     async def _succeed(self, step: str, request: Awaitable[_T]) -> _T:
         try:
@@ -99,17 +112,23 @@ class _RoundTrip:
             raise _MismatchError(step, "success", str(error)) from None
 
     async def _expect_value(self, step: str, expected: str | None) -> None:
-        entry = await self._succeed(step, self._client.get_entry(self._node, PROBE_NAMESPACE, self._key))
-        if (found := entry.value if entry else None) != expected:
-            raise _MismatchError(step, _shown(expected), _shown(found))
+        async for _ in _attempts():
+            entry = await self._succeed(step, self._client.get_entry(self._node, PROBE_NAMESPACE, self._key))
+            if (found := entry.value if entry else None) == expected:
+                return
+            if found not in self._values:
+                raise _MismatchError(step, _shown(expected), _shown(found))
+        raise _MismatchError(step, _shown(expected), _shown(found) + _NEVER_APPLIED_TEXT)
 
     async def _expect_listed(self, step: str, *, listed: bool) -> None:
         if not self._system.facts.lists_keys:
             return
-        keys = await self._succeed(step, self._client.listed_keys(self._node, PROBE_NAMESPACE))
-        if (self._key in keys) != listed:
-            expected = f"a list {'with' if listed else 'without'} {PROBE_NAMESPACE}/{self._key}"
-            raise _MismatchError(step, expected, line(str(sorted(keys)), 100))
+        async for _ in _attempts():
+            keys = await self._succeed(step, self._client.listed_keys(self._node, PROBE_NAMESPACE))
+            if (self._key in keys) == listed:
+                return
+        expected = f"a list {'with' if listed else 'without'} {PROBE_NAMESPACE}/{self._key}"
+        raise _MismatchError(step, expected, line(str(sorted(keys)), 100) + _NEVER_APPLIED_TEXT)
 
     async def _check_swap(self) -> None:
         revision, value = await self._revision(), self._new_value()

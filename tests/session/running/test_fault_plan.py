@@ -35,7 +35,7 @@ def test_another_cluster_than_the_demos_needs_more():
         ("pause leader @1s for 1s", {}, "needs --allow-faults"),
         ("pause node:4 @1s for 1s", {"allow-faults": True}, "no node 4, the cluster has 3 nodes"),
         ("kill leader @1s for 1s", {"allow-faults": True}, "no --restart-cmd"),
-        ("mute leader @1s for 1s", {"allow-faults": True}, "demo cluster only"),
+        ("mute leader @1s for 1s", {"allow-faults": True}, "local clusters only"),
     ]
     for faults, more, said in wrong:
         with pytest.raises(UsageError, match=said):
