@@ -271,6 +271,9 @@ def _run_saved_runs_command(settings: Settings) -> int:
         from confman_tui.tui.replay.export import run_export as command
     text, code = command(settings)
     write_result(text)
+    if settings.format is None and settings.output is not None and settings.output.suffix:
+        written = "HTML" if settings.command == REPORT else "an asciicast"
+        print(f"confman-tui: {settings.output} is {written}; --format chooses another format", file=sys.stderr)
     return code
 
 

@@ -24,6 +24,7 @@ from confman_tui.settings.locustfiles import locustfile_scenarios
 from confman_tui.settings.options import BY_NAME, EXPORT_FORMATS, REPORT_FORMATS
 from confman_tui.settings.options.cluster import AUTO
 from confman_tui.settings.options.load import CAPACITY_SCENARIO, CAPACITY_TRIAL_S
+from confman_tui.settings.options.results import format_of_file
 from confman_tui.settings.options.run_parameters import EDITABLE_PARAMETERS
 from confman_tui.settings.scenarios import ReadRouting, Routing
 from confman_tui.settings.setting import (
@@ -82,7 +83,13 @@ def make_consistent(draft: SettingsDraft) -> None:
         _check_bench_flags(draft)
     _check_flag_dependencies(draft)
     _check_fault_flags(draft)
+    _resolve_format(draft)
+
+
+def _resolve_format(draft: SettingsDraft) -> None:
     formats = {REPORT: REPORT_FORMATS, EXPORT: EXPORT_FORMATS}.get(draft.command, ())
+    if draft.values["format"] is None and (output := draft.values["output"]) and format_of_file(output) in formats:
+        draft.values["format"] = format_of_file(output)
     if draft.given_as_flag("format") and (format := draft.values["format"]) not in formats:
         allowed, other = ", ".join(formats), REPORT if draft.command == EXPORT else EXPORT
         raise UsageError(f"--format: {draft.command} writes {allowed}; {format} is what {other} writes")

@@ -94,7 +94,7 @@ _COMMON_FLAGS = {
     SWEEP: ("demo", "nodes", "api-key", "entries", "payload", "duration", "repeat", "label", "json"),
     STATUS: (*_CONNECTION_FLAGS, "discover", "compare-data", "json"),
     WATCH: (*_CONNECTION_FLAGS, "discover", "for", "threshold", "listen", "headless", "json"),
-    CLEAN: (*_CONNECTION_FLAGS, "tier", "yes"),
+    CLEAN: (*_CONNECTION_FLAGS, "tier", "yes", "force"),
     WORKER: ("master", "worker-token", "nodes", "api-key", "ca-file", "cert", "key", "wait"),
     DEMO: ("system", "launch", "demo-nodes", "demo-ports", "demo-election-timeout", "demo-rtt", "demo-data"),
 }

@@ -3,12 +3,14 @@
 import json
 import os
 import signal
+import urllib.request
 
 import pytest
 
 from tests.support.kept_files import contents
 from tests.support.keys import ADMIN, READER
-from tests.support.program import HEADLESS_DEMO, SUITE, StartedProgram
+from tests.support.program import HEADLESS_DEMO, SUITE, StartedProgram, run
+from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.heavy
 
@@ -155,6 +157,44 @@ def test_a_second_program_on_the_same_tier_refuses_and_names_the_first(node, hom
         first.process.send_signal(signal.SIGINT)
         assert first.wait_end() == 130, first.said()
     assert "Traceback" not in first.said() + second.said()
+
+
+UNTIL_REMOVED = """
+import os
+from locust import HttpUser, constant, task
+class Idle(HttpUser):
+    wait_time = constant(0.05)
+    @task
+    def look(self):
+        self.client.get("/health")
+        if os.path.exists("removed"):
+            self.environment.runner.quit()
+"""
+
+
+def probe_keys(node):
+    with urllib.request.urlopen(f"{node.urls[0]}/api/v1/configs") as response:
+        return {one["key"] for one in json.load(response) if one["ns"] == "bench-probe"}
+
+
+def test_a_run_whose_keys_are_removed_by_force_does_not_accuse_the_cluster(node, home):
+    (home / "until_removed.py").write_text(UNTIL_REMOVED)
+    nodes = ["--nodes", node.urls[0], "--host", node.urls[0]]
+    first = StartedProgram(["--headless", *nodes, "-f", "until_removed.py", "-u", "1", "-t", "300", "--json"], home)
+    try:
+        first.wait_said("until-removed started:")
+        before = probe_keys(node)
+        wait_for(lambda: len(probe_keys(node) - before) >= 2, "probe writes of the run")
+        assert run(["clean", *nodes, "--force", "--yes"], home).returncode == 0
+        (home / "removed").touch()
+        assert first.wait_end() == 11, first.said()
+    finally:
+        first.process.kill()
+    (result,) = json.loads(first.output.read_text())["scenarios"]
+    assert result["verification"]["lost"] == 0
+    assert "somebody removed the run's keys" in result["reasons"][0]["text"]
+    assert run(["check", "latest"], home).returncode == 11
+    assert "nothing to remove" in run(["clean", *nodes], home).stdout
 
 
 def test_a_wrong_key_and_a_readers_key(node, home):

@@ -185,6 +185,7 @@ _AS_THE_DEFAULT = {
     "size",
     "results_only",
     "yes",
+    "force",
     "print_config",
     "worker_token",
     "locust_arguments",

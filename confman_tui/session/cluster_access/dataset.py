@@ -11,7 +11,7 @@ from pathlib import Path
 
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.key_by_key import KeyByKeyClient
-from confman_tui.clients.leader_requests import StoppedError, unless_stopped
+from confman_tui.clients.leader_requests import LeaderRequests, StoppedError, unless_stopped
 from confman_tui.core import paths
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import EXIT_SAVE_FAILED, ClusterError, UsageError
@@ -31,7 +31,8 @@ from confman_tui.settings.tiers import (
 from confman_tui.settings.workload import MIN_UNIQUE_VALUE_BYTES, OperationKind, Workload
 from confman_tui.storage.files.output_folder import os_error_text
 from confman_tui.workloads.data import key_registry, removal, seeding
-from confman_tui.workloads.data.lease import RELEASE_TIMEOUT_AFTER_STOP_S, TierLease
+from confman_tui.workloads.data.claims import TierOwner, expired_owners
+from confman_tui.workloads.data.lease import RELEASE_TIMEOUT_AFTER_STOP_S, ClaimRemoval, LeaseHeldError, TierLease
 from confman_tui.workloads.data.removal import DataInventory
 from confman_tui.workloads.data.round_trip import check_round_trip
 from confman_tui.workloads.data.space import QuotaSpace, check_value_size
@@ -175,17 +176,38 @@ class Dataset:
     async def _acquire_tier_lease(self, tier: str) -> TierLease:
         folder = paths.writable_folder_or_fallback(paths.runtime_dir())
         try:
-            return await TierLease.acquire(self._client, self._leader, self._monitor.nodes, tier, folder)
+            lease = await TierLease.acquire(self._client, self._leader, self._monitor.nodes, tier, folder, self._notice)
         except OSError as error:
             raise UsageError(f"the folder {folder} can't hold a lock: {os_error_text(error)}") from error
+        lease.on_removal = self._note_removed_claim
+        return lease
 
-    async def find_benchmark_data(self, *, claimed_elsewhere: bool = True) -> DataInventory:
-        """Find the benchmark's data, for the tier given to the ``clean`` command or else for all tiers. With
-        ``claimed_elsewhere``, include tiers reserved from other machines, whose programs may or may not still run."""
+    def _note_removed_claim(self) -> None:
+        self.seeded = False
+        self._notice(f"our claim on tier {self.tier.name} is gone from the cluster: its keys may be too", Level.WARNING)
+
+    async def claim_removals(self, since: float, *, look_now: bool) -> list[ClaimRemoval]:
+        """Return the removals of the tier's claim that were noticed since then; renewals notice them within seconds."""
+        if self._lease is None:
+            return []
+        if look_now:
+            await self._lease.check()
+        return [one for one in self._lease.removals if one.missed_at >= since]
+
+    async def _require_own_tier(self) -> None:
+        if self._lease is not None:
+            await self._lease.require_not_taken()
+
+    async def find_benchmark_data(self) -> DataInventory:
+        """Find the benchmark's data, for the tier given to the ``clean`` command or else for all tiers. That command
+        waits to see which claims have expired."""
         node = self._leader() or self._monitor.responding_or_all_nodes()[0]
+        expired, force = set[TierOwner](), self.settings.command == CLEAN and self.settings.force
         if self.settings.command == CLEAN:
             await removal.require_visible_data(self._client, node, self.settings.clean_tier)
-        seen = await removal.take_inventory(self._client, node, ignore_remote_claims=claimed_elsewhere)
+            tiers = [name for name in TIERS if self.settings.clean_tier in (None, name) and not force]
+            expired = await expired_owners(self._client, LeaderRequests(self._leader, self._stop), tiers, self._notice)
+        seen = await removal.take_inventory(self._client, node, expired=expired, force=force)
         if (tier := self.settings.clean_tier) is not None:
             free = tuple(name for name in seen.unclaimed_namespaces if is_of_tier(name, tier))
             seen = replace(
@@ -200,7 +222,7 @@ class Dataset:
         if not (facts := self._client.system.facts).lists_keys:
             self._notice(f"{facts.title} can't list keys: leftovers and benchmarks on other machines are not checked")
             return
-        seen = await self.find_benchmark_data(claimed_elsewhere=False)
+        seen = await self.find_benchmark_data()
         if seen.other_data_text:
             prefix = f"bench-{self.tier.name}-…"
             self._notice(f"the cluster holds {seen.other_data_text} of others; the benchmark writes under {prefix}")
@@ -215,7 +237,7 @@ class Dataset:
         if self.settings.command != CLEAN:
             # The dashboard may have been open for hours: this or another program may use some of them by now.
             announced = set(self._leftover_namespaces) - {self._lease.namespace if self._lease is not None else ""}
-            unclaimed = (await self.find_benchmark_data(claimed_elsewhere=False)).unclaimed_namespaces
+            unclaimed = (await self.find_benchmark_data()).unclaimed_namespaces
             self._leftover_namespaces = tuple(sorted(announced.intersection(unclaimed)))
         own = set(self.namespaces) if self.seeded else set()
         removed = tuple(name for name in self._leftover_namespaces if name not in own)
@@ -237,6 +259,7 @@ class Dataset:
     async def seed(self, payload_bytes: int | None = None) -> None:
         """Write the tier's keys and the file that lists them. After a stop the tier counts as unseeded. Raises
         UsageError if the keys would exceed the storage quota."""
+        await self._require_own_tier()
         size = payload_bytes or self.default_value_bytes
         (await self.fetch_free_quota()).check("seeding", self.tier.key_count, size)
         await check_value_size(self._client, self._leader(), size)
@@ -265,7 +288,7 @@ class Dataset:
 
     async def _reset(self, stop: asyncio.Event) -> None:
         (await self.fetch_free_quota()).check("restoring the seeded keys", len(self.keys), self.seeded_value_bytes)
-        await self._call_before_removing_hook()
+        await self._prepare_removal()
         try:
             await self.remove_workload_keys(stop)
             progress = ProgressReporter(Phase.CLEANING, self._emit)
@@ -330,7 +353,7 @@ class Dataset:
         keys, stop = self._key_space, stop or self._stop
         if keys is None:
             return
-        await self._call_before_removing_hook()
+        await self._prepare_removal()
         await self._remove_namespaces(keys.namespaces, stop)
         canary = key_prefix(keys.token)
         await removal.remove_keys(self._client, self._leader, PROBE_NAMESPACE, lambda key: key.startswith(canary), stop)
@@ -371,7 +394,7 @@ class Dataset:
             self.keys, self.registry_files = (), ()
 
     async def _remove_seeded_and_workload_data(self, namespaces: tuple[str, ...], stop: asyncio.Event) -> None:
-        await self._call_before_removing_hook()
+        await self._prepare_removal()
         self.seeded = self.maybe_overwritten = False
         await self._remove_namespaces(namespaces, stop)
         await self.remove_workload_keys(stop)
@@ -380,13 +403,20 @@ class Dataset:
         progress = ProgressReporter(Phase.CLEANING, self._emit)
         await removal.remove_namespaces(self._client, self._leader, namespaces, progress, stop)
 
-    async def _call_before_removing_hook(self) -> None:
+    async def _prepare_removal(self) -> None:
+        await self._require_own_tier()
         if self.before_removing is not None:
             await self.before_removing()
 
     async def clean(self) -> None:
         """Remove all of this program's data: the tier's keys, the write probe's keys, and the tier's reservation."""
-        await self._remove_seeded_and_workload_data((*self.namespaces, *SHARED_NAMESPACES), asyncio.Event())
+        try:
+            await self._remove_seeded_and_workload_data((*self.namespaces, *SHARED_NAMESPACES), asyncio.Event())
+        except LeaseHeldError:
+            self._notice(f"nothing is removed, because another program uses tier {self.tier.name} now", Level.WARNING)
+            self.close()
+            self.dirty = False
+            return
         await self.release_tier()
         self.dirty = False
         if note := self._client.system.facts.after_cleaning:

@@ -37,7 +37,7 @@ class ExistingData(Dataset):
     async def announce_leftovers(self) -> None:
         """Do nothing: data left by earlier runs could not be removed anyway."""
 
-    async def find_benchmark_data(self, *, claimed_elsewhere: bool = True) -> DataInventory:
+    async def find_benchmark_data(self) -> DataInventory:
         """Return an empty inventory: a benchmark that only reads has no data of its own."""
         return DataInventory("", (), ())
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 from dataclasses import replace
 
+from confman_tui.checks.claim import were_keys_removed, without_losses
 from confman_tui.checks.durability.evidence import Violations
 from confman_tui.checks.durability.finding import durability_finding
 from confman_tui.checks.durability.replicas import ReplicaReader
@@ -14,11 +15,13 @@ from confman_tui.clients.leader_requests import StoppedError, unless_stopped
 from confman_tui.cluster.caught_up import CatchUpTracker, LaggingNode, nodes_to_wait_for
 from confman_tui.cluster.membership import Member
 from confman_tui.cluster.states import ClusterView
+from confman_tui.history.finding import Evidence
 from confman_tui.history.write_verdict import UnreadNode, Verification
 from confman_tui.results.findings import UNVERIFIED_WRITES_NOTE
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.cluster_access.dataset import ProgressReporter
 from confman_tui.session.events import Phase, VerificationEnded
+from confman_tui.session.running.claim_check import check_claim
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.settings.fault_kinds import ALL_FAULTS
@@ -61,11 +64,14 @@ async def verify_run(session: Session, run: ScenarioRun, history: RunHistory) ->
         violations=violations,
         has_other_members=any(member.voter for member in skipped),
     )
+    if await check_claim(session, run, history, look_now=verification.failed):
+        verification = without_losses(verification)
     if verification.checked:
         verification = _with_coverage_notes(verification, skipped, run, cluster.system.facts)
     if verification.asked and session.late_check is not None:
         await session.late_check.add_run(run, log, phantoms)
-    run.findings.append(replace(durability_finding(verification), evidence=violations.evidence(history)))
+    evidence = Evidence() if were_keys_removed(run.findings) else violations.evidence(history)
+    run.findings.append(replace(durability_finding(verification), evidence=evidence))
     session.emit(VerificationEnded(run.name, verification))
     return verification
 

@@ -33,6 +33,13 @@ class DataOptions:
     fresh: bool = _option("--fresh", BENCH_ONLY, "reset the data to the seeded state before each scenario")
     """Whether to reset the data to the seeded state before each scenario."""
     no_cleanup: bool = _option("--no-cleanup", LOAD_COMMANDS, "keep the benchmark's data in the cluster")
+    force: bool = _option(
+        "--force",
+        frozenset({CLEAN}),
+        "also remove the data of benchmarks that still run, which then end as inconclusive",
+        flag_only=True,
+        initial=False,
+    )
     namespaces: tuple[str, ...] = _option(
         "--namespace NAME",
         BENCH_ONLY | {CAPACITY},

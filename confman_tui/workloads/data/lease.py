@@ -1,21 +1,19 @@
 """Reserves a tier (a benchmark data set of a given size) on a cluster for one program: two at once would delete each
 other's data. Two mechanisms are combined, because neither is enough alone. A file lock on this machine always ends with
 its process. A claim on the cluster is visible from other machines: an entry in the namespace ``bench-{tier}-owner``,
-one per program, so that of two that start at the same moment at least the later one sees the other."""
+one per program, so that of two that start at the same moment at least the later one sees the other. Renewals go to a
+second entry, so that they never hide a removal of the claim."""
 
 from __future__ import annotations
 
 import asyncio
 import contextlib
 import fcntl
-import getpass
 import json
 import os
 import secrets
-import socket
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import asdict, dataclass
-from datetime import datetime
 from hashlib import blake2b
 from pathlib import Path
 from typing import Final
@@ -23,13 +21,13 @@ from typing import Final
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.http_failures import printable_line
 from confman_tui.clients.leader_requests import LeaderGetter, LeaderRequests
+from confman_tui.core.clock import now
 from confman_tui.core.errors import EXIT_USAGE, ClusterError
-from confman_tui.core.processes import started_at
 from confman_tui.settings.tiers import case_collisions, owner_namespace
-from confman_tui.systems.interface import Entry
+from confman_tui.workloads.data import claims
+from confman_tui.workloads.data.claims import TierOwner, expired_owners, list_claims
+from confman_tui.workloads.data.claims import tier_owners as tier_owners
 
-_START_TIME_TOLERANCE_S: Final = 2.0
-"""Process start times that differ by less are equal: their resolution is 10 ms, and the wall clock may be adjusted."""
 _RELEASE_RETRY_FOR_S: Final = 3.0
 _RELEASE_TIMEOUT_S: Final = 5.0
 """How long to wait for a leader that accepts the request and never responds."""
@@ -44,69 +42,20 @@ class LeaseHeldError(ClusterError):
 
 
 @dataclass(frozen=True, slots=True)
-class TierOwner:
-    """A program that uses a tier."""
+class ClaimRemoval:
+    """This program's claim disappeared between two times, in seconds since the epoch."""
 
-    user: str
-    host: str
-    pid: int
-    started: float
-    """The process's start time in epoch seconds, which guards against pid reuse; 0 if unknown."""
-    since: str
-    """When the program claimed the tier, in ISO 8601 with the time zone."""
-
-    @classmethod
-    def this_program(cls) -> TierOwner:
-        try:
-            user = getpass.getuser()
-        except (OSError, KeyError, ImportError):
-            user = str(os.getuid())
-        since = datetime.now().astimezone().isoformat(timespec="seconds")
-        return cls(user, socket.gethostname(), os.getpid(), started_at(os.getpid()) or 0.0, since)
-
-    @classmethod
-    def parse(cls, text: str) -> TierOwner | None:
-        try:
-            item = json.loads(text)
-            owner = cls(item["user"], item["host"], item["pid"], item["started"], item["since"])
-        except (ValueError, KeyError, TypeError, RecursionError):
-            return None
-        texts = (owner.user, owner.host, owner.since)
-        numbers = type(owner.pid) is int and type(owner.started) in (int, float)
-        if not numbers or not all(isinstance(one, str) for one in texts):
-            return None
-        return owner
-
-    @property
-    def on_this_machine(self) -> bool:
-        return self.host == socket.gethostname()
-
-    @property
-    def is_this_program(self) -> bool:
-        return self.on_this_machine and self.pid == os.getpid() and not self.has_exited
-
-    @property
-    def has_exited(self) -> bool:
-        """Whether the program has certainly ended, which can be known only on its own machine."""
-        if not self.on_this_machine:
-            return False
-        try:
-            started = started_at(self.pid)
-        except ProcessLookupError:
-            return True
-        if not started or not self.started:
-            return False  # the system doesn't say
-        return abs(started - self.started) > _START_TIME_TOLERANCE_S
-
-    def __str__(self) -> str:
-        return printable_line(f"{self.user}@{self.host}, pid {self.pid}, since {self.since}")
+    last_seen_at: float
+    missed_at: float
+    taken_by: TierOwner | None
+    """The program that had claimed the tier by then."""
 
 
 def _tier_in_use_error(tier: str, owner: TierOwner | None) -> LeaseHeldError:
     whom = str(owner) if owner is not None else "an unidentified program"
     text = f"tier {tier} of this cluster is in use by another confman-tui ({whom}): wait for it, or use another tier"
-    if owner is None or not owner.on_this_machine:
-        text += "; if it no longer runs, `confman-tui clean` removes what it left"
+    if owner is None or not (owner.on_this_machine or owner.may_expire):
+        text += "; if it no longer runs, `confman-tui clean --force` removes what it left"
     return LeaseHeldError(text)
 
 
@@ -145,50 +94,63 @@ class _FileLock:
 
 
 class TierLease:
-    """This program's claim to one tier of one cluster."""
+    """This program's claim to one tier of one cluster, which is renewed until it is released."""
 
-    def __init__(self, tier: str, key: str, lock: _FileLock) -> None:
+    def __init__(
+        self, client: ClusterClient, leader_of: LeaderGetter, tier: str, owner: TierOwner, lock: _FileLock
+    ) -> None:
         self.namespace = owner_namespace(tier)
-        self._key = key
-        self._lock = lock
+        self.removals: list[ClaimRemoval] = []
+        self.on_removal: Callable[[], None] = lambda: None
+        self._client, self._leader_of, self._tier, self._owner, self._lock = client, leader_of, tier, owner, lock
+        self._key = f"owner-{secrets.token_hex(6)}"
+        self._renewal_key = f"{self._key}-renewed"
+        self._renewals = 0
+        self._seen_at = now()
+        self._taken_by: TierOwner | None = None
+        self._busy = asyncio.Lock()
+        self._renewing: asyncio.Task[None] | None = None
 
     @classmethod
     async def acquire(
-        cls, client: ClusterClient, leader_of: LeaderGetter, nodes: Sequence[str], tier: str, folder: Path
+        cls,
+        client: ClusterClient,
+        leader_of: LeaderGetter,
+        nodes: Sequence[str],
+        tier: str,
+        folder: Path,
+        say: Callable[[str], None] = lambda _: None,
     ) -> TierLease:
         """Claim a tier. Programs with the same ``nodes`` share a lock file in ``folder``, which must exist. Raises
         LeaseHeldError if the tier is in use, and ClusterError if writes fail or the credentials are rejected."""
         me = TierOwner.this_program()
         cluster = blake2b("\n".join(sorted(nodes)).encode(), digest_size=8).hexdigest()
         lock = _FileLock.acquire(folder / f"lease-{cluster}-{tier}.lock", tier, me)
-        lease = cls(tier, f"owner-{secrets.token_hex(6)}", lock)
+        lease = cls(client, leader_of, tier, me, lock)
         try:
-            await lease._claim(client, LeaderRequests(leader_of), tier, me)
+            await lease._claim(LeaderRequests(leader_of), say)
         except BaseException:
             lease.release_local_lock()
             raise
+        lease._renewing = asyncio.create_task(lease._renew_regularly())
         return lease
 
-    async def _claim(self, client: ClusterClient, requests: LeaderRequests, tier: str, owner: TierOwner) -> None:
-        space, key = self.namespace, self._key
+    async def _claim(self, requests: LeaderRequests, say: Callable[[str], None]) -> None:
+        client = self._client
         if client.system.facts.ignores_case:
             paths = [one.path for one in await requests.run_on_leader(client.list_namespaces)]
-            for name in case_collisions(paths, tier):
+            for name in case_collisions(paths, self._tier):
                 raise LeaseHeldError(
                     f"the cluster has a namespace {printable_line(name)} of others, which it takes "
                     f"for {name.lower()}, since "
                     "it ignores case: rename it, or use another tier"
                 )
-        await self._check_no_other_claims(client, requests, tier)
-        text = json.dumps(asdict(owner))
+        await self._remove_dead_claims(requests, say)
         try:
-            await requests.run_on_leader(
-                lambda leader: client.put_namespace(leader, space, f"in use by {owner}", str(owner))
-            )
-            await requests.run_on_leader(lambda leader: client.put_entry(leader, space, key, text))
+            await self._write_claim(requests)
             # If two programs came this far at the same time, the one that wrote later sees the other here. If each sees
             # the other, both give up, which is better than both staying.
-            await self._check_no_other_claims(client, requests, tier)
+            await self._remove_dead_claims(requests)
         except BaseException as error:
             stopped = isinstance(error, asyncio.CancelledError)
             with contextlib.suppress(ClusterError, TimeoutError):
@@ -196,29 +158,91 @@ class TierLease:
                     await self._delete_own_claim(client, requests)
             raise
 
-    async def _check_no_other_claims(self, client: ClusterClient, requests: LeaderRequests, tier: str) -> None:
-        for entry, owner in await requests.run_on_leader(lambda leader: _list_claims(client, leader, self.namespace)):
-            if entry.key == self._key:
-                continue
+    async def _write_claim(self, requests: LeaderRequests) -> None:
+        client, space, owner = self._client, self.namespace, self._owner
+        await requests.run_on_leader(
+            lambda leader: client.put_namespace(leader, space, f"in use by {owner}", str(owner))
+        )
+        text = json.dumps(asdict(owner))
+        await requests.run_on_leader(lambda leader: client.put_entry(leader, space, self._key, text))
+        self._seen_at = now()
+
+    async def _other_claims(self, requests: LeaderRequests) -> dict[str, TierOwner | None]:
+        found = await requests.run_on_leader(lambda leader: list_claims(self._client, leader, self._tier))
+        return {entry.key: owner for entry, owner in found if entry.key not in (self._key, self._renewal_key)}
+
+    async def _remove_dead_claims(self, requests: LeaderRequests, say: Callable[[str], None] | None = None) -> None:
+        """Raise LeaseHeldError if another claim may be alive. With ``say``, wait to see whether such claims expire."""
+        others, expired = await self._other_claims(requests), set[TierOwner]()
+        if say is not None and any(owner and owner.may_expire for owner in others.values()):
+            expired = await expired_owners(self._client, requests, [self._tier], say)
+            others = await self._other_claims(requests)
+        for owner in others.values():
             # A claim of this same program is from before it lost the cluster; it holds the lock on this machine by now.
-            if owner is None or not (owner.has_exited or owner.is_this_program):
-                raise _tier_in_use_error(tier, owner)
-            await self._delete_claim(client, requests, entry.key)
+            if owner is None or not (owner in expired or owner.has_exited or owner.is_this_program):
+                raise _tier_in_use_error(self._tier, owner)
+        for key in others:
+            await self._delete_claim(self._client, requests, key)
+
+    async def _renew_regularly(self) -> None:
+        while True:
+            await asyncio.sleep(claims.RENEW_EVERY_S)
+            with contextlib.suppress(ClusterError):  # the run reports why requests fail
+                await self._renew(LeaderRequests(self._leader_of))
+
+    async def _renew(self, requests: LeaderRequests) -> None:
+        async with self._busy:
+            await self._look_for_claim(requests)
+            if self._taken_by is None:
+                self._renewals += 1
+                text = json.dumps({**asdict(self._owner), "renewals": self._renewals})
+                await requests.run_on_leader(
+                    lambda leader: self._client.put_entry(leader, self.namespace, self._renewal_key, text)
+                )
+
+    async def _look_for_claim(self, requests: LeaderRequests) -> None:
+        """Record it if the claim is gone, and claim the tier again unless another program has."""
+        asked_at = now()
+        if await requests.run_on_leader(lambda leader: self._client.get_entry(leader, self.namespace, self._key)):
+            self._seen_at, self._taken_by = asked_at, None
+            return
+        others = (await self._other_claims(requests)).values()
+        self._taken_by = next((owner for owner in others if owner and not owner.has_exited), None)
+        if not self.removals or self.removals[-1].last_seen_at != self._seen_at:
+            self.removals.append(ClaimRemoval(self._seen_at, now(), self._taken_by))
+            self.on_removal()
+        if self._taken_by is None:
+            await self._write_claim(requests)
+
+    async def check(self) -> None:
+        """Bring ``removals`` up to date, if the cluster responds in time."""
+        with contextlib.suppress(ClusterError, TimeoutError):
+            async with asyncio.timeout(_RELEASE_TIMEOUT_S), self._busy:
+                await self._look_for_claim(LeaderRequests(self._leader_of))
+
+    async def require_not_taken(self) -> None:
+        """Raise LeaseHeldError if another program has the tier now, so that its keys are no longer ours to change."""
+        if self._taken_by is not None or now() - self._seen_at > 2 * claims.RENEW_EVERY_S:
+            await self.check()
+        if self._taken_by is not None:
+            raise _tier_in_use_error(self._tier, self._taken_by)
 
     async def _delete_claim(self, client: ClusterClient, requests: LeaderRequests, key: str) -> None:
         await requests.run_on_leader(lambda leader: client.delete_entry(leader, self.namespace, key))
 
     async def _delete_own_claim(self, client: ClusterClient, requests: LeaderRequests) -> None:
         await self._delete_claim(client, requests, self._key)
+        if self._renewals:
+            await self._delete_claim(client, requests, self._renewal_key)
         if not await requests.run_on_leader(lambda leader: client.list_entries(leader, self.namespace)):
             await requests.run_on_leader(lambda leader: client.delete_namespace(leader, self.namespace))
 
     async def release(
         self, client: ClusterClient, leader_of: LeaderGetter, *, timeout_s: float = _RELEASE_TIMEOUT_S
     ) -> bool:
-        """Release the tier; return False if the claim stays on the cluster, where it blocks only other machines."""
+        """Release the tier; return False if the claim stays on the cluster, where it will expire."""
         try:
-            async with asyncio.timeout(timeout_s):
+            async with asyncio.timeout(timeout_s), self._busy:  # a renewal in flight must not outlast the deletion
                 await self._delete_own_claim(client, LeaderRequests(leader_of, stall_timeout_s=_RELEASE_RETRY_FOR_S))
         except (ClusterError, TimeoutError):
             return False
@@ -227,19 +251,7 @@ class TierLease:
         return True
 
     def release_local_lock(self) -> None:
+        """Stop renewing, and free the tier on this machine."""
+        if self._renewing is not None:
+            self._renewing.cancel()
         self._lock.release()
-
-
-async def _list_claims(client: ClusterClient, node: str, namespace: str) -> list[tuple[Entry, TierOwner | None]]:
-    """Return each claim in the namespace as (key-value entry, its owner); the owner is None if it can't be parsed."""
-    return [(entry, TierOwner.parse(entry.value)) for entry in await client.list_entries(node, namespace)]
-
-
-async def tier_owners(client: ClusterClient, node: str, tiers: Sequence[str]) -> dict[str, TierOwner]:
-    """Return the current owner of each claimed tier. Programs on other machines are assumed to be running."""
-    found: dict[str, TierOwner] = {}
-    for tier in tiers:
-        for _, owner in await _list_claims(client, node, owner_namespace(tier)):
-            if owner is not None and not owner.has_exited and (tier not in found or found[tier].is_this_program):
-                found[tier] = owner
-    return found

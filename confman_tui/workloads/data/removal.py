@@ -8,7 +8,7 @@ import contextlib
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass
 
-from confman_tui.clients.client import ClusterClient
+from confman_tui.clients.client import OWNER_LOCK_NAMESPACES, ClusterClient
 from confman_tui.clients.errors import DeniedError
 from confman_tui.clients.leader_requests import LeaderGetter, LeaderRequests, ProgressCallback, StoppedError
 from confman_tui.cluster.states import ClusterView
@@ -22,7 +22,7 @@ from confman_tui.settings.tiers import (
     workload_namespaces,
 )
 from confman_tui.systems.interface import Entry, ForwardsReads
-from confman_tui.workloads.data.lease import TierOwner, tier_owners
+from confman_tui.workloads.data.claims import TierOwner, tier_owners
 from confman_tui.workloads.streams.lease_registry import revoke_registered
 
 MAX_PASSES = 5
@@ -55,15 +55,16 @@ class DataInventory:
     unclaimed_namespaces: tuple[str, ...]
     """The benchmark's namespaces that no other program is known to use, sorted by name."""
     used_tiers: tuple[UsedTier, ...]
-    """Tiers that other programs have claimed. Those claimed from other machines may also be listed as unclaimed."""
+    """Tiers that other programs have claimed. With ``force`` their namespaces are listed as unclaimed too."""
 
 
-async def take_inventory(client: ClusterClient, node: str, *, ignore_remote_claims: bool = True) -> DataInventory:
+async def take_inventory(
+    client: ClusterClient, node: str, *, expired: Collection[TierOwner] = (), force: bool = False
+) -> DataInventory:
     """Find the benchmark's data on the cluster, and who uses it.
 
-    This process's namespaces count as unclaimed. ``bench-probe`` and ``bench-registers`` are included if they have a
-    key, because keys can exist without their namespace. With ``ignore_remote_claims``, tiers claimed from another
-    machine count as unclaimed too: only the user knows whether that program still runs."""
+    The namespaces of this process and of the ``expired`` owners count as unclaimed. ``bench-probe`` and
+    ``bench-registers`` are included if they have a key, because keys can exist without their namespace."""
     paths = {namespace.path for namespace in await client.list_namespaces(node)}
     found = {path for path in paths if is_benchmark_namespace(path)}
     namesakes = {path.lower() for path in paths - found} if client.system.facts.ignores_case else set()
@@ -71,12 +72,12 @@ async def take_inventory(client: ClusterClient, node: str, *, ignore_remote_clai
         if shared not in found | namesakes and await client.list_entries(node, shared, first=1):
             found.add(shared)
     used, free = [], set(found)
-    for tier, owner in (await tier_owners(client, node, tuple(TIERS))).items():
+    for tier, owner in (await tier_owners(client, node, tuple(TIERS), expired)).items():
         if owner.is_this_program:
             continue
         of_tier = {*namespaces_of(TIERS[tier]), *workload_namespaces(tier), owner_namespace(tier)}
         used.append(UsedTier(tier, owner, tuple(sorted(found & of_tier))))
-        if owner.on_this_machine or not ignore_remote_claims:
+        if not force:
             free -= {*of_tier, *SHARED_NAMESPACES}
     count = len(paths - found) if client.system.facts.has_namespaces else 0
     others = f"{count:,} namespace{'s' if count != 1 else ''}" if count else ""
@@ -99,7 +100,8 @@ def tiers_in_use_lines(inventory: DataInventory) -> list[str]:
         count = len(used.namespaces)
         some = "1 namespace" if count == 1 else f"{count} namespaces"
         names = f" ({', '.join(used.namespaces)})" if used.namespaces else ""
-        word = "in use" if used.owner.on_this_machine else "claimed from another machine, in use or not"
+        is_known = used.owner.on_this_machine or used.owner.may_expire
+        word = "in use" if is_known else "claimed from another machine by an earlier version, in use or not"
         lines.append(f"tier {used.tier}: {some} {word}, by {used.owner}{names}")
     return lines
 
@@ -108,7 +110,7 @@ def nothing_to_remove_text(inventory: DataInventory, tier: str | None) -> str:
     """Explain why there is nothing to remove. ``tier`` is the requested tier's name; None means all tiers."""
     of = f" of tier {tier}" if tier is not None else ""
     if any(used.namespaces for used in inventory.used_tiers):
-        return f"nothing to remove: all that the cluster holds of confman-tui{of} is in use"
+        return f"nothing to remove: all that the cluster holds of confman-tui{of} is in use (--force removes it too)"
     others = f", only {inventory.other_data_text} of others" if inventory.other_data_text else ""
     return f"nothing to remove: the cluster holds nothing of confman-tui's{of}{others}"
 
@@ -155,7 +157,10 @@ async def remove_namespaces(
     at_once = 1 if client.key_by_key else client.concurrency  # the keys of each are deleted concurrently
     progress(0, total)
     with contextlib.suppress(StoppedError):
-        await requests.for_each(namespaces, delete, at_once)
+        # Claims go first: a run that still uses the keys must find its claim gone by the time it misses them.
+        claims = [name for name in namespaces if name in OWNER_LOCK_NAMESPACES]
+        await requests.for_each(claims, delete, at_once)
+        await requests.for_each((name for name in namespaces if name not in claims), delete, at_once)
         await asyncio.sleep(_RECHECK_DELAY_S)
         await requests.for_each(namespaces, empty, at_once)
 

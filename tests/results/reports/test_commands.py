@@ -8,6 +8,7 @@ from xml.etree import ElementTree
 
 import pytest
 
+from confman_tui.cli import main
 from confman_tui.core.errors import UsageError
 from confman_tui.presentation.commands.report import run_report
 from confman_tui.presentation.reports.writing import STEP_SUMMARY_VARIABLE, write_reports_for_own_runs
@@ -52,6 +53,44 @@ def test_the_others_go_to_stdout_or_where_a_person_says(tmp_path):
         report(tmp_path, "one", "--format", "junit", "-o", str(tmp_path / "x.xml")) == f"report: {tmp_path / 'x.xml'}"
     )
     assert (tmp_path / "x.xml").read_text(encoding="utf-8").startswith("<?xml")
+
+
+@pytest.mark.parametrize(
+    ("name", "flags", "start"),
+    [
+        ("x.MD", [], "## write-10u"),
+        ("junit.xml", [], "<?xml"),
+        ("x.htm", [], "<!doctype html>"),
+        ("x.md", ["--format", "junit"], "<?xml"),
+    ],
+)
+def test_the_files_name_chooses_the_format_unless_a_flag_does(tmp_path, name, flags, start):
+    keep(tmp_path, "one")
+    report(tmp_path, "one", "-o", str(tmp_path / name), *flags)
+    assert (tmp_path / name).read_text(encoding="utf-8").startswith(start)
+
+
+@pytest.mark.parametrize(("name", "is_told"), [("x.pdf", True), ("x.html", False)])
+def test_html_under_another_name_is_pointed_out(tmp_path, capsys, name, is_told):
+    keep(tmp_path, "one")
+    assert main(["report", "one", "--output-dir", str(tmp_path), "-o", str(tmp_path / name)]) == 0
+    assert ("is HTML; --format" in capsys.readouterr().err) == is_told
+
+
+def test_an_export_takes_its_format_from_the_name_too():
+    assert resolve("export", {"output": "run.jsonl"}, {}).settings.format == "history"
+    assert resolve("export", {"output": "run.md"}, {}).settings.format is None
+
+
+def test_a_report_after_the_runs_goes_to_the_named_file_with_all_of_them(tmp_path):
+    for name in ("one", "two"):
+        keep(tmp_path, name, writer_pid=os.getpid())
+    file = tmp_path / "new" / "junit.xml"
+    formats = resolve("bench", {"headless": True, "report": [str(file)]}, {}).settings.reports
+    assert list(write_reports_for_own_runs(tmp_path, formats, START - 1, {})) == [f"report: {file}"]
+    assert len(ElementTree.parse(file).findall("testsuite")) == 2
+    with pytest.raises(UsageError, match=r"ends in \.html, \.md or \.xml"):
+        resolve("bench", {"headless": True, "report": ["x.pdf"]}, {})
 
 
 def test_markdown_is_appended_to_the_jobs_summary(tmp_path, monkeypatch):

@@ -14,11 +14,13 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from confman_tui.clients.leader_requests import LeaderRequests
 from confman_tui.settings.tiers import PROBE_NAMESPACE, owner_namespace
+from confman_tui.workloads.data import claims, removal
 from confman_tui.workloads.data import lease as lease_module
-from confman_tui.workloads.data import removal
+from confman_tui.workloads.data.claims import expired_owners
 from confman_tui.workloads.data.lease import LeaseHeldError, TierLease, TierOwner, tier_owners
-from tests.support.waiting import DEADLINE_S
+from tests.support.waiting import DEADLINE_S, until
 from tests.support.watched_cluster import watched_client
 
 ROOT = Path(__file__).parents[3]
@@ -119,22 +121,76 @@ async def test_a_killed_programs_lease_is_a_leftover(demo, tmp_path):
         assert (await removal.take_inventory(client, leader)).unclaimed_namespaces == ()
 
 
-async def test_a_program_of_another_machine_is_refused_with_a_way_out(demo, tmp_path):
+async def test_an_earlier_version_on_another_machine_is_refused_with_a_way_out(demo, tmp_path):
     async with watched_client(demo.urls) as (client, watch):
         leader = watch.leader()
         assert leader is not None
-        far = replace(TierOwner.this_program(), user="ann", host="far-away", pid=17)
+        far = asdict(replace(TierOwner.this_program(), user="ann", host="far-away", pid=17))
+        del far["process_table"]
         space = owner_namespace("small")
         await client.put_namespace(leader, space)
-        await client.put_entry(leader, space, "owner-1", json.dumps(asdict(far)))
-        with pytest.raises(LeaseHeldError, match=r"ann@far-away, pid 17, .*`confman-tui clean`"):
+        await client.put_entry(leader, space, "owner-1", json.dumps(far))
+        with pytest.raises(LeaseHeldError, match=r"ann@far-away, pid 17, .*`confman-tui clean --force`"):
             await TierLease.acquire(client, watch.leader, demo.urls, "small", tmp_path)
-        assert (await removal.take_inventory(client, leader, ignore_remote_claims=False)).unclaimed_namespaces == ()
-        assert (await removal.take_inventory(client, leader)).unclaimed_namespaces == (space,)
+        assert (await removal.take_inventory(client, leader)).unclaimed_namespaces == ()
+        assert (await removal.take_inventory(client, leader, force=True)).unclaimed_namespaces == (space,)
         await removal.remove_namespaces(client, watch.leader, (space,), lambda *_: None, asyncio.Event())
         await (await TierLease.acquire(client, watch.leader, demo.urls, "small", tmp_path)).release(
             client, watch.leader
         )
+
+
+async def acquire_in_a_container(client, watch, folder, monkeypatch):
+    """The owner has this machine's name, and a pid that means nothing here."""
+    boxed = replace(TierOwner.this_program(), pid=-1, process_table="another")
+    (folder / "box").mkdir()
+    with monkeypatch.context() as patch:
+        patch.setattr(TierOwner, "this_program", lambda: boxed)
+        return boxed, await TierLease.acquire(client, watch.leader, ["box"], "small", folder / "box")
+
+
+async def test_a_claim_from_another_container_lives_while_it_is_renewed(demo, tmp_path, monkeypatch):
+    monkeypatch.setattr(claims, "RENEW_EVERY_S", 0.05)
+    async with watched_client(demo.urls) as (client, watch):
+        boxed, theirs = await acquire_in_a_container(client, watch, tmp_path, monkeypatch)
+        with pytest.raises(LeaseHeldError, match=r"pid -1, .*use another tier$"):
+            await TierLease.acquire(client, watch.leader, demo.urls, "small", tmp_path)
+        assert await expired_owners(client, LeaderRequests(watch.leader), ["small"]) == set()
+        assert (await removal.take_inventory(client, watch.leader())).unclaimed_namespaces == ()
+        assert theirs.removals == []
+
+        async with theirs._busy:  # as if killed between two renewals
+            theirs.release_local_lock()
+        monkeypatch.setattr(claims, "EXPIRY_S", 0.5)
+        expired = await expired_owners(client, LeaderRequests(watch.leader), ["small"])
+        assert expired == {boxed}
+        inventory = await removal.take_inventory(client, watch.leader(), expired=expired)
+        assert inventory.unclaimed_namespaces == (owner_namespace("small"),)
+        mine = await TierLease.acquire(client, watch.leader, demo.urls, "small", tmp_path)
+
+        # The first one was only frozen: it learns who has the tier, and leaves its keys alone.
+        await theirs.check()
+        assert [one.taken_by.pid for one in theirs.removals] == [os.getpid()]
+        with pytest.raises(LeaseHeldError):
+            await theirs.require_not_taken()
+        await until(lambda: mine._renewals > 1)
+        assert await mine.release(client, watch.leader)
+        assert not await present(client, watch, "small")
+
+
+async def test_renewals_do_not_hide_a_removed_claim_and_claim_the_tier_again(demo, tmp_path, monkeypatch):
+    monkeypatch.setattr(claims, "RENEW_EVERY_S", 0.05)
+    async with watched_client(demo.urls) as (client, watch):
+        mine = await TierLease.acquire(client, watch.leader, demo.urls, "small", tmp_path)
+        await until(lambda: mine._renewals > 1)
+        await client.delete_namespace(watch.leader(), owner_namespace("small"))
+        await until(lambda: mine.removals)
+        await mine.check()
+        await mine.require_not_taken()
+        assert [one.taken_by for one in mine.removals] == [None]
+        assert set(await tier_owners(client, watch.leader(), ["small"])) == {"small"}
+        assert await mine.release(client, watch.leader)
+        assert not await present(client, watch, "small")
 
 
 async def test_an_unreadable_claim_is_respected(demo, tmp_path):
@@ -200,6 +256,8 @@ def test_an_owner_is_known_by_its_process_and_not_by_its_pid_alone():
     assert replace(me, pid=-1).has_exited
     far = replace(me, host="far-away", pid=free)
     assert not far.has_exited
+    assert not replace(me, pid=free, process_table="of another container").has_exited
+    assert not replace(me, process_table="of another container").is_this_program
     assert str(os.getpid()) in str(me)
 
 

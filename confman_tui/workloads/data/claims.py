@@ -1,0 +1,150 @@
+"""Who has claimed a tier, and whether that program still runs. A claim is alive while it is renewed. Only a program
+that shares the owner's process table can tell sooner: containers may share a host name, but have their own pids."""
+
+from __future__ import annotations
+
+import asyncio
+import getpass
+import json
+import os
+import socket
+from collections.abc import Callable, Collection, Sequence
+from dataclasses import dataclass
+from datetime import datetime
+from pathlib import Path
+from typing import Final
+
+from confman_tui.clients.client import ClusterClient
+from confman_tui.clients.http_failures import printable_line
+from confman_tui.clients.leader_requests import LeaderRequests
+from confman_tui.core.processes import started_at
+from confman_tui.settings.tiers import owner_namespace
+from confman_tui.systems.interface import Entry
+
+RENEW_EVERY_S = 5.0
+EXPIRY_S = 20.0
+"""A claim has expired once it was watched for this long without a change. No clocks of two machines are compared."""
+_WATCH_EVERY_S = 0.5
+_START_TIME_TOLERANCE_S: Final = 2.0
+"""Process start times that differ by less are equal: their resolution is 10 ms, and the wall clock may be adjusted."""
+
+
+def _process_table() -> str:
+    """Return a name that only programs share which see the same processes under the same pids."""
+    try:
+        boot = Path("/proc/sys/kernel/random/boot_id").read_text(encoding="ascii").strip()
+        return f"{boot} {Path('/proc/self/ns/pid').readlink()} {os.getuid()}"
+    except OSError:
+        return f"started {started_at(1)} {os.getuid()}"  # without /proc there are no pid namespaces
+
+
+@dataclass(frozen=True, slots=True)
+class TierOwner:
+    """A program that uses a tier."""
+
+    user: str
+    host: str
+    pid: int
+    started: float
+    """The process's start time in epoch seconds, which guards against pid reuse; 0 if unknown."""
+    since: str
+    """When the program claimed the tier, in ISO 8601 with the time zone."""
+    process_table: str = ""
+    """Empty in the claims of 0.5.0 and earlier, which are not renewed and so never expire."""
+
+    @classmethod
+    def this_program(cls) -> TierOwner:
+        try:
+            user = getpass.getuser()
+        except (OSError, KeyError, ImportError):
+            user = str(os.getuid())
+        since = datetime.now().astimezone().isoformat(timespec="seconds")
+        return cls(user, socket.gethostname(), os.getpid(), started_at(os.getpid()) or 0.0, since, _process_table())
+
+    @classmethod
+    def parse(cls, text: str) -> TierOwner | None:
+        try:
+            item = json.loads(text)
+            owner = cls(
+                item["user"], item["host"], item["pid"], item["started"], item["since"], item.get("process_table", "")
+            )
+        except (ValueError, KeyError, TypeError, RecursionError):
+            return None
+        texts = (owner.user, owner.host, owner.since, owner.process_table)
+        numbers = type(owner.pid) is int and type(owner.started) in (int, float)
+        if not numbers or not all(isinstance(one, str) for one in texts):
+            return None
+        return owner
+
+    @property
+    def on_this_machine(self) -> bool:
+        """Whether the owner's pid means the same process here."""
+        return self.host == socket.gethostname() and self.process_table in ("", _process_table())
+
+    @property
+    def may_expire(self) -> bool:
+        """Whether only its renewals tell that the program runs."""
+        return bool(self.process_table) and not self.on_this_machine
+
+    @property
+    def is_this_program(self) -> bool:
+        return self.on_this_machine and self.pid == os.getpid() and not self.has_exited
+
+    @property
+    def has_exited(self) -> bool:
+        """Whether the program has certainly ended, which can be known only on its own machine."""
+        if not self.on_this_machine:
+            return False
+        try:
+            started = started_at(self.pid)
+        except ProcessLookupError:
+            return True
+        if not started or not self.started:
+            return False  # the system doesn't say
+        return abs(started - self.started) > _START_TIME_TOLERANCE_S
+
+    def __str__(self) -> str:
+        return printable_line(f"{self.user}@{self.host}, pid {self.pid}, since {self.since}")
+
+
+async def list_claims(client: ClusterClient, node: str, tier: str) -> list[tuple[Entry, TierOwner | None]]:
+    """Return the entries of the tier's claims and renewals, each with its owner; None if it can't be parsed."""
+    return [(entry, TierOwner.parse(entry.value)) for entry in await client.list_entries(node, owner_namespace(tier))]
+
+
+async def tier_owners(
+    client: ClusterClient, node: str, tiers: Sequence[str], expired: Collection[TierOwner] = ()
+) -> dict[str, TierOwner]:
+    """Return the owner of each claimed tier. One that can't be seen counts as running unless ``expired``."""
+    found: dict[str, TierOwner] = {}
+    for tier in tiers:
+        for _, owner in await list_claims(client, node, tier):
+            if owner is None or owner.has_exited or owner in expired:
+                continue
+            if tier not in found or found[tier].is_this_program:
+                found[tier] = owner
+    return found
+
+
+async def expired_owners(
+    client: ClusterClient, requests: LeaderRequests, tiers: Sequence[str], say: Callable[[str], None] = lambda _: None
+) -> set[TierOwner]:
+    """Watch the claims that may expire until each is renewed or `EXPIRY_S` have passed; return the owners of the rest.
+    Time in which the cluster does not respond is not counted, because nobody can renew then."""
+
+    async def entries() -> set[tuple[TierOwner, str]]:
+        async def read(leader: str) -> list[tuple[Entry, TierOwner | None]]:
+            return [claim for tier in tiers for claim in await list_claims(client, leader, tier)]
+
+        return {(owner, one.value) for one, owner in await requests.run_on_leader(read) if owner and owner.may_expire}
+
+    first = await entries()
+    silent = {owner for owner, _ in first}
+    for owner in silent:
+        say(f"waiting up to {EXPIRY_S:g} s to see whether {owner} still renews its claim")
+    for _ in range(round(EXPIRY_S / _WATCH_EVERY_S)):
+        if not silent:
+            break
+        await asyncio.sleep(_WATCH_EVERY_S)
+        silent -= {owner for owner, _ in await entries() ^ first}
+    return silent
