@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 
 from confman_tui.cluster.fault_command import FaultCommand as FaultCommand
+from confman_tui.cluster.unobserved import Blindness
 from confman_tui.settings.fault_kinds import FaultKind as FaultKind
 
 BY_USER = "you"
@@ -42,7 +43,17 @@ class DowntimeKind(StrEnum):
     """There was a leader, and writes were answered with errors."""
     SLOW = "slow"
     """There was a leader, and writes were acknowledged late or timed out. They may have been applied all the same."""
+    UNREACHABLE = "unreachable"
+    """No member responded, so it is not known whether the cluster served others."""
+    LEADER_UNREACHABLE = "leader_unreachable"
+    """The leader did not respond, while the other members went on following it."""
 
+
+_LEADERLESS_TEXTS = {
+    DowntimeKind.NO_LEADER: "no leader",
+    DowntimeKind.UNREACHABLE: Blindness.UNREACHABLE.text,
+    DowntimeKind.LEADER_UNREACHABLE: "the leader did not respond",
+}
 
 _TIMEOUT_FACTOR_TO_TRY = 5
 
@@ -60,9 +71,14 @@ class DowntimeReason:
     """Whether only a few slow acknowledgements separate this downtime from the one before: both are one event."""
 
     @property
+    def had_leader(self) -> bool:
+        """Whether a leader was seen while the writes failed."""
+        return self.kind not in _LEADERLESS_TEXTS
+
+    @property
     def text(self) -> str:
-        if self.kind is DowntimeKind.NO_LEADER:
-            return "no leader"
+        if not self.had_leader:
+            return _LEADERLESS_TEXTS[self.kind]
         slow = f"slower than the timeout of {self.timeout_s:g} s" if self.timeout_s else "slow"
         what = f"writes were {slow if self.kind is DowntimeKind.SLOW else 'refused'}"
         return f"no leader at first, then {what}" if self.after_election else what

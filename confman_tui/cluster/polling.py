@@ -95,6 +95,8 @@ def _poll_from_status(node: str, sent: float, received: float, said: Status) -> 
         identity=said.identity,
         learner=said.learner,
         proxy=said.proxy,
+        reaches_members=said.reaches_members,
+        intended_voters=said.intended_voters,
     )
 
 

@@ -9,6 +9,7 @@ from enum import StrEnum
 
 from confman_tui.clients.poll_kind import PollKind as PollKind
 from confman_tui.cluster.membership import Membership
+from confman_tui.cluster.unobserved import Blindness
 from confman_tui.core.quorum import quorum_of
 from confman_tui.systems.vitals import Vitals
 
@@ -86,6 +87,15 @@ class Poll:
     """Whether the poll failed because a node of a different cluster responded."""
     pause_s: float = 0.0
     """After a refusal: how long the node will not be polled."""
+    reaches_members: bool = True
+    """False for a proxy that responds, but gets no response from any member."""
+    intended_voters: int | None = None
+    """How many voters the cluster is configured to have, if the node says."""
+
+    @property
+    def reached_member(self) -> bool:
+        """Whether the poll is evidence about the cluster: a member responded, itself or through a proxy."""
+        return self.kind is PollKind.ANSWER and self.reaches_members
 
 
 class NodeState(StrEnum):
@@ -148,6 +158,9 @@ UNREACHABLE_STATES = frozenset({NodeState.REFUSED, NodeState.SILENT})
 ALARMING_STATES = FAILED_STATES | {NodeState.STALE_LEADER}
 """States shown as an alarm: the node failed, or claims to lead but does not."""
 _NON_SERVING_STATES = frozenset({NodeState.LEARNER, NodeState.REMOVED})
+_LEADERLESS_STATES = frozenset(
+    {NodeState.NOT_READY, NodeState.ELECTED, NodeState.FORMER_LEADER, NodeState.STALE_LEADER}
+)
 
 STATE_TEXT: dict[NodeState, str] = {
     NodeState.UNKNOWN: "unknown",
@@ -189,6 +202,13 @@ class NodeView:
     """The last error, until the node responds again."""
     other_cluster: bool = False
     """Whether the last poll reached a node of a different cluster."""
+    reaches_members: bool = True
+    """False for a proxy that responds, but gets no response from any member."""
+
+    @property
+    def is_evidence(self) -> bool:
+        """Whether its state is what a member has reported."""
+        return self.state not in NO_RESPONSE_STATES and self.state not in REFUSAL_STATES and self.reaches_members
 
     @property
     def only_refused(self) -> bool:
@@ -234,6 +254,18 @@ class ClusterView:
         return self.leader is None and self.majority_refuses
 
     @property
+    def blindness(self) -> Blindness | None:
+        """Why nothing is known of the cluster now; None if a member responds, or some node was not polled yet."""
+        if any(view.is_evidence or view.state is NodeState.UNKNOWN for view in self.nodes):
+            return None
+        return Blindness.REFUSED if any(view.state in REFUSAL_STATES for view in self.nodes) else Blindness.UNREACHABLE
+
+    @property
+    def member_lacks_leader(self) -> bool:
+        """Whether no leader is known, and a member says so. One that follows a leader we can't reach does not."""
+        return self.leader is None and any(one.is_evidence and one.state in _LEADERLESS_STATES for one in self.nodes)
+
+    @property
     def last_change_at(self) -> float:
         """When the leader or any node's state last changed."""
         return max((self.leader_since or 0.0, *(view.since or 0.0 for view in self.nodes)))
@@ -271,6 +303,8 @@ class ClusterView:
     def why_no_leader(self) -> str:
         if self.leader_is_hidden:
             return "the leader is unknown, because the nodes refuse the polls"
+        if self.blindness is Blindness.UNREACHABLE:
+            return "the cluster is unreachable from here"
         return (
             "no node leads"
             if self.unconfigured_leader is None

@@ -52,7 +52,7 @@ class ViewMachine:
     def _change_detection_key(self) -> tuple[object, ...]:
         known = self._record
         views = (node.view for node in known.nodes.values())
-        return known.membership, known.leader, known.term, *((view.state, view.term) for view in views)
+        return known.membership, known.leader, known.term, *((one.state, one.term, one.is_evidence) for one in views)
 
     @property
     def membership(self) -> Membership:
@@ -171,6 +171,7 @@ class ViewMachine:
                 last_answer=poll.sent,
                 detail=poll.detail,
                 other_cluster=False,
+                reaches_members=poll.reaches_members,
             )
             if before in FAILED_STATES:
                 self._emit_fact(FactKind.NODE_BACK, poll, uncertainty_s, node.url, poll.term)

@@ -1,4 +1,5 @@
-"""Sums up what monitoring has seen: the leader, the elections by cause, the time without a leader. No I/O."""
+"""Sums up what monitoring has seen: the leader, the elections by cause, the time without a leader, and the time
+that was not observed. No I/O."""
 
 from __future__ import annotations
 
@@ -9,6 +10,7 @@ from copy import copy
 from confman_tui.cluster.elections import Election, ElectionCause
 from confman_tui.cluster.health.record import HealthRecord
 from confman_tui.cluster.states import NO_RESPONSE_STATES, ClusterView, Fact, NodeState
+from confman_tui.cluster.unobserved import Blindness, Unobserved, UnobservedTime
 
 MAX_MEMBER_CHANGES = 1000
 
@@ -26,36 +28,31 @@ class WatchSummary:
         """The text that says why the latest spurious election was classified as spurious."""
         self.member_changes: tuple[Fact, ...] = ()
         self.health = HealthRecord()
+        self.unobserved = UnobservedTime()
         self._past_leaderless_s = 0.0
         self._leaderless_since: float | None = None
+        """Since when no leader was seen."""
+        self._is_leaderless = False
+        """Whether a member has said since then that it has no leader."""
+        self._last_leader_and_term: tuple[str, int | None] | None = None
         self.causes: dict[float, ElectionCause] = {}
         """The cause of each election, keyed by its start time, so that an election measured twice counts once."""
 
     def copy(self) -> WatchSummary:
         clone = copy(self)
         clone.causes = dict(self.causes)
-        clone.health = self.health.copy()
+        clone.health, clone.unobserved = self.health.copy(), self.unobserved.copy()
         return clone
 
-    def add(self, update: ClusterView | Fact | Election) -> None:
+    def add(self, update: ClusterView | Fact | Election | Unobserved) -> None:
         match update:
-            case ClusterView(leader=None) if update.leader_is_hidden or NodeState.UNKNOWN in (
-                node.state for node in update.nodes
-            ):
-                pass  # the leader may refuse its polls, or not have been polled yet
-            case ClusterView(leader=None) if not self.leader_ever_seen and _reports_leader_without_endpoint(update):
-                pass  # the next poll confirms it
-            case ClusterView(leader=None) if self._leaderless_since is None:
-                led = self.view.leader if self.view is not None else None
-                lost = (node.since for node in update.nodes if node.node == led and node.state is not NodeState.LEADER)
-                self._leaderless_since = next(lost, None) or update.at
-            case ClusterView(leader=str()) if self._leaderless_since is not None:
-                seconds = max(0.0, (update.leader_since or update.at) - self._leaderless_since)
-                self._leaderless_since = None  # first, so that Prometheus' thread never counts this period twice
-                self._past_leaderless_s, self.longest_leaderless_s = (
-                    self._past_leaderless_s + seconds,
-                    max(self.longest_leaderless_s, seconds),
-                )
+            case ClusterView():
+                self._track_leader(update)
+                self.started_at, self.view = self.started_at or update.at, update
+            case Unobserved():
+                self.unobserved.add(update)
+                if update.cause is Blindness.NOT_POLLED and update.end is not None:
+                    self.health.skip_to(update.end)
             case Fact(kind) if kind.changes_membership:
                 self.member_changes = (*self.member_changes, update)[-MAX_MEMBER_CHANGES:]
             case Election() if not update.stalled:
@@ -63,9 +60,30 @@ class WatchSummary:
                 self.last_spurious_evidence = (
                     update.evidence if update.cause is ElectionCause.SPURIOUS else self.last_spurious_evidence
                 )
-        if isinstance(update, ClusterView):
-            self.started_at, self.view = self.started_at or update.at, update
-            self.leader_ever_seen |= update.leader is not None
+
+    def _track_leader(self, view: ClusterView) -> None:
+        if view.leader is not None:
+            self._is_leaderless |= self._last_leader_and_term not in (None, (view.leader, view.term))
+            self._end_leaderless_period(view.leader_since or view.at)
+            self.leader_ever_seen, self._last_leader_and_term = True, (view.leader, view.term)
+        elif self._is_leaderless and view.unconfigured_leader is not None:
+            self._end_leaderless_period(view.at)
+        # The leader may refuse its polls, or not have been polled yet.
+        elif not (view.leader_is_hidden or any(node.state is NodeState.UNKNOWN for node in view.nodes)):
+            if self._leaderless_since is None:
+                led = self.view.leader if self.view is not None else None
+                lost = (node.since for node in view.nodes if node.node == led and node.state is not NodeState.LEADER)
+                self._leaderless_since = next(lost, None) or view.at
+            # A leader without an endpoint is confirmed by the next poll.
+            is_starting = not self.leader_ever_seen and _reports_leader_without_endpoint(view)
+            self._is_leaderless |= view.member_lacks_leader and not is_starting
+
+    def _end_leaderless_period(self, at: float) -> None:
+        seconds = self.current_leaderless_s(at)
+        # first, so that Prometheus' thread never counts this period twice
+        self._leaderless_since, self._is_leaderless = None, False
+        self._past_leaderless_s += seconds
+        self.longest_leaderless_s = max(self.longest_leaderless_s, seconds)
 
     @property
     def election_counts(self) -> Mapping[ElectionCause, int]:
@@ -76,7 +94,12 @@ class WatchSummary:
         return self._past_leaderless_s + self.current_leaderless_s(now)
 
     def current_leaderless_s(self, now: float) -> float:
-        return max(0.0, now - self._leaderless_since) if self._leaderless_since is not None else 0.0
+        """Return the observed time since the leader was lost; 0 until a member confirms that loss."""
+        since = self._leaderless_since
+        return self.unobserved.observed_s(since, now) if since is not None and self._is_leaderless else 0.0
+
+    def unobserved_s(self, now: float) -> float:
+        return sum(one.seconds for one in self.unobserved.of_cluster(end=now))
 
     def responding_by_node(self) -> Mapping[str, bool]:
         return {node.node: node.state not in NO_RESPONSE_STATES for node in self.view.present} if self.view else {}

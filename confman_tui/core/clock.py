@@ -18,3 +18,9 @@ def steady_clock() -> Clock:
 
 now: Clock = steady_clock()
 """The program's clock. All timestamps of a run come from this clock, so they are comparable."""
+
+
+def suspended_s() -> float:
+    """Return a count of the seconds for which the machine has slept. The program's clock stands still meanwhile."""
+    # On macOS, CLOCK_MONOTONIC goes on during sleep, unlike `time.monotonic`.
+    return time.clock_gettime(getattr(time, "CLOCK_BOOTTIME", time.CLOCK_MONOTONIC)) - time.monotonic()

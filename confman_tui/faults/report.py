@@ -18,6 +18,8 @@ _CUT_SHORT_LABELS = {
     DowntimeKind.NO_LEADER: NO_LEADER_LABEL,
     DowntimeKind.REFUSED: "writes refused after the fault",
     DowntimeKind.SLOW: "writes too slow after the fault",
+    DowntimeKind.UNREACHABLE: "unreachable after the fault",
+    DowntimeKind.LEADER_UNREACHABLE: NO_LEADER_LABEL,
     None: "no writes after the fault",
 }
 RecoveryAdvice = Callable[[FaultCycle], str]

@@ -14,6 +14,7 @@ from confman_tui.cluster.elections import DowntimeReason, Election, Fault, Fault
 from confman_tui.cluster.node_usage import NodeResources
 from confman_tui.cluster.polling_mode import MonitoringLoad
 from confman_tui.cluster.states import Fact
+from confman_tui.cluster.unobserved import Unobserved
 from confman_tui.core.errors import ExitReason, exit_code_of
 from confman_tui.core.percentiles import Percentiles
 from confman_tui.faults.node_recovery import NodeRecovery
@@ -337,6 +338,8 @@ class ScenarioResult:
     """Whether the run is a step of a capacity search, where overload is not a failure."""
     trend: Trend | None = None
     """Set if throughput climbed or fell strongly without a fault, in any repeat."""
+    unobserved: tuple[Unobserved, ...] = ()
+    """The intervals without evidence about the cluster or a node, over all repeats and in order."""
 
     @property
     def stall(self) -> ClientStall | None:

@@ -33,6 +33,7 @@ from confman_tui.results.timeline.run_timeline import (
     recovery_impact_text,
     recovery_steps_text,
     stalled_writes_text,
+    unobserved_text,
 )
 from confman_tui.results.verdict import State, verdict_of
 from confman_tui.session.events import (
@@ -64,6 +65,7 @@ from confman_tui.session.events import (
     SeriesEnded,
     SweepRefused,
     ThresholdsChanged,
+    TimeNotObserved,
     VerificationEnded,
     WindowClosed,
 )
@@ -124,6 +126,8 @@ def log_line_of(
             return EventLine(fault.at, "⚑", fault_text(fault, node_name), Topic.FAULTS, Level.WARNING)
         case WindowClosed(window) if window.end is not None:
             return _downtime_line(window, window.end)
+        case TimeNotObserved(gap):
+            return EventLine(gap.end or gap.start, "▲", unobserved_text(gap, node_name), Topic.CLUSTER, Level.WARNING)
         case ElectionMeasured():
             return _election_line(event, node_name, logged_election_starts, now)
         case ReturnMeasured(recovery):

@@ -27,6 +27,7 @@ from confman_tui.results.timeline.cluster_events import FaultCaused as FaultCaus
 from confman_tui.results.timeline.cluster_events import HealthChanged as HealthChanged
 from confman_tui.results.timeline.cluster_events import ReturnMeasured as ReturnMeasured
 from confman_tui.results.timeline.cluster_events import StreamsSampled as StreamsSampled
+from confman_tui.results.timeline.cluster_events import TimeNotObserved as TimeNotObserved
 from confman_tui.results.timeline.cluster_events import WindowClosed as WindowClosed
 from confman_tui.results.timeline.cluster_events import WritesAcknowledged as WritesAcknowledged
 from confman_tui.settings.fault_kinds import FaultKind
@@ -384,6 +385,7 @@ Event = (
     | ScenarioEnded
     | FaultCaused
     | WindowClosed
+    | TimeNotObserved
     | ElectionAdvanced
     | ElectionMeasured
     | ReturnMeasured

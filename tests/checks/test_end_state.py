@@ -23,9 +23,14 @@ def test_a_healthy_cluster_and_an_ordinary_election_are_no_finding(open_outage_s
     assert end_state_finding([], open_outage_s) is None
 
 
-def test_the_outage_comes_before_the_nodes_and_neither_changes_the_exit_code():
-    finding = end_state_finding(["n2", "n3"], 8.0)
-    assert (finding.exit_reason.code, finding.exit_reason.word) == (0, "writes did not resume")
+def test_a_node_that_is_down_only_warns():
+    assert end_state_finding(["n2"], 0.0).exit_reason.code == 0
+
+
+@pytest.mark.parametrize(("is_ours", "code"), [(False, 4), (True, 0)])
+def test_the_outage_comes_before_the_nodes_and_fails_unless_we_caused_it(is_ours, code):
+    finding = end_state_finding(["n2", "n3"], 8.0, is_ours=is_ours)
+    assert (finding.exit_reason.code, finding.exit_reason.word) == (code, "writes did not resume")
     assert finding.summary.startswith("no write was accepted in the last 8.0 s; n2 is down")
     assert "n3 is down" in finding.summary
 

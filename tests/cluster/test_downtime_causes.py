@@ -5,6 +5,7 @@ import pytest
 from confman_tui.checks.downtime import downtime_finding
 from confman_tui.cluster.downtime.causes import DowntimeExplainer
 from confman_tui.cluster.elections import Fault, FaultKind, WriteWindow
+from confman_tui.cluster.states import ClusterView, NodeState, NodeView
 from confman_tui.faults.lifecycle import FaultCycle, FaultTimeLimits
 from confman_tui.faults.report import faults_finding
 from confman_tui.history.write_outcome import WriteOutcome
@@ -20,15 +21,23 @@ START, END = 10.0, 21.0
 TIMED_OUT = [(at, at + 2.0, WriteOutcome.UNKNOWN) for at in range(10, 19, 2)]
 ERRORS = [(at, at + 0.01, WriteOutcome.UNKNOWN) for at in range(10, 21)]
 TOO_SLOW = "writes were slower than the timeout of 2 s"
+UNREACHABLE = "the cluster was unreachable from here"
 
 
-def explainer(failures=(), leaders=(), silent=()):
-    made = DowntimeExplainer(2.0, 2.0)
-    for at, leader in ((0.0, "a"), *leaders):
-        made.record_view(at, leader)
-    made.record_view(END, made._leaders[-1][1], silent)
-    for start, end, outcome in failures:
-        made.record_failed_write(put("bench-small-000", "k", 1, start, end, "node", outcome))
+def view(at, leader, **states):
+    """``leader`` may be the state of all nodes instead; None means that they know no leader."""
+    led = leader in ("a", "b")
+    usual = NodeState.FOLLOWER if led else leader or NodeState.NOT_READY
+    nodes = tuple(NodeView(node, states.get(node, usual)) for node in ("a", "b", "node", "cut"))
+    return ClusterView(at, nodes, leader if led else None)
+
+
+def explainer(failures=(), leaders=(), **states):
+    made, changes = DowntimeExplainer(2.0, 2.0), ((0.0, "a"), *leaders)
+    for at, leader in (*changes, (END, changes[-1][1])):
+        made.record_view(view(at, leader, **states))
+    for start, end, outcome, *node in failures:
+        made.record_failed_write(put("bench-small-000", "k", 1, start, end, *(node or ["node"]), outcome))
     return made
 
 
@@ -50,6 +59,14 @@ def reason_of(*arguments, **keywords):
         (TIMED_OUT, [(20.5, "b")], "no leader"),
         (TIMED_OUT, [(10.4, None)], "no leader"),
         ((), [(10.4, None), (13.0, "b")], "no leader"),
+        (ERRORS, [(10.1, NodeState.REFUSED), (20.9, "a")], UNREACHABLE),
+        (TIMED_OUT, [(10.4, NodeState.SILENT)], UNREACHABLE),
+        (ERRORS, [(10.1, NodeState.REFUSED), (18.0, "a")], UNREACHABLE),
+        (ERRORS, [(10.1, NodeState.REFUSED), (20.0, None), (20.9, "b")], UNREACHABLE),
+        (ERRORS, [(10.1, NodeState.REFUSED), (12.0, None), (20.9, "b")], "no leader"),
+        (ERRORS, [(10.1, NodeState.REFUSED), (12.0, "a")], "writes were refused"),
+        (TIMED_OUT, [(10.4, NodeState.FOLLOWER_OF_DEAD), (20.9, "a")], "the leader did not respond"),
+        (TIMED_OUT, [(10.4, NodeState.FOLLOWER_OF_DEAD), (20.9, "b")], "no leader"),
     ],
 )
 def test_reason(failures, leaders, text):
@@ -57,7 +74,14 @@ def test_reason(failures, leaders, text):
 
 
 def test_writes_that_hang_on_a_silent_follower_are_not_called_slow():
-    assert reason_of(TIMED_OUT, silent=["node"]) is None
+    assert reason_of(TIMED_OUT, node=NodeState.SILENT) is None
+
+
+def test_the_reason_comes_from_the_nodes_that_could_have_served():
+    refusals = [(10 + n / 500, 10.001 + n / 500, WriteOutcome.REFUSED, "cut") for n in range(5000)]
+    assert reason_of([*TIMED_OUT, *refusals], cut=NodeState.FORMER_LEADER).text == TOO_SLOW
+    assert reason_of([*TIMED_OUT, *refusals[-1000:]]).text == "writes were refused"
+    assert reason_of(refusals, cut=NodeState.FORMER_LEADER).text == "writes were refused"
 
 
 def test_the_finding_says_how_many_were_applied_and_what_to_try():

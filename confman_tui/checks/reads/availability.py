@@ -9,11 +9,15 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 from enum import StrEnum
 
+from confman_tui.cluster.polling_mode import DEFAULT_POLL_S
 from confman_tui.cluster.states import Poll, PollKind
+from confman_tui.cluster.unobserved import Unobserved
 from confman_tui.history.operation import Operation
 
 Period = tuple[float, float]
 """A start time and an end time."""
+MAX_PAUSE_S = 1.5
+"""A failure is taken to last until the same client's next request, if that is sent within this time."""
 
 
 class Basis(StrEnum):
@@ -38,59 +42,71 @@ class NodeAvailability:
 
 @dataclass(slots=True)
 class _FailureTracker:
-    """Tracks the periods in which one client's consecutive requests to a node failed."""
+    """Tracks the periods in which one client's consecutive requests to a node failed. A period lasts only as long as
+    there is evidence of it: it ends with its last failure if the client sends nothing for ``max_pause_s``."""
 
+    timeout_s: float
+    """How long the node must be silent, without any error, for that to count."""
+    max_pause_s: float
     failing_since: float | None = None
+    last_failed_at: float = 0.0
     refused: bool = False
     """Whether any failure of the current period was an error rather than a timeout."""
     periods: list[Period] = field(default_factory=list)
 
-    def record_failure(self, sent_at: float, *, refused: bool) -> None:
+    def record_failure(self, sent_at: float, ended_at: float, *, refused: bool) -> None:
+        if sent_at - self.last_failed_at > self.max_pause_s:
+            self.record_success(sent_at, sent_at)
         if self.failing_since is None:
             self.failing_since, self.refused = sent_at, False
-        self.refused = self.refused or refused
+        self.refused, self.last_failed_at = self.refused or refused, ended_at
 
-    def record_success(self, responded_at: float, read_timeout_s: float) -> None:
-        self.periods.extend(self._current_period(responded_at, read_timeout_s))
+    def record_success(self, sent_at: float, responded_at: float) -> None:
+        self.periods.extend(self._current_period(sent_at, responded_at))
         self.failing_since = None
 
-    def periods_until(self, end: float, read_timeout_s: float) -> list[Period]:
-        return [*self.periods, *self._current_period(end, read_timeout_s)]
+    def periods_until(self, end: float) -> list[Period]:
+        return [*self.periods, *self._current_period(end, end)]
 
-    def _current_period(self, end: float, read_timeout_s: float) -> list[Period]:
-        """Return the ongoing failure period, if any: it needs a refusal, or silence for ``read_timeout_s``."""
-        since = self.failing_since
-        return [(since, end)] if since is not None and (self.refused or end - since >= read_timeout_s) else []
+    def _current_period(self, next_sent_at: float, end: float) -> list[Period]:
+        """Return the ongoing failure period, if any: it needs a refusal, or silence for ``timeout_s``."""
+        since, paused = self.failing_since, next_sent_at - self.last_failed_at > self.max_pause_s
+        end = self.last_failed_at if paused else end
+        return [(since, end)] if since is not None and (self.refused or end - since >= self.timeout_s) else []
 
 
 class ReadAvailability:
     """Collects the results of a run's reads and polls. All methods belong to one thread."""
 
-    def __init__(self, nodes: Sequence[str], read_timeout_s: float) -> None:
+    def __init__(self, nodes: Sequence[str], read_timeout_s: float, poll_s: float = DEFAULT_POLL_S) -> None:
         self._nodes = tuple(nodes)
-        self._read_timeout_s = read_timeout_s
-        self._polls: dict[str, _FailureTracker] = defaultdict(_FailureTracker)
-        self._readers: dict[str, dict[int, _FailureTracker]] = defaultdict(lambda: defaultdict(_FailureTracker))
+        self._polls = defaultdict[str, _FailureTracker](lambda: _FailureTracker(read_timeout_s, poll_s + MAX_PAUSE_S))
+        self._readers = defaultdict[tuple[str, int], _FailureTracker](lambda: _FailureTracker(0.0, MAX_PAUSE_S))
 
     def record_poll(self, poll: Poll) -> None:
         if poll.kind is PollKind.ANSWER:
-            self._polls[poll.node].record_success(poll.answered, self._read_timeout_s)
+            self._polls[poll.node].record_success(poll.sent, poll.answered)
         else:
-            self._polls[poll.node].record_failure(poll.sent, refused=poll.kind is not PollKind.TIMEOUT)
+            self._polls[poll.node].record_failure(poll.sent, poll.answered, refused=poll.kind is not PollKind.TIMEOUT)
 
     def record_read(self, read: Operation) -> None:
-        reader = self._readers[read.node][read.client]
-        if not read.ok:
-            reader.record_failure(read.start, refused=True)
+        reader = self._readers[read.node, read.client]
+        if read.ok:
+            reader.record_success(read.start, read.end)
         else:
-            reader.record_success(read.end, 0.0)
+            reader.record_failure(read.start, read.end, refused=True)
 
-    def between(self, start: float, end: float, basis: Basis) -> tuple[NodeAvailability, ...]:
-        """Return each node's availability in a period. Pass `Basis.READS` only if all nodes were read throughout."""
+    def between(
+        self, start: float, end: float, basis: Basis, unobserved: Iterable[Unobserved] = ()
+    ) -> tuple[NodeAvailability, ...]:
+        """Return each node's availability in the observed part of a period. Pass `Basis.READS` only if all nodes were
+        read throughout."""
         without = {node: _merge_and_clip(self._unserved_periods(node, end), start, end) for node in self._nodes}
         nowhere = [(start, end)]
         for periods in without.values():
             nowhere = _intersection(nowhere, periods)
+        gaps = [(one.start, one.end or end) for one in unobserved if not one.node]
+        nowhere = _merge_and_clip([*nowhere, *gaps], start, end)
         found = []
         for node, periods in without.items():
             alone = _total_seconds(periods) - _total_seconds(_intersection(periods, nowhere))
@@ -99,8 +115,8 @@ class ReadAvailability:
         return tuple(found)
 
     def _unserved_periods(self, node: str, end: float) -> list[Period]:
-        met = [one for reader in self._readers[node].values() for one in reader.periods_until(end, 0.0)]
-        return [*met, *self._polls[node].periods_until(end, self._read_timeout_s)]
+        clients = [self._polls[node], *(reader for (at, _), reader in self._readers.items() if at == node)]
+        return [period for client in clients for period in client.periods_until(end)]
 
 
 def _merge_and_clip(periods: Iterable[Period], start: float, end: float) -> list[Period]:

@@ -1,14 +1,16 @@
-"""Tells why no write was acknowledged in a period of downtime: no leader, refusals, or slowness. No I/O."""
+"""Tells why no write was acknowledged in a period of downtime: no leader, an unreachable one, refusals, or slowness.
+No I/O."""
 
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Collection
 from dataclasses import replace
 from itertools import pairwise
 from math import inf
 
 from confman_tui.cluster.elections import DowntimeKind, DowntimeReason, WriteWindow
+from confman_tui.cluster.states import HEALTHY_STATES, REFUSAL_STATES, ClusterView
+from confman_tui.cluster.unobserved import Blindness
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.settings.tiers import PROBE_NAMESPACE
@@ -22,6 +24,15 @@ _LATE_POLL_S = 1.0
 """A leader that is out of sight for less than this, and for a small part of the downtime, has only responded late."""
 
 
+def why_no_leader_is_seen(view: ClusterView) -> DowntimeKind | None:
+    """Return what a view without a leader shows; None if it has one. "No leader" needs a member that says so."""
+    if view.leader is not None:
+        return None
+    if view.blindness is Blindness.UNREACHABLE:
+        return DowntimeKind.UNREACHABLE
+    return DowntimeKind.NO_LEADER if view.member_lacks_leader else DowntimeKind.LEADER_UNREACHABLE
+
+
 class DowntimeExplainer:
     """Collects failed writes, from any thread, and leader changes. It explains each downtime from these."""
 
@@ -30,15 +41,28 @@ class DowntimeExplainer:
         """The timeout of the load's requests."""
         self.probe_timeout_s = probe_timeout_s
         self._failures: deque[Operation] = deque(maxlen=_MAX_FAILURES)
-        self.record_failed_write = self._failures.append
+        self._failures_on_unable_nodes: deque[Operation] = deque(maxlen=_MAX_FAILURES)
+        """Kept apart, because the quick refusals of one such node would displace all others."""
         self._leaders: deque[tuple[float, str | None]] = deque(maxlen=_MAX_LEADER_CHANGES)
-        self._silent_at: dict[str, float] = {}
+        self._leaderless: deque[tuple[float, DowntimeKind | None]] = deque(maxlen=_MAX_LEADER_CHANGES)
+        self._unable_nodes: frozenset[str] = frozenset()
+        """The nodes that neither lead nor follow the leader, and so can't serve however well the cluster works."""
+        self._unable_at: dict[str, float] = {}
         self._last_slow_end = -inf
 
-    def record_view(self, at: float, leader: str | None, silent_nodes: Collection[str] = ()) -> None:
-        if not self._leaders or self._leaders[-1][1] != leader:
-            self._leaders.append((at, leader))
-        self._silent_at.update(dict.fromkeys(silent_nodes, at))
+    def record_failed_write(self, write: Operation) -> None:
+        (self._failures_on_unable_nodes if write.node in self._unable_nodes else self._failures).append(write)
+
+    def record_view(self, view: ClusterView) -> None:
+        if not self._leaders or self._leaders[-1][1] != view.leader:
+            self._leaders.append((view.at, view.leader))
+        why = why_no_leader_is_seen(view)
+        if not self._leaderless or self._leaderless[-1][1] is not why:
+            self._leaderless.append((view.at, why))
+        if view.leader is not None:
+            able = HEALTHY_STATES | REFUSAL_STATES
+            self._unable_nodes = frozenset(one.node for one in view.nodes if one.state not in able) - {view.leader}
+            self._unable_at.update(dict.fromkeys(self._unable_nodes, view.at))
 
     def explain(self, window: WriteWindow, now: float) -> WriteWindow:
         """Return the window with its reason. Pass finished windows in order, so that slow ones can be joined."""
@@ -54,19 +78,39 @@ class DowntimeExplainer:
         if not self._leaders:
             return None
         led_since = self._led_since(start, end)
-        after_election = led_since > start
-        if after_election and end - led_since < _NEW_LEADER_GRACE_S:
-            return DowntimeReason(DowntimeKind.NO_LEADER)
-        failed = [one for one in self._failures.copy() if one.start >= led_since and start < one.end <= end]
-        unanswered = [one for one in failed if self._timed_out(one)]
-        # A node that hangs says nothing about how fast the cluster writes.
-        slow = [one for one in unanswered if self._silent_at.get(one.node, -inf) < one.start]
-        if len(failed) - len(unanswered) > len(slow):
+        at_first = DowntimeReason(self._leaderless_kind(start, end, led_since)) if led_since > start else None
+        after_election = at_first is not None and at_first.kind is DowntimeKind.NO_LEADER
+        # Only "no leader" can be told as the first of two reasons; otherwise the longer one counts.
+        if at_first and end - led_since < max(_NEW_LEADER_GRACE_S, 0.0 if after_election else led_since - start):
+            return at_first
+        all_failures = (*self._failures.copy(), *self._failures_on_unable_nodes.copy())
+        failed = [one for one in all_failures if one.start >= led_since and start < one.end <= end]
+        # A node that hangs or is cut off says nothing about how the cluster writes.
+        telling = [one for one in failed if self._could_have_served(one)]
+        slow = [one for one in telling if self._timed_out(one)]
+        if sum(not self._timed_out(one) for one in telling or failed) > len(slow):
             return DowntimeReason(DowntimeKind.REFUSED, after_election)
-        if slow or not (unanswered or after_election):
+        if slow or not (failed or at_first):
             too_slow = any(one.end - one.start >= _TIMEOUT_SHARE * self.request_timeout_s for one in slow)
             return DowntimeReason(DowntimeKind.SLOW, after_election, self.request_timeout_s if too_slow else None)
-        return DowntimeReason(DowntimeKind.NO_LEADER) if after_election else None
+        return at_first
+
+    def _could_have_served(self, write: Operation) -> bool:
+        return write.node not in self._unable_nodes and self._unable_at.get(write.node, -inf) < write.start
+
+    def _leaderless_kind(self, start: float, end: float, led_since: float) -> DowntimeKind:
+        """Return why no leader was seen from ``start`` until ``led_since``."""
+        seconds: dict[DowntimeKind | None, float] = {}
+        for (at, why), (until, _) in pairwise([*self._leaderless, (inf, None)]):
+            if at <= end and until > start:
+                seconds[why] = seconds.get(why, 0.0) + min(until, end) - max(at, start)
+        if seconds.get(DowntimeKind.UNREACHABLE, 0.0) > (led_since - start) / 2:
+            return DowntimeKind.UNREACHABLE
+        before = [leader for at, leader in self._leaders if leader and at <= start][-1:]
+        leaders = {*before, *(leader for at, leader in self._leaders if leader and start < at <= end)}
+        if DowntimeKind.NO_LEADER in seconds or len(leaders) > 1:
+            return DowntimeKind.NO_LEADER
+        return DowntimeKind.UNREACHABLE if DowntimeKind.UNREACHABLE in seconds else DowntimeKind.LEADER_UNREACHABLE
 
     def _led_since(self, start: float, end: float) -> float:
         """Return since when the leader at ``end`` had led, or ``end`` if there was none."""

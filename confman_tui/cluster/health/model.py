@@ -76,6 +76,10 @@ class Problem(StrEnum):
     """Some members have no vote, and the member list does not say which."""
     LEADER_UNKNOWN = "leader_unknown"
     """The leader that the nodes name matches no endpoint and no member."""
+    UNREACHABLE = "unreachable"
+    """No member responds, so nothing is known of any."""
+    VOTERS_MISSING = "voters_missing"
+    """The cluster has fewer voters than it is configured to have, or than it had before."""
 
 
 CONTRADICTIONS: Final = (Problem.SPLIT_BRAIN, Problem.MEMBERS_DISAGREE, Problem.DATA_DIVERGED)
@@ -96,6 +100,12 @@ class HealthFinding:
         return self.kind, self.severity, self.subject
 
 
+UNREACHABLE_FINDING: Final = HealthFinding(
+    Problem.UNREACHABLE,
+    Severity.CRITICAL,
+    "the cluster is unreachable from here",
+    "It may still serve others. Check the network, tunnels and proxies from here, then the members' processes.",
+)
 ALL_CHECKS_REFUSED_FINDING: Final = HealthFinding(
     Problem.NOT_OBSERVED,
     Severity.DEGRADED,

@@ -25,6 +25,7 @@ def _shows_end_of(finding: HealthFinding, health: ClusterHealth) -> bool:
     """Return whether this assessment, which lacks the finding, is evidence that the problem is gone."""
     down = {member.name for member in health.members if member.role is Role.DOWN}
     unobserved = finding.subject in down or all(one.role in (Role.DOWN, Role.UNKNOWN) for one in health.members)
+    unobserved |= any(one.kind is Problem.UNREACHABLE for one in health.findings)
     kinds = (finding.kind, Problem.NO_QUORUM) if finding.kind is Problem.NO_LEADER else (finding.kind,)
     return not (unobserved or any(one.kind in kinds and one.subject == finding.subject for one in health.findings))
 
@@ -50,6 +51,11 @@ class HealthRecord:
             for key, seen in (current | self._seen).items()
         }
         self.latest = health
+
+    def skip_to(self, at: float) -> None:
+        """Leave the time until ``at`` out of the findings' durations, because it was not observed."""
+        if self.latest is not None:
+            self.latest = replace(self.latest, at=max(at, self.latest.at))
 
     @property
     def seen(self) -> list[SeenFinding]:

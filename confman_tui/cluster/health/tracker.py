@@ -19,6 +19,7 @@ from confman_tui.cluster.health.behind_balancers import BalancedMembers, balance
 from confman_tui.cluster.health.model import (
     ALL_CHECKS_REFUSED_FINDING,
     HEALTH_SIGNALS,
+    UNREACHABLE_FINDING,
     ClusterHealth,
     HealthFinding,
     MemberEvidence,
@@ -37,6 +38,7 @@ from confman_tui.cluster.states import (
     NodeView,
     Poll,
 )
+from confman_tui.cluster.unobserved import Blindness
 from confman_tui.systems.interface import line
 from confman_tui.systems.vitals import Alarm, HealthLimits
 
@@ -114,6 +116,7 @@ class HealthTracker:
 
     def assess(self, view: ClusterView) -> ClusterHealth:
         has_leader, counted = view.leader is not None, view.membership.counted
+        voters = counted.voters if counted else None
         with self._lock:
             up = self._responding_reports(view)
             if up:  # losing sight of the cluster does not clear its alarms
@@ -122,13 +125,15 @@ class HealthTracker:
             served, awaited = self._served_or_pending(view)
             members = self._assess_members(view, up, commits, served or awaited)
             findings = list(self._findings_besides_member_states(view, members))
+        if not (served or awaited) and _is_unreachable(view, members):
+            return ClusterHealth(view.at, tuple(members), (UNREACHABLE_FINDING, *findings), counted_voters=voters)
         health = assess(
             view.at,
             members,
             has_leader=has_leader,
             may_serve=served or awaited,
             other_findings=findings,
-            counted_voters=counted.voters if counted else None,
+            counted_voters=voters,
         )
         outstanding = self._awaits_evidence(view, health) and not self._checks_stay_inconclusive(view)
         return replace(
@@ -337,6 +342,13 @@ class HealthTracker:
 
     def _alarms_of(self, member: Member | None) -> tuple[str, ...]:
         return tuple(sorted(alarm.name for alarm in self._alarms if member and alarm.raft_id == member.raft_id))
+
+
+def _is_unreachable(view: ClusterView, members: Sequence[MemberHealth]) -> bool:
+    """Return whether no member responds, not even to a read in place of its status."""
+    silent = {node.node for node in view.nodes if node.state is NodeState.SILENT}
+    may_respond = any(one.evidence.responds is not False for one in members if one.endpoint in silent)
+    return view.blindness is Blindness.UNREACHABLE and not may_respond
 
 
 def _has_undecided_member(view: ClusterView, members: Sequence[MemberHealth]) -> bool:

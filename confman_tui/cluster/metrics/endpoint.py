@@ -56,7 +56,7 @@ class _WatchCollector(Collector):
         self._summary, self._request_count, self._clock = summary, request_count, clock
         self._lock = Lock()
         self._causes: dict[float, ElectionCause] = {}
-        self._without_leader_s = 0.0
+        self._without_leader_s = self._unobserved_s = 0.0
 
     def collect(self) -> Iterator[Metric]:
         watched, view = self._summary, self._summary.view
@@ -78,12 +78,14 @@ class _WatchCollector(Collector):
         with self._lock:
             self._causes = self._summary.causes | self._causes
             self._without_leader_s = max(self._without_leader_s, self._summary.total_leaderless_s(self._clock()))
-            counts, without = Counter(self._causes.values()), self._without_leader_s
+            self._unobserved_s = max(self._unobserved_s, self._summary.unobserved_s(self._clock()))
+            counts, without, unobserved = Counter(self._causes.values()), self._without_leader_s, self._unobserved_s
         elections = CounterMetricFamily(f"{_PREFIX}_elections", "Elections since the watch began", labels=["cause"])
         for cause in ElectionCause:
             elections.add_metric([cause.value], counts[cause])
         yield elections
         yield CounterMetricFamily(f"{_PREFIX}_without_leader_seconds", "Time without a leader", without)
+        yield CounterMetricFamily(f"{_PREFIX}_unobserved_seconds", "Time that was not observed", unobserved)
         yield CounterMetricFamily(
             f"{_PREFIX}_requests", "Requests that the watch sent to the nodes", self._request_count()
         )

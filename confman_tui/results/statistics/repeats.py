@@ -63,6 +63,7 @@ def merge_repeats(earlier: ScenarioResult, latest: ScenarioResult) -> ScenarioRe
         returns=(*earlier.returns, *latest.returns),
         membership_changes=(*earlier.membership_changes, *latest.membership_changes),
         outages=(*earlier.outages, *latest.outages),
+        unobserved=(*earlier.unobserved, *latest.unobserved),
         verification=merge_verifications((earlier.verification, latest.verification)),
         reads_verdict=merge_reads_verdicts((earlier.reads_verdict, latest.reads_verdict)),
         watch=latest.watch.plus(earlier.watch) if latest.watch and earlier.watch else latest.watch,

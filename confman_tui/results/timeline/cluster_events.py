@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from confman_tui.cluster.elections import Election, Fault, WriteWindow
 from confman_tui.cluster.health.model import ClusterHealth, HealthFinding
 from confman_tui.cluster.states import ClusterView, Fact
+from confman_tui.cluster.unobserved import Unobserved
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.stream_records import StreamSample
 from confman_tui.load.run_model import Slice
@@ -63,6 +64,13 @@ class WindowClosed:
 
 
 @dataclass(frozen=True, slots=True)
+class TimeNotObserved:
+    """An interval without evidence has begun, or has ended. Its end replaces its beginning."""
+
+    interval: Unobserved
+
+
+@dataclass(frozen=True, slots=True)
 class FaultCaused:
     """This program caused or ended a fault."""
 
@@ -110,6 +118,7 @@ ClusterEvent = (
     | FactObserved
     | WritesAcknowledged
     | WindowClosed
+    | TimeNotObserved
     | FaultCaused
     | ElectionMeasured
     | ReturnMeasured

@@ -12,6 +12,7 @@ from itertools import takewhile
 
 from confman_tui.cluster.elections import Election, ElectionCause, Fault, WriteWindow
 from confman_tui.cluster.states import Fact
+from confman_tui.cluster.unobserved import Unobserved
 from confman_tui.cluster.watch_summary import WatchSummary
 from confman_tui.core.plural import plural_s
 from confman_tui.faults.node_recovery import NodeRecovery
@@ -28,6 +29,7 @@ from confman_tui.results.timeline.cluster_events import (
     ReturnMeasured,
     SlicedSecond,
     StreamsSampled,
+    TimeNotObserved,
     WindowClosed,
     WritesAcknowledged,
 )
@@ -92,6 +94,8 @@ class RunTimeline:
                 self._add_acknowledgements(event)
             case HealthChanged(health):
                 self.watched.health.add(health)
+            case TimeNotObserved(interval):
+                self.watched.add(interval)
             case StreamsSampled(sample):
                 append_bounded(self.streams, sample)
             case FactObserved(fact):
@@ -135,6 +139,10 @@ class RunTimeline:
         """Drop the downtimes whose end was not observed and that ``window`` also covers, to avoid counting twice."""
         while self._abandoned and self._abandoned[-1].start >= window.start - _FAULT_TOLERANCE_S:
             self._abandoned.pop()
+
+    def unobserved(self, start: float, end: float) -> tuple[Unobserved, ...]:
+        """Return the intervals without evidence about the cluster or a node, cut to this period."""
+        return self.watched.unobserved.between(start, end)
 
     def faults_between(self, start: float, end: float) -> tuple[Fault, ...]:
         return tuple(fault for fault in self.faults if start <= fault.at < end)
@@ -238,6 +246,7 @@ def _unsorted_incidents(result: ScenarioResult, name_of: NodeNamer) -> Iterator[
         yield Incident(bound.since, IncidentKind.LOAD, generator_bound_text(bound))
     yield from cluster_incidents(result.elections, result.outages, result.returns, name_of)
     yield from membership_incidents(result.membership_changes)
+    yield from (Incident(one.start, IncidentKind.OTHER, unobserved_text(one, name_of)) for one in result.unobserved)
 
 
 def membership_incidents(changes: Sequence[Fact]) -> Iterator[Incident]:
@@ -268,6 +277,12 @@ def cluster_incidents(
         yield Incident(event[0].start, IncidentKind.OUTAGE, _downtime_event_text(event, name_of))
     for back in recoveries:
         yield Incident(back.at + (back.total_s or 0.0), IncidentKind.RECOVERY, recovery_text(back, name_of))
+
+
+def unobserved_text(interval: Unobserved, name_of: NodeNamer = node_display_name) -> str:
+    what = f"{name_of(interval.node)} not observed" if interval.node else "not observed"
+    how_long = "from now on" if interval.end is None else f"for {interval.seconds:.1f} s"
+    return f"{what} {how_long}: {interval.cause.text}"
 
 
 def rate_change_text(rate: float) -> str:

@@ -17,10 +17,12 @@ from confman_tui.cluster.health.model import ClusterHealth
 from confman_tui.cluster.member_changes import membership_changes
 from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.metrics.history import MetricsHistory
+from confman_tui.cluster.observation import LeaderLossFilter, Observation
 from confman_tui.cluster.polling_mode import MonitoringLoad
 from confman_tui.cluster.states import STATE_TEXT, ClusterView, Fact, NodeState, Poll, PollKind
+from confman_tui.cluster.unobserved import Unobserved
 from confman_tui.cluster.view import ViewMachine
-from confman_tui.core.clock import Clock, now
+from confman_tui.core.clock import Clock, now, suspended_s
 from confman_tui.core.errors import ClusterError
 from confman_tui.core.event_loop import cancel_and_wait, sleep_or_until_set, threadsafe
 from confman_tui.core.shared_times import SharedWriteTimes
@@ -35,6 +37,7 @@ from confman_tui.session.events import (
     MetricsScraped,
     NoticeGiven,
     Sink,
+    TimeNotObserved,
     WatchModeChanged,
     WindowClosed,
     WritesAcknowledged,
@@ -104,6 +107,8 @@ class Monitor:
         self._clock = clock
         self.view_machine = ViewMachine(options.membership or options.nodes)
         """The state machine that derives the view of the cluster from the polls."""
+        self.observation = Observation(options.pace)
+        self._leader_loss_filter = LeaderLossFilter()
         write_times = SharedWriteTimes()
         self.recorder = HistoryRecorder(write_times, threadsafe(self._poll_faster))
         self.recorder.downtime_explainer.probe_timeout_s = options.probe_timeout_s
@@ -305,7 +310,7 @@ class Monitor:
             self._certificate_errors_by_node[poll.node] = poll.detail
         elif self._certificate_errors_by_node:
             self._certificate_errors_by_node.pop(poll.node, None)
-        facts = self.view_machine.apply(poll)
+        facts = list(self.view_machine.apply(poll))
         if poll.kind.is_refusal:
             self._refused_at = self.recorder.stream.evidence.poll_refused_at = poll.answered
         else:
@@ -313,8 +318,10 @@ class Monitor:
         view = self.view
         # The engine's targets come first: writers must move before the change is shown.
         self._on_view(view)
-        silent = [poll.node] if poll.kind is PollKind.TIMEOUT and poll.node != view.leader else []
-        self.recorder.downtime_explainer.record_view(view.at, view.leader, silent)
+        self._report_unobserved(self.observation.record_poll(poll, view, suspended_s()))
+        in_doubt = self.observation.is_in_doubt
+        facts = self._leader_loss_filter.filter(facts, poll, view, in_doubt=in_doubt)
+        self.recorder.downtime_explainer.record_view(view)
         self.listener.on_view(view)
         for fact in facts:
             self._emit(FactObserved(fact))
@@ -324,8 +331,17 @@ class Monitor:
         if self.view_machine.changed or view.at - self._view_emitted_at >= UNCHANGED_VIEW_EMIT_INTERVAL_S:
             self._view_emitted_at = view.at
             self._emit(ClusterChanged(view, self.loop_lag_s, news=self.view_machine.changed))
-        self.health.on_poll(poll, view, view_changed=self.view_machine.changed, under_load=self._is_undisturbed_run())
+        changed, under_load = self.view_machine.changed, self._is_undisturbed_run()
+        self.health.on_poll(poll, view, view_changed=changed, under_load=under_load, in_doubt=in_doubt)
         self._poll_processed.set()
+
+    def conclude_observation(self) -> None:
+        """Report the time since the last poll if it was not observed, as when this program has only just woken up."""
+        self._report_unobserved(self.observation.conclude(self._clock(), suspended_s()))
+
+    def _report_unobserved(self, intervals: list[Unobserved]) -> None:
+        for interval in intervals:
+            self._emit(TimeNotObserved(interval))
 
     def drain_writes(self) -> None:
         """Collect the writes that finished since the last call, and emit their counts and any write downtime."""

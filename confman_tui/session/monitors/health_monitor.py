@@ -23,12 +23,16 @@ class HealthMonitor:
         """``checks``: whether polls include health checks. ``links``: whether metrics list a node's connected peers."""
         self.tracker = HealthTracker(limits, checks=checks, links=links)
         self._first_poll_at = inf
+        self._is_outdated = False
         self.current: ClusterHealth | None = None
         """The latest health; None until all endpoints were polled and the first checks are conclusive or 1 s old."""
         self._emit = emit
 
-    def on_poll(self, poll: Poll, view: ClusterView, *, view_changed: bool, under_load: bool) -> None:
-        urgent = self.tracker.record_poll(poll) or view_changed
+    def on_poll(self, poll: Poll, view: ClusterView, *, view_changed: bool, under_load: bool, in_doubt: bool) -> None:
+        """``in_doubt``: whether it is too early to blame a node for its failed poll, so that the health has to wait."""
+        self._is_outdated |= self.tracker.record_poll(poll) or view_changed
+        if in_doubt:
+            return
         if self.current is None:
             self._first_poll_at = min(self._first_poll_at, view.at)
             due = all(node.state is not NodeState.UNKNOWN for node in view.nodes)
@@ -36,14 +40,14 @@ class HealthMonitor:
         else:
             usual_s = UNDER_LOAD_EMIT_INTERVAL_S if under_load else EMIT_INTERVAL_S
             every_s = usual_s if self.current.settled else INCONCLUSIVE_HEALTH_EMIT_INTERVAL_S
-            due = urgent or view.at - self.current.at >= every_s
+            due = self._is_outdated or view.at - self.current.at >= every_s
         if due:
             self.refresh(view)
 
     def refresh(self, view: ClusterView) -> ClusterHealth:
         """Assess the health now, emit `HealthChanged` even if nothing changed, and return the health."""
         before, health = self.current, self.tracker.assess(view)
-        self.current = health
+        self.current, self._is_outdated = health, False
         old = {finding.key: finding for finding in before.findings} if before is not None else {}
         remaining = {(finding.kind, finding.subject) for finding in health.findings}
         raised = tuple(finding for finding in health.findings if finding.key not in old)

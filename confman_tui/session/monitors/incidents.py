@@ -9,6 +9,7 @@ from confman_tui.checks.stalled_writes import StalledWriteCounter
 from confman_tui.cluster.downtime.gaps import WriteActivity
 from confman_tui.cluster.election_analysis.meter import ElectionMeter
 from confman_tui.cluster.elections import Election, Fault
+from confman_tui.cluster.observation import without_unobserved_steps
 from confman_tui.cluster.states import ClusterView, Fact, Poll
 from confman_tui.core.clock import Clock
 from confman_tui.faults.injector import FaultInjector
@@ -130,7 +131,7 @@ class IncidentTracker:
     def _report_elections(
         self, elections: Sequence[Election], *, overload_added: bool = False, stalled_writes_added: bool = False
     ) -> None:
-        for measured in elections:
+        for measured in (without_unobserved_steps(one, self._monitor.observation.unobserved) for one in elections):
             known = overload_added or stalled_writes_added
             election = self._stalled_write_counter.with_stalled_writes(
                 measured if known else self._overload_explainer.with_overload_evidence(measured)

@@ -8,11 +8,14 @@ from confman_tui.checks.alarms import alarms_finding
 from confman_tui.checks.counters import read_counters
 from confman_tui.checks.crashes import crashes_finding
 from confman_tui.checks.end_state import end_state_finding, gray_failures, member_problems
-from confman_tui.checks.failed_requests import failed_requests_finding
+from confman_tui.checks.failed_requests import AFTERMATH_S, failed_requests_finding
+from confman_tui.checks.observed import unobserved_finding
 from confman_tui.checks.reads.finding import check_reads, read_promise
 from confman_tui.checks.registry import run_checks
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.clients.leader_requests import LeaderRequests
+from confman_tui.cluster.observation import MIN_UNOBSERVED_S
+from confman_tui.cluster.unobserved import Blindness
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.log import OperationLog
 from confman_tui.load.run_model import RunOutcome, RunPlan
@@ -30,6 +33,9 @@ from confman_tui.settings.tiers import PROBE_NAMESPACE
 from confman_tui.settings.workload import OperationKind
 from confman_tui.storage.files.history_file import save_history, truncation_finding
 from confman_tui.storage.files.output_folder import ResultsError, reporting_errors
+
+_LATE_ACK_S = 0.5
+"""Writes that resume this soon after the load's end did so with its last requests."""
 
 
 async def verify_and_build_result(session: Session, run: ScenarioRun, *, open_ended: bool = False) -> ScenarioResult:
@@ -64,6 +70,7 @@ async def verify_and_build_result(session: Session, run: ScenarioRun, *, open_en
     members += _member_problems(cluster, run, outcome.started) + run.faults.left_down_before()
     if not (run.faults.cycles or cluster.incidents.fault_tracker.log.unrecovered()):
         members += gray_failures(run.timeline.watched.health)
+    cluster.monitor.conclude_observation()
     findings += filter(None, _cluster_findings(run, started, outcome.ended, members))
     findings += filter(None, [failed_requests_finding(run.unexplained_failures(), outcome.requests)])
     findings += [finding_on_locustfile(run, outcome)] if run.plan.workload.locustfile else []
@@ -126,9 +133,30 @@ def _cluster_findings(
     run: ScenarioRun, started: float, ended: float, member_problem_texts: list[tuple[str, str]]
 ) -> list[Finding | None]:
     """Return the findings that come from monitoring the cluster rather than from the operations."""
-    open_outages = [one.seconds for one in run.timeline.outages(started, ended) if one.lasting]
+    # If our own faults took every node away, we know what the cluster did meanwhile.
+    gaps = [
+        one
+        for one in run.timeline.unobserved(started, ended)
+        if one.cause is not Blindness.UNREACHABLE or not run.faults.took_all_nodes_by(one.start + MIN_UNOBSERVED_S)
+    ]
     return [
         run.faults.finding(run.timeline.elections),
         alarms_finding(run.timeline.watched.health),
-        end_state_finding(run.faults.unexplained_down_nodes(), max(open_outages, default=0.0), member_problem_texts),
+        _end_state_finding(run, started, ended, member_problem_texts),
+        unobserved_finding(gaps, ended - started),
     ]
+
+
+def _end_state_finding(
+    run: ScenarioRun, started: float, ended: float, members: list[tuple[str, str]]
+) -> Finding | None:
+    down, outages = run.faults.unexplained_down_nodes(), run.timeline.outages(started, ended)
+    last = next((one for one in outages if one.lasting or one.end > ended + _LATE_ACK_S), None)
+    if last is None:
+        return end_state_finding(down, 0.0, members)
+    unpolled = [one for one in run.timeline.unobserved(last.start, ended) if one.cause is Blindness.NOT_POLLED]
+    seconds = ended - last.start - sum(one.seconds - one.asleep_s for one in unpolled)
+    # A capacity search overloads the cluster on purpose.
+    overloaded = run.is_trial and (last.reason is None or last.reason.had_leader)
+    faulted = any(since < ended and last.start < until + AFTERMATH_S for since, until in run.faults.periods())
+    return end_state_finding(down, seconds, members, reason=last.reason, is_ours=faulted or overloaded)

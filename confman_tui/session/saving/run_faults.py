@@ -48,6 +48,12 @@ class RunFaults:
         cycles = (*self._inherited_cycles, *self.cycles)
         return [(cycle.fault.at, cycle.recovered_at or inf) for cycle in cycles if not cycle.no_effect_reason]
 
+    def took_all_nodes_by(self, at: float) -> bool:
+        """Return whether every endpoint had an injected fault at this time."""
+        cycles = [one for one in (*self._inherited_cycles, *self.cycles) if not one.no_effect_reason]
+        faulted = {one.node for one in cycles if one.fault.at <= at <= (one.recovered_at or inf)}
+        return all(node.node in faulted for node in self._injector.log.view.present)
+
     def left_down_before(self) -> list[tuple[str, str]]:
         """Return (short reason, sentence) for each node that an earlier fault has kept down throughout the run."""
         advice = self._injector.recovery_advice
@@ -80,6 +86,8 @@ class RunFaults:
         """Return the member names (or URLs) of the nodes that are down. Nodes that had recovered from one of this run's
         faults are omitted, because `finding` reports them."""
         log = self._injector.log
+        if log.view.blindness is not None:
+            return []  # no member can be blamed
         hit = {cycle.node for cycle in self.cycles if cycle.recovered_at is not None}
         return [log.member_name(node) or node for node in log.unexpectedly_down() if node not in hit]
 

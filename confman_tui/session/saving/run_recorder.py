@@ -97,8 +97,8 @@ class ScenarioRun:
         self.entries_before = entries_before
         self.timeline = RunTimeline()
         self.findings: list[Finding] = []
-        self.availability = ReadAvailability(cluster.monitor.view.readable, plan.request_timeout_s)
-        self.is_series_step, self._is_trial = bool(stem), is_trial
+        self.availability = ReadAvailability(cluster.monitor.view.readable, plan.request_timeout_s, settings.poll_s)
+        self.is_series_step, self.is_trial = bool(stem), is_trial
         # the number of users of an open loop follows from its rate, so it is not part of the name
         named = bool(stem) or plan.rate is not None
         self.name = plan.scenario if named else name_with_users(plan.scenario, plan.users)
@@ -167,9 +167,8 @@ class ScenarioRun:
 
     def _read_availability_by_node(self, outcome: RunOutcome, *, from_read_check: bool) -> tuple[NodeAvailability, ...]:
         failed = {held.node: held.reads_failed for held in outcome.by_node}
-        found = self.availability.between(
-            outcome.started, outcome.ended, Basis.READS if from_read_check else Basis.POLLS
-        )
+        basis, span = Basis.READS if from_read_check else Basis.POLLS, (outcome.started, outcome.ended)
+        found = self.availability.between(*span, basis, self.timeline.unobserved(*span))
         return tuple(replace(one, reads_failed=failed.get(one.node, 0)) for one in found)
 
     def change_rate(self, factor: float) -> bool:
@@ -357,6 +356,7 @@ class ScenarioRun:
             membership_changes=self.timeline.watched.member_changes,
             returns=tuple(self.timeline.recoveries),
             outages=self.timeline.outages(began, outcome.ended),
+            unobserved=self.timeline.unobserved(began, outcome.ended),
             availability=self._read_availability_by_node(outcome, from_read_check=reads_verdict is not None),
             verification=verification,
             findings=tuple(self.findings),
@@ -383,7 +383,7 @@ class ScenarioRun:
             protocol=self.plan.access.protocol,
             remarks=self._cluster.system.facts.remarks_on(written_bytes, self.plan.access.protocol),
             strict=self.settings.strict,
-            is_trial=self._is_trial,
+            is_trial=self.is_trial,
             trend=trend,
             strict_reads=self.settings.check_reads == "strict",
             troubles=(INTERRUPTED_EXIT_REASON,) if interrupted and outcome.stopped_early else (),

@@ -1,7 +1,7 @@
 """Builds the output of ``confman-tui watch --json``: one JSON object per line, with the time in ``at`` and the type in
 ``event``. The first line is ``watching`` and the last is ``ended``. Between them come cluster changes (named by
-`FactKind`), ``election``, ``health``, ``alarm``, ``alarm_cleared`` and ``notice``. An ``election`` line replaces any
-earlier one with the same ``origin`` (the election's start time)."""
+`FactKind`), ``election``, ``health``, ``alarm``, ``alarm_cleared``, ``not_observed`` and ``notice``. An ``election``
+line replaces any earlier one with the same ``origin`` (the election's start time)."""
 
 from __future__ import annotations
 
@@ -18,10 +18,12 @@ from confman_tui.session.events import (
     NoticeGiven,
     Phase,
     PhaseChanged,
+    TimeNotObserved,
 )
 from confman_tui.session.watch.watching import WatchSession
 from confman_tui.storage.files.election_files import election_document
 from confman_tui.storage.files.health_json import health_document, health_finding_document
+from confman_tui.storage.files.scenario_json import unobserved_document
 
 
 def json_lines_of(event: Event, now: float) -> Iterator[dict[str, Any]]:
@@ -34,6 +36,8 @@ def json_lines_of(event: Event, now: float) -> Iterator[dict[str, Any]]:
             yield _json_line(fact.at, str(fact.kind), **change, uncertainty_s=rounded(fact.uncertainty_s, 3))
         case ElectionMeasured(election):
             yield _json_line(now, "election", **election_document(election))
+        case TimeNotObserved(gap):
+            yield _json_line(gap.end or gap.start, "not_observed", **unobserved_document(gap))
         case NoticeGiven(level, text, at):
             yield _json_line(at, "notice", level=str(level), text=text)
         case HealthChanged(health, news=True):
@@ -45,6 +49,7 @@ def json_lines_of(event: Event, now: float) -> Iterator[dict[str, Any]]:
 
 
 def summary_json_line(session: WatchSession) -> dict[str, Any]:
+    session.cluster.monitor.conclude_observation()
     watched, now = session.watched, session.clock()
     return _json_line(
         now,
@@ -53,6 +58,7 @@ def summary_json_line(session: WatchSession) -> dict[str, Any]:
         elections={str(cause): count for cause, count in watched.election_counts.items()},
         without_leader_s=rounded(watched.total_leaderless_s(now), 3),
         longest_without_leader_s=rounded(max(watched.longest_leaderless_s, watched.current_leaderless_s(now)), 3),
+        unobserved_s=rounded(watched.unobserved_s(now), 3),
         requests=session.requests_sent(),
         health=watched.health.latest and str(watched.health.latest.state),
         verdict=str(session.verdict.state),

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Iterator
 
+from confman_tui.checks.observed import unobserved_finding
 from confman_tui.cluster.health.model import CONTRADICTIONS, Problem, Severity
 from confman_tui.cluster.metrics.endpoint import MetricsEndpoint
 from confman_tui.cluster.watch_summary import WatchSummary
@@ -26,7 +27,15 @@ from confman_tui.results.verdict import Verdict, verdict_from_reasons
 from confman_tui.session.cluster_access.connect_errors import ignored_variables_hint
 from confman_tui.session.cluster_access.connection import MakeDemo
 from confman_tui.session.commands import READ_ONLY_TEXT
-from confman_tui.session.events import ClusterChanged, ElectionMeasured, Event, FactObserved, HealthChanged, Sink
+from confman_tui.session.events import (
+    ClusterChanged,
+    ElectionMeasured,
+    Event,
+    FactObserved,
+    HealthChanged,
+    Sink,
+    TimeNotObserved,
+)
 from confman_tui.session.session import CLEANUP_TIMEOUT_S, Session
 from confman_tui.session.watch.unlisted_members import UnlistedMembers
 from confman_tui.settings import Settings
@@ -43,6 +52,25 @@ def session_for(settings: Settings, emit: Sink, make_demo: MakeDemo, *, interact
     return kind(settings, emit, make_demo, interactive=interactive)
 
 
+def health_reasons(watched: WatchSummary, now: float) -> Iterator[ExitReason]:
+    """Yield failures for critical alarms and for members that contradict each other, and warnings for other problems
+    and for time that was not observed. Brief past leaderless periods, as in a normal election, are ignored."""
+    gaps = unobserved_finding(watched.unobserved.of_cluster(end=now), now - (watched.started_at or now))
+    for seen in watched.health.seen:
+        finding, word = seen.finding, Reason(seen.finding.kind.replace("_", " "))
+        brief = not seen.active and seen.seconds < seen.times * LONGEST_ELECTION_S
+        passing = brief and finding.kind in (Problem.NO_LEADER, Problem.MEMBER_NOT_READY)
+        said = gaps is not None and finding.kind is Problem.UNREACHABLE
+        text = finding.text + (", since cleared" if seen.cleared else "")
+        if finding.kind is Problem.ALARM and finding.severity is Severity.CRITICAL:
+            yield ExitReason(EXIT_UNHEALTHY, text, Reason(f"{finding.subject} alarm"))
+        elif finding.kind in CONTRADICTIONS:
+            yield ExitReason(EXIT_UNHEALTHY, text, word)
+        elif finding.severity in (Severity.CRITICAL, Severity.DEGRADED) and not (passing or said):
+            yield ExitReason(EXIT_OK, text, word)
+    yield from filter(None, [gaps and gaps.exit_reason])
+
+
 class WatchSession(Session):
     """A read-only session: `open` only finds the nodes, whether or not any of them leads."""
 
@@ -57,7 +85,7 @@ class WatchSession(Session):
     def emit_without_exit_code(self, event: Event) -> None:
         """Add the event to `watched`, and emit it without letting it affect the program's exit code."""
         match event:
-            case ClusterChanged(news) | FactObserved(news) | ElectionMeasured(news):
+            case ClusterChanged(news) | FactObserved(news) | ElectionMeasured(news) | TimeNotObserved(news):
                 self.watched.add(news)
             case HealthChanged(health):
                 self.watched.health.add(health)
@@ -92,22 +120,7 @@ class WatchSession(Session):
     @property
     def verdict(self) -> Verdict:
         """The verdict on the cluster's health and on the election thresholds. Thresholds about load are ignored."""
-        return verdict_from_reasons((*self._threshold_exit_reasons(), *self._health_exit_reasons()))
-
-    def _health_exit_reasons(self) -> Iterator[ExitReason]:
-        """Yield failures for critical alarms and for members that contradict each other, and warnings for other
-        problems. Brief past leaderless periods, as in a normal election, are ignored."""
-        for seen in self.watched.health.seen:
-            finding, word = seen.finding, Reason(seen.finding.kind.replace("_", " "))
-            brief = not seen.active and seen.seconds < seen.times * LONGEST_ELECTION_S
-            passing = brief and finding.kind in (Problem.NO_LEADER, Problem.MEMBER_NOT_READY)
-            text = finding.text + (", since cleared" if seen.cleared else "")
-            if finding.kind is Problem.ALARM and finding.severity is Severity.CRITICAL:
-                yield ExitReason(EXIT_UNHEALTHY, text, Reason(f"{finding.subject} alarm"))
-            elif finding.kind in CONTRADICTIONS:
-                yield ExitReason(EXIT_UNHEALTHY, text, word)
-            elif finding.severity in (Severity.CRITICAL, Severity.DEGRADED) and not passing:
-                yield ExitReason(EXIT_OK, text, word)
+        return verdict_from_reasons((*self._threshold_exit_reasons(), *health_reasons(self.watched, self.clock())))
 
     def _threshold_exit_reasons(self) -> Iterator[ExitReason]:
         # a cluster that is gone holds no elections, and must not pass for that
@@ -117,9 +130,10 @@ class WatchSession(Session):
             yield ExitReason(EXIT_NO_CLUSTER, text, Reason("polls refused"))
         elif view.leader is None and (thresholds_for_watch(self.settings) or not self.watched.leader_ever_seen):
             hint = "" if self.watched.leader_ever_seen else ignored_variables_hint(self.settings)
-            yield ExitReason(
-                EXIT_NO_CLUSTER, f"no leader: {self.cluster.monitor.describe_cluster_state()}{hint}", Reason.NO_LEADER
-            )
+            what, word = ("no leader", Reason.NO_LEADER)
+            if view.blindness is not None:
+                what, word = view.why_no_leader, Reason(Problem.UNREACHABLE)
+            yield ExitReason(EXIT_NO_CLUSTER, f"{what}: {self.cluster.monitor.describe_cluster_state()}{hint}", word)
         elections = self.cluster.incidents.elections
         for threshold in thresholds_for_watch(self.settings):
             value = election_value(threshold, elections)
@@ -135,6 +149,7 @@ class WatchSession(Session):
         return use.polls + use.scrapes + self._unlisted_members.requests_sent
 
     def summary_line(self) -> str:
+        self.cluster.monitor.conclude_observation()
         headline = monitoring_headline_text(self.watched, self.clock())
         return f"{headline}; {self.requests_sent():,} requests sent; {self.verdict}"
 
@@ -145,6 +160,7 @@ class WatchSession(Session):
             self._prometheus_endpoint.close()
             self._prometheus_endpoint = None
         if self.is_open and self.connection is not None:
+            self.cluster.monitor.conclude_observation()
             verdict = self.verdict
             for reason in verdict.reasons:
                 if reason.code != EXIT_OK:

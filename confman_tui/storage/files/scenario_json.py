@@ -11,6 +11,7 @@ from typing import Any
 from confman_tui.clients.metrics.activity import Durations
 from confman_tui.cluster.elections import cause_counts
 from confman_tui.cluster.polling_mode import MonitoringLoad
+from confman_tui.cluster.unobserved import Unobserved
 from confman_tui.core.percentiles import PERCENTILES, AllPercentiles
 from confman_tui.load.metrics.generator_use import GAUGES, GeneratorUse
 from confman_tui.load.run_model import Cause, NodeOutcome, OperationOutcome
@@ -93,7 +94,19 @@ def scenario_document(result: ScenarioResult) -> dict[str, Any]:
         "outages": [
             {**_with_iso_time(one, "start"), "fault": _with_iso_time(one.fault, "at")} for one in result.outages
         ],
+        "unobserved": [unobserved_document(one) for one in result.unobserved],
         **{metric.name: to_json(value) for metric, value in values_in(result, lambda metric: metric.is_further)},
+    }
+
+
+def unobserved_document(interval: Unobserved) -> dict[str, Any]:
+    return {
+        "start": iso(interval.start, "microseconds"),
+        "end": None if interval.end is None else iso(interval.end, "microseconds"),
+        "seconds": None if interval.end is None else round(interval.seconds, 3),
+        "cause": str(interval.cause),
+        "node": interval.node or None,
+        "asleep_s": round(interval.asleep_s, 3),
     }
 
 
@@ -301,6 +314,10 @@ def result_fields(document: Mapping[str, Any]) -> dict[str, Any]:
         "outages": [
             {**_with_parsed_time(one, "start"), "fault": _with_parsed_time(one.get("fault"), "at")}
             for one in document.get("outages", ())
+        ],
+        "unobserved": [
+            {**_with_parsed_time(_with_parsed_time(one, "start"), "end"), "node": one["node"] or ""}
+            for one in document.get("unobserved", ())
         ],
         "generator_bound": _with_parsed_time(document.get("generator_bound"), "since"),
         "membership_changes": [_with_parsed_time(fact, "at") for fact in document.get("membership_changes", ())],

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from confman_tui.clients.node_names import short_names
-from confman_tui.cluster.elections import DowntimeKind
 from confman_tui.cluster.states import STATE_TEXT, UNREACHABLE_STATES, ClusterView, NodeState
 from confman_tui.cluster.watch_summary import WatchSummary
 from confman_tui.core.plural import plural_s
@@ -60,7 +59,7 @@ def writes_badge(frame: Frame, look: ThemeStyles) -> Part:
         seconds = now - state.open_downtime.start
         lasted = numbers.short_seconds(seconds) if seconds < 60 else numbers.minutes_and_seconds(seconds)
         reason = state.open_downtime.reason
-        why = f": writes {reason.kind}" if reason is not None and reason.kind is not DowntimeKind.NO_LEADER else ""
+        why = f": writes {reason.kind}" if reason is not None and reason.had_leader else ""
         return Part(f" ✕ WRITE DOWNTIME {lasted}{why} ", look.badge(look.alarm), 0, f" ✕ DOWNTIME {lasted} ", 4)
     if state.running_scenario is not None and (sample := state.sample) is not None and sample.still_stalled:
         users = f"{sample.still_stalled:,} user{plural_s(sample.still_stalled)}"

@@ -4,6 +4,7 @@ import pytest
 
 from confman_tui.checks.reads.availability import Basis, ReadAvailability
 from confman_tui.cluster.states import PollKind
+from confman_tui.cluster.unobserved import Blindness, Unobserved
 from confman_tui.history.write_outcome import WriteOutcome
 from tests.support.operations import register_read
 from tests.support.timelines import NODES, answer, failure
@@ -56,3 +57,18 @@ def test_a_node_that_answers_polls_and_refuses_reads_is_counted():
 
 def test_a_node_that_is_away_at_the_end_is_counted_until_then():
     assert seconds(polled({A: (15.0, 99.0, PollKind.REFUSED)})) == pytest.approx([5.0, 0.0, 0.0])
+
+
+def test_a_reader_that_stops_after_a_failed_read_is_no_evidence_of_the_time_after():
+    found = polled({A: (5.0, 9.0, PollKind.REFUSED)})
+    found.record_read(register_read("k", A, A, 8.0, 8.5, WriteOutcome.REFUSED))
+    assert seconds(found) == pytest.approx([4.0, 0.0, 0.0], abs=0.01)
+    found.record_read(register_read("k", A, A, 18.0, 18.1, WriteOutcome.ACKNOWLEDGED))
+    assert seconds(found) == pytest.approx([4.0, 0.0, 0.0], abs=0.01)
+
+
+def test_time_that_was_not_observed_is_attributed_to_no_node():
+    found = polled({A: (5.0, 9.0, PollKind.REFUSED)})
+    assert found.between(0.0, 20.0, Basis.POLLS, [Unobserved(6.0, 7.5, Blindness.NOT_POLLED)])[
+        0
+    ].unserved_s == pytest.approx(2.5, abs=0.01)

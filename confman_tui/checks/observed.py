@@ -1,0 +1,22 @@
+"""The finding on time that was not observed: a result says how much that was, and is then no plain pass."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from confman_tui.cluster.unobserved import Unobserved
+from confman_tui.history.finding import Finding, FindingStatus
+
+CHECK = "observation"
+NOT_OBSERVED = "not observed"
+
+
+def unobserved_finding(intervals: Sequence[Unobserved], duration_s: float) -> Finding | None:
+    """Return a warning on the ended ``intervals`` of the whole cluster; None without any. ``duration_s`` is the time on
+    the program's clock in which they lie."""
+    if not (gaps := [one for one in intervals if not one.node]):
+        return None
+    seconds, total_s = sum(one.seconds for one in gaps), duration_s + sum(one.asleep_s for one in gaps)
+    causes = "; ".join(dict.fromkeys(one.cause.text for one in gaps))
+    summary = f"{seconds:.1f} s of {max(seconds, total_s):.1f} s were not observed: {causes}"
+    return Finding(CHECK, FindingStatus.WARNING, summary, brief=NOT_OBSERVED, metrics={"unobserved_s": seconds})

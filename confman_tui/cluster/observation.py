@@ -1,0 +1,167 @@
+"""Tells "we did not see" from "we saw that it is not so", from the polls alone and for every system. No I/O.
+
+A failed poll says something about its node only if another member responded at about the same time. Otherwise the path
+from here may have failed, and nothing is known of the cluster.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from math import inf
+
+from confman_tui.cluster.elections import Election, ElectionCause
+from confman_tui.cluster.polling_mode import MonitoringIntervals
+from confman_tui.cluster.states import REFUSAL_STATES, ClusterView, Fact, FactKind, Poll, PollKind
+from confman_tui.cluster.unobserved import Blindness, Unobserved, UnobservedTime
+
+MIN_UNOBSERVED_S = 1.0
+"""A shorter time without evidence, beyond the poll interval, is a hiccup of a busy machine and is not reported."""
+_SAME_MOMENT_S = 0.1
+"""Paths that fail or return within this time of each other do so together."""
+_CAUSE_LOOK_BACK_S = 3.0
+"""An election's cause lies within this time before its leader was lost."""
+_OF_ENDPOINTS = (FactKind.NODE_DOWN, FactKind.NOT_ANSWERING, FactKind.NODE_WRONG, FactKind.NODE_BACK)
+_ELECTION_STEPS = ("lost_s", "detected_s", "term_s", "claim_s", "serving_s", "agree_s")
+
+
+class Observation:
+    """Follows the polls, and finds the intervals without evidence."""
+
+    def __init__(self, intervals: MonitoringIntervals) -> None:
+        self.unobserved = UnobservedTime()
+        self._poll_s, self._timeout_s = intervals.poll_s, intervals.poll_timeout_s
+        self._polled_until: float | None = None
+        self._suspended_s: float | None = None
+        self._member_responded_at = -inf
+        """When the latest poll was sent to which a member responded."""
+        self._missed_since: float | None = None
+        """When the first poll was sent that no member has responded to, nor to a later one."""
+        self._blind = False
+        self._regained_at = -inf
+        self._failed_polls: dict[str, tuple[float, float]] = {}
+        """For each failing node, when its first and its latest failed poll were sent."""
+        self._outdated_nodes: set[str] = set()
+        self._lasting: dict[str, Unobserved] = {}
+
+    @property
+    def is_in_doubt(self) -> bool:
+        """Whether some node's state is from before a time without polls, or it fails its polls and it is too early to
+        say whether the others respond."""
+        unconfirmed = any(
+            self._member_responded_at < first + _SAME_MOMENT_S or latest < self._regained_at + _SAME_MOMENT_S
+            for first, latest in self._failed_polls.values()
+        )
+        return bool(self._outdated_nodes) or (unconfirmed and not self._blind)
+
+    def record_poll(self, poll: Poll, view: ClusterView, suspended_s: float = 0.0) -> list[Unobserved]:
+        """Return the intervals that this poll begins or ends. ``view`` includes the poll; ``suspended_s`` is how long
+        the machine has slept in total."""
+        # The response to a poll may have waited while this program did not run.
+        waited = poll.kind is PollKind.ANSWER and poll.answered - poll.sent > self._timeout_s * poll.requests + 1.0
+        found = [*self._unpolled_until(poll.answered if waited else poll.sent), *self._slept(view.at, suspended_s)]
+        self._polled_until = max(self._polled_until or -inf, poll.answered + poll.pause_s)
+        self._outdated_nodes.update(node.node for node in view.nodes if found and node.state not in REFUSAL_STATES)
+        self._outdated_nodes.discard(poll.node)
+        self._record_response(poll, view)
+        found += self._cluster_changes(poll, view)
+        found += self._node_changes(poll, view)
+        for interval in found:
+            self.unobserved.add(interval)
+        return found
+
+    def conclude(self, now: float, suspended_s: float = 0.0) -> list[Unobserved]:
+        """Return the time since the last poll, if that is too long. Call before a result is drawn."""
+        found = [*self._unpolled_until(now, self._timeout_s), *self._slept(now, suspended_s)]
+        for interval in found:
+            self.unobserved.add(interval)
+        return found
+
+    def _unpolled_until(self, at: float, in_flight_s: float = 0.0) -> Iterator[Unobserved]:
+        since = self._polled_until
+        if since is not None and at - since > self._poll_s + in_flight_s + MIN_UNOBSERVED_S:
+            self._polled_until = at
+            if "" not in self._lasting:
+                self._missed_since = None
+                yield Unobserved(since, at, Blindness.NOT_POLLED)
+
+    def _slept(self, at: float, suspended_s: float) -> Iterator[Unobserved]:
+        before, self._suspended_s = self._suspended_s, suspended_s
+        if before is not None and suspended_s - before > MIN_UNOBSERVED_S:
+            yield Unobserved(at, at, Blindness.NOT_POLLED, asleep_s=suspended_s - before)
+
+    def _record_response(self, poll: Poll, view: ClusterView) -> None:
+        if poll.reached_member:
+            self._member_responded_at, self._missed_since = max(self._member_responded_at, poll.sent), None
+        elif self._missed_since is None:
+            self._missed_since = max(poll.sent, self._member_responded_at)
+        if poll.reached_member or poll.kind.is_refusal:
+            self._failed_polls.pop(poll.node, None)
+        else:
+            self._failed_polls[poll.node] = self._failed_polls.get(poll.node, (poll.sent,))[0], poll.sent
+        was_blind, self._blind = self._blind, view.blindness is not None
+        if was_blind and not self._blind:
+            self._regained_at = poll.sent
+
+    def _cluster_changes(self, poll: Poll, view: ClusterView) -> Iterator[Unobserved]:
+        if (cause := view.blindness) is None:
+            yield from self._end("", poll.answered)
+        elif self._missed_since is not None and poll.answered - self._missed_since >= MIN_UNOBSERVED_S:
+            yield from self._begin(Unobserved(self._missed_since, None, cause))
+
+    def _node_changes(self, poll: Poll, view: ClusterView) -> Iterator[Unobserved]:
+        for node in view.nodes:
+            if node.state not in REFUSAL_STATES:
+                yield from self._end(node.node, poll.answered)
+            elif not self._blind:
+                yield from self._begin(Unobserved(node.since or poll.sent, None, Blindness.REFUSED, node.node))
+
+    def _begin(self, interval: Unobserved) -> Iterator[Unobserved]:
+        if self._lasting.setdefault(interval.node, interval) is interval:
+            yield interval
+
+    def _end(self, node: str, at: float) -> Iterator[Unobserved]:
+        if (interval := self._lasting.pop(node, None)) is not None:
+            yield replace(interval, end=max(at, interval.start))
+
+
+class LeaderLossFilter:
+    """Holds back the loss of a leader whose polls fail, until other members are known to respond. If none did, the loss
+    counts only once a member confirms it, and is dropped if that leader turns out to lead its term as before."""
+
+    def __init__(self) -> None:
+        self._held: list[Fact] = []
+        self._was_blind = False
+
+    def filter(self, facts: Sequence[Fact], poll: Poll, view: ClusterView, *, in_doubt: bool) -> list[Fact]:
+        """Return the facts to report now, from those of this poll and those held back."""
+        if not self._held:
+            if poll.reached_member or all(fact.kind is not FactKind.LEADER_LOST for fact in facts):
+                return list(facts)
+            self._was_blind = False
+        self._was_blind |= view.blindness is not None
+        passed = [fact for fact in facts if fact.kind in _OF_ENDPOINTS]
+        self._held += [fact for fact in facts if fact.kind not in _OF_ENDPOINTS]
+        lost, *later = self._held
+        news = [(one.kind, one.node, one.term) for one in later if one.kind is not FactKind.FOLLOWS_DEAD_LEADER]
+        if self._was_blind and news[:1] == [(FactKind.LEADER_SERVING, lost.node, lost.term)]:
+            self._held = []
+        elif news or view.member_lacks_leader or not (self._was_blind or in_doubt):
+            passed, self._held = passed + self._held, []
+        return passed
+
+
+def without_unobserved_steps(election: Election, unobserved: UnobservedTime) -> Election:
+    """Return the election without the durations, and the cause, that lie in time that was not observed. An injected
+    fault is evidence of its own."""
+    steps: dict[str, float | None] = {step: getattr(election, step) for step in _ELECTION_STEPS}
+    end = election.origin + max(filter(None, steps.values()), default=0.0)
+    gaps = unobserved.of_cluster(election.origin - _CAUSE_LOOK_BACK_S, end)
+    if election.fault is not None or not gaps:
+        return election
+    blind_from = min((gap.start for gap in gaps if (gap.end or inf) > election.origin), default=inf)
+    seen = {step: s if s is not None and election.origin + s <= blind_from else None for step, s in steps.items()}
+    election = replace(election, **seen)  # type: ignore[arg-type]
+    if election.cause is None:
+        return election
+    return replace(election, cause=ElectionCause.UNKNOWN, evidence=gaps[-1].cause.text, transfer=False)

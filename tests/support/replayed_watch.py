@@ -1,0 +1,93 @@
+"""Recorded polls, played through the monitor of a real session, with the time as a value."""
+
+from __future__ import annotations
+
+import asyncio
+from dataclasses import dataclass, field, replace
+
+from confman_tui.cluster.elections import Election
+from confman_tui.cluster.polling_mode import POLL_TIMEOUT_S, MonitoringIntervals
+from confman_tui.cluster.states import Fact, Poll, PollKind
+from confman_tui.cluster.watch_summary import WatchSummary
+from confman_tui.core.secret import NO_SECRET
+from confman_tui.faults.fault_log import FaultLog
+from confman_tui.faults.injector import FaultInjector
+from confman_tui.observer.messages import ObserverOptions
+from confman_tui.results.timeline.run_timeline import RunTimeline
+from confman_tui.results.verdict import Verdict, verdict_from_reasons
+from confman_tui.session.events import FactObserved
+from confman_tui.session.monitors.cluster_monitor import Monitor
+from confman_tui.session.monitors.incidents import IncidentTracker
+from confman_tui.session.watch.watching import health_reasons
+from confman_tui.settings.fault_injection import FaultInjectionMethods
+
+EPOCH = 1000.0
+"""Added to the times of the polls, because the program's clock is never 0."""
+
+
+@dataclass
+class ReplayedWatch:
+    now: float = EPOCH
+    timeline: RunTimeline = field(default_factory=RunTimeline)
+    facts: list[Fact] = field(default_factory=list)
+
+    @property
+    def summary(self) -> WatchSummary:
+        return self.timeline.watched
+
+    @property
+    def elections(self) -> list[Election]:
+        return self.timeline.elections
+
+    @property
+    def verdict(self) -> Verdict:
+        return verdict_from_reasons(health_reasons(self.summary, self.now))
+
+    @property
+    def leaderless_s(self) -> float:
+        return self.summary.total_leaderless_s(self.now)
+
+    @property
+    def findings(self) -> set[str]:
+        return {str(seen.finding.kind) for seen in self.summary.health.seen}
+
+    def _on_event(self, event: object) -> None:
+        self.timeline.add_event(event)
+        if isinstance(event, FactObserved):
+            self.facts.append(event.fact)
+
+
+def watch_of(polls: list[Poll], until: float | None = None, membership=None) -> ReplayedWatch:
+    async def play() -> ReplayedWatch:
+        watch, nodes = ReplayedWatch(), tuple(sorted({poll.node for poll in polls}))
+        options = ObserverOptions(nodes, NO_SECRET, MonitoringIntervals(), membership=membership)
+        monitor = Monitor(options, watch._on_event, lambda view: None, lambda: watch.now)
+        injector = FaultInjector(FaultLog(monitor.view), None, FaultInjectionMethods(demo=True))
+        IncidentTracker(monitor, injector, watch._on_event, lambda: watch.now)
+        for number, poll in enumerate(sorted(polls, key=lambda poll: poll.answered)):
+            watch.now = EPOCH + poll.answered
+            monitor._on_poll(replace(poll, sent=EPOCH + poll.sent, answered=watch.now))
+            if number % 10 == 0:
+                monitor.drain_writes()
+        watch.now = watch.now if until is None else EPOCH + until
+        monitor.conclude_observation()
+        return watch
+
+    return asyncio.run(play())
+
+
+def asleep(polls: list[Poll], start: float, end: float) -> list[Poll]:
+    """The polls of a program that was suspended for this time."""
+    return [poll for poll in polls if not (start <= poll.answered and poll.sent < end)]
+
+
+def cut_off(polls: list[Poll], start: float, end: float, kind: PollKind = PollKind.REFUSED, nodes=None) -> list[Poll]:
+    """The polls of a program whose paths to the nodes were down for this time."""
+    cut = {poll.node for poll in polls} if nodes is None else nodes
+    kept = [poll for poll in polls if poll.node not in cut or not (start <= poll.answered and poll.sent < end)]
+    took_s = POLL_TIMEOUT_S if kind is PollKind.TIMEOUT else 0.001
+    every_s = max(0.05, took_s + 0.01)
+    for place, node in enumerate(sorted(cut)):
+        times = (start + place * 0.004 + step * every_s for step in range(int((end - start) / every_s)))
+        kept += [Poll(node, at, at + took_s, kind, detail="no path") for at in times]
+    return kept
