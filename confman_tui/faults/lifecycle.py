@@ -93,6 +93,8 @@ class FaultCycle:
     """Why the node has not recovered yet, such as ``not ready``."""
     overdue_reason: str = ""
     """Why the node has not recovered within `FaultTimeLimits.recovery_s`; empty until that limit has passed."""
+    late_reason: str = ""
+    """The ``overdue_reason`` of a node that has recovered since."""
     recovery_blocked: bool = False
     """Whether another of our faults prevents the recovery."""
     in_verdict: bool = False
@@ -158,6 +160,9 @@ class FaultCycle:
                 yield FaultTransition.CONFIRMED
         self.undo, self.undo_error, self.overdue_reason, self._recovery_wait_started_at = undo, problem, "", undo.at
         self.undo_applied = undo.command is None and not problem
+
+    def extend_recovery_limit(self, seconds: float) -> None:
+        self._recovery_wait_started_at += seconds
 
     def record_crash(self, cause: str = "") -> None:
         """Stop waiting for the recovery of a node whose process has ended by itself."""
@@ -272,7 +277,7 @@ class FaultCycle:
             if self.caught_up_at is None:
                 self.caught_up_at = self._recovery_wait_started_at = view.at
             if not self.was_voter or view.membership.votes([self.node]):
-                self.recovered_at, self.overdue_reason = view.at, ""
+                self.recovered_at, self.late_reason, self.overdue_reason = view.at, self.overdue_reason, ""
                 return
             self.unrecovered_reason = "without a vote"
         if self.recovery_blocked:

@@ -31,6 +31,11 @@ def _failure_labels_and_texts(
 ) -> list[tuple[str, str]]:
     problems = [(_cut_short_label(one), leaderless_text(one)) for one in cycles if one.leaderless_s is not None]
     problems += [(Reason.NOT_RECOVERED, left_down_text(one, advice_for)) for one in left if failed_to_recover(one)]
+    problems += [
+        (Reason.NOT_RECOVERED, f"{one.node} did not come back in time: {one.late_reason}")
+        for one in cycles
+        if one.late_reason
+    ]
     came_back = {cycle.node: cycle for cycle in cycles if cycle.recovered_at is not None}
     problems += [
         (Reason.NOT_RECOVERED, _down_again_text(came_back[node], advice_for))

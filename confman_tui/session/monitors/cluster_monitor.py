@@ -66,6 +66,8 @@ class ChangeListener(Protocol):
 
     def on_fact(self, fact: Fact) -> None: ...
 
+    def on_unobserved(self, interval: Unobserved) -> None: ...
+
     def on_poll(self, poll: Poll) -> None:
         """Handle a poll, after all its changes were reported."""
 
@@ -342,6 +344,7 @@ class Monitor:
     def _report_unobserved(self, intervals: list[Unobserved]) -> None:
         for interval in intervals:
             self._emit(TimeNotObserved(interval))
+            self.listener.on_unobserved(interval)
 
     def drain_writes(self) -> None:
         """Collect the writes that finished since the last call, and emit their counts and any write downtime."""

@@ -6,7 +6,8 @@ import asyncio
 from collections.abc import Sequence
 from contextlib import suppress
 
-from confman_tui.cluster.elections import BY_USER, DowntimeKind, DowntimeReason, Fault, FaultKind
+from confman_tui.cluster.downtime.causes import why_no_leader_is_seen
+from confman_tui.cluster.elections import BY_USER, DowntimeReason, Fault, FaultKind
 from confman_tui.cluster.states import ClusterView
 from confman_tui.core.errors import EXIT_OK, EXIT_UNAVAILABLE, ExitReason, Reason
 from confman_tui.faults import report
@@ -119,7 +120,14 @@ class FaultTracker:
     def _downtime_reason(self, view: ClusterView) -> DowntimeReason | None:
         if (downtime := self._monitor.ongoing_downtime) is not None and downtime.reason is not None:
             return downtime.reason
-        return DowntimeReason(DowntimeKind.NO_LEADER) if view.leader is None else None
+        return None if (kind := why_no_leader_is_seen(view)) is None else DowntimeReason(kind)
+
+    def extend_time_limits(self, unpolled_s: float) -> None:
+        """Leave a time without polls out of what the nodes are given to elect a leader and to recover."""
+        if self._leaderless_since is not None:
+            self._leaderless_since += unpolled_s
+        for cycle in self.log.unrecovered():
+            cycle.extend_recovery_limit(unpolled_s)
 
     def faults_in_progress(self) -> list[FaultCycle]:
         """Return the faults whose effect or recovery is still expected."""

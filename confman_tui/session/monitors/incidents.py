@@ -11,6 +11,7 @@ from confman_tui.cluster.election_analysis.meter import ElectionMeter
 from confman_tui.cluster.elections import Election, Fault
 from confman_tui.cluster.observation import without_unobserved_steps
 from confman_tui.cluster.states import ClusterView, Fact, Poll
+from confman_tui.cluster.unobserved import Blindness, Unobserved
 from confman_tui.core.clock import Clock
 from confman_tui.faults.injector import FaultInjector
 from confman_tui.faults.node_recovery import NodeRecovery
@@ -83,6 +84,10 @@ class IncidentTracker:
             self._monitor.view_machine.agreed_leader, self._monitor.view_machine.agreed_since
         )
         self._election_meter.on_view(view)
+
+    def on_unobserved(self, interval: Unobserved) -> None:
+        if interval.cause is Blindness.NOT_POLLED:
+            self.fault_tracker.extend_time_limits(interval.seconds - interval.asleep_s)
 
     def on_fact(self, fact: Fact) -> None:
         """Pass a single observed change of the cluster, such as a lost leader, to the election measurement."""

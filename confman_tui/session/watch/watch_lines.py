@@ -37,7 +37,7 @@ def json_lines_of(event: Event, now: float) -> Iterator[dict[str, Any]]:
         case ElectionMeasured(election):
             yield _json_line(now, "election", **election_document(election))
         case TimeNotObserved(gap):
-            yield _json_line(gap.end or gap.start, "not_observed", **unobserved_document(gap))
+            yield _json_line(gap.end or gap.start, "not_observed", interval=unobserved_document(gap))
         case NoticeGiven(level, text, at):
             yield _json_line(at, "notice", level=str(level), text=text)
         case HealthChanged(health, news=True):
@@ -49,7 +49,7 @@ def json_lines_of(event: Event, now: float) -> Iterator[dict[str, Any]]:
 
 
 def summary_json_line(session: WatchSession) -> dict[str, Any]:
-    session.cluster.monitor.conclude_observation()
+    session.conclude()
     watched, now = session.watched, session.clock()
     return _json_line(
         now,

@@ -148,8 +148,12 @@ class WatchSession(Session):
         use = self.cluster.monitor.monitoring_overhead()
         return use.polls + use.scrapes + self._unlisted_members.requests_sent
 
-    def summary_line(self) -> str:
+    def conclude(self) -> None:
+        """Bring `watched` up to date for a final verdict."""
         self.cluster.monitor.conclude_observation()
+
+    def summary_line(self) -> str:
+        self.conclude()
         headline = monitoring_headline_text(self.watched, self.clock())
         return f"{headline}; {self.requests_sent():,} requests sent; {self.verdict}"
 
@@ -160,7 +164,7 @@ class WatchSession(Session):
             self._prometheus_endpoint.close()
             self._prometheus_endpoint = None
         if self.is_open and self.connection is not None:
-            self.cluster.monitor.conclude_observation()
+            self.conclude()
             verdict = self.verdict
             for reason in verdict.reasons:
                 if reason.code != EXIT_OK:

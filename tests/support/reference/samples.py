@@ -212,14 +212,14 @@ def _watch() -> Samples:
     health, alarm = full(ClusterHealth), full(HealthFinding, kind=Problem.ALARM)
     watched = WatchSummary()
     watched.health.add(health)
-    session = SimpleNamespace(
-        watched=watched, clock=lambda: START, requests_sent=int, verdict=verdict_from_reasons([full(ExitReason)])
-    )
+    verdict = verdict_from_reasons([full(ExitReason)])
+    session = SimpleNamespace(watched=watched, clock=lambda: START, requests_sent=int, conclude=int, verdict=verdict)
     news = (
         events.PhaseChanged(events.Phase.FINDING, START, NODES[0], (NODES[0],)),
         events.FactObserved(full(Fact)),
         full(events.ElectionMeasured),
         full(events.NoticeGiven),
+        full(events.TimeNotObserved),
         events.HealthChanged(health, raised=(alarm,), cleared=(alarm,)),
     )
     for line in (*(line for event in news for line in json_lines_of(event, START)), summary_json_line(session)):
