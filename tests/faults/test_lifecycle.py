@@ -9,6 +9,7 @@ from confman_tui.cluster.fault_command import FaultCommand
 from confman_tui.cluster.states import NodeState, NodeView, Poll, PollKind
 from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.quorum import quorum_risk
+from confman_tui.faults.report import faults_finding
 from confman_tui.systems.vitals import Vitals
 from tests.support.recording_nodes import NODES, A, B, C, view_of
 
@@ -30,6 +31,19 @@ def test_a_response_from_before_the_undo_is_no_recovery():
     log, cycle = restarted()
     log.observe(replace(view_of(NODES, NODES, 101.9), at=102.1))
     assert cycle.recovering
+
+
+@pytest.mark.parametrize(("unpolled_s", "code"), [(0.0, 4), (20.0, 0)])
+def test_a_node_that_recovers_after_the_limit_has_failed_unless_we_did_not_look(unpolled_s, code):
+    log, cycle = restarted()
+    applied(log, C, 499)
+    cycle.extend_recovery_limit(unpolled_s)
+    log.observe(view_of(NODES, NODES, 133.0))
+    applied(log, C, 500)
+    log.observe(view_of(NODES, NODES, 135.0))
+    finding = faults_finding(log.cycles, [], [], lambda cycle: "")
+    assert (cycle.recovered_at, finding.exit_code) == (135.0, code)
+    assert ("did not come back in time: still behind the leader's log after 31 s" in finding.summary) == bool(code)
 
 
 def test_a_node_must_apply_what_it_missed_but_need_not_overtake_the_load():

@@ -8,6 +8,7 @@ from confman_tui.checks.reads.availability import Basis, NodeAvailability
 from confman_tui.cluster.elections import ElectionCause
 from confman_tui.cluster.node_usage import NodeResources
 from confman_tui.cluster.polling_mode import MonitoringIntervals, MonitoringLoad
+from confman_tui.cluster.unobserved import Blindness, Unobserved
 from confman_tui.core.errors import ExitReason
 from confman_tui.history.write_verdict import Breach, BrokenKey, UnreadNode, Verification
 from confman_tui.load.metrics.generator_use import GAUGES, GeneratorUse, MeanAndMax
@@ -43,6 +44,7 @@ _KEYS = {
         "election_causes returns availability node_metrics node_resources written_bytes "
         "peak_memory_bytes disk_per_written_byte state exit_code reasons strict "
         "strict_reads remarks troubles outages findings routing membership_changes stalled_users client_stall_s"
+        " unobserved"
     ),
     "failures_by_cause": "refused reset timeout no_leader not_replicated redirected_again redirected_away wrong_answer "
     "too_large out_of_files this_machine error_status other throttled denied plugin_error",
@@ -74,6 +76,7 @@ _KEYS = {
     "comparison.changes": "measure before after change noise within_noise",
     "generator_bound": "seconds reason advice since",
     "outages": "start seconds uncertainty_s fault cause lasting reason",
+    "unobserved": "start end seconds cause node asleep_s",
     "outages.fault": "kind node at by amount command peer",
     "generator": (
         "engine_cpu engine_wait worker_cpu_max worker_wait_max program_cpu machine_cpu hub_lag_ms "
@@ -170,6 +173,7 @@ def _with_everything():
         availability=(NodeAvailability(result_samples.NODES[0], 5.125, 2, Basis.POLLS, 7),),
         node_resources=(NodeResources(result_samples.NODES[0], 2**27, 4096, 12288),),
         written_bytes=2048,
+        unobserved=(Unobserved(result_samples.START + 1, result_samples.START + 3.5, Blindness.UNREACHABLE),),
         strict=True,
         strict_reads=True,
         troubles=(ExitReason(12, "a.csv can't be written: the disk is full"),),

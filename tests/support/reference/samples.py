@@ -17,10 +17,12 @@ from typing import Any
 import msgspec
 
 from confman_tui.checks.client_stall import ClientStall, stall_finding
+from confman_tui.checks.observed import unobserved_finding
 from confman_tui.checks.registry import CHECKS, run_checks
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, Problem
 from confman_tui.cluster.states import ClusterView, Fact
+from confman_tui.cluster.unobserved import Unobserved
 from confman_tui.cluster.watch_summary import WatchSummary
 from confman_tui.core.errors import ExitReason
 from confman_tui.faults.report import faults_finding
@@ -192,6 +194,7 @@ def _findings() -> Samples:
         faults_finding([], ["skipped"], [], str),
         stall_finding(ClientStall(1.0, 1)),
         truncation_finding(FindingStatus.WARNING),
+        unobserved_finding([full(Unobserved, node="")], 1.0),
     )
     refusals = client_findings([full(RunOutcome, failures_by_cause=dict.fromkeys(Cause, 1))])
     for finding in (*found, *others, *refusals, locustfile_finding(full(RunOutcome))):
