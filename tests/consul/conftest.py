@@ -1,10 +1,10 @@
 import pytest
 
-from tests.support.consul import PROMETHEUS, consul_cluster
+from tests.support.consul import PROMETHEUS, STEADY, consul_cluster
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="package")
 def consul():
-    """Three servers with metrics, shared by the tests that inject no fault. Their leader outlasts a busy machine."""
-    with consul_cluster(config={**PROMETHEUS, "performance": {"raft_multiplier": 3}}) as cluster:
+    """Three servers with metrics, shared by the tests that inject no fault."""
+    with consul_cluster(config={**PROMETHEUS, **STEADY}) as cluster:
         yield cluster

@@ -9,7 +9,7 @@ from pathlib import Path
 import httpx
 import pytest
 
-from tests.support.consul import consul_cluster
+from tests.support.consul import STEADY, consul_cluster
 from tests.support.hanging_disk import hanging
 from tests.support.health import status_of
 from tests.support.program import run
@@ -21,7 +21,7 @@ pytestmark = pytest.mark.consul
 
 @pytest.mark.parametrize(("role", "health"), [("leader", "unavailable"), ("follower", "degraded")])
 def test_a_hanging_disk(tmp_path, role, health):
-    with consul_cluster() as cluster:
+    with consul_cluster(config=STEADY) as cluster:
         leader = cluster.leader()
         with hanging((leader if role == "leader" else cluster.followers()[0]).process):
             with suppress(httpx.TimeoutException):
@@ -33,7 +33,7 @@ def test_a_hanging_disk(tmp_path, role, health):
 def test_voters_are_counted_without_the_permission_to_list_them(tmp_path):
     root = str(uuid.uuid4())
     acl = {"enabled": True, "default_policy": "deny", "tokens": {"master": root}}
-    with consul_cluster(config={"acl": acl}, token=root) as cluster:
+    with consul_cluster(config={**STEADY, "acl": acl}, token=root) as cluster:
         leader, follower = cluster.leader().url, cluster.followers()[0].url
 
         def create(kind, **body):

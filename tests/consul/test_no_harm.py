@@ -3,7 +3,7 @@
 import pytest
 
 from tests.support.balancer import balancer
-from tests.support.consul import consul_cluster
+from tests.support.consul import STEADY, consul_cluster
 from tests.support.health import events_of, status_of
 from tests.support.program import StartedProgram, run
 from tests.support.waiting import wait_for
@@ -37,7 +37,7 @@ def test_a_leader_that_leaves_is_gone(tmp_path):
 
 
 def test_a_dead_server_that_is_not_listed_is_a_warning(tmp_path):
-    with consul_cluster(config={"autopilot": {"cleanup_dead_servers": False}}) as cluster:
+    with consul_cluster(config={**STEADY, "autopilot": {"cleanup_dead_servers": False}}) as cluster:
         leader, dead = cluster.leader(), cluster.followers()[0]
         dead.kill()
         wait_for(lambda: status_of([leader.url], tmp_path, *PATIENT)[0] != 0, "autopilot to notice")

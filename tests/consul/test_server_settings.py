@@ -5,7 +5,7 @@ import uuid
 
 import pytest
 
-from tests.support.consul import consul_cluster
+from tests.support.consul import STEADY, consul_cluster
 from tests.support.program import run
 from tests.support.waiting import wait_for
 
@@ -48,7 +48,7 @@ def test_an_outage_is_not_blamed_on_the_token(tmp_path):
 
 
 def test_a_server_that_never_votes_is_a_learner(tmp_path):
-    with consul_cluster(config={"autopilot": {"server_stabilization_time": "10h"}}) as cluster:
+    with consul_cluster(config={**STEADY, "autopilot": {"server_stabilization_time": "10h"}}) as cluster:
         cluster.add_server()
         wait_for(lambda: len(cluster._get(cluster.leader(), "operator/raft/configuration")["Servers"]) == 4)
         done = run(["status", "--json", *cluster.flags], tmp_path)

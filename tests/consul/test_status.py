@@ -5,7 +5,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from tests.support.consul import consul_cluster
+from tests.support.consul import STEADY, consul_cluster
 from tests.support.health import status_of
 from tests.support.program import run
 from tests.support.waiting import wait_for
@@ -31,7 +31,7 @@ def test_a_healthy_cluster(consul, tmp_path):
 
 def test_missing_metrics_and_a_dead_server_seen_through_a_client_agent(tmp_path):
     autopilot = {"cleanup_dead_servers": False, "server_stabilization_time": "1s"}
-    with consul_cluster(clients=1, config={"autopilot": autopilot}) as cluster:
+    with consul_cluster(clients=1, config={**STEADY, "autopilot": autopilot}) as cluster:
         agent = cluster.clients[0].url
         code, status = status_of([*cluster.urls, agent], tmp_path)
         assert (code, status["members"][-1]["role"], status["members"][-1]["voter"]) == (0, "proxy", False)

@@ -4,7 +4,7 @@ import signal
 
 import pytest
 
-from tests.support.consul import consul_cluster
+from tests.support.consul import STEADY, consul_cluster
 from tests.support.program import run
 from tests.support.streams import findings, running, workload
 
@@ -45,7 +45,7 @@ def test_only_our_sessions_are_removed(consul, tmp_path, ending):
 def test_sessions_of_a_deregistered_node_are_no_violation(tmp_path):
     """On its own cluster, because the node takes no sessions until it has registered again."""
     flags = [*workload(tmp_path), "--duration", "3"]
-    with consul_cluster() as consul, running(["--headless", *consul.flags, *flags], tmp_path) as program:
+    with consul_cluster(config=STEADY) as consul, running(["--headless", *consul.flags, *flags], tmp_path) as program:
         program.wait_said("both started")
         node = consul.followers()[0].name
         consul.http.put(f"{consul.urls[0]}/v1/catalog/deregister", json={"Node": node}).raise_for_status()

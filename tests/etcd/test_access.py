@@ -9,6 +9,7 @@ from http.client import HTTPSConnection
 import pytest
 
 from confman_tui.launch.etcd import EtcdCluster
+from tests.support.etcd_members import STEADY_MS
 from tests.support.program import run
 from tests.support.tls_cluster import Authority
 from tests.support.waiting import wait_for
@@ -20,7 +21,7 @@ class GuardedCluster(EtcdCluster):
     """Its clients need a certificate of this authority, and a name."""
 
     def __init__(self, authority):
-        super().__init__()
+        super().__init__(election_timeout_ms=STEADY_MS)
         self._authority = authority
         self.certificate = authority.issue()
 

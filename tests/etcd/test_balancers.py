@@ -23,7 +23,7 @@ PATIENT = ["--poll-timeout", "2s"]
 
 @pytest.fixture(scope="module")
 def cluster():
-    with etcd_members() as members:
+    with etcd_members(steady=True) as members:
         yield members
 
 
@@ -77,7 +77,7 @@ def test_the_load_counts_for_the_members_that_served_it(cluster, tmp_path, flags
 
 
 def test_a_member_whose_disk_hangs_is_no_spare(tmp_path):
-    with etcd_members() as cluster, balancer(cluster.urls) as url:
+    with etcd_members(steady=True) as cluster, balancer(cluster.urls) as url:
         leader, stuck = cluster.leader(), cluster.followers()[0]
         with hanging(stuck.process):
             cluster.call(leader, "kv/put", key="YQ==")

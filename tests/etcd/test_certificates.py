@@ -8,6 +8,7 @@ import pytest
 import trustme
 
 from confman_tui.launch.etcd import EtcdCluster
+from tests.support.etcd_members import STEADY_MS
 from tests.support.program import run
 from tests.support.waiting import wait_for
 
@@ -18,7 +19,7 @@ class TlsEtcd(EtcdCluster):
     """Its members' certificates are valid for another 15, 13 and -1 days."""
 
     def __init__(self, folder):
-        super().__init__(election_timeout_ms=(500, 1000))
+        super().__init__(election_timeout_ms=STEADY_MS)
         self.ca_file, self._key, self._files = folder / "ca.pem", folder / "ca.key", folder
         command = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 5 -subj /CN=ca -addext"
         files = ["-keyout", self._key, "-out", self.ca_file]

@@ -21,6 +21,7 @@ def test_a_paused_follower_stalls_all_round_robin_users_of_all_workers(tmp_path)
     assert [(one["state"], one["value"]) for one in row["thresholds"]] == [("broken", row["client_stall_s"])]
 
 
+@pytest.mark.alone
 def test_a_round_reports_the_stall_that_outlasts_its_election(tmp_path):
     done = run(["drill", *DEMO, "--rounds", "1", "--report", "markdown"], tmp_path)
     document = json.loads(done.stdout)

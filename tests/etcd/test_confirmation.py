@@ -21,7 +21,7 @@ def listed(flags, home):
 @pytest.mark.parametrize(
     ("arguments", "expected"),
     [
-        (["drill", "--rounds", "1"], ["KILL n1", "start n1"]),
+        pytest.param(["drill", "--rounds", "1"], ["KILL n1", "start n1"], marks=pytest.mark.alone),
         (ROLLING, ["stop n2", "start n2", "stop n3", "start n3", "stop n1", "start n1"]),
         (
             [*RUN, "--faults", "pause follower @1s for 2s; kill node:3 @6s"],
@@ -30,7 +30,7 @@ def listed(flags, home):
     ],
 )
 def test_the_listed_commands_are_those_that_run(tmp_path, arguments, expected):
-    with etcd_members() as cluster, services(tmp_path / "services", cluster.members) as service:
+    with etcd_members(steady=True) as cluster, services(tmp_path / "services", cluster.members) as service:
         cluster.move_leader(cluster.members[0])
         flags = [*arguments, "--nodes", ",".join(cluster.urls), "--fault-cmd", f"{service} {{signal}} {{member}}"]
         flags += ["--stop-cmd", f"{service} stop {{member}}", "--restart-cmd", f"{service} start {{member}}"]

@@ -88,7 +88,7 @@ def test_a_watch_tells_a_transfer_from_a_crash(cluster, tmp_path, how, cause):
 
 
 def test_a_drill_on_two_voters_and_a_learner_is_refused_before_any_write(tmp_path):
-    with etcd_members(2) as cluster:
+    with etcd_members(2, steady=True) as cluster:
         cluster.add_learner()
         done = program.run(["drill", "--nodes", ",".join(cluster.urls), "--fault", "pause", "--allow-faults"], tmp_path)
         assert (done.returncode, cluster.revision()) == (2, 1), done.stderr
@@ -120,7 +120,11 @@ def test_faults_that_could_hit_the_wrong_node_or_the_quorum_are_refused_before_a
 @pytest.mark.skipif(sys.platform != "linux", reason="needs several loopback addresses")
 @pytest.mark.timeout(240)
 @pytest.mark.parametrize(
-    "fault", ["rolling-restart", *(pytest.param(kind, marks=pytest.mark.slow) for kind in ("kill", "pause"))]
+    "fault",
+    [
+        "rolling-restart",
+        *(pytest.param(kind, marks=[pytest.mark.slow, pytest.mark.alone]) for kind in ("kill", "pause")),
+    ],
 )
 def test_the_ssh_recipe_against_a_real_sshd(tmp_path, fault):
     use_recipe(tmp_path, "systemctl")

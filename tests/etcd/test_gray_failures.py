@@ -39,7 +39,7 @@ def damage(cluster, member, old, new):
 
 
 def test_a_follower_whose_disk_hangs_is_no_spare_and_stops_a_fault(tmp_path):
-    with etcd_members() as cluster:
+    with etcd_members(steady=True) as cluster:
         leader, stuck = cluster.leader(), cluster.followers()[0]
         with hanging(stuck.process):
             cluster.call(leader, "kv/put", key="YQ==")
@@ -69,7 +69,7 @@ def test_a_single_member_whose_disk_hangs_is_still_etcd(tmp_path):
 
 
 def test_a_leader_that_is_defragmented_still_leads(tmp_path):
-    with etcd_members() as cluster:
+    with etcd_members(steady=True) as cluster:
         leader = cluster.leader()
         watch = StartedProgram(["watch", "--json", "--nodes", ",".join(cluster.urls)], tmp_path)
         try:
@@ -86,7 +86,7 @@ def test_a_leader_that_is_defragmented_still_leads(tmp_path):
 
 def test_diverged_data_is_found_by_hashes_and_by_revisions(tmp_path):
     key = b64encode(b"setting-1").decode()
-    with etcd_members() as cluster:
+    with etcd_members(steady=True) as cluster:
         leader, odd = cluster.leader(), cluster.followers()[0]
         cluster.call(odd, "kv/put", key=key)
         code, status = status_of(cluster.urls, tmp_path, "--compare-data", "--protocol", "grpc")
@@ -102,7 +102,7 @@ def test_diverged_data_is_found_by_hashes_and_by_revisions(tmp_path):
 
 
 def test_a_member_that_was_forced_to_be_a_new_cluster_is_a_split_brain(tmp_path):
-    with etcd_members() as cluster:
+    with etcd_members(steady=True) as cluster:
         rogue = cluster.followers()[0]
         cluster.force_new_cluster(rogue)
         cluster.call(rogue, "kv/put", key="YQ==")
@@ -141,7 +141,11 @@ def test_followers_that_cannot_reach_each_other_tolerate_no_failure(tmp_path):
 
 def test_members_whose_gateway_has_no_free_stream_still_make_a_quorum(tmp_path, monkeypatch):
     monkeypatch.setenv("ETCD_MAX_CONCURRENT_STREAMS", "4")
-    with etcd_members() as cluster, httpx.Client(trust_env=False, timeout=DEADLINE_S) as http, ExitStack() as watches:
+    with (
+        etcd_members(steady=True) as cluster,
+        httpx.Client(trust_env=False, timeout=DEADLINE_S) as http,
+        ExitStack() as watches,
+    ):
         for member in [cluster.leader(), cluster.followers()[0]] * 4:
             watches.enter_context(
                 http.stream("POST", f"{member.url}/v3/watch", json={"create_request": {"key": "YQ=="}})
@@ -152,7 +156,7 @@ def test_members_whose_gateway_has_no_free_stream_still_make_a_quorum(tmp_path, 
 
 
 def test_a_hash_from_the_last_compaction_does_not_hide_diverged_data(tmp_path):
-    with etcd_members() as cluster:
+    with etcd_members(steady=True) as cluster:
         leader, odd = cluster.leader(), cluster.followers()[0]
         put = cluster.call(leader, "kv/put", key="YQ==", value=b64encode(b"colour-green").decode())
         revision = put["header"]["revision"]
@@ -167,7 +171,7 @@ def test_a_hash_from_the_last_compaction_does_not_hide_diverged_data(tmp_path):
 
 
 def test_a_large_database_is_hashed_only_on_request(tmp_path):
-    with etcd_members(2) as cluster:
+    with etcd_members(2, steady=True) as cluster:
         for _ in range(76):
             cluster.call(cluster.members[0], "kv/put", key="YQ==", value=b64encode(bytes(1_400_000)).decode())
         wait_for(lambda: int(cluster.call(cluster.members[0], "maintenance/status")["dbSize"]) > 100 * 2**20)

@@ -16,8 +16,17 @@ from tests.support.waiting import DEADLINE_S, wait_for
 
 pytestmark = pytest.mark.etcd
 
-RARE = [
-    pytest.param(how, marks=pytest.mark.slow) for how in ("docker stop", "kubectl stop", "kubeadm kill", "kubeadm stop")
+FURTHER = [
+    pytest.param(how, marks=pytest.mark.slow)
+    for how in (
+        "ssh kill",
+        "docker kill",
+        "docker pause",
+        "docker stop",
+        "kubectl stop",
+        "kubeadm kill",
+        "kubeadm stop",
+    )
 ]
 
 
@@ -42,7 +51,8 @@ def started(hosts, tool, *arguments):
     return program.StartedProgram(flags, home, PATH=f"{hosts.folder}:{os.environ['PATH']}")
 
 
-@pytest.mark.parametrize("how", ["ssh kill", "ssh isolate", "docker kill", "docker pause", "kubectl kill", *RARE])
+@pytest.mark.parametrize("how", ["ssh isolate", "kubectl kill", *FURTHER])
+@pytest.mark.alone
 def test_a_drill_over_slow_links_is_judged_and_loses_nothing(hosts, how):
     assert CUT in PAGE
     tool, fault = how.split()

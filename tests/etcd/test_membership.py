@@ -17,7 +17,7 @@ BENCH = ["--headless", "--json"]
 
 @pytest.fixture(scope="module")
 def trio():
-    with etcd_members(3) as cluster:
+    with etcd_members(3, steady=True) as cluster:
         yield cluster
 
 
@@ -117,7 +117,7 @@ def test_a_learner_gets_no_load(tmp_path):
 
 
 def test_the_only_given_member_is_replaced_during_a_run(tmp_path):
-    with etcd_members(3) as cluster:
+    with etcd_members(3, steady=True) as cluster:
         old = cluster.followers()[0]
         flags = ["--scenario", "write-10u", "--duration", "25s", "--nodes", old.url, "--discover"]
         with started([*BENCH, *flags, "--report", "html"], tmp_path) as program:
@@ -141,7 +141,7 @@ def test_the_only_given_member_is_replaced_during_a_run(tmp_path):
 
 
 def test_a_watch_reports_a_replacement_at_the_same_address(tmp_path):
-    with etcd_members(3) as cluster:
+    with etcd_members(3, steady=True) as cluster:
         old = cluster.followers()[0]
         with started(["watch", *BENCH, "--nodes", ",".join(cluster.urls)], tmp_path) as program:
 

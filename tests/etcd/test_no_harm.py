@@ -24,7 +24,7 @@ def run_on(urls, home):
 
 
 def test_every_command_that_writes_refuses_a_split_brain(tmp_path):
-    with etcd_members() as cluster:
+    with etcd_members(steady=True) as cluster:
         alone, other, _ = cluster.members
         cluster.move_leader(other)
         cluster.force_new_cluster(alone)
@@ -35,7 +35,7 @@ def test_every_command_that_writes_refuses_a_split_brain(tmp_path):
 
 
 def test_one_listed_member_and_a_dead_one(tmp_path):
-    with etcd_members() as cluster:
+    with etcd_members(steady=True) as cluster:
         cluster.move_leader(cluster.members[0])
         assert "node down" not in run_on(cluster.urls[:1], tmp_path).stdout
         cluster.members[2].kill()

@@ -21,7 +21,7 @@ def document(arguments, flags, folder):
 
 
 def test_status_and_the_default_scenarios(tmp_path):
-    with etcd_members() as cluster:
+    with etcd_members(steady=True) as cluster:
         flags = plugin_flags(tmp_path, EXAMPLE, cluster.urls)
         status = document("status", flags, tmp_path)
         assert (status["health"], len(status["members"])) == ("healthy", 3)
@@ -30,8 +30,9 @@ def test_status_and_the_default_scenarios(tmp_path):
         assert cluster.key_count() == 0
 
 
+@pytest.mark.alone
 def test_a_drill_with_only_the_required_methods(tmp_path):
-    with etcd_members() as cluster:
+    with etcd_members(steady=True) as cluster:
         before, flags = cluster.leader().url, plugin_flags(tmp_path, BARE, cluster.urls)
         drill = document("drill --fault pause --rounds 1 --allow-faults --yes", flags, tmp_path)
         assert drill["rounds"][0]["new_leader"] == cluster.leader().url != before

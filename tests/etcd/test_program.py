@@ -19,7 +19,8 @@ from tests.support.waiting import DEADLINE_S, until
 
 pytestmark = pytest.mark.etcd
 DEMO = {"demo": True, "system": "etcd", "demo-election-timeout": "300-600"}
-FLAGS = ["--demo", "--system", "etcd", "--demo-election-timeout", "300-600", "--json"]
+FLAGS = ["--demo", "--system", "etcd", "--json"]
+STEADY = ["--demo-election-timeout", "3000-6000"]
 
 
 def document_of(arguments, home):
@@ -41,7 +42,7 @@ def document_of(arguments, home):
 
 
 def test_the_five_scenarios_fail_and_lose_nothing(tmp_path):
-    rows = document_of(["--headless", "--duration", "1s"], tmp_path)["scenarios"]
+    rows = document_of(["--headless", "--duration", "1s", *STEADY], tmp_path)["scenarios"]
     assert {row["name"]: row["failures"] for row in rows} == dict.fromkeys(SUITE, 0)
     for row in rows:
         assert row["requests"] > 0
@@ -56,7 +57,7 @@ def test_a_run_is_compared_with_the_previous_one_only_at_the_same_consistency(tm
     def comparison(home, consistency):
         (tmp_path / home).mkdir()
         flags = ["--scenario", "read-1u", "--duration", "2s", "--output-dir", str(tmp_path / "results")]
-        document = document_of(["--headless", *flags, "--consistency", consistency], tmp_path / home)
+        document = document_of(["--headless", *flags, *STEADY, "--consistency", consistency], tmp_path / home)
         return document["scenarios"][0]["comparison"]
 
     assert comparison("first", "linearizable") is None
@@ -64,9 +65,10 @@ def test_a_run_is_compared_with_the_previous_one_only_at_the_same_consistency(tm
     assert comparison("third", "serializable") is not None
 
 
-@pytest.mark.parametrize("fault", ["kill", "pause"])
+@pytest.mark.parametrize("fault", ["kill", pytest.param("pause", marks=pytest.mark.slow)])
+@pytest.mark.alone
 def test_a_drill_is_judged_and_loses_nothing(tmp_path, fault):
-    document = document_of(["drill", "--rounds", "1", "--fault", fault], tmp_path)
+    document = document_of(["drill", "--rounds", "1", "--fault", fault, *STEADY], tmp_path)
     (row,) = document["rounds"]
     assert row["judged"]
     assert row["new_leader"] != row["node"]

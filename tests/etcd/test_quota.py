@@ -6,6 +6,7 @@ from urllib.request import urlopen
 import pytest
 
 from confman_tui.launch.etcd import EtcdCluster
+from tests.support.etcd_members import STEADY_MS
 from tests.support.program import run
 from tests.support.waiting import DEADLINE_S
 
@@ -19,7 +20,7 @@ class SmallCluster(EtcdCluster):
 
 @pytest.fixture
 def nodes():
-    with SmallCluster(election_timeout_ms=(500, 1000)) as cluster:
+    with SmallCluster(election_timeout_ms=STEADY_MS) as cluster:
         assert cluster.wait_ready(DEADLINE_S)
         yield ["--nodes", ",".join(cluster.urls)]
         with urlopen(f"{cluster.urls[0]}/v3/maintenance/alarm", b"{}") as answer:

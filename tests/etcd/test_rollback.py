@@ -11,6 +11,7 @@ from confman_tui.checks.durability.replicas import ReplicaReader
 from confman_tui.clients.client import ClusterClient
 from confman_tui.launch.etcd import EtcdCluster
 from confman_tui.systems.interface import Access
+from tests.support.etcd_members import STEADY_MS
 from tests.support.program import StartedProgram, run
 from tests.support.waiting import DEADLINE_S, wait_for
 
@@ -64,7 +65,7 @@ def test_rolled_back_data_directories_are_exit_5_in_the_run_and_in_check(tmp_pat
 
 async def test_each_member_serves_its_own_read_back():
     """A follower gets only the commit index from its leader, so linearizable reads need no local variant."""
-    with EtcdCluster(election_timeout_ms=(300, 600)) as cluster:
+    with EtcdCluster(election_timeout_ms=STEADY_MS) as cluster:
         assert cluster.wait_ready(DEADLINE_S)
         async with ClusterClient("", nodes=cluster.urls, access=Access("etcd")) as client:
             for url in cluster.urls:

@@ -8,6 +8,7 @@ import httpx
 import pytest
 
 from confman_tui.launch.etcd import EtcdCluster
+from tests.support.etcd_members import STEADY_MS
 from tests.support.program import StartedProgram, run
 from tests.support.server_ports import server_port
 from tests.support.waiting import wait_for
@@ -19,7 +20,7 @@ WRITE = [*HEADLESS, "--scenario", "write-1u"]
 
 class Etcd(EtcdCluster):
     def __init__(self, nodes, options):
-        super().__init__(nodes, election_timeout_ms=(500, 1000))
+        super().__init__(nodes, election_timeout_ms=STEADY_MS if nodes > 1 else (500, 1000))
         self._more = options
 
     def _etcd_flags(self, node):

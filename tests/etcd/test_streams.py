@@ -66,6 +66,7 @@ UNTOUCHED = ([], {"7"})
     ("protocol", "rounds"),
     [("grpc", 1), ("http", 1), pytest.param("grpc", 20, marks=[pytest.mark.slow, pytest.mark.timeout(900)])],
 )
+@pytest.mark.alone
 def test_leader_kills_raise_no_alarm(tmp_path, protocol, rounds):
     drill = ["drill", *DEMO, "--rounds", str(rounds), "--protocol", protocol, "--request-timeout", "1s"]
     with running([*drill, *workload(tmp_path, 10, 10)], tmp_path) as program:
@@ -189,7 +190,7 @@ async def test_a_tampered_stream_is_caught(etcd, tampering):
 def test_watchers_that_would_use_up_the_gateways_streams_are_refused(tmp_path, monkeypatch):
     monkeypatch.setenv("ETCD_MAX_CONCURRENT_STREAMS", "8")
     flags = ["--headless", "--scenario", "watch-10u", "--duration", "1", "--protocol", "http", "--poll-timeout", "2s"]
-    with etcd_members() as cluster:
+    with etcd_members(steady=True) as cluster:
         flags += ["--nodes", ",".join(cluster.urls)]
         refused, fitting = (run([*flags, "--users", users], tmp_path) for users in ("30", "18"))
     assert (refused.returncode, fitting.returncode) == (2, 0), fitting.stderr

@@ -7,6 +7,7 @@ from urllib.request import urlopen
 import pytest
 
 from confman_tui.launch.etcd import EtcdCluster
+from tests.support.etcd_members import STEADY_MS
 from tests.support.program import StartedProgram, run
 from tests.support.waiting import DEADLINE_S, wait_for
 from tests.support.workloads import ON_EVERY_SYSTEM, finding, run_without_failures, workload_flags
@@ -31,7 +32,7 @@ class Cluster(EtcdCluster):
 
 @pytest.fixture(scope="module")
 def etcd():
-    with Cluster() as cluster:
+    with Cluster(election_timeout_ms=STEADY_MS) as cluster:
         assert cluster.wait_ready(DEADLINE_S)
         yield cluster
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 import json
 import signal
 import subprocess
-import tempfile
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -14,11 +13,14 @@ from typing import Any
 import httpx
 
 from tests.support.needed_programs import need
+from tests.support.server_folder import server_folder
 from tests.support.server_ports import server_port
 from tests.support.waiting import DEADLINE_S, wait_for
 
 PROMETHEUS = {"telemetry": {"prometheus_retention_time": "1h", "disable_hostname": True}}
 """Configuration that turns on Prometheus metrics, which are off by default."""
+STEADY = {"performance": {"raft_multiplier": 3}}
+"""Configuration with which a leader outlasts a busy machine, for tests that are not about elections."""
 
 
 class Agent:
@@ -157,7 +159,7 @@ def consul_cluster(
     need("consul")
     headers = {"X-Consul-Token": token} if token else {}
     with (
-        tempfile.TemporaryDirectory(prefix="consul-") as folder,
+        server_folder("consul-") as folder,
         httpx.Client(headers=headers, timeout=10, trust_env=False) as http,
     ):
         cluster = ConsulCluster(Path(folder), config or {}, http)

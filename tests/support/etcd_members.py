@@ -2,22 +2,26 @@
 
 import signal
 import subprocess
-import tempfile
 from contextlib import contextmanager
 from pathlib import Path
 
 import httpx
 
 from tests.support.needed_programs import need
+from tests.support.server_folder import server_folder
 from tests.support.server_ports import server_port
 from tests.support.waiting import wait_for
+
+STEADY_MS = (3000, 6000)
+"""Election timeouts with which a leader outlasts a busy machine, for tests that are not about elections. They suit
+drills too: a round counts only if its uncertainty is a small share of its downtime."""
 
 
 class EtcdMember:
     process: "subprocess.Popen[bytes]"
 
-    def __init__(self, name, folder):
-        self.name, self.folder = name, folder
+    def __init__(self, name, folder, steady):
+        self.name, self.folder, self._steady = name, folder, steady
         self.url, self.peer_url = (f"http://127.0.0.1:{server_port()}" for _ in range(2))
 
     def start(self, members, state="new", *flags):
@@ -32,6 +36,8 @@ class EtcdMember:
             "initial-cluster-state": state,
             "strict-reconfig-check": "false",  # or each change waits until all have been connected for 5 s
         }
+        if self._steady:
+            options["election-timeout"] = STEADY_MS[0]
         with (self.folder / f"{self.name}.log").open("a") as log:
             command = ["etcd", *(f"--{name}={value}" for name, value in options.items()), *flags]
             self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
@@ -45,9 +51,9 @@ class EtcdMember:
 class EtcdMembers:
     """Members n1, n2, …"""
 
-    def __init__(self, folder, http, count):
-        self._folder, self._http = folder, http
-        self.members = [EtcdMember(f"n{number + 1}", folder) for number in range(count)]
+    def __init__(self, folder, http, count, steady):
+        self._folder, self._http, self._steady = folder, http, steady
+        self.members = [EtcdMember(f"n{number + 1}", folder, steady) for number in range(count)]
         self.created = list(self.members)
 
     @property
@@ -83,7 +89,7 @@ class EtcdMembers:
         self.call(self.leader(), "maintenance/transfer-leadership", targetID=self.id_of(member))
 
     def add_learner(self, url=None):
-        member = EtcdMember(f"n{len(self.created) + 1}", self._folder)
+        member = EtcdMember(f"n{len(self.created) + 1}", self._folder, self._steady)
         member.url = url or member.url
         self.created.append(member)
         self.call(self.leader(), "cluster/member/add", peerURLs=[member.peer_url], isLearner=True)
@@ -124,11 +130,12 @@ class EtcdMembers:
 
 
 @contextmanager
-def etcd_members(count=3, own_addresses=False):
-    """A cluster with a leader. ``own_addresses``: member N serves clients on 127.0.0.N."""
+def etcd_members(count=3, own_addresses=False, steady=False):
+    """A cluster with a leader. ``own_addresses``: member N serves clients on 127.0.0.N. ``steady``: see
+    `STEADY_MS`."""
     need("etcd")
-    with tempfile.TemporaryDirectory(prefix="etcd-") as folder, httpx.Client(timeout=10, trust_env=False) as http:
-        cluster = EtcdMembers(Path(folder), http, count)
+    with server_folder("etcd-") as folder, httpx.Client(timeout=10, trust_env=False) as http:
+        cluster = EtcdMembers(Path(folder), http, count, steady)
         for number, member in enumerate(cluster.members if own_addresses else (), 1):
             member.url = member.url.replace("127.0.0.1", f"127.0.0.{number}")
         try:

@@ -3,9 +3,7 @@
 from __future__ import annotations
 
 import json
-import shutil
 import subprocess
-import tempfile
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
@@ -13,6 +11,7 @@ from pathlib import Path
 import httpx
 
 from tests.support.needed_programs import need
+from tests.support.server_folder import server_folder
 from tests.support.server_ports import server_port
 from tests.support.waiting import wait_for
 
@@ -125,12 +124,7 @@ class VaultCluster:
 def vault_cluster() -> Iterator[VaultCluster]:
     """An unsealed cluster with `MOUNTS`, each of which holds the secret ``mine``."""
     need("vault")
-    # On a busy disk a write takes half a second, which is too coarse for a drill to measure downtime.
-    memory = "/dev/shm" if Path("/dev/shm").is_dir() and shutil.disk_usage("/dev/shm").free > 2**30 else None
-    with (
-        tempfile.TemporaryDirectory(prefix="vault-", dir=memory) as folder,
-        httpx.Client(timeout=60, trust_env=False) as http,
-    ):
+    with server_folder("vault-") as folder, httpx.Client(timeout=60, trust_env=False) as http:
         cluster = VaultCluster(http)
         try:
             for number in (1, 2, 3):

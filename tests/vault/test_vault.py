@@ -123,6 +123,7 @@ def test_writes_that_standbys_forwarded_to_a_dying_leader_are_no_phantoms(tmp_pa
     assert row["failures"] > 0
 
 
+@pytest.mark.alone
 def test_a_pause_drill_sees_the_election_without_a_term(vault, tmp_path):
     """Two users, because ten make Vault so slow on a busy machine that the downtime can only be guessed."""
     before = vault.leader().url
