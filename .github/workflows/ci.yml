@@ -17,13 +17,13 @@ concurrency:
 
 jobs:
   linux:
-    # Every week, and when started by hand, the slow tests run instead.
+    # Every week, and when started by hand, the slow tests and the suite on the newest Python run instead.
     name: Linux
     runs-on: ubuntu-latest
-    timeout-minutes: ${{ (github.event_name == 'push' || github.event_name == 'pull_request') && 90 || 180 }}
+    timeout-minutes: ${{ (github.event_name == 'push' || github.event_name == 'pull_request') && 45 || 300 }}
     steps:
       - uses: actions/checkout@v4
-      # .ci/run takes the last as python3, and the newest for a second round.
+      # .ci/run takes the last as python3, and the newest for the weekly run.
       - uses: actions/setup-python@v5
         with:
           python-version: |
