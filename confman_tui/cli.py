@@ -46,7 +46,6 @@ from confman_tui.systems.registry import reference
 if TYPE_CHECKING:
     from confman_tui.demo.supervisor import DemoCluster
     from confman_tui.launch.launched import LaunchedCluster
-    from confman_tui.results.comparison.experiment_model import Experiment
     from confman_tui.session.experiment.plan import ExperimentPlan
 
 _THREADS_PER_SESSION, _THREADS_PER_CHILD_PROCESS = 16, 3
@@ -256,9 +255,7 @@ def _show_manual(words: Sequence[str]) -> int:
 def _run_saved_runs_command(settings: Settings) -> int:
     command: Callable[[Settings], tuple[str, int]]
     if settings.command == RUNS:
-        from confman_tui.presentation.commands.runs import run_runs
-
-        command = partial(run_runs, experiment_text=_experiment_text)
+        from confman_tui.presentation.commands.runs import run_runs as command
     elif settings.command == REPORT:
         from confman_tui.presentation.commands.report import run_report as command
     elif settings.command == CHECK:
@@ -275,12 +272,6 @@ def _run_saved_runs_command(settings: Settings) -> int:
         written = "HTML" if settings.command == REPORT else "an asciicast"
         print(f"confman-tui: {settings.output} is {written}; --format chooses another format", file=sys.stderr)
     return code
-
-
-def _experiment_text(experiment: Experiment) -> str:
-    from confman_tui.results.comparison.experiment import ExperimentResult
-
-    return ExperimentResult(experiment).text()
 
 
 def _check_key_bindings(resolved: ResolvedSettings) -> None:

@@ -17,8 +17,11 @@ from confman_tui.core import errors, event_loop, signals
 from confman_tui.core.clock import now
 from confman_tui.core.errors import ExitReason, Reason
 from confman_tui.core.streams import write_result
-from confman_tui.presentation.overview.terminal_summary import drill_on_terminal, runs_on_terminal
-from confman_tui.presentation.printed_summary import CommandOutput, drill_summary, runs_summary
+from confman_tui.presentation.building.comparisons import experiment_page
+from confman_tui.presentation.building.runs import drill_page, session_pages
+from confman_tui.presentation.printed_summary import CommandOutput
+from confman_tui.presentation.renderers.text import render_text
+from confman_tui.presentation.tables.terminal import terminal_of
 from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.comparison.experiment_text import sample_text
 from confman_tui.session.cluster_access.connection import MakeDemo
@@ -118,7 +121,7 @@ def _write_reports(settings: Settings, started_at: float, reasons: ExitReasons, 
     """Write the reports for ``--report``, once all files of the runs are complete."""
     if not settings.reports:
         return
-    from confman_tui.presentation.reports.writing import write_reports_for_own_runs  # imports jinja2
+    from confman_tui.presentation.commands.report_files import write_reports_for_own_runs  # imports jinja2
 
     try:
         for line in write_reports_for_own_runs(settings.output_dir, settings.reports, started_at, os.environ):
@@ -155,15 +158,13 @@ async def _measure_and_print(
     finally:
         results, series = session.results, session.series
         others = [*aborted, *session.exit_reasons, *[INTERRUPTED_EXIT_REASON] * session.interrupted]
-        output = CommandOutput(
+        output = CommandOutput.of_pages(
             lambda: json_document(
                 session.cluster_summary(), settings.tier, results, series=[series_document(one) for one in series]
             ),
-            lambda: runs_summary(results, series, others, verbose=settings.verbose) if results or series else "",
-            [*results, *(run for one in series for point in one.points for run in point.results)],
-            lambda terminal: runs_on_terminal(
-                results, series, others, terminal, verbose=settings.verbose, names=printer.member_names
-            ),
+            lambda: session_pages([*((one, None) for one in results), *((one, None) for one in series)], others),
+            [*results, *(run for one in series for run in one.results)],
+            verbose=settings.verbose,
         )
         printer.print_result(output, as_json=settings.json)
     if not (session.results or session.series):
@@ -197,13 +198,11 @@ def run_drill(settings: Settings, make_demo: MakeDemo, printer: Printer | None =
             session.exit_reasons.add(errors.EXIT_INTERRUPTED, "the drill was stopped before it began")
             return
         ended, load = session.drill, session.drill_load
-        result = CommandOutput(
+        result = CommandOutput.of_pages(
             lambda: drill_document(ended, session.cluster_summary(), settings.tier),
-            lambda: drill_summary(ended, load, verbose=settings.verbose),
+            lambda: [drill_page(ended, load)],
             [load] if load is not None else [],
-            lambda terminal: drill_on_terminal(
-                ended, load, terminal, verbose=settings.verbose, names=output.member_names
-            ),
+            verbose=settings.verbose,
         )
         output.print_result(result, as_json=settings.json)
 
@@ -244,7 +243,8 @@ def finish_experiment(plan: ExperimentPlan, result: ExperimentResult, printer: P
     for reason in result.verdict.reasons:
         if reason.code:
             reasons.add(reason.code, reason.text)
-    printer.print_result(CommandOutput(result.document, result.text, [], result.text), as_json=plan.settings.json)
+    output = CommandOutput.of_pages(result.document, lambda: [experiment_page(result)])
+    printer.print_result(output, as_json=plan.settings.json)
     if result.experiment.samples:
         printer.print_line(f"saved as {result.experiment.run_id} in {plan.settings.output_dir}")
         _write_reports(plan.settings, plan.made_at, reasons, printer)
@@ -292,7 +292,7 @@ def run_watch(settings: Settings, make_demo: MakeDemo) -> int:
             if lines.error is not None:
                 raise errors.UsageError(f"standard output can't be written: {lines.error.strerror}")
         else:
-            write_result(session.summary_line())
+            write_result(render_text([session.page().brief("")], terminal_of(sys.stdout)))
 
     return _run_task(settings, make_demo, work, lines)
 

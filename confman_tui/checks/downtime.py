@@ -24,11 +24,11 @@ def downtime_finding(
         where = "one run of slow acknowledgements" if events == 1 else f"{events:,} outages"
         summary += f" max, {sum(outages_s):.2f} s total in {where}"
     if known:
-        summary += f": {_reasons_text(known, verification)}"
+        summary += f": {reasons_text(known, verification)}"
     return Finding(CHECK, FindingStatus.WARNING, summary, metrics={"outages": events, "max_s": max(outages_s)})
 
 
-def _reasons_text(reasons: Sequence[DowntimeReason], verification: Verification | None) -> str:
+def reasons_text(reasons: Sequence[DowntimeReason], verification: Verification | None) -> str:
     parts = list(dict.fromkeys(reason.text for reason in reasons))
     if (slow := next((reason for reason in reasons if reason.timeout_s), None)) is None:
         return "; ".join(parts)

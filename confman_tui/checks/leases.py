@@ -180,5 +180,7 @@ def _evidence(audit: LeaseAudit, history: RunHistory) -> Evidence:
             Bar(promise.key, promise.start, promise.start + promise.revision, f"{verb} for {promise.revision} s"),
             Bar(promise.key, denial.end, denial.end, "gone", loss is LeaseLoss.REVOKED),
         ]
+    if (more := len(audit.lost[loss]) - _MAX_EXAMPLES) > 0:
+        notes.append(f"{more:,} more such leases are in the run's history.")
     faults = fault_bars(history.faults, bars[0].start - 3 * audit.ttl_s, bars[-1].end)
     return Evidence(tuple(notes), (*faults, *bars))

@@ -228,6 +228,8 @@ def _violation_evidence(delivery: _DeliveryAudit, history: RunHistory) -> Eviden
         f"(at {event.end - history.started:.2f} s{after_fault_text(history.faults, event.end)})."
         for event, text in delivery.examples
     ]
+    if (more := sum(delivery.violation_counts[name] for name in _VIOLATION_TEXT) - len(notes)) > 0:
+        notes.append(f"These are examples; {more:,} more are in the run's history.")
     bars = [Bar(f"watcher {event.client}", event.start, event.end, text, True) for event, text in delivery.examples]
     faults = fault_bars(history.faults, min(bar.start for bar in bars) - 10.0, max(bar.end for bar in bars))
     return Evidence(tuple(notes), (*faults, *bars))

@@ -132,6 +132,18 @@ class UsageError(ConfmanTuiError):
     """Wrong flag, setting or argument; names what was wrong and what is allowed."""
 
 
+class ResultsError(UsageError):
+    """A results file can't be written or read; the message names the file."""
+
+
+class SkippedFileError(ResultsError):
+    """A results file that is skipped; ``problem`` names the file and what is wrong with it."""
+
+    def __init__(self, problem: str) -> None:
+        super().__init__(f"{problem}, so it is left out")
+        self.problem = problem
+
+
 class ClusterError(ConfmanTuiError):
     """No cluster, no leader, or rejected credentials."""
 

@@ -127,8 +127,8 @@ cluster.downtime.usual_wait > cluster.downtime.outage_bounds: UsualWait>UsualLat
 cluster.election_cause > cluster.election_analysis.cause: Answers>RecentResponses AnswerLog>ResponseLog
   Evidence>ElectionEvidence Judgement>CauseDiagnosis judge>diagnose_cause ANSWERS_KEPT_S>RESPONSE_HISTORY_S
   transfer_evidence>cluster.election_analysis.transfer.transfer_evidence
-  MAX_TRANSFER_S>cluster.election_analysis.transfer.MAX_TRANSFER_S
-  GONE_S>GONE_AFTER_SILENCE_S TOO_LATE_S>MIN_SILENCE_BEFORE_CAMPAIGN_S CUT_OFF_S>PARTITIONED_AFTER_S
+  MAX_TRANSFER_S>cluster.election_analysis.transfer.MAX_TRANSFER_S GONE_S>GONE_AFTER_SILENCE_S
+  TOO_LATE_S>MIN_SILENCE_BEFORE_CAMPAIGN_S CUT_OFF_S>PARTITIONED_AFTER_S
 cluster.election_meter > cluster.election_analysis.meter
 cluster.faults > faults
 cluster.health.progress > cluster.health.reports: RATE_OVER_S>MIN_COMMIT_RATE_PERIOD_S
@@ -174,7 +174,6 @@ demo.api > demo.server.api: application>Api ENTRY_NOT_REPLICATED>ENTRY_NOT_REPLI
 demo.body > demo.server.body: Shape>BodySchema Errors>ErrorsByField ENTRY>ENTRY_SCHEMA NAMESPACE>NAMESPACE_SCHEMA
   JSON_TYPE>JSON_CONTENT_TYPE read>parse_fields
 demo.datafolder > launch.data_folder: sweep>remove_abandoned_folders remove_unused>remove_folder_if_unused
-demo.storage.disk > core.disk
 demo.disk > core.disk: open_plain>open_regular_file read_plain>read_regular_file
 demo.dotnet > demo.server.dotnet: written_time>format_time stored_time>format_time_ms location>redirect_location
 demo.ending > launch.node_processes: why_ended>exit_reason word_for>short_exit_reason way_on>recovery_advice
@@ -182,10 +181,6 @@ demo.ending > launch.node_processes: why_ended>exit_reason word_for>short_exit_r
 demo.etcd > launch.etcd: LONGEST_TIMEOUT_MS>MAX_ELECTION_TIMEOUT_MS HEARTBEATS>HEARTBEATS_PER_ELECTION_TIMEOUT
   KEPT_HISTORY>COMPACTION_RETENTION
 demo.etcd_node > launch.node_program
-demo.processes.etcd_links > launch.links: EtcdLinks>Links
-launch.relay: socket_name>launch.etcd.socket_name MAX_BUFFERED_BYTES>launch.relayed_connection.MAX_BUFFERED_BYTES
-demo.processes.supervisor > demo.supervisor
-demo.processes.etcd_node > launch.node_program
 demo.foreground: READY_S>READY_TIMEOUT_S LOOK_EVERY_S>EXIT_POLL_INTERVAL_S
 demo.format_1 > demo.storage.format_1
 demo.heartbeats > demo.raft.heartbeats: MOST_ROUNDS>MAX_PENDING_ROUNDS ROUND>ROUND_FIELD
@@ -204,6 +199,9 @@ demo.pending_writes > demo.raft.pending_writes: Done>CommitCallback
 demo.ports > launch.ports: choose>choose_ports taken>port_taken_error
 demo.prevote > demo.raft.prevote: ASK_AGAIN_S>RETRY_INTERVAL_S
 demo.processes > launch: Node>launch.node_processes.NodeProcess Processes>launch.node_processes.ProcessCluster
+demo.processes.etcd_links > launch.links: EtcdLinks>Links
+demo.processes.etcd_node > launch.node_program
+demo.processes.supervisor > demo.supervisor
 demo.pysyncobj_hacks > demo.raft.pysyncobj_hacks: use>install_storage
 demo.raft: RaftNode>demo.raft.node.RaftNode log>demo.raft.node.log HEARTBEAT_S>demo.raft.node.DEFAULT_HEARTBEAT_S
   MESSAGE_BYTES>demo.raft.node.BATCH_BYTES JOURNAL_BYTES>demo.raft.node.COMPACT_AT_JOURNAL_BYTES
@@ -219,6 +217,7 @@ demo.snapshot > demo.storage.snapshot: slices>row_slices PART_BYTES>TRANSFER_CHU
 demo.snapshot_file > demo.storage.snapshot_file: Writer>SnapshotWriter Reader>SnapshotReader Head>SnapshotHeader
 demo.storage: Storage>demo.storage.startup.Storage open_storage>demo.storage.startup.open_storage
   align_journal>demo.storage.startup.align_journal SNAPSHOT>demo.storage.startup.SNAPSHOT_FILE
+demo.storage.disk > core.disk
 demo.store > demo.storage.store: Namespace>StoredNamespace Entry>StoredEntry
 demo.terms > demo.raft.log_matching: newer>newer_term_response hopeless_candidate>step_down_message
 demo.upgrade > demo.storage.upgrade
@@ -248,6 +247,7 @@ history.log: MOST_SAVED>MAX_SAVED_OPERATIONS
 history.register: history_of>register_history GARBAGE>INVALID_VALUE apply>apply_to_register
 history.spill > history.log: Spilled>SpilledBlock
 history.stream_records: announcement>client_count_marker is_announcement>is_client_count_marker
+launch.relay: socket_name>launch.etcd.socket_name MAX_BUFFERED_BYTES>launch.relayed_connection.MAX_BUFFERED_BYTES
 load.calls > load.operations.mix: Asked>PreparedRequest call_makers>request_factories mixed>weighted_mix
   NextCall>RequestFactory
 load.cas_calls > load.operations.cas_requests: CasCalls>CasRequests
@@ -330,6 +330,7 @@ observer.reports: ReportedWrites>ProbeWriteReporter CALM_REPORT_WITHIN_S>QUIET_R
   ACKNOWLEDGED_LATELY_S>MAX_ACKNOWLEDGEMENT_AGE_S LATELY>LATENCY_SAMPLE_COUNT
 observer.scraper: CALM_S>SLOW_INTERVAL_S ALERT_S>FAST_INTERVAL_S WITHOUT_METRICS_S>NO_METRICS_INTERVAL_S
 observer.stream_messages: MODULE>STREAM_PROCESS_MODULE
+presentation.building.tiles: SummaryTile>presentation.page.Tile
 results.account > results.timeline.run_timeline: Account>RunTimeline led_at>elected_at Kind>IncidentKind
   Happening>Incident account_of>incidents_of member_happenings>membership_incidents happenings>cluster_incidents
   fault_words>fault_text cause_words>election_cause_text election_words>election_text stuck_words>stalled_writes_text
@@ -344,11 +345,13 @@ results.comparison.document > results.comparison.documents
 results.comparison.experiment_model: FILE_NAME>storage.files.experiment_json.FILE_NAME
   read_experiment>storage.files.experiment_json.read_experiment
 results.comparison.judging > results.comparison.metrics: judged>compare_metrics
-results.comparison.metrics: LEAST>MIN_CHANGE LEAST_OF_TAIL>MIN_TAIL_CHANGE LEAST_OF_FAILURES>MIN_FAILURE_CHANGE
-  LESSER>SECONDARY_WEIGHT FAILED>FAILURE_RATE OF_ALL>OVERALL_LATENCIES OF_READS>READ_LATENCIES OF_WRITES>WRITE_LATENCIES
-  ELECTIONS>ELECTION_METRICS STALL>CLIENT_STALL Figures>MetricValues run_sample>latest_run_sample
+results.comparison.metrics: LEAST>results.metrics.MIN_CHANGE LEAST_OF_TAIL>results.metrics.MIN_TAIL_CHANGE
+  LEAST_OF_FAILURES>results.metrics.MIN_FAILURE_CHANGE LESSER>SECONDARY_WEIGHT FAILED>FAILURE_RATE
+  OF_ALL>OVERALL_LATENCIES OF_READS>READ_LATENCIES OF_WRITES>WRITE_LATENCIES ELECTIONS>ELECTION_METRICS
+  STALL>CLIENT_STALL Figures>MetricValues run_sample>latest_run_sample
 results.comparison.model: Verdict>ComparisonVerdict Unit>ComparisonUnit Method>SignificanceTest Metric>ComparedMetric
-results.comparison.table > results.comparison.text: opening>intro_lines NOT_COMPARABLE>NOT_COMPARABLE_WARNING
+results.comparison.table > results.comparison.text: NOT_COMPARABLE>NOT_COMPARABLE_WARNING
+  paragraph>presentation.renderers.text.paragraph
 results.comparison.words > results.comparison.text: metric_words>metric_label_with_unit figure>format_value
   change_words>change_text interval_words>interval_text side_words>side_text worse_words>worse_metrics_text
   UNIT_WORDS>DISPLAY_UNITS ABOUT>LEGEND summary>summary_line
@@ -388,7 +391,8 @@ results.graphs.of_streams > presentation.graphs.over_time: StreamView>StreamGrap
 results.graphs.over_time > presentation.graphs.over_time: MOST_APART_S>MAX_GAP_S Seconds>TimedSample
   points_of>sample_points
 results.graphs.ticks > presentation.graphs.model
-results.headline > presentation.headline: opening>verdict_prefix TONES>TONE_BY_STATE
+results.headline > presentation.building.headline: TONES>TONE_BY_STATE
+  overall_verdict>results.comparison.text.overall_verdict
 results.late_phantoms: late_words>late_phantoms_text late_reason>late_phantoms_reason
   verdict_with_late>verification_with_phantoms result_with_late>result_with_phantoms
   series_with_late>series_with_phantoms drill_with_late>drill_with_phantoms step_stem>step_file_stem
@@ -399,22 +403,34 @@ results.model: Series>RunSeries
 results.offline > presentation.commands
 results.offline.commands > presentation.commands.check
 results.offline.saved_run > storage.saved_checks
-results.overview > presentation.overview
+results.overview > presentation.building
+results.overview.building > presentation.building.runs: Overview>presentation.page.Headline
+  scenarios_overview>scenarios_page drill_overview>drill_page series_overview>series_page
+results.overview.layout > presentation.renderers.text
+results.overview.member_names > results.node_names
+results.overview.terminal_summary > presentation.renderers.text
+results.overview.warning_lines > presentation.building.remarks: WarningLine>presentation.page.Remark
 results.previous_run > storage.previous_run: KeptRun>PreviousRun
 results.printed_summary > presentation.printed_summary
-results.reports > presentation.reports
-results.reports.building > presentation.reports.building: report_of>build_report
+results.reports > presentation.building
+results.reports.building > presentation.building.saved: report_of>presentation.building.saved.saved_page
+  build_report>saved_page
 results.reports.chart_data > presentation.graphs.chart_data
-results.reports.circumstances > presentation.reports.conditions: part_of>section_of cluster_words>cluster_text
-  how_measured>run_setup_tables limits_of>caveats_of nodes_of>node_urls
+results.reports.circumstances > presentation.building.conditions: part_of>section_of cluster_words>cluster_text
+  how_measured>presentation.building.conditions.setup_tables limits_of>caveats_of nodes_of>node_urls
+  run_setup_tables>setup_tables
 results.reports.commands > presentation.commands.report: STDOUT>STDOUT_PATH
+results.reports.comparison > presentation.building.comparisons: ComparisonReport>presentation.page.ResultPage
+  comparison_report>comparison_page
 results.reports.drawing > presentation.html.drawing: Picture>SvgChart picture>draw_graph lanes>draw_lanes
 results.reports.evidence_picture > presentation.html.time_charts: evidence_picture>evidence_chart
+results.reports.experiment > presentation.building.comparisons
 results.reports.html > presentation.html.rendering: html>render_html Page>RunSection
-results.reports.junit > presentation.reports.junit: junit>render_junit
-results.reports.markdown > presentation.reports.markdown: MOST_BYTES>MAX_BYTES markdown>render_markdown
-results.reports.model > presentation.reports.model: Fact>SummaryTile
-results.reports.sources > presentation.reports.writing: data_of>load_run_data
+results.reports.junit > presentation.renderers.junit: junit>render_junit
+results.reports.markdown > presentation.renderers.markdown: MOST_BYTES>MAX_BYTES markdown>render_markdown
+results.reports.model > storage.runs.run_data: Fact>presentation.page.Tile RunReport>presentation.page.ResultPage
+  SummaryTile>presentation.page.Tile
+results.reports.sources > presentation.commands.report_files: data_of>load_run_data
 results.reports.story > presentation.graphs.chart_data: Story>TimeChartData story_of>time_chart_data
   MOST_ROWS_DRAWN>MAX_ROWS_DRAWN
 results.reports.svg > presentation.html.svg: QUIET>GRID_COLOUR number>format_coordinate clock>format_elapsed
@@ -422,7 +438,7 @@ results.reports.svg > presentation.html.svg: QUIET>GRID_COLOUR number>format_coo
 results.reports.time_charts > presentation.html.time_charts
 results.reports.time_pictures > presentation.html.time_charts: over_time>time_charts MOST_DRAWN>MAX_ELECTIONS_DRAWN
   throughput>throughput_graph waterfall>election_waterfall
-results.reports.writing > presentation.reports.writing: reports_of_this_program>write_reports_for_own_runs
+results.reports.writing > presentation.commands.report_files: reports_of_this_program>write_reports_for_own_runs
   STEP_SUMMARY>STEP_SUMMARY_VARIABLE save>save_report_text append_summary>append_github_summary
 results.results_only > presentation.commands.results_only
 results.roles > results.timeline.roles: LeaderChange>LeadershipStart MOST_KEPT>MAX_RECORDS
@@ -432,6 +448,7 @@ results.statistics.drill_rounds: figures_of>round_metrics restarted>restart_prog
 results.statistics.joint_test: Measured>MetricSamples can_differ>has_enough_runs chances_together>adjusted_p_values
 results.statistics.noise: Difference>results.model.Change
 results.statistics.opening > presentation.tables.result_notes: opening_matters>first_seconds_differ
+  run_warnings>presentation.building.remarks.run_notes
 results.statistics.repeats: combined>merge_repeats added_verdicts>merge_verifications added_reads>merge_reads_verdicts
   typical>median_of MOST_BROKEN_KEYS>MAX_LISTED_VIOLATIONS VERDICT_COUNTS>VERIFICATION_COUNT_FIELDS
   runs_of>repetitions_of spreads>spread_by_metric
@@ -455,32 +472,35 @@ results.store.run_folder > storage.runs.run_folder: RUNS>RUNS_FOLDER
 results.store.run_store > storage.runs.run_store: read_judged>read_manifest_with_verdict is_under_way>is_in_progress
 results.tables > presentation.tables
 results.tables.drill_table > presentation.tables.drill_table: returns_table>recovery_table
-results.tables.election_words > presentation.tables.election_text: term_words>term_change_text
-  happened_table>incidents_table STEPS>CHARTED_PHASES step_ends>phase_end_times
-results.tables.evidence > presentation.tables.findings: axis_lines>evidence_chart_lines
+results.tables.election_words > presentation.tables.election_text: term_words>term_change_text STEPS>CHARTED_PHASES
+  step_ends>phase_end_times
+results.tables.evidence > presentation.tables.findings: axis_lines>presentation.renderers.text.evidence_chart_lines
 results.tables.findings > presentation.tables.findings: GLYPHS>STATUS_GLYPHS
+  evidence_chart_lines>presentation.renderers.text.evidence_chart_lines
 results.tables.health_tables > presentation.tables.health_tables: tolerance_text>failure_tolerance_text
   database_text>database_size_text seen_findings_table>findings_history_table findings_table>health_findings_table
-results.tables.markdown > presentation.tables.model: escaped>escape_markdown
+results.tables.markdown > presentation.tables.model: escaped>presentation.renderers.markdown.escape_markdown
 results.tables.model > presentation.tables.model: WIDTH>MAX_TABLE_WIDTH Pair>NameValueRow
+  escape_markdown>presentation.renderers.markdown.escape_markdown
 results.tables.operations > presentation.tables.run_tables
 results.tables.peaks > presentation.tables.results_table: peak_lines>peak_throughput_lines
 results.tables.rate_table > presentation.tables.series_table
 results.tables.return_words > presentation.tables.result_notes: unserved_words>read_outage_text
-  unserved_lines>read_outage_lines
 results.tables.run_tables > presentation.tables.run_tables: figure>format_metric opening_table>warmup_comparison_table
   spread_table>repeat_statistics_table half_width>confidence_margin_text shares_table>requests_per_node_table
   generator_table>resource_usage_table run_table>run_overview_table nodes_table>node_requests_table
 results.tables.sentences > presentation.tables.result_notes: reads_words>read_routing_text
-  away_note>unfollowed_redirects_note bound_line>generator_bound_line opening_line>first_seconds_line
-  change_words>change_text watch_line>monitoring_load_line store_lines>system_caveat_lines
-  READS_WORDS>READ_TARGET_LABELS MEASURE_WORDS>METRIC_LABELS nodes_notes>read_distribution_notes
-  rate_note>target_rate_note unsent_note>unsent_requests_note unverified_note>unverified_writes_note
-  payload_note>payload_kind_note
+  away_note>unfollowed_redirects_note opening_line>first_seconds_line change_words>change_text
+  watch_line>monitoring_load_line READS_WORDS>READ_TARGET_LABELS MEASURE_WORDS>METRIC_LABELS
+  nodes_notes>read_distribution_notes rate_note>target_rate_note unsent_note>unsent_requests_note
+  unverified_note>unverified_writes_note payload_note>payload_kind_note
 results.tables.series_table > presentation.tables.series_table: value_words>step_value_text
-  verdict_of>series_headline_texts stop_words>stopped_early_text slope_words>slope_text
-  noise_lines>insignificant_change_lines series_table>series_summary_text steps_table>metrics_by_step_table
-  trials_table>capacity_trials_table
+  verdict_of>results.series_text.series_headline_texts slope_words>results.series_text.slope_text
+  noise_lines>results.series_text.insignificant_change_lines steps_table>metrics_by_step_table
+  trials_table>capacity_trials_table series_headline_texts>results.series_text.series_headline_texts
+  series_headline_metrics>results.series_text.series_headline_metrics slope_text>results.series_text.slope_text
+  insignificant_change_lines>results.series_text.insignificant_change_lines
+  highest_sustained_rate_summary>results.series_text.highest_sustained_rate_summary
 results.thresholds.asked > results.thresholds.selection: asked_of>configured_thresholds for_watch>thresholds_for_watch
   chosen_of>planned_scenarios for_run>thresholds_for_run every_run>runnable_scenario_names check>validate_thresholds
 results.thresholds.evaluation: stands>threshold_result judged>check_value final>check_against_result
@@ -574,16 +594,16 @@ session.watch.watch_lines: lines_of>json_lines_of last_line>summary_json_line
 session.workers: invitation>join_command_text open_bind>public_bind_warning REPORT_S>PROGRESS_INTERVAL_S
   SETTLE_S>WORKER_REPORT_WAIT_S WorkerWait>WorkerWaiter
 settings: Resolved>ResolvedSettings check_keys>check_key_bindings Verify>VerifyMode
-settings.fault_injection: can_relay_etcd>can_relay
 settings.client_variables > settings.sources.client_variables: variables_set>present_variable_names
 settings.command_line: Parsed>ParsedCommandLine
+settings.fault_injection: can_relay_etcd>can_relay
 settings.fault_kinds: drill_kind>fault_kind_of_drill amount_words>format_amount done_words>format_fault DONE>PAST_TENSE
   HURTING>ALL_FAULTS USUAL_DELAY_S>DEFAULT_DELAY_S USUAL_LOSS>DEFAULT_LOSS_SHARE
 settings.fault_means > settings.fault_injection: Target>CommandTarget COMMANDED>FAULT_CMD_KINDS UNDOING>REQUIRED_UNDO
   FaultMeans>FaultInjectionMethods FLAGS>COMMAND_FLAGS node_command>parse_node_command fault_command>parse_fault_command
-settings.fault_schedule: written>format_schedule draw>random_schedule NODE>NODE_TARGET_PREFIX MOST_STEPS>MAX_STEPS
-  random_schedule>settings.random_faults.random_schedule
-  LONGEST_DELAY_S>MAX_DELAY_S EXAMPLE>EXAMPLE_SCHEDULE from_setting>parse_faults_option
+settings.fault_schedule: written>format_schedule NODE>NODE_TARGET_PREFIX MOST_STEPS>MAX_STEPS
+  random_schedule>settings.random_faults.random_schedule LONGEST_DELAY_S>MAX_DELAY_S EXAMPLE>EXAMPLE_SCHEDULE
+  from_setting>parse_faults_option draw>tui.charts.drawing.draw
 settings.help: BY_COMMAND>HELP_OVERRIDES
 settings.options: Verify>VerifyMode
 settings.options.load: TRIAL_S>CAPACITY_TRIAL_S
@@ -652,7 +672,7 @@ tui.colours: Look>ThemeStyles
 tui.command_palette > tui.actions.dialogs: ActionProvider>CommandPaletteProvider
 tui.election_card: Step>CardStep steps_of>observed_steps awaited>awaited_step seconds_of>election_duration_s
   step_words>step_lines gap_words>downtime_and_stall_text text>election_summary_text bars>bars_on_common_scale
-  MOST_BAR>MAX_BAR_WIDTH cause>cause_label one_line>one_line_card bar>steps_bar card>card_lines outcome>outcome_text
+  MOST_BAR>MAX_BAR_WIDTH cause>cause_label bar>steps_bar card>card_lines outcome>outcome_text
 tui.escape_codes > tui.terminal.escape_codes
 tui.frame > tui.state.frame: ReplayMark>ReplayPosition
 tui.history.health > tui.history.samples: RECENT>MAX_RECENT_ASSESSMENTS OLDER>MAX_OLD_ASSESSMENTS
@@ -670,8 +690,8 @@ tui.kept_runs.keys > tui.run_history.keys: RUNS>RUN_HISTORY_KEYS hints>key_bar_h
 tui.kept_runs.listing > tui.run_history.listing: Mood>RunMarker verdict_mood>verdict_marker Column>RunColumn
   Order>SortOrder found>filter_rows about>details_line MARK_WIDTH>MARKER_COLUMN_WIDTH BY_TITLE>COLUMNS_BY_TITLE
 tui.kept_runs.opened > tui.run_history.run_dialogs: Doing>SavedRunActions state_of>initial_ui_state
-  MOST_CARDS>MAX_ELECTION_CARDS OpenedDialog>SavedRunDialog OpenedDrill>SavedDrillDialog OpenedSeries>SavedSeriesDialog
-  OpenedWatch>SavedWatchDialog title_of>dialog_title row_of>scenario_row_of
+  MOST_CARDS>tui.screens.details.MAX_ELECTION_CARDS OpenedDialog>SavedRunDialog OpenedDrill>SavedDrillDialog
+  OpenedSeries>SavedSeriesDialog OpenedWatch>SavedWatchDialog title_of>dialog_title row_of>scenario_row_of
 tui.kept_runs.reading > tui.run_history.reading: Listing>SavedRunList listing>list_runs opened>load_run
   compared>load_comparison report>save_report
 tui.kept_runs.replaying > tui.actions.history: FILE>storage.runs.run_folder.EVENT_LOG_NAME command>replay_command
@@ -684,11 +704,9 @@ tui.keys.hints: start_keys>scenario_keys_text WhyNot>AvailabilityCheck label>key
 tui.keys.keymap: SHARED>KEY_SHARING_ACTIONS
 tui.keys.listing > tui.keys.table: listing>key_help_text
 tui.keys.table: RUN>RUN_ACTION_PREFIX LIVE>DASHBOARD_KEYS GROUPS>KEY_BAR_GROUPS display>format_key BY_ID>ACTIONS_BY_ID
-tui.layout: LEAST_WIDTH>MIN_WIDTH LEAST_HEIGHT>MIN_HEIGHT LEAST_LOG>MIN_LOG_ROWS
-  LEAST_GRAPH>MIN_GRAPH_ROWS GOOD_GRAPH>PREFERRED_GRAPH_ROWS
-  WIDE>SIDE_BY_SIDE_WIDTH CARD_WIDTH>FULL_CARD_WIDTH LINE_WIDTH>LINE_CARD_WIDTH CHIP_WIDTH>CHIP_CARD_WIDTH
-  METRICS_WIDTH>CARD_METRICS_MIN_WIDTH Plan>LayoutPlan plan>plan_layout
-  ROOMY_WIDTH>LARGE_WIDTH ROOMY_HEIGHT>LARGE_HEIGHT
+tui.layout: LEAST_WIDTH>MIN_WIDTH LEAST_HEIGHT>MIN_HEIGHT LEAST_LOG>MIN_LOG_ROWS LEAST_GRAPH>MIN_GRAPH_ROWS
+  GOOD_GRAPH>PREFERRED_GRAPH_ROWS WIDE>SIDE_BY_SIDE_WIDTH CARD_WIDTH>FULL_CARD_WIDTH LINE_WIDTH>LINE_CARD_WIDTH
+  CHIP_WIDTH>CHIP_CARD_WIDTH METRICS_WIDTH>CARD_METRICS_MIN_WIDTH Plan>LayoutPlan plan>plan_layout
 tui.log > tui.state.event_log: deferred_words>deferred_run_message fault_words>fault_text MOST_LINES>MAX_LINES
   describe>log_line_for
 tui.numbers: minutes>minutes_and_seconds asked>format_target_rate bar>progress_bar
@@ -706,7 +724,6 @@ tui.run_screen > tui.run_app: finish>run_and_report decide>report_exit_code
 tui.scenario_menu > tui.widgets.scenario_menu: other_runs>other_run_menu_entries
 tui.screens.asks > tui.screens.forms: AskDialog>FormDialog
 tui.screens.capacity > tui.screens.forms
-tui.screens.dashboard: ROOMY>MIN_HEIGHT_FOR_OFFLINE_TIMELINE
 tui.screens.dialog: Host>DialogHost
 tui.screens.event_list: MOST_SHOWN>MAX_EVENTS MOST_ROWS>MAX_INDENTED_ROWS
 tui.screens.fault: FAULT_WORDS>FAULT_DESCRIPTIONS
@@ -714,7 +731,7 @@ tui.screens.help: BESIDE_WIDTH>TWO_COLUMN_WIDTH MEANING_INDENT>GLOSSARY_INDENT
 tui.screens.overrides > tui.screens.forms
 tui.screens.rounds: MOST_STRIPS>MAX_ROUND_GRAPHS
 tui.screens.sheet > tui.screens.result_dialog: Sheet>ResultDialog said>text_block lines_of>table_lines
-  BESIDE_WIDTH>SIDE_BY_SIDE_WIDTH
+  BESIDE_WIDTH>SIDE_BY_SIDE_WIDTH overview_block>head_block
 tui.screens.tier > tui.screens.choice
 tui.state: UiState>tui.state.ui_state.UiState initial>tui.state.ui_state.initial_state
   BUSY>tui.state.ui_state.BUSY_PHASES DOWN_BY_US>settings.fault_kinds.ALL_FAULTS
@@ -728,8 +745,8 @@ tui.text: line>fit_line
 tui.textual_hacks: OwnCells>DirectCellsWidget PatientParser>PasteTimeoutParser EnduringDriver>HangupSafeDriver
   TOO_LATE>SHUTDOWN_ERRORS CrashKeepingApp>CrashRecordingApp
 tui.updates > tui.state.updates: asked>queue_scenarios MOST_ELECTIONS>MAX_ELECTIONS note_ended>store_result
-tui.verdict: STOPPED>presentation.headline.STOPPED_GLYPH STOPPED_GLYPH>presentation.headline.STOPPED_GLYPH
-  mark>verdict_glyph style>verdict_style parts>verdict_parts sentence>verdict_sentence
+tui.verdict: STOPPED>presentation.building.headline.STOPPED_GLYPH
+  STOPPED_GLYPH>presentation.building.headline.STOPPED_GLYPH style>verdict_style parts>verdict_parts
 tui.widgets.card_metrics > tui.widgets.cards: LATELY_S>DURATIONS_WINDOW_S NEWS_S>EVENT_COUNTS_WINDOW_S
   STALE_S>MAX_SCRAPE_AGE_S
 tui.widgets.cards: LEAST_SPARK>MIN_SPARKLINE_WIDTH KEEP_UNDONE_S>UNDONE_FAULT_DISPLAY_S HEAD_WIDTH>HEADING_WIDTH

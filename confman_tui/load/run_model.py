@@ -241,7 +241,7 @@ class SecondSample(Percentiles):
     slices: tuple[Slice, ...] = field(default=(), repr=False)
     """The slices in which a request ended; empty if unknown, as in older saved runs."""
     longest_failure_s: float = 0.0
-    """The longest response time of a locustfile's failed requests, which tells when they were sent at the earliest."""
+    """The longest response time of a failed request, which tells when they were sent at the earliest."""
 
     def combined(self, kinds: Collection[OperationKind]) -> OperationSample:
         """Return the sum of this second's samples of the given kinds of operation."""

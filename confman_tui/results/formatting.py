@@ -5,6 +5,9 @@ from __future__ import annotations
 import math
 from datetime import datetime
 from textwrap import wrap
+from typing import Any
+
+import msgspec
 
 from confman_tui.clients.node_names import full_name
 
@@ -29,6 +32,21 @@ def from_iso(text: str) -> float:
 def rounded(value: float | None, digits: int = 6) -> float | None:
     """Round a number for JSON; None if it is not finite."""
     return round(value, digits) if value is not None and math.isfinite(value) else None
+
+
+def to_json(value: object, digits: int = 6) -> Any:
+    """Convert a model value to JSON types, with floats rounded and non-finite ones as None."""
+    return round_floats(msgspec.to_builtins(value), digits)
+
+
+def round_floats(value: Any, digits: int | None) -> Any:
+    if isinstance(value, float) and digits is not None:
+        return rounded(value, digits)
+    if isinstance(value, dict):
+        return {key: round_floats(item, digits) for key, item in value.items()}
+    if isinstance(value, list | tuple):
+        return [round_floats(item, digits) for item in value]
+    return value
 
 
 def milliseconds(us: float | None) -> str:

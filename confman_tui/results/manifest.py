@@ -6,12 +6,12 @@ from typing import Any, Literal
 
 import msgspec
 
-from confman_tui.core.errors import Reason
+from confman_tui.core.errors import ExitReason, Reason
 from confman_tui.results.metrics import values_in
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.verdict import Verdict, short_reason, verdict_of
 
-SCHEMA_VERSION = 4
+SCHEMA_VERSION = 5
 """Version of ``run.json``, to be raised by one with every addition."""
 
 RunKind = Literal["scenario", "step", "series", "drill", "sweep", "watch", "experiment"]
@@ -83,6 +83,8 @@ class ManifestMetrics(msgspec.Struct, frozen=True, kw_only=True):
     elections: int | None = None
     longest_without_writes_s: float | None = None
     """The longest write downtime."""
+    downtime_unfinished: bool = False
+    """Whether write downtime still lasted when the run ended, so that the longest is a lower bound."""
     client_stall_s: float | None = None
     """The longest time that a user went without a successful request."""
     lost: int | None = None
@@ -164,6 +166,8 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
     """The start time of the writing process, to detect a reused PID."""
     figures: ManifestMetrics = ManifestMetrics()
     """The run's main metrics and its verdict."""
+    watch_reasons: tuple[ExitReason, ...] = ()
+    """The reasons of a watch's verdict in full, since a watch has no other file of results."""
 
     @property
     def copy_identity(self) -> tuple[str, str, float, int | None]:
@@ -227,7 +231,8 @@ def manifest_fields_of(result: ScenarioResult) -> dict[str, Any]:
 
 def scenario_run_metrics(result: ScenarioResult) -> ManifestMetrics:
     listed: dict[str, Any] = {row.listed_as: value for row, value in values_in(result, lambda row: row.listed_as)}
-    return ManifestMetrics(**listed, **verdict_fields_of_result(result))
+    unfinished = any(outage.lasting for outage in result.outages)
+    return ManifestMetrics(**listed, downtime_unfinished=unfinished, **verdict_fields_of_result(result))
 
 
 def series_run_metrics(series: RunSeries) -> ManifestMetrics:
@@ -243,6 +248,7 @@ def series_run_metrics(series: RunSeries) -> ManifestMetrics:
         failed=sum(one.outcome.failures for one in results),
         elections=sum(not item.stalled for one in results for item in one.elections),
         longest_without_writes_s=max((item.seconds for one in results for item in one.outages), default=None),
+        downtime_unfinished=any(item.lasting for one in results for item in one.outages),
         client_stall_s=max((one.stall.seconds for one in results if one.stall), default=None),
         lost=sum(one.lost for one in verified) if verified else None,
         **verdict_fields_of_result(series),

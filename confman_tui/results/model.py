@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
-from dataclasses import dataclass
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass, field
 from enum import StrEnum
 
 from confman_tui.checks.client_stall import ClientStall, worst_stall
@@ -31,6 +31,13 @@ Measure = str
 """The name of a row of `confman_tui.results.metrics`."""
 DRIFT_FACTOR = 1.5
 """Between runs that were not interleaved, only a change by more than this factor is not put down to drift."""
+TAIL_DRIFT_FACTOR = 3.0
+"""Replaces `DRIFT_FACTOR` for latencies above the median, which a short disturbance can double, and for the
+growth of disk space, which comes in steps."""
+
+
+def drift_factor_of(metric: Measure) -> float:
+    return TAIL_DRIFT_FACTOR if metric.endswith("_us") and not metric.endswith("p50_us") else DRIFT_FACTOR
 
 
 @dataclass(frozen=True, slots=True)
@@ -107,7 +114,7 @@ class Change:
     def beyond_drift(self) -> bool:
         """Whether the change exceeds the spread of the repeats, and also what a machine's drift usually causes."""
         low, high = sorted((self.before, self.after))
-        return self.within_noise is False and high > DRIFT_FACTOR * low
+        return self.within_noise is False and high > drift_factor_of(self.measure) * low
 
 
 @dataclass(frozen=True, slots=True)
@@ -340,6 +347,10 @@ class ScenarioResult:
     """Set if throughput climbed or fell strongly without a fault, in any repeat."""
     unobserved: tuple[Unobserved, ...] = ()
     """The intervals without evidence about the cluster or a node, over all repeats and in order."""
+    node_names: Mapping[str, str] = field(default_factory=dict)
+    """The name by which each node is shown, by base URL; empty in results of early versions."""
+    longest_failure_s: float | None = None
+    """The longest that a failed request waited, over all repeats; None without failures, and in early versions."""
 
     @property
     def stall(self) -> ClientStall | None:

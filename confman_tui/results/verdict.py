@@ -52,6 +52,7 @@ _DISPLAY_LABELS: dict[str, str] = {
     Reason.THRESHOLD_FAILED: "threshold failed",
     Reason.THRESHOLD_UNKNOWN: "threshold without data",
     "reads unexplained": "not linearizable",
+    "node left down": "ended with a node down",
     "writes not judged": "writes not checked",
     Reason.PROGRAM_KILLED: "aborted",
 }
@@ -204,7 +205,12 @@ def _series_reasons(series: RunSeries) -> Iterator[ExitReason]:
                 )
     if series.capacity is not None:
         yield from capacity_reasons(series, series.capacity)
-    elif series.stopped_early:
+    else:
+        yield from stopped_series_reasons(series)
+
+
+def stopped_series_reasons(series: RunSeries) -> Iterator[ExitReason]:
+    if series.stopped_early:
         yield ExitReason(
             EXIT_OK, f"stopped early, after {len(series.points)} of {len(series.wanted)} steps", Reason.STOPPED_EARLY
         )

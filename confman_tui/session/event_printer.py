@@ -13,10 +13,9 @@ from typing import TextIO
 from confman_tui.cluster.states import FactKind
 from confman_tui.core.clock import now
 from confman_tui.core.streams import write_result
-from confman_tui.presentation.overview.member_names import with_member_names
 from confman_tui.presentation.printed_summary import CommandOutput
 from confman_tui.presentation.tables.terminal import PLAIN, Tone, terminal_of
-from confman_tui.results.formatting import node_display_name
+from confman_tui.results.node_names import NodeNames, display_names
 from confman_tui.session.event_text import EventLine, Topic, log_line_of
 from confman_tui.session.events import (
     DrillEnded,
@@ -75,8 +74,7 @@ class Printer:
         self._stream = stream
         self._bar = (bar or ProgressBar()) if terminal_of(stream) else None
         self._with_log = with_log or self._bar is None
-        self.member_names: dict[str, str] = {}
-        """The members' names by base URL, which a terminal shows instead of addresses."""
+        self._names = NodeNames({})
         self._bar_shown = False
         self._printed_at: dict[str, float] = {}
         self._current_scenario: ScenarioStarted | None = None
@@ -115,11 +113,12 @@ class Printer:
 
     def __call__(self, event: Event) -> None:
         if isinstance(event, HealthChanged):
-            self.member_names |= {one.endpoint: one.name for one in event.health.members if one.endpoint}
+            endpoints = [one.endpoint for one in event.health.members if one.endpoint]
+            self._names = NodeNames(self._names.by_url | display_names(endpoints, event.health))
         self._print_phase_or_progress(event)
         line = None if isinstance(event, PhaseChanged) else self._log_line_for(event)
-        if line is not None and self._bar is not None and line.topic in (Topic.CLUSTER, Topic.FAULTS):
-            line = replace(line, text=with_member_names(line.text, self.member_names))
+        if line is not None and not isinstance(event, NoticeGiven | HealthChanged):  # these advise on addresses
+            line = replace(line, text=self._names.resolve(line.text))
         if line is not None and (self._bar is None or self._with_log or self._bar.is_news(event, line)):
             self._print_log_line(event, line)
         if self._bar is not None:
@@ -165,8 +164,7 @@ class Printer:
                 return None  # the table or JSON on stdout shows it
             case FactObserved(fact=fact) if fact.kind is FactKind.ALL_AGREE:
                 return None  # the lines around it already say the same
-        name_of = (lambda node: node or "?") if self._with_log else node_display_name
-        line = log_line_of(event, name_of, self._printed_election_start_times, now())
+        line = log_line_of(event, self._names, self._printed_election_start_times, now())
         if isinstance(event, ElectionMeasured):
             self._printed_election_start_times.add(event.election.origin)
         if line is not None and isinstance(event, LeftoversFound):

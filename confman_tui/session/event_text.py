@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from enum import StrEnum
 
 from confman_tui.checks.client_stall import worst_stall
@@ -15,13 +15,15 @@ from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.core.errors import Reason
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.finding import Finding, FindingStatus
-from confman_tui.presentation.headline import headline
+from confman_tui.presentation.building.checks import durability_text
+from confman_tui.presentation.building.headline import headline_of
 from confman_tui.presentation.tables.findings import STATUS_GLYPHS as STATUS_GLYPHS
 from confman_tui.presentation.tables.findings import finding_line
-from confman_tui.presentation.tables.result_notes import comparison_line, read_routing_text, timeout_note
+from confman_tui.presentation.tables.result_notes import comparison_line, read_routing_text, slower_failures_note
 from confman_tui.results import formatting
 from confman_tui.results.late_phantoms import late_phantoms_text
 from confman_tui.results.model import RunSeries, ScenarioResult
+from confman_tui.results.node_names import NodeNames
 from confman_tui.results.statistics.drill_rounds import downtimes
 from confman_tui.results.thresholds.text import pass_fail_count_text, threshold_failure_text
 from confman_tui.results.timeline.run_timeline import (
@@ -133,7 +135,10 @@ def log_line_of(
         case ReturnMeasured(recovery):
             return _node_recovery_line(recovery, node_name)
         case VerificationEnded(scenario, result):
-            return _finding_event_line(scenario, durability_finding(result), now)
+            finding = durability_finding(result)
+            return _finding_event_line(
+                scenario, replace(finding, summary=durability_text(result, NodeNames({})) or finding.summary), now
+            )
         case LateWritesFound(scenario, at, keys):
             return EventLine(at, "✗", late_phantoms_text(scenario, keys), Topic.PROBLEMS, Level.ERROR)
         case RegistersRead(first=first) if first is not None:
@@ -186,7 +191,7 @@ def _run_event_line(event: Event, node_name: NodeNamer, now: float) -> EventLine
         case DrillRoundEnded(ended):
             return _drill_round_line(ended, node_name, now)
         case DrillEnded():
-            return EventLine(now, "◆", headline(event, "drill"), Topic.RUNS, _verdict_level(event))
+            return EventLine(now, "◆", f"drill {headline_of(event).sentence}", Topic.RUNS, _verdict_level(event))
         case SweepRefused():
             return EventLine(event.at, "▲", sweep_refusal_text(event), Topic.PROBLEMS, Level.WARNING)
         case ConfirmationNeeded(volume):
@@ -195,7 +200,7 @@ def _run_event_line(event: Event, node_name: NodeNamer, now: float) -> EventLine
             return EventLine(
                 now,
                 "◆",
-                headline(series, series.title if series.capacity else "series"),
+                f"{series.title if series.capacity else 'series'} {headline_of(series).sentence}",
                 Topic.RUNS,
                 _verdict_level(series),
             )
@@ -301,9 +306,15 @@ def _verdict_level(result: ScenarioResult | DrillEnded | RunSeries) -> Level:
 
 def _scenario_ended_line(result: ScenarioResult) -> EventLine:
     outcome, name = result.outcome, "the drill's load" if result.catalogue_name == DRILL_NAME else result.name
-    notes = [(f"{outcome.not_started:,} never sent" if outcome.not_started else ""), result.note, timeout_note(result)]
+    notes = [
+        (f"{outcome.not_started:,} never sent" if outcome.not_started else ""),
+        result.note,
+        slower_failures_note(result),
+    ]
     notes += [comparison_line(result, short=True), pass_fail_count_text(result.thresholds)]
-    text = " · ".join([headline(result, name), *(note for note in notes if note and note != Reason.STOPPED_EARLY)])
+    text = " · ".join(
+        [f"{name} {headline_of(result).sentence}", *(note for note in notes if note and note != Reason.STOPPED_EARLY)]
+    )
     return EventLine(outcome.ended, "■", text, Topic.RUNS, _verdict_level(result))
 
 
@@ -340,11 +351,18 @@ def _health_line(event: HealthChanged) -> EventLine | None:
     def logged(finding: HealthFinding) -> bool:
         return finding.kind not in _PROBLEMS_LOGGED_BY_OTHER_EVENTS or finding.subject in unlisted
 
-    raised = list(filter(logged, event.raised))
+    # a warning such as a slow fsync comes and goes with the load, so a session says it once
+    raised = [
+        one for one in event.raised if logged(one) and not (one.severity is Severity.WARNING and one in event.recurring)
+    ]
     texts = [f"{'; '.join(finding.text for finding in raised)}. {raised[0].advice}"] if raised else []
     # What a member reported ends when it goes down, but is not thereby fixed.
     down = {member.name for member in event.health.members if member.role is Role.DOWN}
-    texts += [f"Cleared: {one.text}." for one in event.cleared if logged(one) and one.subject not in down]
+    texts += [
+        f"Cleared: {one.text}."
+        for one in event.cleared
+        if logged(one) and one.subject not in down and one.severity is not Severity.WARNING
+    ]
     if not raised or raised[0].severity is Severity.INFO:
         return EventLine(event.health.at, "·", " ".join(texts), Topic.CLUSTER) if texts else None
     glyph, level = ("✗", Level.ERROR) if raised[0].severity is Severity.CRITICAL else ("▲", Level.WARNING)

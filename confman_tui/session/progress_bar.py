@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from confman_tui.cluster.health.model import Problem, Severity
 from confman_tui.presentation.tables.terminal import StyledLine
 from confman_tui.results.formatting import milliseconds, one_line, rate
 from confman_tui.session import events
@@ -44,14 +43,11 @@ class ProgressBar:
         self._share = 0.0
         self._news: EventLine | None = None
         self._now = 0.0
-        self._reported_problems: set[tuple[Problem, Severity, str]] = set()
 
     def is_news(self, event: Event, line: EventLine) -> bool:
         """Return whether the event needs a line above the bar. A health problem that comes and goes gets only one."""
         if isinstance(event, events.HealthChanged) and line.topic is Topic.PROBLEMS:
-            problems = {one.key for one in event.raised}
-            known, self._reported_problems = problems <= self._reported_problems, self._reported_problems | problems
-            return not known
+            return len(event.recurring) < len(event.raised)
         return not _is_left_to_summary(event, line)
 
     def follow(self, event: Event, line: EventLine | None = None, count_text: str = "") -> None:
@@ -83,10 +79,10 @@ class ProgressBar:
 
     def _follow_sample(self, event: events.SampleRecorded, started: events.ScenarioStarted) -> None:
         sample = event.sample
-        parts = [
-            "warming up" if sample.warmup else "",
-            f"{rate(sample.ok / max(sample.end - sample.start, 1e-9))} req/s",
-        ]
+        speed = f"{rate(sample.ok / max(sample.end - sample.start, 1e-9))} req/s"
+        if self._searching and started.rate is not None:  # a trial is known by its rate, as in its table and graphs
+            speed = f"{started.rate:,.0f}/s offered"
+        parts = ["warming up" if sample.warmup else "", speed]
         parts.append("" if sample.p99_us is None else f"p99 {milliseconds(sample.p99_us)} ms")
         parts += [f"{n:,} {what}" for n, what in ((sample.failures, "failed"), (sample.not_started, "queued")) if n]
         self._activity, self._metrics, self._now = "", ", ".join(filter(None, parts)), sample.end

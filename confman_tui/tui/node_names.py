@@ -5,17 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 
 from confman_tui.clients.node_names import short_names
-from confman_tui.cluster.health.model import ClusterHealth
+from confman_tui.results.node_names import display_names as display_names
 from confman_tui.tui.text import clean
-
-
-def display_names(nodes: Sequence[str], health: ClusterHealth | None) -> dict[str, str]:
-    """Return each endpoint's member name, or its short address if unknown. Host names lose their common domain."""
-    members = {member.endpoint: member.name for member in health.members} if health is not None else {}
-    names = {node: members.get(node, short) for node, short in short_names(nodes).items()}
-    if len({name.partition(".")[2] for name in names.values()}) == 1 and all(n[:1].isalpha() for n in names.values()):
-        return {node: name if ":" in name else name.partition(".")[0] for node, name in names.items()}
-    return names
 
 
 def address_names(nodes: Sequence[str]) -> dict[str, str]:

@@ -251,13 +251,13 @@ async def feed(kind: str, seconds: int, rate: int, verified: int) -> dict[str, A
     """Run through the hour; what it needed, in MB."""
     from confman_tui.checks.durability.verification import verify
     from confman_tui.headless import Printer
-    from confman_tui.presentation.tables.results_table import results_table
     from confman_tui.session.cluster_access.connection import ClusterConnection
     from confman_tui.session.cluster_access.identify import IdentifiedCluster
     from confman_tui.session.events import ScenarioStarted
     from confman_tui.session.saving.run_recorder import ScenarioRun
     from confman_tui.settings import resolve
     from confman_tui.storage.files.summary import json_document
+    from tests.support.pages import in_pipe
 
     clock = Time()
     used: dict[str, Any] = {"kind": kind}
@@ -293,7 +293,7 @@ async def feed(kind: str, seconds: int, rate: int, verified: int) -> dict[str, A
         save_history(Path(folder), RunHistory(log))
         result = run.save(run.build_result(verification, ()))
         json.dumps(json_document(cluster.summary(), "small", [result]))
-        results_table([result])
+        in_pipe(result)
         await cluster.client.aclose()
         await monitor.stop()
         cluster.dataset.close()

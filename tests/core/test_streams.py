@@ -22,14 +22,14 @@ from tests.support.program import environment
 
 TABLES = """
 from confman_tui.core.streams import open_missing_streams, write_result
-from confman_tui.presentation.tables.drill_table import drill_table
-from confman_tui.presentation.tables.results_table import results_table
-from confman_tui.presentation.tables.series_table import series_summary_text
+from tests.support.pages import in_pipe
+from tests.support.pages import in_pipe
+from tests.support.pages import in_pipe
 from tests.support import result_samples as samples
 open_missing_streams()
-write_result(results_table([samples.result(), samples.result("mixed-10u")]))
-write_result(series_summary_text(samples.user_series({1: 1500, 10: 3000, 50: 3100})))
-write_result(series_summary_text(samples.sweep()))
+write_result(in_pipe(samples.result(), samples.result("mixed-10u")))
+write_result(in_pipe(samples.user_series({1: 1500, 10: 3000, 50: 3100})))
+write_result(in_pipe(samples.sweep()))
 write_result("━━── ±0.5 µs … \\udc80 ä 語")
 """
 

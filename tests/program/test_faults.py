@@ -7,9 +7,9 @@ import threading
 import psutil
 import pytest
 
-from confman_tui.presentation.reports.building import build_report
-from confman_tui.presentation.reports.writing import load_run_data
+from confman_tui.presentation.building.saved import saved_page
 from confman_tui.results.timeline.run_timeline import IncidentKind, incidents_of, outage_text
+from confman_tui.storage.runs.run_data import load_run_data
 from confman_tui.storage.runs.run_store import RunStore
 from confman_tui.tui.run_history.reading import load_graph_data
 from tests.support.program import HEADLESS_DEMO, StartedProgram, run
@@ -58,7 +58,7 @@ def test_each_outage_has_its_own_cause_and_time_in_all_views(tmp_path):
     outages, faults = data.result.outages, [one for one in incidents_of(data.result) if one.kind is IncidentKind.FAULT]
     assert [one.fault.kind for one in outages if one.fault is not None] == ["kill", "pause"]
     report = (tmp_path / "results" / "runs" / held.id / "report.md").read_text()
-    story = build_report(data).time_chart_data
+    story = saved_page(data).time_chart_data
     assert story is not None
     for outage, fault, gap in zip(outages, (faults[0], faults[2]), story.downtime_spans, strict=True):
         assert abs(outage.start - fault.at) <= outage.uncertainty_s + 0.05

@@ -12,8 +12,8 @@ from pathlib import Path
 import pytest
 
 from confman_tui.core.errors import UsageError
-from confman_tui.presentation.reports.writing import load_run_data
 from confman_tui.settings import resolve
+from confman_tui.storage.runs.run_data import load_run_data
 from confman_tui.storage.runs.run_store import RunStore
 from tests.support.program import HEADLESS_DEMO, PROGRAM, StartedProgram, environment
 from tests.support.terminal import SCREEN_DEMO, TerminalProgram

@@ -14,10 +14,8 @@ from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.cluster.elections import ElectionCause, FaultKind
 from confman_tui.core.errors import EXIT_CODES, ExitReason
 from confman_tui.history.write_verdict import Verification
-from confman_tui.presentation.headline import headline
-from confman_tui.presentation.tables.drill_table import drill_table, rounds_table
+from confman_tui.presentation.tables.drill_table import rounds_table
 from confman_tui.presentation.tables.election_text import election_lines
-from confman_tui.presentation.tables.results_table import results_table
 from confman_tui.results.model import DrillEnded, DrillRound
 from confman_tui.results.verdict import label_of, short_reason
 from confman_tui.session.running.drill_rules import DrillPlan, drill_verdict
@@ -26,6 +24,7 @@ from confman_tui.storage.files.formats import from_json, to_json
 from confman_tui.storage.files.scenario_json import result_from, scenario_document
 from confman_tui.storage.runs.manifest_file import manifest_from
 from tests.support import result_samples as samples
+from tests.support.pages import headline, in_pipe
 
 durations = st.integers(100, 30_000).map(lambda ms: ms / 1000)
 verifications = st.builds(Verification, acknowledged=st.just(881), checked=st.just(881), lost=st.integers(0, 2))
@@ -70,7 +69,7 @@ def test_a_scenario(held, verification, reads_verdict, strict):
     result = samples.result(
         elections=tuple(held), verification=verification, reads_verdict=reads_verdict, strict_reads=strict
     )
-    line, text = headline(result), " ".join(results_table([result]).split())
+    line, text = headline(result), " ".join(in_pipe(result).split())
     document = json.loads(json.dumps(scenario_document(result)))
     assert_same_verdict(line, text, document)
     assert headline(result_from(document)) == line
@@ -93,9 +92,9 @@ def test_a_scenario(held, verification, reads_verdict, strict):
 def test_a_drill(tmp_path_factory, drawn):
     plan, ended = drawn
     line, document, table = headline(ended), drill_document(ended), rounds_table(ended.rounds)
-    assert_same_verdict(line, " ".join(drill_table(ended).split()), document)
+    assert_same_verdict(line, " ".join(in_pipe(ended).split()), document)
     saved = read_drill(save_drill(ended, tmp_path_factory.mktemp("drill"), "small")[1])
-    assert (headline(saved), drill_table(saved)) == (line, drill_table(ended))
+    assert (headline(saved), in_pipe(saved)) == (line, in_pipe(ended))
     cells = {row[0]: row[table.heading.index("downtime")] for row in table.rows}
     gaps = {str(row["round"]): row["without_writes_s"] for row in document["rounds"] if row["judged"]}
     assert all(cells[number] == f"{gap:.2f}" for number, gap in gaps.items())

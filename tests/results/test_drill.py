@@ -10,11 +10,12 @@ from hypothesis import strategies as st
 from confman_tui.checks.reads.availability import Basis, NodeAvailability
 from confman_tui.cluster.elections import Fault, FaultKind
 from confman_tui.history.write_verdict import Verification
-from confman_tui.presentation.tables.drill_table import drill_table, recovery_table
+from confman_tui.presentation.tables.drill_table import recovery_table
 from confman_tui.results.model import DrillEnded, DrillRound
 from confman_tui.results.statistics.drill_rounds import distribution
 from confman_tui.storage.files.drill_files import drill_document, read_drill, save_drill
 from tests.support import result_samples
+from tests.support.pages import in_pipe
 
 
 def _drill():
@@ -75,13 +76,13 @@ def test_the_cost_of_a_recovery_is_in_the_table_and_the_files(tmp_path):
     away = NodeAvailability(result_samples.NODES[1], 5.25, 2, Basis.READS)
     ended = replace(drill, rounds=(*rounds, drill.rounds[2]), availability=(away,))
     said = "127.0.0.1:6200 served no reads for 5.2 s while others did (2 times; by reads and polls)"
-    assert said in drill_table(ended)
+    assert said in in_pipe(ended)
     assert recovery_table(ended.rounds).lines() == [
         "round  recovery of     responded  followed  caught up           dip  failed",
         "1      127.0.0.1:6100       0.02      0.05       0.25  1.40 at 62 %       3",
         "2      127.0.0.1:6100       0.02      0.05          -          none       0",
     ]
-    assert "round 1: the leader was lost again 0.31 s after" in drill_table(ended)
+    assert "round 1: the leader was lost again 0.31 s after" in in_pipe(ended)
     table, document = save_drill(ended, tmp_path, "small", result_samples.CLUSTER)
     with table.open(newline="") as stream:
         assert [row["back_follows_s"] for row in csv.DictReader(stream)] == ["0.05", "0.05", ""]
@@ -99,13 +100,13 @@ def test_an_inconclusive_round_never_counts():
     election = result_samples.election(without_writes_s=0.01)
     ended = DrillEnded((DrillRound(1, 1, election.fault, False, "no steady state", election),), None, "Nothing judged.")
     assert drill_document(ended)["spread"]["without_writes_s"]["min"] is None
-    assert "min" not in drill_table(ended)
-    assert "round 1 inconclusive: no steady state" in drill_table(ended)
-    assert "no round was run" in drill_table(DrillEnded((), None, "Stopped."))
+    assert "min" not in in_pipe(ended)
+    assert "round 1 inconclusive: no steady state" in in_pipe(ended)
+    assert "no round was run" in in_pipe(DrillEnded((), None, "Stopped."))
 
 
 def test_the_drills_table():
-    assert drill_table(_drill()).splitlines()[:9] == [
+    assert in_pipe(_drill()).splitlines()[:9] == [
         "round   fault  node            detected  elected  agreed  write ok  90 % rate  downtime  stall  term",
         "1       kill   127.0.0.1:6100      0.12     1.43    1.50      1.60       2.50      1.62      -   6→7",
         "2       kill   127.0.0.1:6100      0.12     1.43    1.50      1.60          -      2.62      -   6→7",
@@ -121,7 +122,7 @@ def test_the_drills_table():
 def test_twenty_rounds_have_a_95th_percentile_of_their_own():
     elections = [result_samples.election(without_writes_s=1.0 + number) for number in range(20)]
     rounds = tuple(DrillRound(i + 1, 20, one.fault, True, "", one) for i, one in enumerate(elections))
-    table = drill_table(DrillEnded(rounds, None, "Done."))
+    table = in_pipe(DrillEnded(rounds, None, "Done."))
     [p95] = [line.split() for line in table.splitlines() if line.startswith("p95")]
     assert "19.00" in p95
     assert drill_document(DrillEnded(rounds, None, "Done."))["spread"]["without_writes_s"]["p95_is_max"] is False
@@ -129,7 +130,7 @@ def test_twenty_rounds_have_a_95th_percentile_of_their_own():
 
 def test_a_round_in_which_the_leader_stalled_names_one_term():
     stall = result_samples.election(new_leader=result_samples.NODES[0], term_before=1, term_after=1)
-    table = drill_table(DrillEnded((DrillRound(1, 1, stall.fault, True, "", stall),), None, "Done."))
+    table = in_pipe(DrillEnded((DrillRound(1, 1, stall.fault, True, "", stall),), None, "Done."))
     assert table.splitlines()[1].endswith("  1"), "and not 1→1, as if there had been an election"
 
 
@@ -139,7 +140,7 @@ def test_moments_of_a_round_have_one_origin(first_write_s, longer):
     election = result_samples.election(
         first_write_s=first_write_s, recover90_s=first_write_s + longer, without_writes_s=first_write_s + 0.1
     )
-    line = drill_table(DrillEnded((DrillRound(1, 1, election.fault, True, "", election),), None, "")).splitlines()[1]
+    line = in_pipe(DrillEnded((DrillRound(1, 1, election.fault, True, "", election),), None, "")).splitlines()[1]
     write, back = line.split()[6:8]
     assert float(write) <= float(back)
 
@@ -147,7 +148,7 @@ def test_moments_of_a_round_have_one_origin(first_write_s, longer):
 def test_a_wide_row_of_the_drill_is_shown_whole():
     fault = Fault(FaultKind.ISOLATE, "http://127.0.0.1:21234", 1.0, "drill")
     election = result_samples.election(fault=fault, term_before=98, term_after=99)
-    table = drill_table(DrillEnded((DrillRound(50, 50, fault, False, "too few", election),), None, "Nothing."))
+    table = in_pipe(DrillEnded((DrillRound(50, 50, fault, False, "too few", election),), None, "Nothing."))
     assert "50 ?   isolate  127.0.0.1:21234" in table
     assert all(len(line) <= 100 for line in table.splitlines())
 

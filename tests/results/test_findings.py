@@ -6,7 +6,7 @@ from confman_tui.checks.reads import finding as reads
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.history.finding import Bar, Evidence, Finding, FindingStatus
 from confman_tui.history.write_verdict import Verification
-from confman_tui.presentation.reports.writing import report_text
+from confman_tui.presentation.commands.report_files import report_text
 from confman_tui.presentation.tables.findings import finding_lines
 from confman_tui.results.statistics.repeats import merge_repeats
 from confman_tui.results.verdict import verdict_of

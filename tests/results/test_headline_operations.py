@@ -3,8 +3,8 @@
 import pytest
 
 from confman_tui.history.finding import Finding, FindingStatus
-from confman_tui.presentation.headline import headline
 from tests.support import result_samples
+from tests.support.pages import headline
 
 
 @pytest.mark.parametrize(

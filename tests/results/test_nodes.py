@@ -7,7 +7,6 @@ from dataclasses import replace
 import pytest
 
 from confman_tui.presentation.tables.result_notes import read_distribution_notes
-from confman_tui.presentation.tables.results_table import results_table
 from confman_tui.presentation.tables.run_tables import member_requests_table
 from confman_tui.results.findings import findings_of
 from confman_tui.settings.scenarios import ReadRouting
@@ -16,6 +15,7 @@ from confman_tui.storage.files.scenario_json import scenario_document
 from confman_tui.storage.files.series_files import save_series
 from confman_tui.storage.files.summary import read_summary, save_result
 from tests.support import result_samples
+from tests.support.pages import in_pipe
 
 
 def test_the_members_behind_a_balancer_are_saved_and_tabulated(tmp_path):
@@ -105,8 +105,8 @@ def test_the_table_names_the_nodes_where_it_matters():
     assert note(ReadRouting.ALL, 10) == note(None, 1) == []
     assert note(ReadRouting.ALL, 1) == [f"reads from {shares}"]
     assert note(ReadRouting.FOLLOWERS, 10) == [f"reads from the followers: {shares}"]
-    assert "r: reads from the leader: " + shares in results_table(
-        [result_samples.result("r", outcome=result_samples.read_by_node(), reads=ReadRouting.LEADER)]
+    assert "r: reads from the leader: " + shares in in_pipe(
+        *[result_samples.result("r", outcome=result_samples.read_by_node(), reads=ReadRouting.LEADER)]
     )
     one = replace(result_samples.read_by_node(), by_node=result_samples.read_by_node().by_node[:1])
     assert read_distribution_notes(result_samples.result("r", outcome=one, reads=ReadRouting.ALL, users=1)) == [

@@ -6,13 +6,13 @@ from dataclasses import replace
 import pytest
 
 from confman_tui.load.run_model import UncorrectedLatencies
-from confman_tui.presentation.tables.results_table import results_table
 from confman_tui.results.findings import findings_of
 from confman_tui.results.model import RateChange
 from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.files.scenario_json import scenario_document
 from confman_tui.storage.files.summary import read_summary, save_result
 from tests.support import result_samples
+from tests.support.pages import in_pipe
 
 ACTUAL = UncorrectedLatencies(
     "SElTVB==", p50_us=1_010, p90_us=1_500, p95_us=2_140, p99_us=5_160, p999_us=13_000, p9999_us=23_000, max_us=27_800
@@ -92,8 +92,8 @@ def test_summaries_from_before_there_were_rates_are_read(tmp_path):
 
 
 def test_the_table_shows_both_and_what_never_began():
-    lines = results_table(
-        [open_loop(), result_samples.result("read-10u", outcome=result_samples.outcome(redirected=0))]
+    lines = in_pipe(
+        *[open_loop(), result_samples.result("read-10u", outcome=result_samples.outcome(redirected=0))]
     ).splitlines()
     assert lines[2].endswith("88.0    34.1    81.2     110   1,630  1,000")
     assert lines[3].endswith("1.01    2.14    5.16    27.8")
@@ -111,7 +111,7 @@ def test_the_table_shows_both_and_what_never_began():
 
 def test_a_schedule_that_was_kept_needs_no_warning():
     kept = result_samples.outcome(uncorrected=ACTUAL, not_started=0, schedule_lag_s=0.004, redirected=1)
-    text = results_table([open_loop(outcome=kept, rate_changes=())])
+    text = in_pipe(open_loop(outcome=kept, rate_changes=()))
     assert "200 requests/s target; max send delay: 4.00 ms" in text
     assert "never sent" not in text
     assert "after a redirect: 1 request\n" in text

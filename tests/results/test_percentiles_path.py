@@ -17,12 +17,12 @@ from confman_tui.load.metrics.totals import RunTotals
 from confman_tui.load.workers.master_side.merge import SecondsMerger
 from confman_tui.load.workers.protocol import messages
 from confman_tui.presentation.graphs.of_latency import histogram_graph
-from confman_tui.presentation.tables.results_table import results_table
 from confman_tui.results.formatting import milliseconds
 from confman_tui.results.latencies import Latencies
 from confman_tui.settings.workload import OperationKind
 from confman_tui.storage.files.scenario_json import scenario_document
 from tests.support import result_samples
+from tests.support.pages import in_pipe
 
 pytestmark = pytest.mark.heavy
 
@@ -84,7 +84,7 @@ def test_every_percentile_is_that_of_a_sort(values):
         exact = by_sort(values, percent)
         assert exact <= document[name] <= exact * 1.001, name
     assert document["max_us"] == max(values)
-    row = next(line.split() for line in results_table([result]).splitlines() if line.startswith("read-10u"))
+    row = next(line.split() for line in in_pipe(result).splitlines() if line.startswith("read-10u"))
     assert row[4:8] == [milliseconds(document[name]) for name in ("p50_us", "p95_us", "p99_us", "max_us")]
     for mark in histogram_graph([Latencies.decode(outcome.histogram)]).marks:
         name, value = mark.text, round(mark.x * 1000)

@@ -10,13 +10,13 @@ from confman_tui.load.metrics.generator_use import GeneratorUse, MeanAndMax
 from confman_tui.load.metrics.saturation import GeneratorBound, GeneratorSample
 from confman_tui.presentation.commands.results_only import results_only
 from confman_tui.presentation.tables.model import MAX_TABLE_WIDTH
-from confman_tui.presentation.tables.results_table import results_table
 from confman_tui.results.timeline.run_timeline import generator_bound_text
 from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.files.scenario_json import scenario_document
 from confman_tui.storage.files.summary import read_summary, save_result
 from confman_tui.storage.files.timeline_csv import TimelineWriter
 from tests.support import result_samples
+from tests.support.pages import in_pipe
 
 BOUND = GeneratorBound(12, "the load thread used 97 % of a core", "--workers 1 or more, or fewer users")
 USE = GeneratorUse(
@@ -65,9 +65,7 @@ def test_the_timeline_has_a_row_a_second_of_it(tmp_path):
 
 
 def test_the_table_says_whose_limit_it_was_and_what_to_do():
-    lines = results_table(
-        [result_samples.result(generator_bound=BOUND), result_samples.result("write-1u")]
-    ).splitlines()
+    lines = in_pipe(*[result_samples.result(generator_bound=BOUND), result_samples.result("write-1u")]).splitlines()
     note = " ".join(line.strip() for line in lines)
     assert (
         "write-10u: generator-bound for 12 s, not the cluster's limit: the load thread used 97 % of a core; try "

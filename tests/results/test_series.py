@@ -12,22 +12,18 @@ from hypothesis import strategies as st
 from confman_tui.core.errors import UsageError
 from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.presentation.commands.results_only import results_only
-from confman_tui.presentation.tables.series_table import (
-    insignificant_change_lines,
-    series_headline_texts,
-    series_summary_text,
-    step_value_text,
-    text_bar,
-)
+from confman_tui.presentation.tables.series_table import text_bar
 from confman_tui.results.model import RunSeries, SeriesKind, SeriesPoint
+from confman_tui.results.series_text import insignificant_change_lines, series_headline_texts, step_value_text
 from confman_tui.results.statistics.curve import knee_of, slope_of
 from confman_tui.session.running.series import _with_key_count_note
 from confman_tui.storage.files.series_files import save_series, series_document
 from tests.support import result_samples
+from tests.support.pages import in_pipe
 
 
 def test_the_table_of_a_series_of_users():
-    assert series_summary_text(result_samples.user_series({1: 1500, 10: 3000, 50: 3100, 100: 3050})).splitlines() == [
+    assert in_pipe(result_samples.user_series({1: 1500, 10: 3000, 50: 3100, 100: 3050})).splitlines() == [
         "read-10u against users · 5 s each · tier small",
         "users      req/s                  p50 ms  p95 ms  p99 ms  max ms  failed",
         "1          1,500  ██████▊           3.00    4.50    9.00    27.0       0",
@@ -85,10 +81,10 @@ def test_a_step_that_was_stopped_is_shown_but_bends_no_curve():
     cut = SeriesPoint(8, (result_samples.run(3, stopped_early=True),))
     series = replace(series, points=(*series.points, cut))
     assert knee_of(series) is None
-    text = series_summary_text(series)
+    text = in_pipe(series)
     assert "8 (stopped)" in text
     assert "stopped early, in step 4 of 4" in text
-    assert "stopped early, after step 3 of 4" in series_summary_text(replace(series, points=series.points[:3]))
+    assert "stopped early, after step 3 of 4" in in_pipe(replace(series, points=series.points[:3]))
 
 
 def test_the_table_of_a_sweep_shows_the_slopes():
@@ -96,7 +92,7 @@ def test_the_table_of_a_sweep_shows_the_slopes():
     line = slope_of(series, "read-1u")
     assert line is not None
     assert [line.slope, line.intercept] == pytest.approx([0.6, 2.0], abs=1e-2)
-    text = series_summary_text(series)
+    text = in_pipe(series)
     assert "read-1u, ms per 1,000 keys: p50 +0.600 ± 0.000, p99 +1.800 ± 0.000" in text
     assert "write-1u, ms per 1,000 keys: p50 +0.000 ± 0.000 (within the noise)" in text
     assert text.index("10,000") < text.index("\nwrite-1u\n")
@@ -116,7 +112,7 @@ def test_a_step_that_ran_at_another_size_is_marked():
     assert replace(series, points=tuple(points)) == series, "sizes are as they were asked for"
     read, write = series.points[1].results
     cut = _with_key_count_note(replace(write, entries_before=3590), 4000)
-    text = series_summary_text(replace(series, points=(series.points[0], SeriesPoint(4000, (read, cut)))))
+    text = in_pipe(replace(series, points=(series.points[0], SeriesPoint(4000, (read, cut)))))
     assert "write-1u, 4,000 keys: ran with 3,590 keys, not 4,000: others removed some meanwhile" in text
     assert _with_key_count_note(replace(read, entries_before=4500), 4000).note == (
         "ran with 4,500 keys, not 4,000: others wrote meanwhile"
@@ -132,7 +128,7 @@ def test_repeated_steps_show_which_changes_are_noise():
     series = RunSeries(SeriesKind.USERS, ("read-10u",), "small", 5.0, (1, 2, 4), points)
     (line,) = insignificant_change_lines(series)
     assert line.startswith("read-10u, 2 users to 4 users: req/s +0.0 %, within the noise (± ")
-    assert "± 95 %" in series_summary_text(series)
+    assert "± 95 %" in in_pipe(series)
     assert series_headline_texts(series)[0].startswith("knee at 2 users: 199.0 req/s")
 
 
@@ -165,7 +161,7 @@ def test_results_only_shows_the_series_of_a_folder(tmp_path):
     points = result_samples.user_series({1: 1500, 10: 3000, 50: 3100})
     saved = [save_series(series, settings, result_samples.CLUSTER) for series in (points, result_samples.sweep())]
     shown = results_only(tmp_path)
-    assert shown == "\n\n".join(series_summary_text(series) for series in saved)
+    assert shown == "\n\n".join(in_pipe(series) for series in saved)
     printed = json.loads(results_only(tmp_path, as_json=True))
     assert [series["series"] for series in printed["series"]] == ["users", "entries"]
     assert printed["series"] == json.loads(json.dumps([series_document(series) for series in saved]))
@@ -212,5 +208,5 @@ def test_a_bar_has_its_width_whatever_its_share(share, width):
 @given(st.dictionaries(st.integers(1, 100_000), st.floats(0, 1e6), min_size=1, max_size=12))
 def test_any_series_has_a_table_and_a_document(rates):
     series = result_samples.user_series(dict(sorted(rates.items())))
-    assert max(map(len, series_summary_text(series).splitlines())) <= 100
+    assert max(map(len, in_pipe(series).splitlines())) <= 100
     json.dumps(series_document(series), allow_nan=False)

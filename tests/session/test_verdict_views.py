@@ -10,7 +10,6 @@ from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.core.errors import EXIT_CODES, EXIT_SAVE_FAILED, EXIT_UNAVAILABLE, ExitReason
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.metrics.saturation import GeneratorBound
-from confman_tui.presentation.headline import headline
 from confman_tui.results.manifest import manifest_fields_of, verdict_fields_of_result
 from confman_tui.results.model import DrillEnded, ScenarioResult, ThresholdResult, ThresholdState, Unit
 from confman_tui.session.events import ScenarioEnded
@@ -19,6 +18,7 @@ from confman_tui.session.saving.run_recorder import INTERRUPTED_EXIT_REASON
 from confman_tui.storage.files.drill_files import save_drill
 from tests.support import result_samples
 from tests.support.kept_runs import kept
+from tests.support.pages import headline
 from tests.support.verdict_views import said_by_all
 
 KEPT = Verification(acknowledged=1320, checked=1320, nodes_read=3, nodes=3)

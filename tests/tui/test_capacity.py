@@ -5,13 +5,13 @@ from dataclasses import replace
 import pytest
 from textual.widgets import Input
 
-from confman_tui.presentation.reports.building import build_report
-from confman_tui.presentation.reports.model import RunData
+from confman_tui.presentation.building.saved import saved_page
 from confman_tui.results.capacity import Capacity, Trial, TrialOutcome
 from confman_tui.results.model import RunSeries, SeriesKind, SeriesPoint
 from confman_tui.results.thresholds.evaluation import check_value
 from confman_tui.results.thresholds.grammar import parse
 from confman_tui.session.events import Phase, PhaseChanged, ScenarioEnded, SeriesEnded, SeriesStepEnded
+from confman_tui.storage.runs.run_data import RunData
 from confman_tui.tui import verdict
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.text import fit_line
@@ -66,7 +66,7 @@ async def test_z_starts_a_search_whose_curve_grows(tmp_path):
 
 
 def test_its_report_begins_with_the_rate():
-    first = build_report(RunData("search", series=search([100, 100, 200], None))).facts[0]
+    first = saved_page(RunData("search", series=search([100, 100, 200], None))).facts[0]
     assert (first.name, first.value, first.unit, first.about) == ("Capacity", "100", "writes/s", "at p99 < 50 ms")
 
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections import defaultdict, deque
+from collections import Counter, defaultdict, deque
 from collections.abc import Iterable
 from dataclasses import dataclass
 from functools import partial
@@ -36,10 +36,12 @@ class MetricsHistory:
         self._spans: defaultdict[str, deque[NodeActivity]] = defaultdict(partial(deque, maxlen=MAX_SPANS_PER_NODE))
 
         self._latest: dict[str, NodeScrape] = {}
+        self.slow_applies = Counter[str]()
+        """How many entries each node has applied slowly, in the whole session."""
 
     def copy(self) -> MetricsHistory:
         clone = MetricsHistory()
-        clone._latest = self._latest.copy()
+        clone._latest, clone.slow_applies = self._latest.copy(), self.slow_applies.copy()
         clone._spans.update({node: spans.copy() for node, spans in self._spans.items()})
         return clone
 
@@ -54,6 +56,7 @@ class MetricsHistory:
         self._latest[scrape.node] = scrape
         if scrape.activity is not None:
             self._spans[scrape.node].append(scrape.activity)
+            self.slow_applies[scrape.node] += scrape.activity.slow_applies
 
     def last_span_end(self, node: str) -> float | None:
         spans = self._spans.get(node)

@@ -105,6 +105,7 @@ class Recorder:
         if redirect_us is not None:
             second.redirected += 1
         counts.failed += 1
+        second.longest_failure_s = max(second.longest_failure_s, took_us / 1e6)
         add_counts(part.failed, {failure.cause: 1})
         if kind in READ_KINDS:
             # a request that never left this machine says nothing about an election

@@ -20,8 +20,10 @@ from confman_tui.history.finding import Finding
 from confman_tui.history.jepsen import MAX_LINE_BYTES, MalformedHistoryError, ParsedHistory, jepsen_lines
 from confman_tui.history.log import OperationLog
 from confman_tui.history.operation import READ_BACK, Kind, Operation
-from confman_tui.presentation.tables.findings import STATUS_GLYPHS, evidence_chart_lines, finding_line
-from confman_tui.results.formatting import one_line, wrap_for_terminal
+from confman_tui.presentation.building.remarks import finding_remarks
+from confman_tui.presentation.renderers.text import remark_lines
+from confman_tui.presentation.tables.terminal import MAX_TABLE_WIDTH, PLAIN, StyledLine
+from confman_tui.results.formatting import one_line
 from confman_tui.results.related_runs import PARENT_KINDS
 from confman_tui.results.verdict import verdict_from_reasons
 from confman_tui.settings import Settings
@@ -47,14 +49,10 @@ def run_check(settings: Settings) -> tuple[str, int]:
         rows = [{"source": name, **to_json(one)} for name, findings in checked.items() for one in findings]
         document = {"version": __version__, "state": verdict.state, "exit_code": verdict.exit_code, "findings": rows}
         return json.dumps(document, indent=2), verdict.exit_code
-    lines = []
+    lines: list[StyledLine] = []
     for name, findings in checked.items():
-        lines.append(one_line(name, 300))
-        for one in findings:
-            lines.append(wrap_for_terminal(f"{STATUS_GLYPHS[one.status]} {finding_line(one)}"))
-            lines += [f"  {wrap_for_terminal(one_line(note, 600), 98)}" for note in one.evidence.notes]
-            lines += [f"  {line}" for line, _ in evidence_chart_lines(one.evidence, 98)]
-    return "\n".join(lines), verdict.exit_code
+        lines += [[(one_line(name, 300), "plain")], *remark_lines(finding_remarks(findings), MAX_TABLE_WIDTH)]
+    return PLAIN.render(lines), verdict.exit_code
 
 
 def _check_run_or_file(argument: str, store: RunStore) -> dict[str, list[Finding]]:

@@ -9,7 +9,10 @@ from functools import cache
 from pathlib import Path
 
 from confman_tui.core.errors import EXIT_OK, EXIT_REGRESSION, EXIT_USAGE, ExitReason, UsageError, exit_code_of
-from confman_tui.presentation.tables.terminal import PLAIN, terminal_of
+from confman_tui.presentation.building.comparisons import comparison_page
+from confman_tui.presentation.renderers.markdown import render_markdown
+from confman_tui.presentation.renderers.text import render_text
+from confman_tui.presentation.tables.terminal import terminal_of
 from confman_tui.results.comparison.compare import compare_runs
 from confman_tui.results.comparison.documents import comparisons_document
 from confman_tui.results.comparison.model import (
@@ -18,8 +21,6 @@ from confman_tui.results.comparison.model import (
     RunComparison,
 )
 from confman_tui.results.comparison.text import (
-    comparison_markdown,
-    comparison_text,
     worse_metrics_text,
 )
 from confman_tui.results.formatting import one_line
@@ -52,9 +53,9 @@ def run_compare(settings: Settings) -> tuple[str, int]:
     if settings.json:
         text = json.dumps(comparisons_document(comparisons, problems), indent=2)
     elif settings.markdown:
-        text = comparison_markdown(comparisons, problems)
+        text = render_markdown([comparison_page(comparisons, problems)]).rstrip()
     else:
-        text = comparison_text(comparisons, problems, terminal_of(sys.stdout) or PLAIN)
+        text = render_text([comparison_page(comparisons, problems).brief("")], terminal_of(sys.stdout))
     reasons = [ExitReason(EXIT_USAGE, problem) for problem in problems]
     if settings.fail_on == "worse":
         reasons += regression_reasons(comparisons)

@@ -10,7 +10,7 @@ from pathlib import Path
 
 from confman_tui.core.errors import EXIT_OK, UsageError
 from confman_tui.presentation.commands.compare import SIDE_SEPARATOR, compare_all, sides_of
-from confman_tui.presentation.reports.writing import (
+from confman_tui.presentation.commands.report_files import (
     HTML,
     JUNIT,
     MARKDOWN,

@@ -9,9 +9,8 @@ from itertools import groupby
 from pathlib import Path
 from typing import Any
 
-from confman_tui.presentation.overview.terminal_summary import runs_on_terminal
-from confman_tui.presentation.tables.results_table import results_table
-from confman_tui.presentation.tables.series_table import series_summary_text
+from confman_tui.presentation.building.runs import scenarios_page, series_page
+from confman_tui.presentation.renderers.text import render_text
 from confman_tui.presentation.tables.terminal import terminal_of
 from confman_tui.results.formatting import one_line
 from confman_tui.results.model import RunSeries, ScenarioResult
@@ -105,12 +104,6 @@ def results_only(directory: Path, *, as_json: bool = False) -> str:
         series = [series_document(one) for one in loaded.series]
         document = json_document(loaded.cluster, tier, loaded.results, loaded.problems, series)
         return json.dumps(document, indent=2)
-    if (terminal := terminal_of(sys.stdout)) is not None:
-        tiers_of = [list(group) for _, group in groupby(loaded.results, key=lambda result: result.tier)]
-        parts = [runs_on_terminal(group, (), (), terminal, verbose=True) for group in tiers_of]
-        parts += [runs_on_terminal((), [one], (), terminal, verbose=True) for one in loaded.series]
-    else:
-        parts = [results_table(loaded.results)] if loaded.results else []
-        parts += map(series_summary_text, loaded.series)
-    text = "\n\n".join(parts)
+    pages = [scenarios_page(list(group)) for _, group in groupby(loaded.results, key=lambda result: result.tier)]
+    text = render_text([*pages, *map(series_page, loaded.series)], terminal_of(sys.stdout))
     return "\n".join([text, *(one_line(problem, 300) for problem in loaded.problems)])

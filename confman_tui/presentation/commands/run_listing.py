@@ -5,21 +5,23 @@ from __future__ import annotations
 import json
 import sys
 from collections.abc import Callable, Sequence
+from dataclasses import replace
 from typing import Any
 
 import msgspec
 
+from confman_tui.presentation.building.comparisons import experiment_page
+from confman_tui.presentation.building.headline import TONE_BY_STATE
+from confman_tui.presentation.building.saved import saved_page
 from confman_tui.presentation.commands.run_table import RunRow, run_table_lines
-from confman_tui.presentation.headline import TONE_BY_STATE
-from confman_tui.presentation.overview.terminal_summary import drill_on_terminal, runs_on_terminal
-from confman_tui.presentation.tables.drill_table import drill_table
+from confman_tui.presentation.renderers.text import render_text
 from confman_tui.presentation.tables.model import Table
-from confman_tui.presentation.tables.results_table import results_table
-from confman_tui.presentation.tables.series_table import series_summary_text
 from confman_tui.presentation.tables.terminal import terminal_of
-from confman_tui.results.formatting import count, iso, milliseconds, one_line, rate, seconds, wrap_for_terminal
+from confman_tui.results.comparison.experiment import ExperimentResult
+from confman_tui.results.formatting import count, iso, milliseconds, one_line, rate, seconds
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.monitoring_text import polling_text
+from confman_tui.results.number import duration, format_number
 from confman_tui.results.related_runs import (
     EXPERIMENT,
     collapsed_steps,
@@ -34,7 +36,8 @@ from confman_tui.settings.setting import PROGRAM
 from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.files.scenario_json import scenario_document
 from confman_tui.storage.files.series_files import series_document
-from confman_tui.storage.runs.loader import OpenedRun, open_run
+from confman_tui.storage.runs.loader import open_run
+from confman_tui.storage.runs.run_data import load_run_data
 from confman_tui.storage.runs.run_store import RunStore, StoredRun, is_in_progress
 
 METRIC_COLUMNS: dict[str, tuple[str, Callable[[Any], str]]] = {
@@ -92,13 +95,23 @@ def _origin_cells(run: Manifest) -> dict[str, str]:
     }
 
 
+def metric_text(run: Manifest, title: str) -> str:
+    """Return the run's value in this column of `METRIC_COLUMNS`."""
+    field, written = METRIC_COLUMNS[title]
+    value = getattr(run.figures, field)
+    if written is seconds and value:
+        return format_number(duration(value, unfinished=run.figures.downtime_unfinished))
+    return written(value)
+
+
 def _row_of(run: Manifest, texts: dict[str, str], steps: str = "") -> RunRow:
-    values = {title: (getattr(run.figures, field), written) for title, (field, written) in METRIC_COLUMNS.items()}
     return RunRow(
         id=one_line(run.id, 200),
         texts=texts,
-        numbers={title: written(value) for title, (value, written) in values.items()},
-        unremarkable=frozenset(title for title, (value, _) in values.items() if not value),
+        numbers={title: metric_text(run, title) for title in METRIC_COLUMNS},
+        unremarkable=frozenset(
+            title for title, (field, _) in METRIC_COLUMNS.items() if not getattr(run.figures, field)
+        ),
         verdict=one_line(run_state_text(run), 60) + (f" ({steps})" if steps else ""),
         tone=_TONES.get(run.figures.state, "plain") if run.complete else "warn",
     )
@@ -116,21 +129,9 @@ def run_state_text(run: Manifest) -> str:
 
 
 def run_details_text(run: StoredRun) -> str:
-    table = _results_text(open_run(run))
-    return "\n".join([run_details_table(run).text(), *(["", table] if table else [])])
-
-
-def _results_text(run: OpenedRun) -> str:
-    if (terminal := terminal_of(sys.stdout)) is not None and not run.problems:
-        if run.drill is not None:
-            return drill_on_terminal(run.drill, run.result, terminal, verbose=True)
-        series = [run.series] if run.series is not None else []
-        return runs_on_terminal([run.result] if run.result and not series else [], series, (), terminal, verbose=True)
-    if run.drill is not None:
-        return drill_table(run.drill)
-    if run.series is not None:
-        return series_summary_text(run.series)
-    return "\n".join(map(wrap_for_terminal, run.problems)) or (results_table([run.result]) if run.result else "")
+    experiment = open_run(run).experiment if run.manifest.kind == EXPERIMENT else None
+    page = experiment_page(ExperimentResult(experiment)).brief("") if experiment else saved_page(load_run_data(run))
+    return f"{run_details_table(run).text()}\n\n{render_text([replace(page, footer=())], terminal_of(sys.stdout))}"
 
 
 def run_details_json(run: StoredRun) -> str:

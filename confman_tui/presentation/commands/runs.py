@@ -4,28 +4,23 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Callable, Sequence
-from functools import partial
 
 from confman_tui.core.errors import EXIT_OK, UsageError
 from confman_tui.core.plural import plural_s
 from confman_tui.presentation.commands.run_listing import list_runs, run_details_json, run_details_text, steps_list_text
-from confman_tui.results.comparison.experiment_model import Experiment
 from confman_tui.results.formatting import one_line
 from confman_tui.settings import Settings
 from confman_tui.settings.setting import ARGUMENT_USAGE, PROGRAM, RUNS
 from confman_tui.settings.values import closest, parse_label
-from confman_tui.storage.runs.loader import open_run
 from confman_tui.storage.runs.run_store import RunStore, remove_runs
 
 
-def run_runs(settings: Settings, experiment_text: Callable[[Experiment], str] | None = None) -> tuple[str, int]:
-    """Run a ``runs`` subcommand and return the text for stdout and the exit code. ``experiment_text`` formats an
-    experiment's result, which takes the comparisons that build on this package. Raises UsageError."""
+def run_runs(settings: Settings) -> tuple[str, int]:
+    """Run a ``runs`` subcommand and return the text for stdout and the exit code. Raises UsageError."""
     verb, *args = settings.words or ("list",)
-    show = partial(_show, experiment_text=experiment_text)
     commands: dict[str, Callable[..., tuple[str, int]]] = {
         "list": _list,
-        "show": show,
+        "show": _show,
         "label": _label,
         "rm": _rm,
         "prune": _prune,
@@ -58,9 +53,7 @@ def _list(store: RunStore, settings: Settings, args: Sequence[str]) -> tuple[str
     return list_runs(store, settings), EXIT_OK
 
 
-def _show(
-    store: RunStore, settings: Settings, args: Sequence[str], experiment_text: Callable[[Experiment], str] | None
-) -> tuple[str, int]:
+def _show(store: RunStore, settings: Settings, args: Sequence[str]) -> tuple[str, int]:
     if len(args) != 1:
         raise UsageError(f"{PROGRAM} {RUNS} show takes ID, and nothing else")
     run = store.find(args[0])
@@ -68,8 +61,6 @@ def _show(
         return run_details_json(run), EXIT_OK
     steps = [step.manifest for step in store.steps(run)]
     blocks = [run_details_text(run)]
-    if experiment_text is not None and (experiment := open_run(run).experiment) is not None:
-        blocks.append(experiment_text(experiment))
     return "\n\n".join([*blocks, steps_list_text(run.manifest, steps)] if steps else blocks), EXIT_OK
 
 

@@ -15,6 +15,7 @@ from confman_tui.presentation.graphs.model import Mark
 from confman_tui.presentation.graphs.steps import chart_steps, step_length_s
 from confman_tui.results.formatting import node_display_name, one_line
 from confman_tui.results.model import Outage
+from confman_tui.results.number import duration, format_number
 from confman_tui.results.seconds_bucket import RequestStep
 from confman_tui.results.timeline.roles import Roles, Track, V
 from confman_tui.results.timeline.run_timeline import Incident, NodeNamer, RunTimeline, outage_text
@@ -81,7 +82,7 @@ def time_chart_data(
         return None
     # a repeated run's result also has the incidents of earlier repeats
     since = origin - _INCIDENT_LOOKBACK_S
-    gaps = tuple(_downtime_span(outage, origin, end, events.member_name) for outage in outages if outage.start > since)
+    gaps = tuple(_downtime_span(outage, origin, end, events.node_names) for outage in outages if outage.start > since)
     writes = [Lane("writes", gaps)] if any(row.writes_ok for row in rows) or gaps else []
     step = max(1, ceil(len(rows) / MAX_ROWS_DRAWN))
     if step == 1:
@@ -94,14 +95,14 @@ def time_chart_data(
         rows=shown,
         steps=tuple(chart_steps(shown)),
         seconds_per_step=step_length_s(shown) or step,
-        lanes=(*_leader_term_and_node_lanes(roles, origin, end, events.member_name), *writes),
+        lanes=(*_leader_term_and_node_lanes(roles, origin, end, events.node_names), *writes),
         downtime_spans=gaps,
         incident_marks=tuple(
             Mark(one.at - origin, one_line(one.text, 200), one.kind) for one in incidents if one.at > since
         ),
         warmup_s=sum(row.seconds for row in rows if row.warmup),
         streams=tuple(events.streams),
-        name_of=events.member_name,
+        name_of=events.node_names,
     )
 
 
@@ -143,4 +144,10 @@ def _leader_term_and_node_lanes(roles: Roles, origin: float, end: float, name_of
 
 def _downtime_span(outage: Outage, origin: float, end: float, name_of: NodeNamer) -> Span:
     start_s, end_s = max(outage.start - origin, 0.0), min(outage.end, end) - origin
-    return Span(start_s, end_s, "no-writes", f"{outage.seconds:.2f} s", one_line(outage_text(outage, name_of), 200))
+    return Span(
+        start_s,
+        end_s,
+        "no-writes",
+        format_number(duration(outage.seconds, unfinished=outage.lasting)),
+        one_line(outage_text(outage, name_of), 200),
+    )

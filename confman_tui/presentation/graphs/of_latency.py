@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from itertools import accumulate
 
 from confman_tui.core.percentiles import histogram_percentiles, percentile_is_max
+from confman_tui.load.run_model import RunOutcome
 from confman_tui.presentation.graphs.model import Axis, AxisUnit, Graph, Line, Mark, Point
 from confman_tui.results.formatting import milliseconds, three_digits
 from confman_tui.results.latencies import Latencies
@@ -14,6 +15,17 @@ from confman_tui.results.latencies import Latencies
 PERCENTILES = {"p50": 50.0, "p90": 90.0, "p95": 95.0, "p99": 99.0, "p99.9": 99.9, "p99.99": 99.99, "p99.999": 99.999}
 _MIN_POINT_DISTANCE = 1 / 500
 """Points of a curve that are closer than this fraction of the graph's size are merged."""
+
+
+def latency_graphs(outcome: RunOutcome) -> tuple[Graph, ...]:
+    """Plot a run's reads and writes (or all its requests) by percentile and as a histogram; nothing without any."""
+    texts = {"reads": outcome.read_histogram, "writes": outcome.write_histogram}
+    runs = [Latencies.decode(text, name, name) for name, text in texts.items() if text]
+    if len(runs) < 2:
+        runs = [Latencies.decode(outcome.histogram, "all", "all requests")]
+    actual = outcome.uncorrected
+    uncorrected = [Latencies.decode(actual.histogram, "uncorrected", "uncorrected")] if actual is not None else []
+    return tuple(filter(None, (percentile_graph([*runs, *uncorrected]), histogram_graph(runs))))
 
 
 def percentile_graph(runs: Sequence[Latencies]) -> Graph | None:

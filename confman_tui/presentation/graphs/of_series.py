@@ -9,10 +9,10 @@ from dataclasses import replace
 from statistics import median
 
 from confman_tui.presentation.graphs.model import Axis, AxisUnit, Graph, Line, Mark, Point
-from confman_tui.presentation.tables.series_table import slope_text, step_value_text
 from confman_tui.results.capacity import Capacity, TrialOutcome
 from confman_tui.results.formatting import milliseconds, rate
 from confman_tui.results.model import RunSeries, ScenarioResult, SeriesKind
+from confman_tui.results.series_text import slope_text, step_value_text
 from confman_tui.results.statistics.curve import knee_of, slope_of
 from confman_tui.results.statistics.repeats import median_of, spread_by_metric
 from confman_tui.results.thresholds.grammar import ThresholdError, parse_saved

@@ -18,16 +18,10 @@ from markupsafe import Markup
 from confman_tui import __version__
 from confman_tui.load.run_model import CAUSE_TEXT
 from confman_tui.presentation.graphs.chart_data import TimeChartData
-from confman_tui.presentation.graphs.of_comparison import comparison_graphs
-from confman_tui.presentation.graphs.of_latency import histogram_graph, percentile_graph
-from confman_tui.presentation.graphs.of_series import series_graphs
 from confman_tui.presentation.html.drawing import LEFT, WIDTH, SvgChart, draw_graph
 from confman_tui.presentation.html.time_charts import election_waterfall, evidence_chart, time_charts
-from confman_tui.presentation.reports.comparison import ComparisonReport
-from confman_tui.presentation.reports.model import RunReport
-from confman_tui.presentation.tables.findings import findings_table
+from confman_tui.presentation.page import ResultPage
 from confman_tui.results.formatting import clock_time, node_display_name
-from confman_tui.results.latencies import Latencies
 
 _ASSET_FOLDER = "page"
 
@@ -37,40 +31,34 @@ class RunSection:
     """One run's section of the HTML page, with its HTML ``anchor`` and its rendered charts."""
 
     anchor: str
-    report: RunReport
+    result: ResultPage
     time: tuple[SvgChart, ...]
     """The charts with a time axis, which zoom together."""
     data: Markup
     """The values that the page's script shows in the time charts' tooltips, as JSON."""
-    evidence: tuple[SvgChart, ...]
-    """For each check, a chart of the events that support its result."""
     waterfall: SvgChart | None
     """The chart of each election's phases; None without elections."""
-    latency: tuple[SvgChart, ...]
-    """The latency percentile chart and histogram."""
-    series: tuple[SvgChart, ...]
-    """The charts of throughput and latency across the steps of a series of runs."""
     left: int = LEFT
     width: int = WIDTH
     """The width of the charts' plot area, which begins ``left`` from their left edge. Both are in SVG user units."""
 
 
-def render_html(reports: Sequence[RunReport], comparison: ComparisonReport | None = None) -> str:
-    pages = [_run_section(report, f"run-{number}") for number, report in enumerate(reports, 1)]
+def render_html(pages: Sequence[ResultPage]) -> str:
     style, script = _read_asset("report.css"), _read_asset("report.js")
-    names = " and ".join(dict.fromkeys(report.name for report in reports)) or (comparison and comparison.title)
-    page = _jinja_environment().get_template("report.html.j2")
-    text = page.render(
-        title=f"confman-tui report: {names}",
-        policy=_content_security_policy(style, script),
-        style=Markup(style),
-        script=Markup(script),
-        pages=pages,
-        findings_table=findings_table,
-        comparison=comparison,
-        pictures_of=lambda one: [draw_graph(graph, 230 if graph.y.log else 130) for graph in comparison_graphs(one)],
-        version=__version__,
-        made=clock_time(time.time(), "%Y-%m-%d %H:%M"),
+    text = (
+        _jinja_environment()
+        .get_template("report.html.j2")
+        .render(
+            title=f"confman-tui report: {' and '.join(dict.fromkeys(page.title for page in pages))}",
+            policy=_content_security_policy(style, script),
+            style=Markup(style),
+            script=Markup(script),
+            pages=[_drawn(page, f"run-{number}") for number, page in enumerate(pages, 1)],
+            draw=lambda graph: draw_graph(graph, 230 if graph.y.log or graph.y.unit else 140),
+            draw_evidence=evidence_chart,
+            version=__version__,
+            made=clock_time(time.time(), "%Y-%m-%d %H:%M"),
+        )
     )
     # the macros leave empty lines, but the page must begin with its doctype
     return text.lstrip()
@@ -102,39 +90,15 @@ def _read_asset(name: str) -> str:
     return resources.files(__package__).joinpath(_ASSET_FOLDER, name).read_text(encoding="utf-8")
 
 
-def _run_section(report: RunReport, anchor: str) -> RunSection:
-    chart = report.time_chart_data
+def _drawn(page: ResultPage, anchor: str) -> RunSection:
+    chart = page.time_charts
     return RunSection(
         anchor=anchor,
-        report=report,
+        result=page,
         time=tuple(time_charts(chart)) if chart is not None else (),
         data=_script_safe_json(_hover_data(chart)) if chart is not None else Markup("null"),
-        evidence=tuple(filter(None, map(evidence_chart, report.findings))),
-        waterfall=election_waterfall(report.elections, chart.name_of if chart else node_display_name),
-        latency=_latency_charts(_latencies_to_plot(report)),
-        series=tuple(map(draw_graph, series_graphs(report.series))) if report.series is not None else (),
+        waterfall=election_waterfall(page.elections, chart.name_of if chart else node_display_name),
     )
-
-
-def _latency_charts(runs: Sequence[Latencies]) -> tuple[SvgChart, ...]:
-    graphs = percentile_graph(runs), histogram_graph([run for run in runs if run.role != "uncorrected"])
-    return tuple(
-        draw_graph(graph, height) for graph, height in zip(graphs, (230, 150), strict=True) if graph is not None
-    )
-
-
-def _latencies_to_plot(report: RunReport) -> list[Latencies]:
-    """Return histograms of reads and writes (or of all requests), plus any uncorrected for coordinated omission."""
-    if report.result is None:
-        return []
-    outcome = report.result.outcome
-    texts = {"reads": outcome.read_histogram, "writes": outcome.write_histogram}
-    found = [Latencies.decode(text, name, name) for name, text in texts.items() if text]
-    if len(found) < 2:
-        found = [Latencies.decode(outcome.histogram, "all", "all requests")]
-    if outcome.uncorrected is not None:
-        found.append(Latencies.decode(outcome.uncorrected.histogram, "uncorrected", "uncorrected"))
-    return found
 
 
 def _script_safe_json(value: Any) -> Markup:
@@ -163,7 +127,7 @@ def _hover_data(chart: TimeChartData) -> dict[str, Any]:
         "ok": [row.ok for row in rows],
         "failed": failed,
         **milliseconds,
-        "leaders": [node_display_name(leader) for leader in leaders],
+        "leaders": [chart.name_of(leader) for leader in leaders],
         "leader": [None if row.leader is None else leaders.index(row.leader) for row in rows],
         "term": [row.term for row in rows],
         "marks": marks,

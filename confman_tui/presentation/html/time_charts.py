@@ -11,7 +11,7 @@ from markupsafe import Markup
 
 from confman_tui.cluster.elections import Election
 from confman_tui.cluster.states import STATE_TEXT
-from confman_tui.history.finding import Finding
+from confman_tui.history.finding import Evidence
 from confman_tui.load.run_model import Cause
 from confman_tui.presentation.graphs.chart_data import Lane, Span, TimeChartData
 from confman_tui.presentation.graphs.model import Axis, AxisUnit, Graph, Line, Mark, Point
@@ -26,7 +26,6 @@ from confman_tui.presentation.graphs.over_time import (
 from confman_tui.presentation.html.drawing import SvgChart, draw_graph, draw_lanes
 from confman_tui.presentation.html.svg import format_elapsed
 from confman_tui.presentation.tables.election_text import CHARTED_PHASES, phase_end_times, short_cause, term_change_text
-from confman_tui.presentation.tables.findings import lane_name
 from confman_tui.results.formatting import node_display_name, one_line
 from confman_tui.results.seconds_bucket import RequestStep
 from confman_tui.results.timeline.run_timeline import IncidentKind, NodeNamer
@@ -178,18 +177,18 @@ def _phase_and_downtime_lanes(election: Election, name_of: NodeNamer) -> tuple[L
     return Lane(names[0], tuple(_election_phase_spans(election))), Lane(names[1], tuple(spans))
 
 
-def evidence_chart(finding: Finding) -> SvgChart | None:
-    evidence, title = finding.evidence, f"Evidence: {one_line(finding.check)}"
+def evidence_chart(check: str, evidence: Evidence) -> SvgChart:
+    title = f"Evidence: {one_line(check)}"
     about = " ".join(one_line(note, 600) for note in evidence.notes)
     if not evidence.bars:
-        return SvgChart(title, about, (), Markup()) if about else None
+        return SvgChart(title, about, (), Markup())
     (first, last), zero = evidence.time_range, evidence.axis_origin
     length = max(last - first, 0.001)
     rows = []
     for bar in evidence.bars:
         label, end = one_line(bar.label, 28), max(bar.end, bar.start + length * _MIN_BAR_WIDTH_FRACTION)
         span = Span(bar.start - zero, end - zero, "fault" if bar.violation else "ok", "", label)
-        rows.append(Lane(f"{lane_name(bar)}: {label}", (span,)))
+        rows.append(Lane(f"{one_line(bar.lane, 24)}: {label}", (span,)))
     axis = Axis(first - zero, first - zero + length * 1.02)
     digits = max(0, -floor(log10(length / _MAX_AXIS_TICKS)))
     ticks = [at for at, _ in axis.ticks(_MAX_AXIS_TICKS)]

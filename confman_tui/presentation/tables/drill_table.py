@@ -6,22 +6,17 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
 from confman_tui.cluster.downtime.usual_gap import MIN_WINDOW_S
-from confman_tui.core.errors import EXIT_THRESHOLD
 from confman_tui.presentation.tables.election_text import PHASE_NAMES, term_change_text
-from confman_tui.presentation.tables.findings import finding_lines
 from confman_tui.presentation.tables.model import Table, Tone
-from confman_tui.presentation.tables.result_notes import read_outage_text
-from confman_tui.results.findings import findings_of
 from confman_tui.results.formatting import (
     UNKNOWN_TEXT,
     count,
-    node_display_name,
     one_line,
     rounded,
     two_decimals,
-    wrap_for_terminal,
 )
-from confman_tui.results.model import DrillEnded, DrillRound
+from confman_tui.results.model import DrillRound
+from confman_tui.results.node_names import NodeNames
 from confman_tui.results.statistics.drill_rounds import (
     TIMES_SINCE_FAULT,
     distributions,
@@ -29,14 +24,15 @@ from confman_tui.results.statistics.drill_rounds import (
     round_metrics,
     statistic_names_to_show,
 )
-from confman_tui.results.thresholds.text import threshold_line
-from confman_tui.results.timeline.run_timeline import NodeNamer, stalled_writes_text
-from confman_tui.results.verdict import text_without_drill_prefix, verdict_of
+from confman_tui.results.timeline.run_timeline import stalled_writes_text
 
 _ELECTION_PHASE_TITLES = tuple(
     PHASE_NAMES[field] for field in ("detected_s", "serving_s", "agree_s", "first_write_s", "recover90_s")
 )
-_CLIENT_IMPACT_COLUMNS = {"downtime": "without_writes_s", "stall": "client_stall_s"}
+_CLIENT_IMPACT_COLUMNS = {"write downtime": "without_writes_s", "client stall": "client_stall_s"}
+_BRIEF_COLUMNS = ("round", "node", "member", "leader change", PHASE_NAMES["serving_s"], *_CLIENT_IMPACT_COLUMNS)
+_BRIEF_ROUNDS, _BRIEF_TOTALS = 8, ("median", "max", "total")
+_NOTABLE_RECOVERY_S = 10.0
 _PHASE_NOTE = (
     "seconds after the fault: leader loss detected, new leader elected, all nodes agreed on it, first write ok, "
     "throughput back at 90 %"
@@ -47,31 +43,7 @@ _RECOVERY_NOTES = (
 )
 
 
-def drill_table(drill: DrillEnded) -> str:
-    """Return a drill's whole summary as text: both tables, then its checks, problems and thresholds."""
-    tables = [table.text() for table in (rounds_table(drill.rounds), recovery_table(drill.rounds)) if table]
-    lines = finding_lines([drill])
-    summaries = {finding.summary for finding in findings_of(drill)}
-    for reason in verdict_of(drill).reasons:
-        if (text := text_without_drill_prefix(reason)) not in summaries and reason.code != EXIT_THRESHOLD:
-            lines.append(f"{'✗' if reason.code else '▲'} {one_line(text, 600)}")
-    lines += drill_read_outage_lines(drill)
-    if drill.thresholds:
-        lines += ["thresholds:", *(f"  {threshold_line(threshold)}" for threshold in drill.thresholds)]
-    return "\n\n".join([*(tables or ["no round was run"]), "\n".join(map(wrap_for_terminal, lines))]).rstrip()
-
-
-def drill_read_outage_lines(drill: DrillEnded) -> list[str]:
-    """Describe the nodes that were out of service, except those that the drill shut down."""
-    ended_by_us = {one.fault.node for one in drill.rounds if one.fault and one.fault.kind.ends_process}
-    return [
-        f"{node_display_name(one.node)} {words}"
-        for one in drill.availability
-        if one.node not in ended_by_us and (words := read_outage_text(one, load_reads=False))
-    ]
-
-
-def rounds_table(rounds: Sequence[DrillRound], name_of: NodeNamer = node_display_name) -> Table:
+def rounds_table(rounds: Sequence[DrillRound], name_of: NodeNames) -> Table:
     """Tabulate the timings of a drill's rounds, with statistics or, for a rolling restart, the total downtime."""
     table = (_rolling_restart_table if any(one.rolling for one in rounds) else _election_table)(rounds, name_of)
     notes = [*(note for one in rounds for note in _round_notes(one, name_of)), *table.notes]
@@ -79,15 +51,28 @@ def rounds_table(rounds: Sequence[DrillRound], name_of: NodeNamer = node_display
         precision = (
             f"± {max(errors):.2f} s; " if any(downtimes(rounds)) else ""
         ) + f"gaps under {MIN_WINDOW_S:g} s count as 0"
-        notes.append(f"downtime: seconds in which no write was acknowledged ({precision})")
+        notes.append(f"write downtime: seconds in which no write was acknowledged ({precision})")
     if any(one.client_stall_s is not None for one in rounds):
-        notes.append("stall: longest time in seconds that one user went without a successful request")
+        notes.append("client stall: longest time in seconds that one user went without a successful request")
     tones: list[Tone] = ["bad" if one.no_return else "plain" if one.judged else "warn" for one in rounds]
     tones += ["plain"] * (len(table.rows) - len(tones))
     return replace(table, notes=notes, tones=tones)
 
 
-def _election_table(rounds: Sequence[DrillRound], name_of: NodeNamer) -> Table:
+def brief_rounds_table(rounds: Sequence[DrillRound], name_of: NodeNames) -> Table:
+    """Tabulate what clients saw in the first rounds, with the median and max of all, and why a round does not count."""
+    whole = rounds_table(rounds, name_of)
+    places = [place for place, title in enumerate(whole.heading) if title in _BRIEF_COLUMNS]
+    kept = [*whole.rows[: min(len(rounds), _BRIEF_ROUNDS)], *(row for row in whole.rows if row[0] in _BRIEF_TOTALS)]
+    heading, *rows = ([row[place] for place in places] for row in (whole.heading, *kept))
+    notes = [note for one in rounds for note in _round_problems(one, name_of)]
+    texts, left_out = sum(place < whole.texts for place in places), max(0, len(rounds) - _BRIEF_ROUNDS)
+    return Table(
+        "Rounds, in seconds", heading, rows, notes, texts, whole.tones[: len(rounds) - left_out], left_out=left_out
+    )
+
+
+def _election_table(rounds: Sequence[DrillRound], name_of: NodeNames) -> Table:
     measures = (*TIMES_SINCE_FAULT, *_CLIENT_IMPACT_COLUMNS.values())
     rows = [
         (
@@ -104,13 +89,13 @@ def _election_table(rounds: Sequence[DrillRound], name_of: NodeNamer) -> Table:
         for key in statistic_names_to_show(checked):
             rows.append((key, "", "", *(two_decimals(spread[measure][key]) for measure in measures), ""))
     heading = ("round", "fault", "node", *_ELECTION_PHASE_TITLES, *_CLIENT_IMPACT_COLUMNS, "term")
-    spare = ("agreed", "term", "detected", "90 % rate", "write ok", "elected")
+    spare = ("agreed", "detected", "90 % rate", "write ok", "fault", "term")
     return Table(
         "Rounds", heading, rows, [_PHASE_NOTE] * any(one.election for one in rounds), 3, optional_columns=spare
     )
 
 
-def _rolling_restart_table(rounds: Sequence[DrillRound], name_of: NodeNamer) -> Table:
+def _rolling_restart_table(rounds: Sequence[DrillRound], name_of: NodeNames) -> Table:
     rows = []
     for one in rounds:
         learner = one.return_s is not None and one.votes_s is None
@@ -148,7 +133,7 @@ def _round_label(round_: DrillRound) -> str:
     return f"{round_.number}{' ?' if not round_.judged else ''}"
 
 
-def _faulted_node_name(round_: DrillRound, name_of: NodeNamer) -> str:
+def _faulted_node_name(round_: DrillRound, name_of: NodeNames) -> str:
     return one_line(name_of(round_.fault.node), 21) if round_.fault else UNKNOWN_TEXT
 
 
@@ -162,23 +147,34 @@ def _term_change(round_: DrillRound) -> str:
     return term_change_text(election, "→") if election else UNKNOWN_TEXT
 
 
-def _round_notes(round_: DrillRound, name_of: NodeNamer) -> Iterator[str]:
-    head, election = f"round {round_.number}", round_.election
+def _round_problems(round_: DrillRound, name_of: NodeNames) -> Iterator[str]:
+    head = f"round {round_.number}"
     if not round_.judged:
-        yield f"{head} inconclusive: {round_.reason}"
+        yield f"{head} inconclusive: {name_of.resolve(round_.reason)}"
     if round_.no_return:
-        yield f"{head}: {_faulted_node_name(round_, name_of)} {round_.no_return}"
-    if election is not None and election.transfer and not round_.rolling:
-        yield f"{head}: the leader handed over (leadership transfer), so no election timeout had to pass"
-    if election is not None and election.stuck_writes:
-        yield f"{head}: {stalled_writes_text(election, name_of)}"
+        yield f"{head}: {_faulted_node_name(round_, name_of)} {name_of.resolve(round_.no_return)}"
     if round_.back is not None and round_.back.election_s is not None:
         yield f"{head}: the leader was lost again {round_.back.election_s:.2f} s after the node was brought back"
 
 
-def recovery_table(rounds: Sequence[DrillRound], name_of: NodeNamer = node_display_name) -> Table:
+def _round_notes(round_: DrillRound, name_of: NodeNames) -> Iterator[str]:
+    head, election = f"round {round_.number}", round_.election
+    yield from _round_problems(round_, name_of)
+    if election is not None and election.transfer and not round_.rolling:
+        yield f"{head}: the leader handed over (leadership transfer), so no election timeout had to pass"
+    if election is not None and election.stuck_writes:
+        yield f"{head}: {stalled_writes_text(election, name_of)}"
+
+
+def _is_notable_recovery(round_: DrillRound) -> bool:
+    back = round_.back
+    return (round_.return_s or 0.0) >= _NOTABLE_RECOVERY_S or bool(back and back.writes_failed)
+
+
+def recovery_table(rounds: Sequence[DrillRound], name_of: NodeNames, *, only_notable: bool = False) -> Table:
+    """Tabulate the nodes' recoveries; with ``only_notable``, the first few that were slow or made writes fail."""
     rows = []
-    for one in rounds:
+    for one in filter(_is_notable_recovery, rounds) if only_notable else rounds:
         if one.back is not None or one.return_s is not None:
             back = one.back
             steps = _metric_cells(one, ("back_answers_s", "back_follows_s", "return_s"))
@@ -195,6 +191,6 @@ def recovery_table(rounds: Sequence[DrillRound], name_of: NodeNamer = node_displ
                 )
             )
     heading = ("round", "recovery of", "responded", "followed", "caught up", "dip", "failed")
-    return Table(
-        "Recovery", heading, rows, _RECOVERY_NOTES * bool(rows), 2, optional_columns=("responded", "failed", "followed")
-    )
+    notes = _RECOVERY_NOTES if rows and not only_notable else ()
+    table = Table("Recovery", heading, rows, notes, 2, optional_columns=("responded", "failed", "followed"))
+    return table.first(2) if only_notable else table

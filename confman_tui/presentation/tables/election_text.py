@@ -1,16 +1,17 @@
-"""Formats a run's elections and other incidents as tables and lines."""
+"""Formats a run's elections as a table, and their terms and causes as labels."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 from math import inf
 
-from confman_tui.cluster.elections import Election, ElectionCause, cause_counts
+from confman_tui.cluster.elections import Election, ElectionCause
 from confman_tui.presentation.tables.model import NO_TABLE, Table
 from confman_tui.results.formatting import UNKNOWN_TEXT, clock_time, node_display_name, two_decimals
 from confman_tui.results.metrics import PHASE_NAMES as PHASE_NAMES
-from confman_tui.results.model import ScenarioResult
-from confman_tui.results.timeline.run_timeline import Incident, NodeNamer, election_cause_text, incidents_of
+from confman_tui.results.node_names import NodeNames
+from confman_tui.results.number import duration, format_number
+from confman_tui.results.timeline.run_timeline import NodeNamer, election_cause_text
 
 CHARTED_PHASES = tuple((field, name) for field, name in PHASE_NAMES.items() if field not in ("detected_s", "agree_s"))
 """The (`Election` field, display name) of each phase that is drawn in an election's bar chart."""
@@ -45,31 +46,16 @@ def short_cause(election: Election, name_of: NodeNamer = node_display_name) -> s
     return f"{name_of(election.old_leader)} {'gone' if election.cause is ElectionCause.NODE_GONE else 'lost'}"
 
 
-def election_lines(results: Sequence[ScenarioResult], *, show_empty: bool = True) -> list[str]:
-    """Return lines on the elections and incidents. If there were none and ``show_empty`` is false, return []."""
-    real = [one for result in results for one in result.elections if not one.stalled]
-    # Results of stock Locust (recognized by their unknown key count) have no elections.
-    watched = any(result.entries_before >= 0 for result in results)
-    causes = ", ".join(f"{count} {cause.text}" for cause, count in (cause_counts(real) or {}).items() if count)
-    lines = [f"elections: {causes or len(real) or 'none'}"] * watched
-    for result in results:
-        began = result.repeats[0].started if result.repeats else result.outcome.started
-        lines += [f"  {result.name}, {one.at - began:.2f} s: {one.text}" for one in incidents_of(result)]
-    return lines if show_empty or real or len(lines) > watched else []
-
-
-def incidents_table(incidents: Sequence[Incident], run_start: float) -> Table:
-    return Table.of_pairs("What happened", *((f"{one.at - run_start:.2f} s", one.text) for one in incidents))
-
-
-def elections_table(elections: Sequence[Election], name_of: NodeNamer = node_display_name) -> Table:
+def elections_table(elections: Sequence[Election], name_of: NodeNames) -> Table:
     fields = {label: field for field, label in PHASE_NAMES.items() if field != "detected_s"}
     rows = [
         (
             *(clock_time(one.origin, "%a %H:%M:%S"), short_cause(one, name_of)),
             *(name_of(one.new_leader) + (" again" if one.stalled else ""), term_change_text(one, " → ")),
             *(two_decimals(getattr(one, field)) for field in fields.values()),
-            UNKNOWN_TEXT if (gap := one.without_writes_s) is None else f"{gap:.2f} ± {one.write_uncertainty_s:.2f}",
+            UNKNOWN_TEXT
+            if (gap := one.without_writes_s) is None
+            else format_number(duration(gap, one.write_uncertainty_s)),
             two_decimals(one.client_stall_s),
             UNKNOWN_TEXT if one.writes_missed is None else f"{one.writes_missed:,.0f}",
         )
@@ -81,9 +67,10 @@ def elections_table(elections: Sequence[Election], name_of: NodeNamer = node_dis
     if any(election.writes_from_poll for election in elections):
         notes.append("Without writes in flight, write downtime counts from the last healthy poll.")
     notes += [
-        f"{row[0]}, {election_cause_text(one)}"
+        f"{row[0]}, {name_of.resolve(election_cause_text(one))}"
         for row, one in zip(rows, elections, strict=True)
         if one.evidence and not one.fault
     ]
     heading = ("at", "cause", "new leader", "term", *fields, "write downtime", "client stall", "writes missed")
-    return Table("Elections", heading, rows, notes, texts=4) if rows else NO_TABLE
+    spare = ("writes missed", "leader named", "agreed", "at", "leader lost", "90 % rate", "write ok", "term")
+    return Table("Elections", heading, rows, notes, texts=4, optional_columns=spare) if rows else NO_TABLE

@@ -1,4 +1,4 @@
-"""The `Table` of strings that the terminal, the TUI and HTML reports share, and its rendering as text or Markdown."""
+"""The `Table` of strings that every renderer shows, and its layout as text."""
 
 from __future__ import annotations
 
@@ -13,11 +13,9 @@ from confman_tui.results.formatting import one_line, wrap_for_terminal
 
 NameValueRow = tuple[str, object] | tuple[str, object, Tone]
 """A row of a two-column table: (name, value) or (name, value, colour tone)."""
-_SAFE_CHARACTERS = frozenset(" ,.;:/%()=+'\"?±µ·→–…✓✔✖◀-")
-"""Characters besides letters and digits that need no escaping. ``://`` is escaped to prevent links."""
 
 
-@dataclass(slots=True)
+@dataclass(frozen=True, slots=True)
 class Table:
     """A table with heading and notes; falsy if it has no rows or notes. Control characters are replaced."""
 
@@ -33,14 +31,18 @@ class Table:
     """The colour of each row, or empty for no colours. A word or symbol in the row must convey the same meaning."""
     optional_columns: Sequence[str] = ()
     """Titles of the columns that are dropped, in this order, if the table is too wide."""
+    left_out: int = 0
+    """How many rows and notes were cut."""
+    rest_in: str = ""
+    """Where what was cut can be read."""
 
     def __post_init__(self) -> None:
-        self.title = one_line(self.title)
-        self.rows = [tuple(one_line(cell, 400) for cell in row) for row in self.rows]
-        self.notes = [one_line(note, 600) for note in self.notes if note]
+        object.__setattr__(self, "title", one_line(self.title))
+        object.__setattr__(self, "rows", [tuple(one_line(cell, 400) for cell in row) for row in self.rows])
+        object.__setattr__(self, "notes", [one_line(note, 600) for note in self.notes if note])
 
     def __bool__(self) -> bool:
-        return bool(self.rows or self.notes)
+        return bool(self.rows or self.notes or self.left_out)
 
     @classmethod
     def of_pairs(cls, title: str, *pairs: NameValueRow, notes: Sequence[str] = ()) -> Table:
@@ -49,10 +51,16 @@ class Table:
         tones: list[Tone] = [pair[2] if len(pair) == 3 else "plain" for pair in known]
         return cls(title, (), [(pair[0], str(pair[1])) for pair in known], notes, 2, tones)
 
-    def first(self, limit: int) -> Table:
-        """Return a copy with at most ``limit`` rows and notes."""
-        cut = f"The first {limit} of {len(self.rows):,} rows." if len(self.rows) > limit else ""
-        return replace(self, rows=self.rows[:limit], notes=(cut, *self.notes[:limit]))
+    def first(self, limit: int, rest_in: str = "") -> Table:
+        """Return a copy with at most ``limit`` rows and notes, which says how many it leaves out."""
+        cut = max(0, len(self.rows) - limit) + max(0, len(self.notes) - limit)
+        kept = replace(self, rows=self.rows[:limit], notes=self.notes[:limit])
+        return replace(kept, left_out=self.left_out + cut, rest_in=rest_in) if cut else self
+
+    @property
+    def shown_notes(self) -> list[str]:
+        more = ": ".join(filter(None, (f"{self.left_out:,} more", self.rest_in)))
+        return [*[more] * bool(self.left_out), *self.notes]
 
     def lines(self, width: int = MAX_TABLE_WIDTH) -> list[str]:
         """Return aligned heading and rows. If too wide, optional columns are dropped, then the first column is cut."""
@@ -78,34 +86,9 @@ class Table:
 
     def text(self, width: int = MAX_TABLE_WIDTH, terminal: Terminal = PLAIN) -> str:
         notes: list[StyledLine] = [
-            [(wrap_for_terminal(note, min(terminal.width, MAX_TABLE_WIDTH)), "dim")] for note in self.notes
+            [(wrap_for_terminal(note, min(terminal.width, MAX_TABLE_WIDTH)), "dim")] for note in self.shown_notes
         ]
         return terminal.render([*self.styled_lines(width), *notes])
 
 
 NO_TABLE = Table("", (), ())
-
-
-def escape_markdown(text: str) -> str:
-    """Escape text for Markdown: each character that could be markup becomes a character reference (CommonMark, 2.5)."""
-    found = "".join(c if c.isalnum() or c in _SAFE_CHARACTERS else f"&#{ord(c)};" for c in text)
-    found = found.replace("://", "&#58;//").replace("www.", "www&#46;")
-    # these make lists and headings at the beginning of a line
-    return f"&#{ord(found[0])};{found[1:]}" if found[:1] in ("-", "+", "=") else found
-
-
-def as_markdown(table: Table) -> str:
-    """Render a table with its title and notes. The last cell is bold in rows whose tone is ``good`` or ``bad``."""
-    heading = table.heading or ("", "")
-    rows = [list(map(escape_markdown, row)) for row in table.rows]
-    for row, tone in zip(rows, table.tones, strict=False):
-        row[-1] = f"**{row[-1]}**" if tone in ("good", "bad") else row[-1]
-    sides = "|".join("---" if place < table.texts else "--:" for place in range(len(heading)))
-    lines = [
-        f"| {' | '.join(map(escape_markdown, heading))} |",
-        f"|{sides}|",
-        *(f"| {' | '.join(row)} |" for row in rows),
-    ]
-    return "\n\n".join(
-        [f"### {escape_markdown(table.title)}", *["\n".join(lines)] * bool(rows), *map(escape_markdown, table.notes)]
-    )

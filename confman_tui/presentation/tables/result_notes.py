@@ -8,11 +8,21 @@ from datetime import datetime
 from confman_tui.checks.reads.availability import Basis, NodeAvailability
 from confman_tui.core.plural import plural_s
 from confman_tui.core.protocol_names import ETCD_PROTOCOLS, protocol_line
-from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.load.run_model import CAUSE_TEXT, Cause, NodeOutcome
-from confman_tui.results.formatting import milliseconds, node_display_name, per_cent, rate, seconds, three_digits
+from confman_tui.results.formatting import (
+    counted,
+    milliseconds,
+    node_display_name,
+    per_cent,
+    rate,
+    seconds,
+    three_digits,
+)
 from confman_tui.results.metrics import METRICS
 from confman_tui.results.model import Change, ScenarioResult, Unit
+from confman_tui.results.statistics.repeats import repetitions_of
+from confman_tui.results.statistics.trend import first_seconds_differ
+from confman_tui.results.timeline.run_timeline import NodeNamer
 from confman_tui.settings.payload_kinds import PAYLOAD_KIND_LABELS, PayloadKind
 from confman_tui.settings.scenarios import ReadRouting
 
@@ -27,6 +37,11 @@ METRIC_LABELS = {
     for metric in METRICS
     if metric.per_repeat
 }
+_FSYNC_NOTES = {
+    False: ("demo cluster: acknowledged writes are not fsynced (no --demo-fsync)", "demo cluster without fsync"),
+    True: ("demo cluster: acknowledged writes are fsynced on a majority (--demo-fsync)", "demo cluster with fsync"),
+}
+_MIN_DOWNTIME_FOR_CAVEAT_S = 0.5
 _MIN_MONITORING_SHARE = 0.01
 """The load that monitoring adds is mentioned above this share of the requests."""
 
@@ -35,7 +50,7 @@ def read_routing_text(reads: ReadRouting | None) -> str:
     return "" if reads is None or reads is ReadRouting.ALL else f"reads from {READ_TARGET_LABELS[reads]}"
 
 
-def read_distribution_notes(result: ScenarioResult) -> list[str]:
+def read_distribution_notes(result: ScenarioResult, name_of: NodeNamer = node_display_name) -> list[str]:
     """Return a note on which nodes served the reads; no note if several users spread their reads over all nodes."""
     if result.reads is None or (result.reads is ReadRouting.ALL and result.users != 1):
         return []
@@ -43,14 +58,15 @@ def read_distribution_notes(result: ScenarioResult) -> list[str]:
     if not read:
         return []
     label = read_routing_text(result.reads)
-    return [f"{label}: {_read_shares_text(read)}" if label else f"reads from {_read_shares_text(read)}"]
+    shares = _read_shares_text(read, name_of)
+    return [f"{label}: {shares}" if label else f"reads from {shares}"]
 
 
-def _read_shares_text(nodes: Sequence[NodeOutcome]) -> str:
+def _read_shares_text(nodes: Sequence[NodeOutcome], name_of: NodeNamer) -> str:
     if len(nodes) == 1:
-        return node_display_name(nodes[0].node)
+        return name_of(nodes[0].node)
     whole = sum(node.reads for node in nodes)
-    return ", ".join(f"{node_display_name(node.node)} {per_cent(node.reads, whole)}" for node in nodes)
+    return ", ".join(f"{name_of(node.node)} {per_cent(node.reads, whole)}" for node in nodes)
 
 
 def target_rate_note(result: ScenarioResult) -> str:
@@ -85,15 +101,24 @@ def payload_kind_note(result: ScenarioResult) -> str:
     return PAYLOAD_KIND_LABELS[kind] if result.outcome.writes_ok and kind not in (None, PayloadKind.RANDOM) else ""
 
 
-def timeout_note(result: ScenarioResult) -> str:
-    """Say how many requests timed out, and under which time limit."""
-    count = result.outcome.failures_by_cause.get(Cause.TIMEOUT, 0)
-    if not count:
+def slower_failures_note(result: ScenarioResult) -> str:
+    """Say that failed requests waited longer than the slowest successful one, which is all that the latencies show."""
+    runs, outcome = repetitions_of(result), result.outcome
+    failures, slowest_us = sum(run.failures for run in runs), max(run.max_us or 0 for run in runs)
+    timeouts = outcome.failures_by_cause.get(Cause.TIMEOUT, 0)
+    limit = ""
+    if timeouts:
+        limit = "the locustfile's own limits" if outcome.named else f"--request-timeout {result.request_timeout_s:g}s"
+        limit = f" ({timeouts:,} timed out, by {limit})"
+    # earlier versions did not record the wait
+    waited_s = result.longest_failure_s or (result.request_timeout_s if timeouts and not outcome.named else None)
+    longest_s = waited_s or (result.stall.seconds if result.stall and result.stall.seconds >= 1.0 else 0.0)
+    if not failures or not (timeouts or longest_s * 1e6 > slowest_us):
         return ""
-    some = "1 request" if count == 1 else f"{count:,} requests"
-    if result.outcome.named:
-        return f"{some} timed out, by the locustfile's own limits"
-    return f"{some} timed out after {result.request_timeout_s:g} s (--request-timeout)"
+    how = f"waited up to {seconds(waited_s)} and failed" if waited_s else "failed"
+    if not slowest_us:
+        return f"{counted(failures, 'request')} {how}{limit}"
+    return f"latency max {milliseconds(slowest_us)} ms; {failures:,} more {how}{limit}"
 
 
 def unfollowed_redirects_note(result: ScenarioResult) -> str:
@@ -116,12 +141,6 @@ def redirect_notes(result: ScenarioResult) -> list[str]:
         return [f"after a redirect: {some}"]
     cost = f"{milliseconds(outcome.redirect_p50_us)} ms (median), max {milliseconds(outcome.redirect_max_us)} ms"
     return [f"served after a redirect: {some}; redirects added {cost}"]
-
-
-def generator_bound_line(scenario: str, bound: GeneratorBound) -> str:
-    """Warn that the load generator, and not the cluster, was the bottleneck of a scenario."""
-    line = f"{scenario}: generator-bound for {bound.seconds} s, not the cluster's limit: {bound.reason}"
-    return f"{line}; try {bound.advice}" if bound.advice else line
 
 
 def generator_limit_note(result: ScenarioResult) -> str:
@@ -193,37 +212,19 @@ def etcd_protocol_notes(results: Sequence[ScenarioResult]) -> list[str]:
     return list(dict.fromkeys(text for one in results for text in one.remarks if text in named))
 
 
-def system_caveat_lines(results: Sequence[ScenarioResult], *, verbose: bool = True) -> list[str]:
-    """Return the Raft system's caveats; ``verbose`` adds the protocol and whether the demo cluster fsyncs."""
-    lines = list(dict.fromkeys(text for result in results for text in result.remarks))
-    if not verbose:
-        return [text for text in lines if text not in etcd_protocol_notes(results)]
-    ways = {result.fsync for result in results}
-    if False in ways:
-        lines.append("demo cluster: acknowledged writes are not fsynced (no --demo-fsync)")
-    if True in ways:
-        lines.append("demo cluster: acknowledged writes are fsynced on a majority (--demo-fsync)")
-    return lines
+def system_remarks(results: Sequence[ScenarioResult]) -> list[str]:
+    """Return what the Raft system says on reading these results, apart from the protocol that they used."""
+    remarks = dict.fromkeys(text for result in results for text in result.remarks)
+    return [text for text in remarks if text not in etcd_protocol_notes(results)]
+
+
+def fsync_notes(results: Sequence[ScenarioResult], *, short: bool = False) -> list[str]:
+    ways = dict.fromkeys(result.fsync for result in results if result.fsync is not None)
+    return [_FSYNC_NOTES[way][short] for way in ways]
 
 
 def unverified_writes_note(result: ScenarioResult) -> str:
     return "writes not verified" if result.verification is None and result.outcome.writes_ok > 0 else ""
-
-
-def run_warnings(result: ScenarioResult) -> list[str]:
-    """Return the warnings that are neither a check's finding nor a reason of the verdict. Every summary shows them."""
-    notes = (unverified_writes_note, timeout_note, unfollowed_redirects_note, unsent_requests_note)
-    return [text for text in (result.note, *(note(result) for note in notes)) if text]
-
-
-def read_back_note(result: ScenarioResult) -> str:
-    """Explain why the durability check counts more writes than the results table: probe and warm-up writes."""
-    v, counted = result.verification, result.outcome.writes_ok
-    if v is None:
-        return ""
-    warm = v.acknowledged - v.by_probe - counted if result.warmup_s and not result.repeats else 0
-    more = [f"{count:,} {kind} writes" for count, kind in ((v.by_probe, "probe"), (warm, "warm-up")) if count > 0]
-    return f"the acknowledged writes include {' and '.join(more)}" if more else ""
 
 
 def read_outage_text(availability: NodeAvailability, *, load_reads: bool = True) -> str:
@@ -236,23 +237,16 @@ def read_outage_text(availability: NodeAvailability, *, load_reads: bool = True)
     return f"{what} for {availability.unserved_s:.1f} s while others did ({times}by {availability.basis})"
 
 
-def read_outage_lines(results: Sequence[ScenarioResult]) -> list[str]:
+def read_outage_texts(availability: Sequence[NodeAvailability], load_reads: bool, name_of: NodeNamer) -> list[str]:
     return [
-        f"{result.name}: {node_display_name(one.node)} {text}"
-        for result in results
-        for one in result.availability
-        if (text := read_outage_text(one, load_reads=result.outcome.reads_ok > 0))
+        f"{name_of(one.node)} {text}" for one in availability if (text := read_outage_text(one, load_reads=load_reads))
     ]
 
 
-def first_seconds_differ(result: ScenarioResult) -> bool:
-    """Return whether the first seconds differ from the rest: throughput by 10 %, p50 by +20 %, or p99 by +100 %."""
-    first = result.outcome.opening
-    if first is None:
-        return False
-
-    def beyond(one: int | None, other: int | None, ratio: float) -> bool:
-        return one is not None and other is not None and other > 0 and one > ratio * other
-
-    slower = first.rest_rps > 0 and abs(first.rps / first.rest_rps - 1) > 0.1
-    return slower or beyond(first.p50_us, first.rest_p50_us, 1.2) or beyond(first.p99_us, first.rest_p99_us, 2.0)
+def coordinated_omission_note(result: ScenarioResult) -> str:
+    if result.rate is not None or all(outage.seconds < _MIN_DOWNTIME_FOR_CAVEAT_S for outage in result.outages):
+        return ""
+    return (
+        "closed loop: during write downtime each user waited for its response, so the percentiles understate the "
+        "outage (coordinated omission); --rate corrects for that"
+    )

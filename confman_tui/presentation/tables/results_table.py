@@ -1,36 +1,19 @@
-"""Formats results as a plain text table for a terminal or a log, at most 100 columns wide."""
+"""The table with a row for each scenario, and the notes on how they were measured."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
-from itertools import groupby
 
 from confman_tui.core.plural import plural_s
 from confman_tui.load.metrics.failure_rows import failure_rows
-from confman_tui.presentation.tables.election_text import election_lines
-from confman_tui.presentation.tables.findings import finding_lines
-from confman_tui.presentation.tables.model import MAX_TABLE_WIDTH, Table
-from confman_tui.presentation.tables.result_notes import (
-    comparison_line,
-    first_seconds_line,
-    generator_bound_line,
-    monitoring_load_line,
-    payload_kind_note,
-    read_back_note,
-    read_distribution_notes,
-    read_outage_lines,
-    redirect_notes,
-    run_warnings,
-    system_caveat_lines,
-    target_rate_note,
-    users_note,
-)
-from confman_tui.presentation.tables.run_tables import operations_table, repeat_statistics_table
-from confman_tui.results.formatting import milliseconds, one_line, per_cent, rate, three_digits, wrap_for_terminal
+from confman_tui.presentation.tables import result_notes as notes
+from confman_tui.presentation.tables.model import Table
+from confman_tui.presentation.tables.run_tables import operations_table
+from confman_tui.results.formatting import milliseconds, one_line, per_cent, rate, three_digits
 from confman_tui.results.metrics import further_metric_texts
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.statistics.repeats import median_of, repetitions_of
-from confman_tui.results.thresholds.text import threshold_lines
+from confman_tui.results.timeline.run_timeline import NodeNamer
 from confman_tui.settings.scenarios import builtin_names, by_name
 
 _COLUMN_TITLES = ("scenario", "requests", "failed", "req/s", "p50 ms", "p95 ms", "p99 ms", "max ms", "keys")
@@ -39,56 +22,25 @@ _OPEN_LOOP_LEGEND = "at a fixed rate, latency counts from the scheduled time; un
 _REPEATS_LEGEND = "req/s and latency: medians of the runs; requests, failed: their sum; indented rows: the last run"
 
 
-def results_table(results: Sequence[ScenarioResult], *, verbose: bool = True) -> str:
-    """Return the table with checks, elections and warnings; ``verbose`` adds notes on how it was measured."""
-    blocks = []
-    for tier, group in groupby(results, key=lambda result: result.tier):
-        of_tier = list(group)
-        lines = [
-            *finding_lines(of_tier),
-            *threshold_lines(of_tier),
-            *election_lines(of_tier, show_empty=verbose),
-            *read_outage_lines(of_tier),
-            *_warning_lines(of_tier),
-            *_generator_bound_lines(of_tier, line_per_scenario=verbose or len(of_tier) == 1),
-            *system_caveat_lines(of_tier, verbose=verbose),
-            *(measurement_notes(of_tier) if verbose else ()),
-        ]
-        title = [f"tier {one_line(tier, 20)}"] * verbose
-        table = [scenarios_table(of_tier).text(), *_repeat_statistics_lines(of_tier)]
-        blocks.append(
-            "\n".join(
-                [*title, *table, *[""] * bool(lines), *(wrap_for_terminal(line, MAX_TABLE_WIDTH) for line in lines)]
-            )
-        )
-    return "\n".join(["\n\n".join(blocks), *_legends(results, verbose=verbose)])
-
-
-def _legends(results: Sequence[ScenarioResult], *, verbose: bool) -> list[str]:
-    legends = [_COLUMN_LEGEND] if verbose else []
-    if any(result.outcome.uncorrected is not None for result in results):
-        legends.append(_OPEN_LOOP_LEGEND)
-    return legends
-
-
-def table_legends(results: Sequence[ScenarioResult], *, verbose: bool) -> list[str]:
-    """Return the notes that explain `scenarios_table`."""
-    repeated = [_REPEATS_LEGEND] if any(len(result.repeats) > 1 for result in results) else []
-    return [*repeated, *_legends(results, verbose=verbose)]
-
-
-def scenarios_table(results: Sequence[ScenarioResult]) -> Table:
+def scenarios_table(results: Sequence[ScenarioResult], labels: Sequence[str], *, with_legend: bool = True) -> Table:
     """Tabulate each scenario, with the medians of a repeated one, and below it its operations and causes of failure."""
-    rows = [row for result in results for row in (_scenario_row(result), *_breakdown_rows(result))]
-    return Table("", _COLUMN_TITLES, rows)
+    rows = [
+        row
+        for label, one in zip(labels, results, strict=True)
+        for row in (_scenario_row(one, label), *_breakdown_rows(one))
+    ]
+    legends = [_REPEATS_LEGEND] * any(len(result.repeats) > 1 for result in results)
+    legends += [_OPEN_LOOP_LEGEND] * any(result.outcome.uncorrected is not None for result in results)
+    legends += [_COLUMN_LEGEND, *dict.fromkeys(result.workload for result in results)] if with_legend else []
+    return Table("", _COLUMN_TITLES, rows, legends, optional_columns=("keys", "p95 ms", "p50 ms", "max ms"))
 
 
-def _scenario_row(result: ScenarioResult) -> tuple[str, ...]:
+def _scenario_row(result: ScenarioResult, label: str) -> tuple[str, ...]:
     runs = repetitions_of(result)
     # summed, because a median would hide the failures of a single run
     requests, failures = sum(run.requests for run in runs), sum(run.failures for run in runs)
     return (
-        one_line(result.name, 40),
+        one_line(label, 40),
         f"{requests:,}",
         _failure_count_text(failures, requests),
         rate(median_of(result, "rps")),
@@ -112,35 +64,23 @@ def _failure_count_text(count: int, requests: int) -> str:
     return f"{count:,} ({per_cent(count, requests)})" if count else "0"
 
 
-def _warning_lines(results: Sequence[ScenarioResult]) -> list[str]:
-    return [f"▲ {one_line(result.name, 40)}: {text}" for result in results for text in run_warnings(result)]
-
-
-def _generator_bound_lines(results: Sequence[ScenarioResult], *, line_per_scenario: bool) -> list[str]:
-    """Warn about the scenarios whose throughput was limited by the load generator."""
-    bound = [(result.name, result.generator_bound) for result in results if result.generator_bound]
-    if line_per_scenario or not bound:
-        return [f"▲ {generator_bound_line(name, limit)}" for name, limit in bound]
-    advice = max((limit for _, limit in bound), key=lambda limit: limit.seconds).advice
-    names = ", ".join(name for name, _ in bound)
-    return [f"▲ {names}: generator-bound, not the cluster's limit" + (f"; try {advice}" if advice else "")]
-
-
-def measurement_notes(results: Sequence[ScenarioResult]) -> list[str]:
-    notes = peak_throughput_lines(results)
+def measurement_notes(results: Sequence[ScenarioResult], name_of: NodeNamer) -> list[str]:
+    found = peak_throughput_lines(results)
     for result in results:
-        texts = [users_note(result), payload_kind_note(result), read_back_note(result), target_rate_note(result)]
-        texts.append(", ".join(f"{label} {value}" for label, value in further_metric_texts(result)))
-        texts += [*read_distribution_notes(result), *redirect_notes(result)]
-        notes += [f"{one_line(result.name, 40)}: {word}" for word in texts if word]
-        notes += filter(None, (first_seconds_line(result), comparison_line(result), monitoring_load_line(result)))
-    return notes
-
-
-def _repeat_statistics_lines(results: Sequence[ScenarioResult]) -> list[str]:
-    tables = [table.text() for result in results if (table := repeat_statistics_table(result))]
-    about = "95 % confidence: of the mean, by Student's t over the runs"
-    return [_REPEATS_LEGEND, "", *tables, about] if tables else []
+        texts = [
+            notes.payload_kind_note(result),
+            notes.target_rate_note(result),
+            notes.coordinated_omission_note(result),
+        ]
+        texts += [*notes.read_distribution_notes(result, name_of), *notes.redirect_notes(result)]
+        if len(results) > 1:  # a single run has these in its warnings and tables
+            texts += [notes.users_note(result), notes.generator_limit_note(result)]
+            texts.append(", ".join(f"{label} {value}" for label, value in further_metric_texts(result)))
+            texts += notes.read_outage_texts(result.availability, result.outcome.reads_ok > 0, name_of)
+        found += [f"{one_line(result.name, 40)}: {text}" for text in texts if text]
+        lines = (notes.first_seconds_line(result), notes.comparison_line(result), notes.monitoring_load_line(result))
+        found += filter(None, lines)
+    return found
 
 
 def peak_throughput_lines(results: Sequence[ScenarioResult]) -> list[str]:

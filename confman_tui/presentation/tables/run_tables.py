@@ -25,6 +25,7 @@ from confman_tui.results.formatting import (
 from confman_tui.results.latencies import Latencies
 from confman_tui.results.metrics import further_metric_texts
 from confman_tui.results.model import ScenarioResult, ThresholdResult, ThresholdState
+from confman_tui.results.node_names import NodeNames
 from confman_tui.results.statistics.repeats import repetitions_of, spread_by_metric
 from confman_tui.results.thresholds.text import THRESHOLD_GLYPHS, threshold_state_text
 from confman_tui.results.timeline.run_timeline import NodeNamer
@@ -161,7 +162,9 @@ def failures_table(cause_counts: Mapping[Cause, int], error_counts: Mapping[str,
     rows = [(cause, count(many), per_cent(many, total_requests)) for cause, many in found.items()]
     notes = [f"{n:,} × {text}" for text, n in sorted(error_counts.items(), key=lambda e: -e[1]) if text not in found]
     heading = ("cause", "requests", "of all")
-    return Table("Failures by cause", heading, rows, notes[:_MAX_TABLE_NOTES], tones=["bad"] * len(rows))
+    return Table("Failures by cause", heading, rows, notes, tones=["bad"] * len(rows)).first(
+        _MAX_TABLE_NOTES, "the run's _summary.json"
+    )
 
 
 def node_requests_table(result: ScenarioResult, name_of: NodeNamer = node_display_name) -> Table:
@@ -220,7 +223,7 @@ def thresholds_table(thresholds: Sequence[tuple[str, ThresholdResult]]) -> Table
     return Table("Thresholds", (), rows, texts=2, tones=[tones.get(one.state, "bad") for _, one in ordered])
 
 
-def verification_table(v: Verification | None, name_of: NodeNamer = node_display_name) -> Table:
+def verification_table(v: Verification | None, name_of: NodeNames) -> Table:
     """Tabulate the durability check ``v``, which read the acknowledged writes back after the run."""
     if v is None:
         return NO_TABLE
@@ -228,12 +231,12 @@ def verification_table(v: Verification | None, name_of: NodeNamer = node_display
         (str(one.breach), "; ".join([one.key, *(f"{name_of(at)}: {what}" for at, what in one.holds.items())]), "bad")
         for one in v.broken[:_MAX_TABLE_NOTES]
     ]
-    more = len(v.broken) - len(broken)
+    more = max(len(v.broken), v.lost + v.diverged + v.phantom) - len(broken)
     return Table.of_pairs(
         "Writes, read back",
         (
             "inconclusive",
-            not v.conclusive and (v.note or "nothing was read back"),
+            not v.conclusive and (name_of.resolve(v.note) or "nothing was read back"),
             "warn" if v.inconclusive else "plain",
         ),
         ("lost", (v.conclusive or v.failed) and count(v.lost), "bad" if v.lost else "good"),
@@ -241,8 +244,12 @@ def verification_table(v: Verification | None, name_of: NodeNamer = node_display
         ("diverged", v.diverged and f"{v.diverged:,} (permanently different on one node)", "bad"),
         ("phantom", v.phantom and f"{v.phantom:,} (refused, but there{f'; {v.late:,} late' if v.late else ''})", "bad"),
         ("stale", v.stale and f"{v.stale:,} (different for less than 5 s)", "warn"),
-        ("acknowledged", count(v.acknowledged) + (f" ({v.by_probe:,} probe writes)" if v.by_probe else "")),
-        ("read back", f"{v.checked:,} in {seconds(v.seconds)}"),
+        ("acknowledged", count(v.acknowledged - v.by_probe)),
+        ("probe writes", v.by_probe and f"{v.by_probe:,} acknowledged, and read back with the others"),
+        (
+            "read back",
+            f"{v.checked:,} in {seconds(v.seconds)}" + f", from {v.nodes_read} of {v.nodes} nodes" * bool(v.nodes),
+        ),
         ("rejected", count(v.refused)),
         ("indeterminate", f"{v.unknown:,}, {v.recovered:,} applied"),
         ("on too few nodes", v.unproven, "warn"),
@@ -251,8 +258,8 @@ def verification_table(v: Verification | None, name_of: NodeNamer = node_display
         ("checked without", ", ".join(f"{name_of(one.node)} ({one.why})" for one in v.without), "warn"),
         *broken,
         notes=(
-            v.note if v.conclusive else "",
-            (f"{more:,} more such writes are in the run's _lost.csv." if more > 0 else ""),
+            name_of.resolve(v.note) if v.conclusive else "",
+            (f"{more:,} more such writes; the run's _lost.csv lists up to 1,000." if more > 0 else ""),
         ),
     )
 

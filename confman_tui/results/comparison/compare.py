@@ -4,8 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
+from pathlib import Path
+from typing import Protocol
 
-from confman_tui.core.errors import UsageError
+from confman_tui.core.errors import SkippedFileError, UsageError
 from confman_tui.core.plural import plural_s
 from confman_tui.results.client_findings import client_findings
 from confman_tui.results.comparison.comparability import blocking_differences, cluster_differences, minor_differences
@@ -32,13 +34,25 @@ from confman_tui.results.comparison.model import (
 )
 from confman_tui.results.formatting import one_line
 from confman_tui.results.manifest import Manifest
-from confman_tui.results.model import DrillRound, ScenarioResult
+from confman_tui.results.model import DrillEnded, DrillRound, RunSeries, ScenarioResult
 from confman_tui.results.related_runs import EXPERIMENT, SERIES_KINDS
 from confman_tui.results.statistics.joint_test import has_enough_runs
 from confman_tui.results.verdict import State, label_of, not_steady_text
 from confman_tui.settings.setting import PROGRAM
-from confman_tui.storage.files.output_folder import SkippedFileError
-from confman_tui.storage.runs.run_store import StoredRun
+
+
+class SavedRun(Protocol):
+    """What a comparison reads of a saved run. Reading a damaged result raises UsageError; an absent one is None."""
+
+    @property
+    def manifest(self) -> Manifest: ...
+    @property
+    def folder(self) -> Path: ...
+    @property
+    def id(self) -> str: ...
+    def result(self) -> ScenarioResult | None: ...
+    def drill(self) -> DrillEnded | None: ...
+    def series(self) -> RunSeries | None: ...
 
 
 @dataclass(slots=True)
@@ -56,13 +70,13 @@ class _PooledSamples:
     """The number of acknowledged writes that were lost or diverged."""
     notes: list[str] = field(default_factory=list)
 
-    def add(self, run: StoredRun, samples: Sequence[Sample]) -> None:
+    def add(self, run: SavedRun, samples: Sequence[Sample]) -> None:
         self.manifests.append(run.manifest)
         invocation = run.manifest.group or run.id
         self.samples += [replace(one, started=run.manifest.started, invocation=invocation) for one in samples]
 
 
-def compare_runs(old: Sequence[StoredRun], new: Sequence[StoredRun], *, anyway: bool = False) -> RunComparison:
+def compare_runs(old: Sequence[SavedRun], new: Sequence[SavedRun], *, anyway: bool = False) -> RunComparison:
     """Compare two non-empty, disjoint sets of runs of one scenario, or of drills, metric by metric. Damaged or
     stopped runs are left out with a note, if their set has usable runs. Raises UsageError for
     an unusable set, and NotComparableError if the sets' load differs, unless ``anyway`` is set."""
@@ -101,13 +115,13 @@ def compare_runs(old: Sequence[StoredRun], new: Sequence[StoredRun], *, anyway: 
     return RunComparison(name, old_side, new_side, compared, tuple(reasons), remarked, changed, failures)
 
 
-def _failed_runs_note(side_name: str, runs: Sequence[StoredRun]) -> list[str]:
+def _failed_runs_note(side_name: str, runs: Sequence[SavedRun]) -> list[str]:
     failed = [run.manifest.figures.verdict for run in runs if run.manifest.figures.state == State.FAILED]
     why = one_line(", ".join(dict.fromkeys(map(label_of, failed))), 200)
     return [f"{len(failed)} of {len(runs)} {side_name} runs failed: {why}"] if failed else []
 
 
-def _validate_sides(old: Sequence[StoredRun], new: Sequence[StoredRun]) -> None:
+def _validate_sides(old: Sequence[SavedRun], new: Sequence[SavedRun]) -> None:
     if not old or not new:
         raise UsageError("a comparison needs a run on each side")
     earlier = {(run.id, run.manifest.copy_identity) for run in old}  # directories of different runs may have one name
@@ -126,7 +140,7 @@ def _validate_sides(old: Sequence[StoredRun], new: Sequence[StoredRun]) -> None:
         )
 
 
-def _pool_runs(runs: Sequence[StoredRun]) -> _PooledSamples:
+def _pool_runs(runs: Sequence[SavedRun]) -> _PooledSamples:
     pooled, left_out = _PooledSamples(), list[str]()
     for run in sorted(runs, key=lambda one: one.manifest.started):
         try:
@@ -149,7 +163,7 @@ def _pool_runs(runs: Sequence[StoredRun]) -> _PooledSamples:
     return pooled
 
 
-def _pool_scenario(pooled: _PooledSamples, run: StoredRun) -> None:
+def _pool_scenario(pooled: _PooledSamples, run: SavedRun) -> None:
     result = run.result()
     if result is None:
         why = "its summary is missing" if run.manifest.complete else "it was aborted"
@@ -165,7 +179,7 @@ def _pool_scenario(pooled: _PooledSamples, run: StoredRun) -> None:
         pooled.lost += result.verification.lost + result.verification.diverged
 
 
-def _pool_capacity(pooled: _PooledSamples, run: StoredRun) -> None:
+def _pool_capacity(pooled: _PooledSamples, run: SavedRun) -> None:
     series = run.series()
     if series is None or (found := series.capacity) is None or not series.points:
         raise UsageError(f"{run.id} has no results: it was aborted")
@@ -176,7 +190,7 @@ def _pool_capacity(pooled: _PooledSamples, run: StoredRun) -> None:
     pooled.lost += sum(one.verification.lost + one.verification.diverged for one in results if one.verification)
 
 
-def _pool_drill(pooled: _PooledSamples, run: StoredRun) -> None:
+def _pool_drill(pooled: _PooledSamples, run: SavedRun) -> None:
     ended = run.drill()
     rounds: list[DrillRound] = [] if ended is None else [round_ for round_ in ended.rounds if round_.judged]
     if ended is None or not rounds:

@@ -15,7 +15,7 @@ def comparisons_document(comparisons: Sequence[RunComparison], problems: Sequenc
     """Return the output of ``--json``: each comparison, and the ``problems`` that explain why runs were left out."""
     document: dict[str, Any] = {
         "version": __version__,
-        "verdict": str(overall_verdict(comparisons)[0]),
+        "verdict": str(overall_verdict(comparisons)),
         "worse": any(one.is_worse for one in comparisons),
         "comparisons": [comparison_document(one) for one in comparisons],
     }

@@ -16,12 +16,10 @@ from confman_tui.results.comparison.model import (
     MetricComparison,
     SignificanceTest,
 )
-from confman_tui.results.model import DRIFT_FACTOR
+from confman_tui.results.model import TAIL_DRIFT_FACTOR as TAIL_DRIFT_FACTOR
+from confman_tui.results.model import drift_factor_of
 from confman_tui.results.statistics.joint_test import has_enough_runs
 
-TAIL_DRIFT_FACTOR = 3.0
-"""Replaces `DRIFT_FACTOR` for latencies above the median, which a short disturbance can double, and for the
-growth of disk space, which comes in steps."""
 _MIN_DIFFERENCES = {ComparisonUnit.SECONDS: 0.1, ComparisonUnit.SHARE: 0.01}
 """Values near zero change by any factor, so these units must also differ by this much."""
 
@@ -82,6 +80,5 @@ def _ranges_are_apart(metric: ComparedMetric, old: Sequence[float], new: Sequenc
 
 
 def _exceeds_drift(metric: ComparedMetric, low: float, high: float) -> bool:
-    is_tail = metric.unit is ComparisonUnit.MICROSECONDS and not metric.name.endswith("p50_us")
-    factor = TAIL_DRIFT_FACTOR if is_tail or metric.unit is ComparisonUnit.RATIO else DRIFT_FACTOR
+    factor = TAIL_DRIFT_FACTOR if metric.unit is ComparisonUnit.RATIO else drift_factor_of(metric.name)
     return high > factor * low and high >= metric.floor and high - low >= _MIN_DIFFERENCES.get(metric.unit, 0.0)

@@ -9,8 +9,6 @@ from typing import Any
 
 from confman_tui import __version__
 from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_OK, EXIT_REGRESSION, ExitReason, Reason
-from confman_tui.presentation.tables.model import Table, Tone
-from confman_tui.presentation.tables.terminal import PLAIN, Terminal
 from confman_tui.results.comparison import experiment_answer as answers
 from confman_tui.results.comparison import experiment_text as words
 from confman_tui.results.comparison.documents import comparison_document
@@ -19,10 +17,9 @@ from confman_tui.results.comparison.experiment_model import SIDES, Experiment, M
 from confman_tui.results.comparison.experiment_text import LEGEND as LEGEND
 from confman_tui.results.comparison.model import SMALL_CHANGE, ComparisonVerdict, MetricComparison, RunComparison
 from confman_tui.results.comparison.paired import compare_experiment
-from confman_tui.results.comparison.text import comparison_table, paragraph, summary_line, worse_metrics_text
-from confman_tui.results.formatting import one_line, rounded
+from confman_tui.results.comparison.text import worse_metrics_text
+from confman_tui.results.formatting import rounded, to_json
 from confman_tui.results.verdict import Verdict, short_reason, verdict_from_reasons
-from confman_tui.storage.files.formats import to_json
 
 _AA_TEST = Reason("A/A test")
 
@@ -112,10 +109,6 @@ class ExperimentResult:
     def sensitivity(self) -> str:
         return "" if self.decision.failure else words.sensitivity_text(self.experiment, self.least_sensitive)
 
-    @property
-    def warnings(self) -> list[str]:
-        return [one_line(reason.text, 900) for reason in (*self.experiment.troubles, *self.sample_reasons)]
-
     def identity_lines(self) -> list[str]:
         """Return each side with its fingerprint, and what differs between them."""
         sides = [words.side_text(self.experiment, side) for side in SIDES]
@@ -125,37 +118,6 @@ class ExperimentResult:
         """Return what a reader must know about the variables, the retaken pairs and the method."""
         variables = [words.unread_variable_text(self.experiment, name) for name in self.possibly_unread_variables]
         return list(filter(None, (*variables, words.retaken_text(self.experiment), words.method_text(self.experiment))))
-
-    def side_lines(self) -> list[str]:
-        return list(filter(None, (self.beside, *self.identity_lines(), *self.notes())))
-
-    # -- its layout
-
-    @property
-    def tone(self) -> Tone:
-        if self.decision.worse or any(reason.code for reason in self.sample_reasons):
-            return "bad"
-        if self.verdict.exit_code or self.decision.kind in UNDECIDED:
-            return "warn"
-        return "good" if self.decision.better else "plain"
-
-    def tables(self) -> list[Table]:
-        return [comparison_table(one) for one in self.comparisons]
-
-    def text(self, terminal: Terminal = PLAIN) -> str:
-        """Return the answer, the sides and a table for each load, at most 100 columns wide."""
-        tone = "warn" if self.warnings and self.tone != "bad" else self.tone
-        head = (
-            paragraph([self.answer], "strong" if tone == "plain" else tone, terminal),
-            paragraph(list(filter(None, (self.sensitivity, self.beside, *self.identity_lines()))), "plain", terminal),
-            paragraph([f"▲ {text}" for text in self.warnings], "warn", terminal),
-        )
-        blocks = ["\n".join(filter(None, head)), paragraph(self.notes(), "dim", terminal)]
-        for compared, table in zip(self.comparisons, self.tables(), strict=True):
-            summary = paragraph([summary_line(compared)], "strong", terminal)
-            blocks.append(f"{summary}\n{table.text(terminal=terminal)}".rstrip())
-        is_tested = any(one.is_tested for one in self.comparisons)
-        return "\n\n".join([*blocks, paragraph([LEGEND], "dim", terminal)] if is_tested else blocks)
 
     def document(self) -> dict[str, Any]:
         """Return the output of ``--json``, which is also the content of ``experiment.json``."""

@@ -1,14 +1,10 @@
-"""Formats comparisons: values, changes, summaries and tables, for a terminal, Markdown, reports and the TUI."""
+"""Words comparisons: values, changes, summaries and the overall answer, which JSON has too."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import replace
 from datetime import datetime
-from itertools import compress
 
-from confman_tui.presentation.tables.model import Table, Tone, as_markdown, escape_markdown
-from confman_tui.presentation.tables.terminal import MAX_TABLE_WIDTH, PLAIN, Style, Terminal
 from confman_tui.results.comparison.drift import TAIL_DRIFT_FACTOR
 from confman_tui.results.comparison.model import (
     ComparedMetric,
@@ -18,7 +14,7 @@ from confman_tui.results.comparison.model import (
     RunComparison,
     Side,
 )
-from confman_tui.results.formatting import one_line, three_digits, wrap_for_terminal
+from confman_tui.results.formatting import one_line, three_digits
 from confman_tui.results.model import DRIFT_FACTOR
 
 DISPLAY_UNITS = {
@@ -44,7 +40,7 @@ DRIFT_LEGEND = (
 )
 MIXED_ANSWER = "partly worse, partly better"
 _UNDECIDED = (ComparisonVerdict.NOT_SEPARATED, ComparisonVerdict.TOO_FEW)
-_TONES: dict[ComparisonVerdict, Tone] = {ComparisonVerdict.BETTER: "good", ComparisonVerdict.WORSE: "bad"}
+_CHANGED = (ComparisonVerdict.BETTER, ComparisonVerdict.WORSE)
 NOT_COMPARABLE_WARNING = "NOT COMPARABLE, compared anyway"
 
 
@@ -82,23 +78,20 @@ def _signed_percent(share: float) -> str:
     return text if value else "0.0"
 
 
-def overall_verdict(comparisons: Sequence[RunComparison]) -> tuple[str, Tone]:
-    """Return one verdict over all scenarios and metrics, such as ``worse``, and its colour."""
+def overall_verdict(comparisons: Sequence[RunComparison]) -> str:
+    """Return one verdict over all scenarios and metrics, such as ``worse``."""
     found = {metric.verdict for one in comparisons for metric in one.metrics}
-    if ComparisonVerdict.WORSE in found:
-        return (MIXED_ANSWER if ComparisonVerdict.BETTER in found else ComparisonVerdict.WORSE), "bad"
-    if ComparisonVerdict.BETTER in found:
-        doubtful = any(one.failures or one.not_comparable for one in comparisons)
-        return ComparisonVerdict.BETTER, "warn" if doubtful else "good"
-    if undecided := [verdict for verdict in _UNDECIDED if verdict in found]:
-        return undecided[0], "warn"
-    return (ComparisonVerdict.NO_DIFFERENCE, "plain") if found else ("not compared", "warn")
+    if found.issuperset(_CHANGED):
+        return MIXED_ANSWER
+    return next(
+        (one for one in (*_CHANGED, *_UNDECIDED, ComparisonVerdict.NO_DIFFERENCE) if one in found), "not compared"
+    )
 
 
-def overall_answer(comparisons: Sequence[RunComparison], problems: Sequence[str] = ()) -> tuple[str, Tone]:
+def overall_answer(comparisons: Sequence[RunComparison], problems: Sequence[str] = ()) -> str:
     """Return the first line of a comparison: the overall verdict, where it comes from and what casts doubt on it."""
-    verdict, tone = overall_verdict(comparisons)
-    changed = [one.name for one in comparisons if any(metric.verdict in _TONES for metric in one.metrics)]
+    verdict = overall_verdict(comparisons)
+    changed = [one.name for one in comparisons if any(metric.verdict in _CHANGED for metric in one.metrics)]
     doubts = {
         "some runs failed": any(one.failures for one in comparisons),
         "the runs are not comparable": any(one.not_comparable for one in comparisons),
@@ -106,7 +99,7 @@ def overall_answer(comparisons: Sequence[RunComparison], problems: Sequence[str]
     }
     parts = [f"{verdict} in {', '.join(changed)}" if changed and len(comparisons) > 1 else verdict]
     parts += [text for text, applies in doubts.items() if applies]
-    return f"overall: {'; '.join(parts)}", "warn" if len(parts) > 1 and tone != "bad" else tone
+    return f"overall: {'; '.join(parts)}"
 
 
 def legend_lines(comparisons: Sequence[RunComparison]) -> list[str]:
@@ -119,6 +112,11 @@ def legend_lines(comparisons: Sequence[RunComparison]) -> list[str]:
 def _common_verdict(comparison: RunComparison) -> ComparisonVerdict | None:
     found = {one.verdict for one in comparison.metrics}
     return found.pop() if len(found) == 1 else None
+
+
+def is_undecided(comparison: RunComparison) -> bool:
+    """Return whether no metric could be decided, all for the same reason."""
+    return _common_verdict(comparison) in _UNDECIDED
 
 
 def summary_line(comparison: RunComparison) -> str:
@@ -169,76 +167,7 @@ def worse_metrics_text(comparisons: Sequence[RunComparison]) -> str:
     )
 
 
-def comparison_text(
-    comparisons: Sequence[RunComparison], problems: Sequence[str] = (), terminal: Terminal = PLAIN
-) -> str:
-    """Return the overall answer, a table per comparison, the problems and a legend, at most 100 columns wide."""
-    answer, tone = overall_answer(comparisons, problems)
-    blocks = [
-        paragraph([answer], "strong" if tone == "plain" else tone, terminal),
-        *(_text_block(one, terminal) for one in comparisons),
-        paragraph(problems, "warn", terminal),
-        paragraph(legend_lines(comparisons), "dim", terminal),
-    ]
-    return "\n\n".join(filter(None, blocks))
-
-
-def _text_block(comparison: RunComparison, terminal: Terminal) -> str:
-    parts = (
-        paragraph([summary_line(comparison)], "strong", terminal),
-        paragraph(side_lines(comparison), "dim", terminal),
-        paragraph(warning_lines(comparison), "warn", terminal),
-        comparison_table(comparison).text(min(terminal.width, MAX_TABLE_WIDTH), terminal),
-    )
-    return "\n".join(filter(None, parts))
-
-
-def paragraph(lines: Sequence[str], style: Style, terminal: Terminal) -> str:
-    width = min(terminal.width, MAX_TABLE_WIDTH)
-    return terminal.paint("\n".join(wrap_for_terminal(line, width) for line in lines), style)
-
-
-def intro_lines(comparison: RunComparison) -> list[str]:
-    """Return the lines above the table: the summary, a description of the old and new runs, and warnings."""
-    return [summary_line(comparison), *side_lines(comparison), *warning_lines(comparison)]
-
-
 def side_lines(comparison: RunComparison) -> list[str]:
     """Describe the old and the new runs, and what differed between their clusters."""
     changed = [f"what differed: {'; '.join(comparison.cluster_differences)}"] * bool(comparison.cluster_differences)
     return [side_text("old", comparison.old), side_text("new", comparison.new), *changed]
-
-
-def warning_lines(comparison: RunComparison) -> list[str]:
-    unlike = [f"{NOT_COMPARABLE_WARNING}: {'; '.join(comparison.not_comparable)}"] * bool(comparison.not_comparable)
-    return [*unlike, *comparison.failures]
-
-
-def comparison_table(comparison: RunComparison) -> Table:
-    """Tabulate each metric's change, without the columns that would say nothing in any row."""
-    omitted = set() if comparison.is_tested else {"95 % interval"}
-    omitted |= {"verdict"} if _common_verdict(comparison) in _UNDECIDED else set()
-    titles = ("metric", *comparison.side_names, "change", "95 % interval", "verdict")
-    shown = [title not in omitted for title in titles]
-    rows = [
-        (
-            metric_label_with_unit(one),
-            *(format_value(value, one.metric.unit) for value in (one.old, one.new)),
-            change_text(one),
-            interval_text(one),
-            str(one.verdict),
-        )
-        for one in comparison.metrics
-    ]
-    heading, *cells = (tuple(compress(row, shown)) for row in (titles, *rows))
-    tones = [_TONES.get(one.verdict, "plain") for one in comparison.metrics]
-    return Table(comparison.name, heading, cells, comparison.notes, 1, tones, ("95 % interval", *titles[1:3]))
-
-
-def comparison_markdown(comparisons: Sequence[RunComparison], problems: Sequence[str] = ()) -> str:
-    tables = [
-        replace(comparison_table(one), notes=(*intro_lines(one), *one.notes, *legend_lines([one])))
-        for one in comparisons
-    ]
-    blocks = [as_markdown(table) for table in (*tables, Table("Not compared", (), (), problems)) if table]
-    return "\n\n".join([f"**{escape_markdown(overall_answer(comparisons, problems)[0])}**", *blocks])

@@ -68,6 +68,7 @@ def merge_repeats(earlier: ScenarioResult, latest: ScenarioResult) -> ScenarioRe
         reads_verdict=merge_reads_verdicts((earlier.reads_verdict, latest.reads_verdict)),
         watch=latest.watch.plus(earlier.watch) if latest.watch and earlier.watch else latest.watch,
         generator_bound=latest.generator_bound or earlier.generator_bound,
+        longest_failure_s=max(filter(None, (earlier.longest_failure_s, latest.longest_failure_s)), default=None),
         trend=latest.trend or earlier.trend,
         note=latest.note or (earlier.note if earlier.trend else ""),
         outcome=replace(latest.outcome, invalid=latest.outcome.invalid or earlier.outcome.invalid),

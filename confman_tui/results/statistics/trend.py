@@ -7,7 +7,7 @@ from array import array
 from statistics import median
 
 from confman_tui.load.run_model import SecondSample
-from confman_tui.results.model import Trend
+from confman_tui.results.model import ScenarioResult, Trend
 
 TREND_FACTOR = 1.5
 """The median rates of a run's first and last fifth must differ by this factor."""
@@ -50,3 +50,16 @@ class TrendDetector:
         first, last = median(rates[:tenth]), median(rates[-tenth:])
         piled_up = last < first and keys_before + added_keys >= TREND_FACTOR * keys_before
         return Trend(first, last, added_keys if piled_up else 0)
+
+
+def first_seconds_differ(result: ScenarioResult) -> bool:
+    """Return whether the first seconds differ from the rest: throughput by 10 %, p50 by +20 %, or p99 by +100 %."""
+    first = result.outcome.opening
+    if first is None:
+        return False
+
+    def beyond(one: int | None, other: int | None, ratio: float) -> bool:
+        return one is not None and other is not None and other > 0 and one > ratio * other
+
+    slower = first.rest_rps > 0 and abs(first.rps / first.rest_rps - 1) > 0.1
+    return slower or beyond(first.p50_us, first.rest_p50_us, 1.2) or beyond(first.p99_us, first.rest_p99_us, 2.0)

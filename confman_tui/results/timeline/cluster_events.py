@@ -34,6 +34,8 @@ class HealthChanged:
     """Whether a finding or a role has changed since the previous event, and not only numbers."""
     raised: tuple[HealthFinding, ...] = ()
     cleared: tuple[HealthFinding, ...] = ()
+    recurring: tuple[HealthFinding, ...] = ()
+    """The ``raised`` findings that this session has had before."""
 
 
 @dataclass(frozen=True, slots=True)

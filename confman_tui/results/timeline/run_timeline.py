@@ -18,8 +18,10 @@ from confman_tui.core.plural import plural_s
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.stream_records import StreamSample, append_bounded
 from confman_tui.load.metrics.saturation import GeneratorBound
-from confman_tui.results.formatting import node_display_name, one_line
+from confman_tui.results.formatting import node_display_name
 from confman_tui.results.model import Outage, ScenarioResult, downtime_events
+from confman_tui.results.node_names import NodeNames, display_names
+from confman_tui.results.number import duration, format_number
 from confman_tui.results.timeline.cluster_events import (
     ClusterChanged,
     ElectionMeasured,
@@ -112,12 +114,10 @@ class RunTimeline:
         if (health := self.watched.health.latest) is not None and health.at < end:
             self.watched.health.add(replace(health, at=end))
 
-    def member_name(self, node: str | None) -> str:
-        """Return the node's member name, or its address if it has no unique name."""
-        members = health.members if (health := self.watched.health.latest) is not None else ()
-        name = next((member.name for member in members if node and member.endpoint == node), "")
-        is_its_own = name and ":" not in name and sum(member.name == name for member in members) == 1
-        return one_line(name, 60) if is_its_own else node_display_name(node)
+    @property
+    def node_names(self) -> NodeNames:
+        health = self.watched.health.latest
+        return NodeNames(display_names(self.roles.nodes, health) if health is not None else {})
 
     def _add_acknowledgements(self, event: WritesAcknowledged) -> None:
         before, self._ongoing_downtime = self._ongoing_downtime, event.open_window
@@ -327,7 +327,7 @@ def stalled_writes_text(election: Election, name_of: NodeNamer = node_display_na
 
 
 def outage_text(outage: Outage, name_of: NodeNamer = node_display_name) -> str:
-    text = f"write downtime {outage.seconds:.2f} ± {outage.uncertainty_s:.2f} s"
+    text = f"write downtime {format_number(duration(outage.seconds, outage.uncertainty_s, unfinished=outage.lasting))}"
     text += ", until the end of the run" if outage.lasting else ""
     reason = outage.reason.text if outage.reason is not None else ""
     return "; ".join(filter(None, (text, reason, outage_cause(outage, name_of))))

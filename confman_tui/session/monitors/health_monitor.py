@@ -27,6 +27,7 @@ class HealthMonitor:
         self.current: ClusterHealth | None = None
         """The latest health; None until all endpoints were polled and the first checks are conclusive or 1 s old."""
         self._emit = emit
+        self._ever_raised: set[object] = set()
 
     def on_poll(self, poll: Poll, view: ClusterView, *, view_changed: bool, under_load: bool, in_doubt: bool) -> None:
         """``in_doubt``: whether it is too early to blame a node for its failed poll, so that the health has to wait."""
@@ -57,7 +58,9 @@ class HealthMonitor:
             or bool(raised or cleared)
             or _roles_and_fault_tolerance(before) != _roles_and_fault_tolerance(health)
         )
-        self._emit(HealthChanged(health, news, raised, cleared))
+        recurring = tuple(finding for finding in raised if finding.key in self._ever_raised)
+        self._ever_raised.update(finding.key for finding in raised)
+        self._emit(HealthChanged(health, news, raised, cleared, recurring))
         return health
 
 

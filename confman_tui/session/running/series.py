@@ -8,9 +8,9 @@ from dataclasses import replace
 from typing import Any
 
 from confman_tui.core.errors import ClusterError, UsageError
-from confman_tui.presentation.tables.series_table import step_value_text
 from confman_tui.results.late_phantoms import step_file_stem
 from confman_tui.results.model import RunSeries, ScenarioResult, SeriesKind, SeriesPoint
+from confman_tui.results.series_text import step_value_text
 from confman_tui.results.statistics.repeats import repetitions_of
 from confman_tui.session.cluster_access.existing_data import refuse_writes
 from confman_tui.session.events import Level, Phase, SeriesEnded, SeriesStepEnded, SweepRefused

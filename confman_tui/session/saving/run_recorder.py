@@ -24,6 +24,7 @@ from confman_tui.load.metrics.generator_use import GeneratorUseTotals
 from confman_tui.load.metrics.saturation import GeneratorBoundDetector, GeneratorSample
 from confman_tui.load.run_model import NOT_THE_CLUSTERS_CAUSES, Cause, RunOutcome, RunPlan, SecondSample
 from confman_tui.results.model import NodeMetrics, RateChange, ScenarioResult, Trend
+from confman_tui.results.node_names import display_names
 from confman_tui.results.statistics.trend import TrendDetector
 from confman_tui.results.thresholds.grammar import Threshold
 from confman_tui.results.timeline.run_timeline import RunTimeline, fault_text, generator_bound_text, rate_change_text
@@ -130,7 +131,7 @@ class ScenarioRun:
         self.locustfile_failures: list[FailedRequests] = []
         """All failed requests of a locustfile, second by second, whatever their cause and in the warm-up too."""
         self.thresholds = tuple(thresholds)
-        self._oldest_in_flight_s = 0.0
+        self._oldest_in_flight_s = self._longest_failure_s = 0.0
         self._open_election_origin: float | None = None
         self._rate = plan.rate
         self._rate_changes: list[tuple[float, float]] = []
@@ -213,6 +214,8 @@ class ScenarioRun:
         self._write_timeline_row(sample, view, used)
 
     def _record_failures(self, sample: SecondSample) -> None:
+        if not sample.warmup:
+            self._longest_failure_s = max(self._longest_failure_s, sample.longest_failure_s)
         if sample.failures and self.plan.workload.locustfile:
             since = sample.start - sample.longest_failure_s
             self.locustfile_failures.append(FailedRequests(since, sample.end, sample.failures, sample.error_texts))
@@ -385,6 +388,8 @@ class ScenarioRun:
             strict=self.settings.strict,
             is_trial=self.is_trial,
             trend=trend,
+            node_names=display_names(self._monitor.nodes, self._monitor.health.current),
+            longest_failure_s=self._longest_failure_s or None,
             strict_reads=self.settings.check_reads == "strict",
             troubles=(INTERRUPTED_EXIT_REASON,) if interrupted and outcome.stopped_early else (),
         )

@@ -182,7 +182,9 @@ class RunSaver:
             at, folder = self._session.clock(), self._series_recording.folder
             figures = ManifestMetrics(elections=sum(summary.election_counts.values()), **verdict_fields(verdict))
             duration_s = at - folder.manifest.started
-            self._update_manifest(folder, complete=True, ended=at, duration_s=duration_s, figures=figures)
+            self._update_manifest(
+                folder, complete=True, ended=at, duration_s=duration_s, figures=figures, watch_reasons=verdict.reasons
+            )
 
     # -- errors
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Iterator
+from dataclasses import replace
 
 from confman_tui.checks.observed import unobserved_finding
 from confman_tui.cluster.health.model import CONTRADICTIONS, Problem, Severity
@@ -18,8 +19,9 @@ from confman_tui.core.errors import (
     Reason,
     UsageError,
 )
+from confman_tui.presentation.building.saved import watch_page
+from confman_tui.presentation.page import ResultPage
 from confman_tui.results.model import ThresholdState
-from confman_tui.results.monitoring_text import monitoring_headline_text
 from confman_tui.results.thresholds.evaluation import check_value, election_value
 from confman_tui.results.thresholds.selection import thresholds_for_watch
 from confman_tui.results.thresholds.text import threshold_failure_text
@@ -152,10 +154,11 @@ class WatchSession(Session):
         """Bring `watched` up to date for a final verdict."""
         self.cluster.monitor.conclude_observation()
 
-    def summary_line(self) -> str:
+    def page(self) -> ResultPage:
         self.conclude()
-        headline = monitoring_headline_text(self.watched, self.clock())
-        return f"{headline}; {self.requests_sent():,} requests sent; {self.verdict}"
+        return replace(
+            watch_page(self.watched, self.verdict, self.clock()), footer=(f"{self.requests_sent():,} requests sent",)
+        )
 
     async def close(self, *, within_s: float = CLEANUP_TIMEOUT_S) -> None:
         if self._unlisted_task is not None:

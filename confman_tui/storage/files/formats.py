@@ -14,7 +14,8 @@ import msgspec
 
 from confman_tui.core.errors import ExitReason, Reason
 from confman_tui.core.text_encoding import decode_text
-from confman_tui.results.formatting import rounded
+from confman_tui.results.formatting import round_floats
+from confman_tui.results.formatting import to_json as to_json
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, SeriesPoint
 from confman_tui.storage.files.output_folder import ResultsError, os_error_text, replacing
 
@@ -40,25 +41,10 @@ _SHORT_REASONS_BY_OLD_TEXT = {
 _T = TypeVar("_T")
 
 
-def to_json(value: object, digits: int = 6) -> Any:
-    """Convert a model value to JSON types, with floats rounded and non-finite ones as None."""
-    return _round_floats(msgspec.to_builtins(value), digits)
-
-
 def copied_fields(model: object, *names: str) -> dict[str, Any]:
     """Convert the named fields of a model value to JSON types, without rounding."""
-    document: dict[str, Any] = _round_floats(msgspec.to_builtins({name: getattr(model, name) for name in names}), None)
+    document: dict[str, Any] = round_floats(msgspec.to_builtins({name: getattr(model, name) for name in names}), None)
     return document
-
-
-def _round_floats(value: Any, digits: int | None) -> Any:
-    if isinstance(value, float) and digits is not None:
-        return rounded(value, digits)
-    if isinstance(value, dict):
-        return {key: _round_floats(item, digits) for key, item in value.items()}
-    if isinstance(value, list | tuple):
-        return [_round_floats(item, digits) for item in value]
-    return value
 
 
 def write_json(path: Path, document: Mapping[str, Any]) -> Path:

@@ -13,24 +13,13 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import TextIO
 
-from confman_tui.core.errors import UsageError
+from confman_tui.core.errors import ResultsError as ResultsError
+from confman_tui.core.errors import SkippedFileError as SkippedFileError
 from confman_tui.core.processes import exists
 
 _SCRATCH_PREFIX = ".confman-tui-"
 _PARTIAL_SUFFIX = ".part"
 _WRITE_TEST_CONTENT = b"confman-tui\n" * 512
-
-
-class ResultsError(UsageError):
-    """A results file can't be written or read; the message names the file."""
-
-
-class SkippedFileError(ResultsError):
-    """A results file that is skipped; ``problem`` names the file and what is wrong with it."""
-
-    def __init__(self, problem: str) -> None:
-        super().__init__(f"{problem}, so it is left out")
-        self.problem = problem
 
 
 @contextmanager

@@ -15,12 +15,12 @@ from confman_tui.cluster.unobserved import Unobserved
 from confman_tui.core.percentiles import PERCENTILES, AllPercentiles
 from confman_tui.load.metrics.generator_use import GAUGES, GeneratorUse
 from confman_tui.load.run_model import Cause, NodeOutcome, OperationOutcome
-from confman_tui.presentation.tables.result_notes import first_seconds_differ
 from confman_tui.results.findings import findings_of
 from confman_tui.results.formatting import from_iso, iso, rounded
 from confman_tui.results.metrics import values_in
 from confman_tui.results.model import DrillEnded, NodeMetrics, RunSeries, ScenarioResult
 from confman_tui.results.statistics.repeats import spread_by_metric
+from confman_tui.results.statistics.trend import first_seconds_differ
 from confman_tui.results.timeline.run_timeline import outages_from_elections
 from confman_tui.results.verdict import short_reason, verdict_of
 from confman_tui.storage.files.election_files import (
@@ -65,7 +65,8 @@ def scenario_document(result: ScenarioResult) -> dict[str, Any]:
         "reads_verdict": reads_document(result.reads_verdict),
         **copied_fields(result, "files", "tier", "workload", "payload_kind", "protocol", "routing", "reads", "fsync"),
         **copied_fields(result, "request_timeout_s", "fault_schedule", "note", "run_id", "written_bytes"),
-        **copied_fields(result, "strict", "strict_reads", "remarks", "troubles"),
+        **copied_fields(result, "strict", "strict_reads", "remarks", "troubles", "node_names"),
+        "longest_failure_s": rounded(result.longest_failure_s, 3),
         **copied_fields(outcome, "reads_ok", "writes_ok", "per_node", "error_texts", "stopped_early"),
         **copied_fields(outcome, "redirected", "redirect_p50_us", "redirect_max_us"),
         "payload_bytes": result.payload_bytes or None,

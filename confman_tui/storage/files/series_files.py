@@ -7,10 +7,10 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from confman_tui.presentation.tables.series_table import series_headline_texts
 from confman_tui.results.capacity import Capacity
 from confman_tui.results.formatting import iso, rounded
 from confman_tui.results.model import RunSeries, ScenarioResult, SeriesKind
+from confman_tui.results.series_text import series_headline_texts
 from confman_tui.results.statistics.curve import knee_of, slope_of
 from confman_tui.results.statistics.repeats import median_of, repetitions_of, spread_by_metric
 from confman_tui.settings import Settings

@@ -5,13 +5,14 @@ from __future__ import annotations
 import sys
 
 from confman_tui.core.errors import EXIT_NO_CLUSTER
-from confman_tui.presentation.overview.terminal_summary import drill_on_terminal, runs_on_terminal
+from confman_tui.presentation.building.runs import session_pages
+from confman_tui.presentation.printed_summary import brief_text
 from confman_tui.presentation.tables.terminal import PLAIN, terminal_of
-from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.monitoring_text import monitoring_headline_text
 from confman_tui.session.commands import SessionCommands
 from confman_tui.session.events import Phase, ProgressMade
 from confman_tui.session.experiment.plan import ExperimentPlan
+from confman_tui.settings.setting import PROGRAM
 from confman_tui.tui.base_app import BaseApp
 from confman_tui.tui.lag import LagMeter
 from confman_tui.tui.screens.confirm import ConfirmDialog
@@ -39,21 +40,10 @@ class QuitActions(BaseApp):
         self.shutdown_problems: list[str] = []
 
     def summary(self) -> str:
-        """Return the tables that a headless run would print, for the latest result of everything that ran."""
-        ended = self.state.results_by_name.values()
-        results = [one for one in ended if isinstance(one, ScenarioResult)]
-        series = [one for one in ended if isinstance(one, RunSeries)]
-        drills = [one for one in ended if isinstance(one, DrillEnded)]
-        terminal, names = terminal_of(sys.stdout) or PLAIN, self.state.names
-        blocks = [
-            drill_on_terminal(one, self.state.drill_row.result, terminal, verbose=False, names=names) for one in drills
-        ]
-        if results or series:
-            blocks.insert(
-                0,
-                runs_on_terminal(results, series, list(self.state.exit_reasons), terminal, verbose=False, names=names),
-            )
-        return "\n\n".join(blocks)
+        """Return what a headless run would print: every run of the session, numbered."""
+        state = self.state
+        pages = session_pages(state.ended_runs, list(state.exit_reasons), numbered=len(state.ended_runs) > 1)
+        return brief_text(pages, f"{PROGRAM} runs show ID", terminal_of(sys.stdout) or PLAIN)
 
     def exit_message(self) -> str:
         """Return a line to print after the summary: the ``watch`` command's result, and shutdown problems, if any."""

@@ -8,6 +8,7 @@ import sys
 import threading
 from collections.abc import Callable
 from concurrent.futures import Future
+from dataclasses import replace
 from typing import ClassVar
 
 from textual.binding import Binding, BindingType
@@ -16,7 +17,7 @@ from textual.message import Message
 from confman_tui.core import errors, event_loop, signals
 from confman_tui.headless import Printer, finish_experiment
 from confman_tui.load.locust_support.locust_setup import prepare_locust
-from confman_tui.presentation.tables.model import Tone
+from confman_tui.presentation.page import Headline, Remark, ResultPage
 from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.session.cluster_access.connection import MakeDemo
 from confman_tui.session.experiment.plan import ExperimentPlan, time_text
@@ -54,13 +55,13 @@ class LiveExperiment(ExperimentDialog):
     def border_keys(self) -> str:
         return "← → metric · ↑ ↓ scroll · s stop and keep the finished pairs"
 
-    def head_sentences(self) -> list[tuple[str, Tone]]:
-        result = self.shown.result
-        so_far: tuple[str, Tone] = (f"so far: {result.answer}", result.tone if self.shown.history else "plain")
-        return [(self.status, "plain"), so_far, *super().head_sentences()[1:]]
-
-    def warnings(self) -> list[str]:
-        return [*super().warnings(), *self.notices]
+    def shown_page(self) -> ResultPage:
+        """Return the page of the pairs so far, with the progress and the latest notices."""
+        page = self.shown.page
+        badge = page.head.badge if self.shown.history else replace(page.head.badge, glyph="…", tone="plain")
+        head = Headline(replace(badge, state=f"so far: {badge.state}"), self.status)
+        notices = (Remark("experiment", "warning", text) for text in self.notices)
+        return replace(page, head=head, warnings=(*page.warnings, *notices))
 
     def action_dismiss_dialog(self) -> None:
         """Stay open, since there is nothing behind this screen."""

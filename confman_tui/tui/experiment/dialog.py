@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 from typing import ClassVar, Self
 
@@ -10,7 +10,8 @@ from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.widgets import Static
 
-from confman_tui.presentation.tables.model import Tone
+from confman_tui.presentation.building.comparisons import experiment_page
+from confman_tui.presentation.page import ResultPage
 from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.comparison.metrics import METRICS
 from confman_tui.results.comparison.model import RunComparison
@@ -18,7 +19,7 @@ from confman_tui.results.comparison.paired import earlier_comparisons
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.experiment.strips import narrowing_intervals, sample_dots
 from confman_tui.tui.screens.dialog import Box
-from confman_tui.tui.screens.result_dialog import Block, ResultDialog, text_block
+from confman_tui.tui.screens.result_dialog import ResultDialog, head_block, remarks_block
 
 _INTERVAL_ROWS = 6
 _METRIC_BY_NAME = {metric.name: metric for metric in METRICS}
@@ -27,14 +28,14 @@ _METRIC_BY_NAME = {metric.name: metric for metric in METRICS}
 @dataclass(frozen=True, slots=True)
 class ShownExperiment:
     result: ExperimentResult
+    page: ResultPage
     history: list[list[RunComparison]]
     """The comparisons after some of the pairs, oldest first."""
 
     @classmethod
     def of(cls, result: ExperimentResult) -> Self:
         """Do all the computing, which takes a second for hundreds of pairs: call it on another thread."""
-        _ = result.verdict
-        return cls(result, earlier_comparisons(result.experiment, _INTERVAL_ROWS))
+        return cls(result, experiment_page(result).brief(""), earlier_comparisons(result.experiment, _INTERVAL_ROWS))
 
 
 class ExperimentDialog(ResultDialog):
@@ -54,25 +55,20 @@ class ExperimentDialog(ResultDialog):
             yield Static(id="verdict", markup=False)
             yield Static(id="rest", markup=False)
 
-    def head_sentences(self) -> list[tuple[str, Tone]]:
-        result = self.shown.result
-        return [(result.answer, result.tone), (result.sensitivity, "plain"), (result.beside, "plain")]
+    def shown_page(self) -> ResultPage:
+        return self.shown.page
 
     def update_content(self) -> None:
-        result, (load, name) = self.shown.result, self._chosen_metric()
-        sides: list[tuple[str, Tone]] = [(text, "plain") for text in result.identity_lines()]
-        self.write("verdict", text_block(*self.head_sentences(), *sides))
+        page, (load, name) = self.shown_page(), self._chosen_metric()
+        self.write("verdict", head_block(replace(page, notes=())))
         steps = [one.metric(name) for comparisons in self.shown.history for one in comparisons if one.name == load]
-        blocks: list[Block] = [
-            partial(sample_dots, result.experiment, load, _METRIC_BY_NAME[name]),
+        self.write(
+            "rest",
+            partial(sample_dots, self.shown.result.experiment, load, _METRIC_BY_NAME[name]),
             partial(narrowing_intervals, list(filter(None, steps))),
-            text_block(*((f"▲ {text}", "warn") for text in self.warnings())),
-            text_block(*((text, "plain") for text in result.notes())),
-        ]
-        self.write("rest", *blocks, *result.tables())
-
-    def warnings(self) -> list[str]:
-        return self.shown.result.warnings
+            remarks_block(page.notes),
+            *page.sections,
+        )
 
     def action_choose_metric(self, step: int) -> None:
         choices = [(one.name, row.metric.name) for one in self.shown.result.comparisons for row in one.metrics]

@@ -40,8 +40,8 @@ class Keyframe:
 
     def copy(self) -> Keyframe:
         state = self.state
-        results, reasons = dict(state.results_by_name), copy.deepcopy(state.exit_reasons)
-        clone = Keyframe(replace(state.copy(), results_by_name=results, exit_reasons=reasons))
+        reasons = copy.deepcopy(state.exit_reasons)
+        clone = Keyframe(replace(state.copy(), exit_reasons=reasons))
         clone.history = self.history.copy()
         clone.window.current_run = self.window.current_run
         if (run := self.window.fitted_run) is not None:

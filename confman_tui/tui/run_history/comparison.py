@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from dataclasses import replace
 from functools import partial
 from typing import ClassVar
 
@@ -12,15 +13,9 @@ from textual.containers import Container
 from textual.widgets import Static
 
 from confman_tui.cluster.elections import Election
+from confman_tui.presentation.building.comparisons import comparison_page
 from confman_tui.presentation.graphs.of_comparison import comparison_graphs
 from confman_tui.presentation.tables.model import Table
-from confman_tui.results.comparison.text import (
-    comparison_table,
-    overall_verdict,
-    side_lines,
-    summary_line,
-    warning_lines,
-)
 from confman_tui.storage.runs.loader import OpenedRun
 from confman_tui.storage.runs.run_store import StoredRun
 from confman_tui.tui.charts.renderer_client import ChartRenderer
@@ -28,7 +23,7 @@ from confman_tui.tui.election_card import bars_on_common_scale, cause_label
 from confman_tui.tui.node_names import address_names
 from confman_tui.tui.run_history.reading import ComparedRuns
 from confman_tui.tui.screens.dialog import Box
-from confman_tui.tui.screens.result_dialog import ResultDialog, text_block
+from confman_tui.tui.screens.result_dialog import ResultDialog, head_block
 
 MAX_ELECTIONS_PER_SIDE = 6
 
@@ -42,6 +37,8 @@ class ComparisonDialog(ResultDialog):
         super().__init__(renderer)
         self._runs = runs
         self._report = write_report
+        problems = tuple(problem for run in (*runs.old, *runs.new) for problem in run.problems)
+        self._page = replace(comparison_page([runs.comparison]), file_problems=problems)
         self._graphs = comparison_graphs(runs.comparison, 40)
 
     @property
@@ -59,14 +56,8 @@ class ComparisonDialog(ResultDialog):
         self._report(self._runs.chosen)
 
     def update_content(self) -> None:
-        runs, compared = self._runs, self._runs.comparison
-        doubts = warning_lines(compared) + [problem for run in (*runs.old, *runs.new) for problem in run.problems]
-        head = text_block(
-            (summary_line(compared), overall_verdict([compared])[1]),
-            *((text, "plain") for text in side_lines(compared)),
-            *((f"▲ {text}", "warn") for text in doubts),
-        )
-        self.write("verdict", head, comparison_table(compared))
+        runs, (metrics, *others) = self._runs, self._page.sections
+        self.write("verdict", head_block(self._page), metrics)
         self.draw(self._graphs)
         elections = {"old": _elections_of(runs.old), "new": _elections_of(runs.new)}
         shown = [
@@ -75,18 +66,18 @@ class ComparisonDialog(ResultDialog):
             for one in found[:MAX_ELECTIONS_PER_SIDE]
         ]
         more = [
-            f"{word}: {len(found) - MAX_ELECTIONS_PER_SIDE} more"
+            f"{word}: {len(found) - MAX_ELECTIONS_PER_SIDE} more: in the report"
             for word, found in elections.items()
             if len(found) > MAX_ELECTIONS_PER_SIDE
         ]
-        self.write("rest", partial(bars_on_common_scale, shown), Table("", (), (), more))
+        self.write("rest", partial(bars_on_common_scale, shown), Table("", (), (), more), *others)
 
 
 def _elections_of(runs: Sequence[OpenedRun]) -> list[tuple[Election, dict[str, str]]]:
     """Return each election of the runs, with its cluster's node display names keyed by endpoint."""
     found = []
     for run in runs:
-        names = address_names(run.stored.manifest.cluster.nodes)
+        names = dict(run.result.node_names if run.result else {}) or address_names(run.stored.manifest.cluster.nodes)
         if run.drill is not None:
             some = [one.election for one in run.drill.rounds if one.judged and one.election is not None]
         else:

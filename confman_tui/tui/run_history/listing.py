@@ -11,7 +11,7 @@ from functools import partial
 from rich.cells import cell_len
 
 from confman_tui.core.errors import Reason
-from confman_tui.presentation.commands.run_listing import METRIC_COLUMNS
+from confman_tui.presentation.commands.run_listing import METRIC_COLUMNS, metric_text
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.related_runs import EXPERIMENT, collapsed_steps, step_count_text, step_setting_text
 from confman_tui.results.verdict import State, label_of
@@ -158,14 +158,14 @@ def _verdict_cell(row: RunRow, width: int) -> str:
 
 
 def _metric_column(title: str, width: int, drop_priority: int) -> RunColumn:
-    field, written = METRIC_COLUMNS[title]
+    field, _ = METRIC_COLUMNS[title]
 
     def order(row: RunRow) -> float:
         known = getattr(row.manifest.figures, field) if row.manifest is not None else None
         return _NO_VALUE if known is None else float(known)
 
     def text(row: RunRow, _: int) -> str:
-        return written(getattr(row.manifest.figures, field)) if row.manifest is not None else ""
+        return metric_text(row.manifest, title) if row.manifest is not None else ""
 
     return RunColumn(title, width, drop_priority, text, order)
 
@@ -280,7 +280,7 @@ def details_line(row: RunRow) -> str:
     if metrics.elections:
         pieces.append(numbers.counted(metrics.elections, "election"))
     if metrics.longest_without_writes_s is not None:
-        pieces.append(f"{numbers.short_seconds(metrics.longest_without_writes_s)} write downtime")
+        pieces.append(f"{metric_text(run, 'downtime')} write downtime")
     if metrics.client_stall_s is not None:
         pieces.append(f"client stall {numbers.short_seconds(metrics.client_stall_s)}")
     users = "" if run.users is None else "1 user" if run.users == 1 else f"{run.users:,} users"

@@ -91,7 +91,7 @@ def _with_repeats(store: RunStore, run: StoredRun, other: StoredRun) -> tuple[St
 def save_report(store: RunStore, runs: Sequence[StoredRun], comparison: RunComparison | None = None) -> Path:
     """Write a report of the runs, or of their comparison, and return its path. May raise `ResultsError`."""
     # imported here, so that only reports wait for it
-    from confman_tui.presentation.reports.writing import HTML, render_comparison, save_report_text, write_report
+    from confman_tui.presentation.commands.report_files import HTML, render_comparison, save_report_text, write_report
 
     if comparison is not None:
         return save_report_text(render_comparison([comparison]), store, runs, HTML, None)

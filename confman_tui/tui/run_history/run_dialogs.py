@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 from datetime import datetime
-from functools import partial
 from itertools import compress
 from threading import Event as Stop
 from typing import ClassVar
@@ -16,28 +15,26 @@ from textual.content import Content
 from textual.events import Resize
 from textual.widgets import Static
 
+from confman_tui.presentation.building.saved import saved_page
 from confman_tui.presentation.commands import run_listing as listing
-from confman_tui.presentation.tables.health_tables import findings_history_table, members_table
-from confman_tui.presentation.tables.model import NO_TABLE
 from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.comparison.experiment_model import Experiment
 from confman_tui.results.manifest import Manifest
-from confman_tui.results.monitoring_text import monitoring_headline_text
 from confman_tui.results.timeline.run_timeline import RunTimeline
 from confman_tui.settings.scenarios import CATALOGUE
 from confman_tui.storage.runs.loader import OpenedRun
+from confman_tui.storage.runs.run_data import RunData, saved_verdict
 from confman_tui.storage.runs.run_store import StoredRun
 from confman_tui.tui.charts.axis import TimeWindow
 from confman_tui.tui.charts.graphs import LatencyPlot, ThroughputPlot, stream_plots
 from confman_tui.tui.charts.renderer_client import ChartRenderer
-from confman_tui.tui.election_card import card_lines
 from confman_tui.tui.experiment.dialog import ExperimentDialog, ShownExperiment
 from confman_tui.tui.node_names import address_names, display_names
 from confman_tui.tui.on_thread import on_thread
 from confman_tui.tui.run_history.reading import GraphData, load_graph_data
 from confman_tui.tui.screens.details import DetailsDialog
 from confman_tui.tui.screens.dialog import Box, Dialog
-from confman_tui.tui.screens.result_dialog import Block, text_block
+from confman_tui.tui.screens.result_dialog import Block
 from confman_tui.tui.screens.rounds import RoundsDialog
 from confman_tui.tui.screens.series_curves import SeriesDialog
 from confman_tui.tui.state.rows import DRILL_SCENARIO, Row
@@ -48,8 +45,6 @@ from confman_tui.tui.widgets.graphs.timeline import ClusterTimeline
 GRAPH_ROWS, LOW_GRAPH_ROWS = 8, 5
 """The rows of each graph, and in a low terminal."""
 _AXIS_AND_BORDER_ROWS = 3
-MAX_ELECTION_CARDS = 20
-"""The dialog of a ``confman-tui watch`` session shows only this many of the latest elections; the report has all."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -127,14 +122,20 @@ class OpenedScenario(DetailsDialog, SavedRunDialog):
         """Return a value that changes when the graph data has loaded, so that the dialog is filled again."""
         return self.graph_data is None
 
-    def columns(self) -> tuple[list[Block], list[Block]]:
-        """Return the blocks of text and tables for the dialog's (left, right) columns."""
-        stored = self.saved_run.stored
-        if self.saved_run.result is None:
-            missing = text_block((f"No results: {listing.run_state_text(stored.manifest)}", "warn"))
-            return [missing], [listing.run_details_table(stored)]
-        left, right = super().columns()
-        return left, [*right, listing.run_details_table(stored)]
+    def update_content(self) -> None:
+        if self.saved_run.result is not None:
+            super().update_content()
+            return
+        manifest = self.saved_run.stored.manifest
+        events = self.graph_data.history.timeline if self.graph_data is not None else RunTimeline()
+        data = RunData(
+            manifest.id, manifest.kind, run_timeline=events, ended=manifest.ended, saved_verdict=saved_verdict(manifest)
+        )
+        page = saved_page(data)
+        self.show_page(replace(page, sections=tuple(replace(one, brief=one.table) for one in page.sections)))
+
+    def last_blocks(self) -> list[Block]:
+        return [listing.run_details_table(self.saved_run.stored)]
 
     async def _load_graphs(self) -> None:
         found = await on_thread(
@@ -177,20 +178,6 @@ class OpenedScenario(DetailsDialog, SavedRunDialog):
 
 class SavedWatchDialog(OpenedScenario):
     """The dialog of a saved ``confman-tui watch`` session: its timeline, its elections, and the members' health."""
-
-    def update_content(self) -> None:
-        stored = self.saved_run.stored
-        account = self.graph_data.history.timeline if self.graph_data is not None else RunTimeline()
-        text, manifest = listing.run_state_text(stored.manifest), stored.manifest
-        if (view := account.watched.view) is not None:
-            text += f" · {monitoring_headline_text(account.watched, manifest.ended or view.at)}"
-        record = account.watched.health
-        members = members_table(record.latest, "Members at the end") if record.latest is not None else NO_TABLE
-        self.write("verdict", text_block((text, "plain")), members, findings_history_table(record))
-        self.write(
-            "figures", *(partial(card_lines, one, self._names) for one in account.elections[-MAX_ELECTION_CARDS:])
-        )
-        self.write("rest", listing.run_details_table(stored))
 
 
 class SavedDrillDialog(RoundsDialog, SavedRunDialog):

@@ -10,28 +10,29 @@ from textual.app import ComposeResult
 from textual.containers import Container
 from textual.widgets import Static
 
-from confman_tui.checks.durability.finding import CHECK as DURABILITY
 from confman_tui.load.metrics.generator_use import GeneratorUseTotals
-from confman_tui.presentation.graphs.of_latency import histogram_graph
-from confman_tui.presentation.overview.building import Overview, scenarios_overview
-from confman_tui.presentation.overview.member_names import overview_with_member_names
-from confman_tui.presentation.overview.warning_lines import checks_table
+from confman_tui.presentation.building.runs import scenarios_page
+from confman_tui.presentation.page import ResultPage
 from confman_tui.presentation.tables import run_tables as tables
-from confman_tui.presentation.tables.election_text import incidents_table
 from confman_tui.presentation.tables.model import Table
-from confman_tui.presentation.tables.result_notes import comparison_line, generator_bound_line, generator_limit_note
-from confman_tui.presentation.tables.run_tables import live_operations_table, operations_table
 from confman_tui.results.formatting import count, format_target_rate, milliseconds
-from confman_tui.results.latencies import Latencies
-from confman_tui.results.model import ScenarioResult
-from confman_tui.results.timeline.run_timeline import incidents_of
+from confman_tui.results.timeline.run_timeline import generator_bound_text
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.election_card import card_lines
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.screens.dialog import Box
-from confman_tui.tui.screens.findings import evidence_blocks
-from confman_tui.tui.screens.result_dialog import Block, ResultDialog, overview_block, text_block
+from confman_tui.tui.screens.result_dialog import (
+    Block,
+    ResultDialog,
+    caveats_block,
+    head_block,
+    sections_in,
+    text_block,
+)
 from confman_tui.tui.state.rows import Row
+
+MAX_ELECTION_CARDS = 20
+"""Only the latest elections get a card; the report has all."""
 
 
 class DetailsDialog(ResultDialog):
@@ -59,60 +60,49 @@ class DetailsDialog(ResultDialog):
         return self._row.requests, self._row.result, self._row.thresholds
 
     def update_content(self) -> None:
-        result, bound = self._row.result, self._row.generator_bound
-        if result is not None:
-            overview = self._overview(result)
-            self.write("verdict", overview_block(overview), *evidence_blocks(overview.findings))
-        else:
-            limit = generator_bound_line(self._row.scenario.name, bound) if bound is not None else ""
-            self.write("verdict", text_block((limit, "warn")))
-        left, right = self.columns()
-        self.write("figures", *left)
-        self.write("rest", *right)
-        self.draw([histogram_graph([Latencies.decode(result.outcome.histogram, "bar")])] if result else [])
-
-    def _overview(self, result: ScenarioResult) -> Overview:
-        return overview_with_member_names(scenarios_overview([result]), self._names)
-
-    def columns(self) -> tuple[list[Block], list[Block]]:
-        """Return the tables and text blocks of the dialog's (left, right) columns."""
-        row, result, name = self._row, self._row.result, partial(name_of, names=self._names)
-        thresholds = tables.thresholds_table([("", one) for one in row.thresholds])
+        result = self._row.result
         if result is None:
-            used = GeneratorUseTotals()
-            if row.last_sample is not None:
-                used.add(row.last_sample, row.generator_sample)
-            generator = tables.resource_usage_table(used.summary(), name, "Generator, last second")
-            generator = replace(generator, heading=(), rows=[one[:2] for one in generator.rows])
-            failed = tables.failures_table(row.failures_by_cause, row.error_texts, row.requests)
-            operations = live_operations_table(
-                row.last_sample if row.scenario.workload.keys or row.scenario.workload.name else None
-            )
-            return [_live_counts_table(row), operations, thresholds, generator], [
-                failed,
-                tables.requests_per_node_table(row.requests_per_node, name),
-                tables.requests_per_member_table(row.requests_per_member),
-            ]
-        outcome = result.outcome
-        left: list[Block] = [tables.repeat_statistics_table(result), operations_table(result), thresholds]
-        left += [
-            tables.latency_table(result),
-            tables.run_overview_table(result),
-            tables.warmup_comparison_table(result),
-        ]
-        left += [text_block((comparison_line(result), "plain")), tables.verification_table(result.verification, name)]
-        return left, [
-            # the durability check has a table of its own
-            checks_table([one for one in self._overview(result).findings if one.check != DURABILITY]),
-            tables.failures_table(outcome.failures_by_cause, outcome.error_texts, outcome.requests),
-            tables.node_requests_table(result, name),
-            tables.member_requests_table(result),
-            incidents_table(incidents_of(result, name), outcome.started),
-            *(partial(card_lines, election, self._names) for election in result.elections),
-            tables.resource_usage_table(result.generator, name),
-            text_block((generator_limit_note(result), "plain")),
-            Table.of_pairs("Files", *(("", file) for file in result.files), notes=result.remarks),
-        ]
+            self._show_run_so_far()
+            return
+        self.show_page(scenarios_page([replace(result, node_names=result.node_names or self._names)]))
+
+    def show_page(self, page: ResultPage) -> None:
+        """Show the head and the wide tables across the dialog, and the others in two columns."""
+        self.write("verdict", head_block(page), *(one for one in sections_in(page, "wide") if one.brief))
+        columns = sections_in(page, "column")
+        middle = (len(columns) + 1) // 2
+        cards = [partial(card_lines, election, self._names) for election in page.elections[-MAX_ELECTION_CARDS:]]
+        self.write("figures", *columns[:middle])
+        self.write("rest", page.events, *cards, *columns[middle:], *self.last_blocks(), caveats_block(page))
+        self.draw(page.graphs[-1:])
+
+    def last_blocks(self) -> list[Block]:
+        """Return further tables for the end of the dialog. None by default; a saved run's dialog has its set-up."""
+        return []
+
+    def _show_run_so_far(self) -> None:
+        row, name = self._row, partial(name_of, names=self._names)
+        bound = row.generator_bound
+        self.write("verdict", text_block((generator_bound_text(bound) if bound is not None else "", "warn")))
+        used = GeneratorUseTotals()
+        if row.last_sample is not None:
+            used.add(row.last_sample, row.generator_sample)
+        generator = tables.resource_usage_table(used.summary(), name, "Generator, last second")
+        has_operations = row.scenario.workload.keys or row.scenario.workload.name
+        self.write(
+            "figures",
+            _live_counts_table(row),
+            tables.live_operations_table(row.last_sample if has_operations else None),
+            tables.thresholds_table([("", one) for one in row.thresholds]),
+            replace(generator, heading=(), rows=[one[:2] for one in generator.rows]),
+        )
+        self.write(
+            "rest",
+            tables.failures_table(row.failures_by_cause, row.error_texts, row.requests),
+            tables.requests_per_node_table(row.requests_per_node, name),
+            tables.requests_per_member_table(row.requests_per_member),
+        )
+        self.draw([])
 
 
 def _live_counts_table(row: Row) -> Table:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from itertools import chain, repeat
 from typing import ClassVar, get_args
 
@@ -12,20 +12,18 @@ from textual.events import Resize
 from textual.widgets import Static
 
 from confman_tui.presentation.graphs.model import Graph
-from confman_tui.presentation.overview.building import Overview
-from confman_tui.presentation.overview.layout import overview_lines
-from confman_tui.presentation.tables.model import Table, Tone
+from confman_tui.presentation.page import Remark, ResultPage, Section, Table, Tone
+from confman_tui.presentation.renderers import text
+from confman_tui.presentation.tables.terminal import StyledLine
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.screens.dialog import Box, Dialog
-from confman_tui.tui.text import clean, wrap
 from confman_tui.tui.widgets.graphs.graph import ResultGraph
 
 SIDE_BY_SIDE_WIDTH, LOW_HEIGHT = 104, 32
 """From this terminal width on, the dialog has two columns; below this terminal height, graphs get fewer rows."""
-_MAX_WRAPPED_LINES = 12
 
-Block = Table | Callable[[int, ThemeStyles], list[Content]]
+Block = Table | Section | Callable[[int, ThemeStyles], list[Content]]
 """A table, or a function that renders lines for a width."""
 
 
@@ -55,17 +53,17 @@ class ResultDialog(Dialog[None]):
         self.call_after_refresh(self._update_if_changed)
 
     def _update_if_changed(self) -> None:
-        stamp = (self.content_version(), [text.size.width for text in self.query(Static)])
+        stamp = (self.content_version(), [place.size.width for place in self.query(Static)])
         if stamp != self._last_drawn_inputs and self.is_attached:
             self._last_drawn_inputs = stamp
             self.update_content()
 
     def write(self, id: str, *blocks: Block) -> None:
         """Show the blocks below one another in the `Static` with this id."""
-        text, look = self.query_one(f"#{id}", Static), self.look
-        width = text.content_size.width or 60
-        parts = [list(table_lines(one, width, look)) if isinstance(one, Table) else one(width, look) for one in blocks]
-        text.update(Content("\n\n").join(Content("\n").join(lines) for lines in parts if lines))
+        place, look = self.query_one(f"#{id}", Static), self.look
+        width = place.content_size.width or 60
+        parts = [one(width, look) if callable(one) else table_lines(one, width, look) for one in blocks]
+        place.update(Content("\n\n").join(Content("\n").join(lines) for lines in parts if lines))
 
     def draw(self, graphs: Sequence[Graph | None]) -> None:
         """Show the graphs in the ``graphs`` container, skipping None."""
@@ -79,35 +77,41 @@ class ResultDialog(Dialog[None]):
 
 def text_block(*sentences: tuple[str, Tone], title: str = "") -> Table:
     """Return (sentence, tone) pairs as a table without headings."""
-    return Table.of_pairs(title, *(("", text, tone) for text, tone in sentences))
+    return Table.of_pairs(title, *(("", sentence, tone) for sentence, tone in sentences))
 
 
-def overview_block(overview: Overview) -> Block:
-    """Return the verdict, tiles and warnings that every result starts with."""
+def head_block(page: ResultPage) -> Block:
+    """Return what every result starts with: the verdict, the tiles, and the warnings and notes with their evidence."""
 
     def lines(width: int, look: ThemeStyles) -> list[Content]:
-        styles = {"dim": look.dim, "strong": look.strong, "title": f"bold {look.accent}"}
-        styles |= {tone: look.tone(tone) for tone in get_args(Tone)}
+        problems = [line for one in page.file_problems for line in text.paragraph(one, width, "warn", "▲ ")]
+        intro = [line for sentence in page.intro for line in text.paragraph(sentence, width, hang="  ")]
+        remarks = remarks_block(page.remarks)(width, look)
         return [
-            Content.assemble(*((text, styles[style]) for text, style in line))
-            for line in overview_lines(overview, width)
+            *_contents([*problems, *text.head_lines(page.head, width), *intro], look),
+            *([Content(), *remarks] if remarks else ()),
         ]
 
     return lines
 
 
-def table_lines(table: Table, width: int, look: ThemeStyles) -> Iterator[Content]:
-    styles = chain(map(look.tone, table.tones), repeat(look.text))
-    if table and table.title:
-        yield Content.assemble((clean(table.title), f"bold {look.accent}"))
-    if table.heading:
-        yield from map(Content.assemble, zip(table.lines(width), chain([look.dim], styles), strict=False))
-    else:
-        longest = max(0.6 * width, width - 1 - max((len(row[1]) for row in table.rows), default=0))
-        left = max((len(row[0]) + 2 for row in table.rows if 0 < len(row[0]) < longest), default=0)
-        for (name, value), style in zip(table.rows, styles, strict=False):
-            name, value, at = (name, value, left) if len(name) < longest else ("", f"{name}: {value}", 0)
-            for number, part in enumerate(wrap(clean(value), width - at, _MAX_WRAPPED_LINES)):
-                yield Content.assemble((("" if number else name).ljust(at), look.dim), (part, style))
-    for note in table.notes:
-        yield from (Content.assemble((part, look.dim)) for part in wrap(clean(note), width, _MAX_WRAPPED_LINES))
+def remarks_block(remarks: Sequence[Remark]) -> Callable[[int, ThemeStyles], list[Content]]:
+    return lambda width, look: _contents(text.remark_lines(remarks, width), look)
+
+
+def sections_in(page: ResultPage, place: str) -> list[Section]:
+    return [section for section in page.sections if section.place == place]
+
+
+def caveats_block(page: ResultPage) -> Table:
+    return Table("", (), (), (*page.caveats, " · ".join(page.footer)))
+
+
+def table_lines(table: Table | Section, width: int, look: ThemeStyles) -> list[Content]:
+    return _contents(text.section_lines(table if isinstance(table, Section) else Section(table), width), look)
+
+
+def _contents(lines: Iterable[StyledLine], look: ThemeStyles) -> list[Content]:
+    styles = {"dim": look.dim, "strong": look.strong, "title": f"bold {look.accent}"}
+    styles |= {tone: look.tone(tone) for tone in get_args(Tone)}
+    return [Content.assemble(*((part, styles[style]) for part, style in line)) for line in lines]

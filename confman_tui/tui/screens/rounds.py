@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from functools import partial
 from typing import ClassVar
 
@@ -10,19 +11,14 @@ from textual.binding import Binding, BindingType
 from textual.containers import Container
 from textual.widgets import Static
 
-from confman_tui.checks.durability.finding import CHECK as DURABILITY
+from confman_tui.presentation.building.runs import drill_page
 from confman_tui.presentation.graphs.of_rounds import round_graphs
-from confman_tui.presentation.overview.building import drill_overview
-from confman_tui.presentation.overview.member_names import overview_with_member_names
-from confman_tui.presentation.overview.warning_lines import checks_table
 from confman_tui.presentation.tables.drill_table import recovery_table, rounds_table
-from confman_tui.presentation.tables.run_tables import thresholds_table, verification_table
+from confman_tui.results.node_names import NodeNames
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.election_card import bars_on_common_scale
-from confman_tui.tui.node_names import name_of
 from confman_tui.tui.screens.dialog import Box
-from confman_tui.tui.screens.findings import evidence_blocks
-from confman_tui.tui.screens.result_dialog import ResultDialog, overview_block, text_block
+from confman_tui.tui.screens.result_dialog import ResultDialog, caveats_block, head_block, sections_in, text_block
 from confman_tui.tui.state.ui_state import UiState
 
 MAX_ROUND_GRAPHS = 10
@@ -48,27 +44,19 @@ class RoundsDialog(ResultDialog):
         return len(self._state.drill_rounds), self._state.drill_ended
 
     def update_content(self) -> None:
-        done, ended, name = self._state.drill_rounds, self._state.drill_ended, partial(name_of, names=self._state.names)
+        state, load = self._state, self._state.drill_row.result
+        done, names = state.drill_rounds, NodeNames(state.names)
         if any(one.rolling for one in done):
             self.query_one(Box).border_title = "rolling restart"
-        if ended is None:
-            self.write("verdict", text_block((f"{len(done)} of {done[-1].total if done else 0} rounds done", "plain")))
-        else:
-            overview = overview_with_member_names(
-                drill_overview(ended, self._state.drill_row.result), self._state.names
-            )
-            self.write("verdict", overview_block(overview))
-            # the durability check has a table of its own
-            others = [one for one in overview.findings if one.check != DURABILITY]
-            self.write(
-                "rest",
-                thresholds_table([("", one) for one in ended.thresholds if not one.failed]),
-                checks_table(others),
-                *evidence_blocks(overview.findings),
-                verification_table(ended.verification, name),
-            )
         conclusive = [(str(one.number), one.election) for one in done if one.judged and one.election is not None]
-        self.write(
-            "rounds", rounds_table(done, name), recovery_table(done, name), partial(bars_on_common_scale, conclusive)
-        )
+        bars = partial(bars_on_common_scale, conclusive)
+        if state.drill_ended is None:
+            self.write("verdict", text_block((f"{len(done)} of {done[-1].total if done else 0} rounds done", "plain")))
+            self.write("rounds", rounds_table(done, names), recovery_table(done, names), bars)
+            self.write("rest")
+        else:
+            page = drill_page(state.drill_ended, load and replace(load, node_names=load.node_names or state.names))
+            self.write("verdict", head_block(page))
+            self.write("rounds", *sections_in(page, "wide"), bars)
+            self.write("rest", *sections_in(page, "column"), caveats_block(page))
         self.draw(round_graphs(done[-MAX_ROUND_GRAPHS:]))

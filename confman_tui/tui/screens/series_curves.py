@@ -10,20 +10,13 @@ from textual.containers import Container
 from textual.content import Content
 from textual.widgets import Static
 
-from confman_tui.presentation.graphs.of_series import series_graphs
-from confman_tui.presentation.overview.building import series_overview
-from confman_tui.presentation.tables.model import Table
-from confman_tui.presentation.tables.series_table import (
-    insignificant_change_lines,
-    metrics_by_step_table,
-    series_headline_texts,
-)
+from confman_tui.presentation.building.runs import series_page
 from confman_tui.results.formatting import milliseconds
 from confman_tui.session.events import Phase
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.keys.table import shown_key
 from confman_tui.tui.screens.dialog import Box
-from confman_tui.tui.screens.result_dialog import ResultDialog, overview_block, text_block
+from confman_tui.tui.screens.result_dialog import ResultDialog, caveats_block, head_block, text_block
 from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.text import clean
 
@@ -69,7 +62,7 @@ class SeriesDialog(ResultDialog):
         if series is None:
             return
         self.query_one(Box).border_title = Content(clean(series.title))
-        done, wanted = len(series.points), len(series.wanted)
+        page, done, wanted = series_page(series), len(series.points), len(series.wanted)
         if (found := series.capacity) is not None and self._state.searching_capacity:
             so_far = f"{found.rps:,} {found.unit} sustained so far" if found.rps else "looking for the highest rate"
             self.write(
@@ -77,12 +70,10 @@ class SeriesDialog(ResultDialog):
                 text_block((f"{so_far} at {found.objective}", "plain"), (self._capacity_trial_status(), "warn")),
             )
         elif found is None and done < wanted and not series.stopped_early:
-            so_far = "; ".join(series_headline_texts(series))
-            self.write("verdict", text_block((so_far, "plain"), (f"{done} of {wanted} steps done", "warn")))
+            self.write("verdict", text_block((page.head.subject, "plain"), (f"{done} of {wanted} steps done", "warn")))
         elif found is not None and not series.points:
             self.write("verdict", text_block((found.cut_short, "warn")))
         else:
-            self.write("verdict", overview_block(series_overview(series)))
-        self.draw(series_graphs(series))
-        notes = Table("", (), (), (*insignificant_change_lines(series), *series.files))
-        self.write("rest", *(metrics_by_step_table(series, name) for name in series.scenarios), notes)
+            self.write("verdict", head_block(page))
+        self.draw(page.graphs)
+        self.write("rest", *page.sections, caveats_block(page))

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 
 from confman_tui.cluster.elections import Election, Fault
 from confman_tui.cluster.states import FactKind
-from confman_tui.presentation.overview.member_names import with_member_names
+from confman_tui.results.node_names import NodeNames
 from confman_tui.results.timeline import run_timeline
 from confman_tui.session import event_text
 from confman_tui.session.event_text import EventLine
@@ -178,7 +178,7 @@ def log_line_for(
         return None
     way_out = "; 'remove leftovers' deletes them" if isinstance(event, LeftoversFound) else ""
     fact = event if isinstance(event, FactObserved) else None
-    text = clean(with_member_names(line.text, names)) + way_out
+    text = clean(NodeNames(names).resolve(line.text)) + way_out
     return LogLine(
         line.at,
         line.glyph,

@@ -14,6 +14,7 @@ from confman_tui.cluster.watch_summary import WatchSummary
 from confman_tui.core.errors import EXIT_NO_CLUSTER
 from confman_tui.load.metrics.saturation import GeneratorBound, GeneratorSample
 from confman_tui.load.run_model import SecondSample
+from confman_tui.presentation.building.runs import EndedRun
 from confman_tui.results.model import DrillEnded, DrillRound, RunSeries, ScenarioResult, ThresholdResult
 from confman_tui.session.events import (
     ConfigurationChanged,
@@ -117,7 +118,8 @@ class UiState:
     drill_rounds: tuple[DrillRound, ...] = ()
     drill_ended: DrillEnded | None = None
     """The last drill's verdict; None while one runs."""
-    results_by_name: dict[str, ScenarioResult | DrillEnded | RunSeries] = field(default_factory=dict)
+    ended_runs: tuple[EndedRun, ...] = ()
+    """Everything that the session has run, in order, for the summary on quitting."""
     batch: Batch = field(default_factory=Batch)
     last_result: ScenarioResult | None = None
     """The last run's result, until something new runs."""

@@ -8,6 +8,7 @@ from dataclasses import replace
 from confman_tui.history.write_verdict import BrokenKey
 from confman_tui.results.late_phantoms import result_with_phantoms
 from confman_tui.results.model import RunSeries, ScenarioResult
+from confman_tui.results.statistics.repeats import repetitions_of
 from confman_tui.session.events import (
     ClusterChanged,
     ConfigurationChanged,
@@ -64,9 +65,19 @@ def _mark_rows_queued(state: UiState, names: Sequence[str]) -> None:
             row.status = RowStatus.QUEUED
 
 
-def store_result(state: UiState, name: str, result: ScenarioResult | DrillEnded | RunSeries) -> None:
-    state.results_by_name.pop(name, None)
-    state.results_by_name[name] = result
+def store_result(state: UiState, result: ScenarioResult | DrillEnded | RunSeries) -> None:
+    """Add a result to the session's runs, in the place of those that it includes: earlier repeats, a series' steps, or
+    a drill's load."""
+    runs = result.results if isinstance(result, RunSeries) else [result] if isinstance(result, ScenarioResult) else []
+    included = {repeat.started for run in runs for repeat in repetitions_of(run)}
+    load = state.drill_row.result if isinstance(result, DrillEnded) else None
+    if not (isinstance(result, ScenarioResult) and result.catalogue_name == DRILL_SCENARIO.name):
+        kept = (
+            one
+            for one in state.ended_runs
+            if not (isinstance(one[0], ScenarioResult) and one[0].outcome.started in included)
+        )
+        state.ended_runs = (*kept, (result, load))
 
 
 def _unmark_queued_rows(state: UiState, names: Sequence[str]) -> None:
@@ -144,9 +155,7 @@ def _apply_reading(state: UiState, event: Event) -> bool:
 
 def _end_series(state: UiState, series: RunSeries) -> None:
     state.series = series
-    for name in series.scenarios:
-        state.results_by_name.pop(name, None)  # its last step
-    store_result(state, series.title, series)
+    store_result(state, series)
     # the last trial of a search is usually one that failed
     if series.capacity is not None and (at := series.capacity.best_trial_index) is not None:
         best = series.points[at].results[0]
@@ -182,7 +191,7 @@ def _apply_event(state: UiState, event: Event) -> None:
             state.drill_rounds, state.drill_ended = (*before, ended), None
         case DrillEnded():
             state.drill_rounds, state.drill_ended = event.rounds, event
-            store_result(state, DRILL_SCENARIO.name, event)
+            store_result(state, event)
         case SeriesStepEnded(series):
             state.series = series
         case SeriesEnded(series):
@@ -199,12 +208,11 @@ def _add_late_writes(state: UiState, name: str, keys: Sequence[BrokenKey]) -> No
     state.batch = replace(state.batch, results=together)
     for row in state.shown_rows:
         if row.result is not None and row.result.name == name:
-            result = result_with_phantoms(row.result, keys)
+            before, result = row.result, result_with_phantoms(row.result, keys)
             row.end(result)
             if state.last_result is not None and state.last_result.name == name:
                 state.last_result, state.thresholds = result, row.thresholds
-            if result.catalogue_name in state.results_by_name and name != DRILL_SCENARIO.name:
-                store_result(state, result.catalogue_name, result)
+            state.ended_runs = tuple((result if one is before else one, load) for one, load in state.ended_runs)
 
 
 def _start_run(state: UiState, event: ScenarioStarted) -> None:
@@ -254,7 +262,7 @@ def _apply_run_event(state: UiState, event: Event) -> None:
             state.generator_bound = None
             state.last_result, state.thresholds = result, result.thresholds
             state.batch = state.batch.with_result(result)
-            store_result(state, result.catalogue_name, result)
+            store_result(state, result)
             if (row := state.row(result.catalogue_name)) is not None:
                 row.end(result)
 

@@ -39,7 +39,7 @@ _SPARKLINE_GLYPHS = "▁▂▃▄▅▆▇█"
 DURATIONS_WINDOW_S = 4.0
 """Heartbeat and fsync times are taken from the metrics scrapes of this many seconds up to the latest one."""
 EVENT_COUNTS_WINDOW_S = 60.0
-"""A card counts the node's campaigns, pre-votes and slow applies over this many recent seconds."""
+"""A card counts the node's campaigns and pre-votes over this many recent seconds."""
 MAX_SCRAPE_AGE_S = 15.0
 """A card's metrics line is hidden after this long without a successful metrics scrape."""
 
@@ -326,8 +326,8 @@ def metrics_line(history: MetricsHistory, node: str, now: float, width: int, loo
     if minute is not None:
         parts.append(Part(_count_text(minute.to_candidate, "campaign", "campaigns"), look.warn, 1))
         parts.append(Part(_count_text(minute.pre_votes, "pre-vote", "pre-votes"), look.text, 4))
-        parts.append(Part(_count_text(minute.slow_applies, "slow apply", "slow applies"), look.warn, 2))
         parts.append(Part("log compaction" if minute.deleted_bytes else "", look.dim, 3))
+    parts.append(Part(_count_text(history.slow_applies[node], "slow apply", "slow applies"), look.warn, 2))
     return fit_line(width, parts, gap=" · ") if any(part.text for part in parts) else None
 
 

@@ -2,21 +2,32 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+from operator import is_
 
 from textual.content import Content
 
 from confman_tui.core.errors import EXIT_OK, ExitReason, Reason
-from confman_tui.presentation.headline import overall_verdict, verdict_prefix
-from confman_tui.results.headline_metric import HeadlineTopic
-from confman_tui.results.verdict import State
-from confman_tui.tui import verdict
+from confman_tui.presentation.building.headline import headline_of, scenarios_headline
+from confman_tui.presentation.page import Headline
+from confman_tui.results.model import ScenarioResult
 from confman_tui.tui.charts.axis import format_clock
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.ui_state import UiState
-from confman_tui.tui.text import Part, clean, fit_line
+from confman_tui.tui.text import Part, fit_line
+from confman_tui.tui.verdict import verdict_parts
 from confman_tui.tui.widgets.lines import FrameLines
+
+_last_built: list[tuple[Sequence[object], Headline]] = []
+
+
+def _headline(build: Callable[[], Headline], *sources: object) -> Headline:
+    """Return what ``build`` makes of the ``sources``. It is built only if they have changed, not for each frame."""
+    if not any(len(known) == len(sources) and all(map(is_, known, sources)) for known, _ in _last_built):
+        _last_built[:] = [(sources, build())]
+    return _last_built[0][1]
 
 
 def batch_parts(state: UiState, look: ThemeStyles) -> list[Part]:
@@ -25,26 +36,18 @@ def batch_parts(state: UiState, look: ThemeStyles) -> list[Part]:
     if not (batch.finished and batch.results):
         return []
     whole = batch.ended_count == len(batch.names)
-    found, names, metrics = overall_verdict(
-        batch.results, () if whole else [ExitReason(EXIT_OK, "", Reason.STOPPED_EARLY)]
-    )
+    outside = () if whole else [ExitReason(EXIT_OK, "", Reason.STOPPED_EARLY)]
+    head = _headline(lambda: scenarios_headline(batch.results, outside), *batch.results, whole)
     count = f"all {batch.ended_count}" if whole else f"{batch.ended_count} of {len(batch.names)}"
-    head = f"{verdict.verdict_glyph(found)} {count} scenarios" + (":" if found.state is not State.PASSED else "")
-    warned = found.state is State.PASSED_WITH_WARNINGS and whole
-    short = f"{head} {'passed (warnings)' if warned else verdict_prefix(found)}"
-    parts = [
-        Part(
-            clean(f"{head} {verdict_prefix(found, names)}"),
-            verdict.verdict_style(found, look),
-            0,
-            short,
-            HeadlineTopic.OTHER,
-        )
-    ]
-    for one in metrics:
-        rank = HeadlineTopic.LOST_WRITES if one.topic is HeadlineTopic.DOWNTIME else one.topic
-        parts.append(Part(clean(one.text), look.text, rank, clean(one.short), HeadlineTopic.OTHER + 1))
-    return parts
+    # a headline of several starts with their number
+    head = replace(head, phrases=head.phrases[len(batch.results) > 1 :])
+    return verdict_parts(head, f"{count} scenarios" + ":" * bool(head.badge.reason), look)
+
+
+def result_parts(state: UiState, result: ScenarioResult, look: ThemeStyles) -> list[Part]:
+    """Return the text parts with the verdict and metrics of a run, or of the drill whose load it was."""
+    drill = state.last_drill
+    return verdict_parts(_headline(lambda: headline_of(drill or result, result), drill, result), result.name, look)
 
 
 class LastRun(FrameLines):
@@ -56,13 +59,17 @@ class LastRun(FrameLines):
             return ()
         if together := batch_parts(state, look):
             return (fit_line(width, together, gap=" · "),)
-        parts = verdict.verdict_parts(state.last_drill or state.last_result, state.last_result.name, look)
-        series = state.series
-        if series is not None and series.capacity is not None and series.points:
-            is_last = series.points[-1].results[0].outcome.started == state.last_result.outcome.started
-            parts = (
-                verdict.verdict_parts(series, "capacity", look) if is_last and not state.searching_capacity else parts
-            )
+        series, last = state.series, state.last_result
+        ends_search = series is not None and series.capacity is not None and not state.searching_capacity
+        if (
+            series is not None
+            and ends_search
+            and series.points
+            and series.results[-1].outcome.started == last.outcome.started
+        ):
+            parts = verdict_parts(_headline(lambda: headline_of(series), series), "capacity", look)
+        else:
+            parts = result_parts(state, last, look)
         span = state.last_run_span
         when = [Part(f"{format_clock(span[0])} to {format_clock(span[1])}", look.dim, 99)] if span is not None else []
         return (fit_line(width, parts, when, gap=" · "),)

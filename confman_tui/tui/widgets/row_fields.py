@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
+from confman_tui.presentation.building.headline import badge_of
 from confman_tui.results.model import Change, ScenarioResult
 from confman_tui.session.events import Phase
 from confman_tui.tui import numbers
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.rows import Row, RowStatus
-from confman_tui.tui.verdict import verdict_glyph
 
 MAX_SHOWN_PERCENT = 999
 """A change above this percentage is shown as ``>+999 %``."""
@@ -55,7 +55,7 @@ def row_fields(frame: Frame, row: Row) -> dict[str, str]:
             fields["max"] = numbers.milliseconds(row.max_latency_us)
     elif row.result is not None and row.verdict is not None:
         result, outcome = row.result, row.result.outcome
-        fields["time"] = f"{verdict_glyph(row.verdict)} {result.duration_s:.1f} s"
+        fields["time"] = f"{badge_of(row.verdict).glyph} {result.duration_s:.1f} s"
         fields["keys"] = numbers.count(result.entries_before)
         fields["failed"] = numbers.count(outcome.failures)
         fields["req/s"] = numbers.rate(outcome.rps)

@@ -6,15 +6,16 @@ from collections.abc import Mapping, Sequence
 
 from textual.content import Content
 
+from confman_tui.presentation.building.headline import badge_of
 from confman_tui.session.events import Phase
-from confman_tui.tui import verdict
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.numbers import counted
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.rows import Row, RowStatus
 from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.text import Part, fit_line, wrap_pieces
-from confman_tui.tui.widgets.last_run import batch_parts
+from confman_tui.tui.verdict import verdict_style
+from confman_tui.tui.widgets.last_run import batch_parts, result_parts
 from confman_tui.tui.widgets.lines import FrameLines
 from confman_tui.tui.widgets.row_fields import change_style, row_fields, shown_users, throughput_change_of
 from confman_tui.tui.widgets.scenario_menu import other_run_menu_entries
@@ -45,7 +46,7 @@ class RunningRow(FrameLines):
         style = f"bold {look.accent}" if running else look.text
         marked = f"{'▸' if running else ' '} {row.scenario.name}"
         users = counted(shown_users(row), "user")
-        time_style = look.text if row.verdict is None else verdict.verdict_style(row.verdict, look)
+        time_style = look.text if row.verdict is None else verdict_style(badge_of(row.verdict), look)
         head = [Part(marked, style), Part(fields["time"], time_style, 1), Part(users, look.dim, 3)]
         if rate := fields.get("rate"):
             head.append(Part(f"at {rate}", look.text, 2, rate))
@@ -55,9 +56,8 @@ class RunningRow(FrameLines):
             text = f"{fields['requests']} requests; results follow after verification"
             return (fit_line(width, head, right), fit_line(width, [Part(" "), Part(text, look.dim)], gap=""))[:height]
         if row.result is not None:
-            ended = frame.state.last_drill or row.result
             summary = fit_line(
-                width, batch_parts(frame.state, look) or verdict.verdict_parts(ended, row.result.name, look), gap=" · "
+                width, batch_parts(frame.state, look) or result_parts(frame.state, row.result, look), gap=" · "
             )
             return (summary, fit_line(width, [*head[1:], *metrics, Part("ms", look.dim, 5)], right))[:height]
         if not metrics:

@@ -13,6 +13,7 @@ from textual.content import Content
 from textual.events import Click
 from textual.message import Message
 
+from confman_tui.presentation.building.headline import badge_of
 from confman_tui.results.verdict import label_of
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.keys.table import shown_key
@@ -233,7 +234,7 @@ class ScenarioTable(FrameLines, can_focus=True):
         if (change := throughput_change_of(row.result)) is not None:
             styles["change"] = change_style(change, look)
         if row.verdict is not None and row.verdict.reasons:
-            styles["time"] = verdict_style(row.verdict, look)
+            styles["time"] = verdict_style(badge_of(row.verdict), look)
         content = _table_line(values, columns, f"bold {look.accent}", base, self._gap, tuple(styles.items()))
         if at_cursor and self.has_focus:
             content = content.pad_right(max(0, width - content.cell_length)).stylize("reverse")

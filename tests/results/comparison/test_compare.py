@@ -12,11 +12,12 @@ from confman_tui.history.write_verdict import Verification
 from confman_tui.load.metrics.histogram import LatencyCounts, encode
 from confman_tui.results.comparison.compare import compare_runs
 from confman_tui.results.comparison.model import ComparisonVerdict, NotComparableError
-from confman_tui.results.comparison.text import comparison_text, summary_line
+from confman_tui.results.comparison.text import summary_line
 from confman_tui.results.manifest import ClusterInfo, MonitoringInfo
 from confman_tui.results.statistics.repeats import merge_repeats
 from confman_tui.storage.runs.run_store import StoredRun
 from tests.support.compared_runs import MACHINE, figures_of, in_turn, keep, keep_drill, rounds_of
+from tests.support.pages import comparison_text
 from tests.support.result_samples import NODES, START, election, outcome
 
 

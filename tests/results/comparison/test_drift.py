@@ -10,11 +10,11 @@ from confman_tui.results.comparison.compare import compare_runs
 from confman_tui.results.comparison.drift import compare_samples, independent_samples
 from confman_tui.results.comparison.metrics import METRICS, THROUGHPUT, Sample, compare_metrics
 from confman_tui.results.comparison.model import NotComparableError
-from confman_tui.results.comparison.text import comparison_text
 from confman_tui.results.model import RateChange, RunFault
 from confman_tui.settings.fault_kinds import FaultKind
 from tests.support.compared_runs import figures_of, keep
 from tests.support.experiments import DRIFT
+from tests.support.pages import comparison_text
 from tests.support.result_samples import NODES, START
 
 

@@ -11,12 +11,12 @@ from hypothesis import strategies as st
 
 from confman_tui.history.write_verdict import Breach, BrokenKey, UnreadNode, Verification
 from confman_tui.load.run_model import Cause
-from confman_tui.presentation.tables.results_table import results_table
 from confman_tui.results.findings import findings_of
 from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.files.scenario_json import scenario_document
 from confman_tui.storage.files.summary import json_document, read_summary, save_result
 from tests.support import result_samples
+from tests.support.pages import in_pipe
 
 _ASKED = (
     *("name", "users", "duration_s", "entries_before", "requests", "failures", "failures_by_cause", "rps"),
@@ -169,7 +169,7 @@ def test_any_damage_is_either_refused_or_harmless(tmp_path, data):
         said = str(error)
     else:
         said = str(path)
-        table = results_table([loaded])
+        table = in_pipe(loaded)
         assert all(line.isprintable() and len(line) <= 100 for line in table.splitlines()), table
         json.dumps(json_document(result_samples.CLUSTER, "small", [loaded]), allow_nan=False)
     assert str(path) in said
@@ -187,4 +187,4 @@ def test_an_invalid_run_is_called_so_everywhere_and_after_reading_it_back(tmp_pa
     (summary,) = tmp_path.glob("*_summary.json")
     back = read_summary(summary)[0]
     assert back.outcome.invalid == why
-    assert note in results_table([back])
+    assert note in in_pipe(back)

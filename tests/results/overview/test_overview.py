@@ -5,14 +5,14 @@ import re
 from dataclasses import replace
 
 import pytest
+from confman_tui.presentation.overview.building import drill_overview, scenarios_overview
+from confman_tui.presentation.overview.layout import overview_lines
+from confman_tui.presentation.overview.terminal_summary import drill_on_terminal, runs_on_terminal
 
 from confman_tui.checks.reads.availability import Basis, NodeAvailability
 from confman_tui.core.errors import EXIT_SAVE_FAILED, EXIT_UNAVAILABLE, ExitReason
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.load.metrics.saturation import GeneratorBound
-from confman_tui.presentation.overview.building import drill_overview, scenarios_overview
-from confman_tui.presentation.overview.layout import overview_lines
-from confman_tui.presentation.overview.terminal_summary import drill_on_terminal, runs_on_terminal
 from confman_tui.presentation.printed_summary import runs_summary
 from confman_tui.presentation.tables.terminal import PLAIN, Terminal, terminal_of
 from confman_tui.results.model import DrillEnded, DrillRound, ThresholdResult, ThresholdState, Unit

@@ -8,9 +8,9 @@ from pathlib import Path
 
 import pytest
 
+from confman_tui.presentation.commands.report_files import write_report
 from confman_tui.presentation.graphs.model import Axis
 from confman_tui.presentation.html.drawing import draw_lanes
-from confman_tui.presentation.reports.writing import write_report
 from confman_tui.storage.runs.run_store import RunStore
 from tests.support.chromium import chromium, program
 from tests.support.needed_programs import missing

@@ -11,7 +11,7 @@ import pytest
 from confman_tui.cli import main
 from confman_tui.core.errors import UsageError
 from confman_tui.presentation.commands.report import run_report
-from confman_tui.presentation.reports.writing import STEP_SUMMARY_VARIABLE, write_reports_for_own_runs
+from confman_tui.presentation.commands.report_files import STEP_SUMMARY_VARIABLE, write_reports_for_own_runs
 from confman_tui.results.model import ThresholdResult, ThresholdState, Unit
 from confman_tui.settings import resolve
 from confman_tui.settings.command_line import parse

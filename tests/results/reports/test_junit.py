@@ -7,9 +7,9 @@ import pytest
 
 from confman_tui.core.errors import EXIT_UNAVAILABLE, ExitReason
 from confman_tui.history.write_verdict import Breach, BrokenKey, Verification
-from confman_tui.presentation.reports.junit import render_junit
-from confman_tui.presentation.reports.model import RunData
+from confman_tui.presentation.renderers.junit import render_junit
 from confman_tui.results.model import DrillEnded, ThresholdResult, ThresholdState, Unit
+from confman_tui.storage.runs.run_data import RunData
 from tests.support.report_runs import HOSTILE
 from tests.support.result_samples import result, user_series
 

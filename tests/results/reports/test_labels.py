@@ -10,14 +10,13 @@ from confman_tui.checks.run_history import RunHistory
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.history.finding import Bar, Evidence, Finding, FindingStatus
 from confman_tui.history.log import OperationLog
+from confman_tui.presentation.building.conditions import cluster_text
+from confman_tui.presentation.building.saved import saved_page
 from confman_tui.presentation.html.rendering import render_html
 from confman_tui.presentation.html.svg import colour
 from confman_tui.presentation.html.time_charts import evidence_chart
-from confman_tui.presentation.reports.building import build_report
-from confman_tui.presentation.reports.conditions import cluster_text
-from confman_tui.presentation.reports.model import RunData
-from confman_tui.presentation.reports.writing import load_run_data
 from confman_tui.results.model import RunFault
+from confman_tui.storage.runs.run_data import RunData, load_run_data
 from tests.support.report_runs import keep
 from tests.support.result_samples import NODES
 
@@ -39,7 +38,7 @@ def test_the_top_graph_names_each_fault(tmp_path):
     data = load_run_data(keep(tmp_path, "one"))
     assert data.result is not None
     result = replace(data.result, faults=(RunFault(FaultKind.KILL, NODES[0], 20.0, "you"),))
-    page = render_html([build_report(replace(data, result=result))])
+    page = render_html([saved_page(replace(data, result=result))])
     assert "⚑ kill" in page[page.index("<h3>Throughput") : page.index("<h3>Latency</h3>")]
 
 

@@ -8,16 +8,15 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from confman_tui.cluster.elections import ElectionCause
-from confman_tui.presentation.reports.building import build_report
-from confman_tui.presentation.reports.markdown import MAX_BYTES, escape_markdown, render_markdown
-from confman_tui.presentation.reports.model import RunData
-from confman_tui.presentation.reports.writing import load_run_data
+from confman_tui.presentation.building.saved import saved_page
+from confman_tui.presentation.renderers.markdown import MAX_BYTES, escape_markdown, render_markdown
+from confman_tui.storage.runs.run_data import RunData, load_run_data
 from tests.support.report_runs import keep
 from tests.support.result_samples import election, result
 
 
 def test_a_run_in_short(tmp_path):
-    text = render_markdown([build_report(load_run_data(keep(tmp_path, "one", label="before the fix")))])
+    text = render_markdown([saved_page(load_run_data(keep(tmp_path, "one", label="before the fix")))])
     assert text.startswith("## write-10u (before the fix)\n\n**✅ passed: ")
     for words in ("| Write downtime | ⚠️ **2.34 s** |", "| p99 |", "### Elections", "### Writes, read", "req/s"):
         assert words in text
@@ -26,7 +25,7 @@ def test_a_run_in_short(tmp_path):
 
 def test_a_report_says_why_a_leader_was_replaced():
     late = election(fault=None, cause=ElectionCause.SPURIOUS, evidence="it answered all 12 polls")
-    text = render_markdown([build_report(RunData("one", result=replace(result(), elections=(late,))))])
+    text = render_markdown([saved_page(RunData("one", result=replace(result(), elections=(late,))))])
     assert "1 election (spurious)" in text
     assert "| spurious, 127.0.0.1:6100 | 127.0.0.1:6200 |" in text
     assert "spurious: it answered all 12 polls" in text
@@ -35,7 +34,7 @@ def test_a_report_says_why_a_leader_was_replaced():
 @pytest.mark.heavy
 def test_ten_thousand_elections_fit():
     many = replace(result(), elections=(election(),) * 10_000)
-    text = render_markdown([build_report(RunData(f"run-{number}", result=many)) for number in range(8)])
+    text = render_markdown([saved_page(RunData(f"run-{number}", result=many)) for number in range(8)])
     assert len(text.encode()) <= 64 * 1024 - 512 == MAX_BYTES
     assert "The first" in text
 
@@ -43,13 +42,13 @@ def test_ten_thousand_elections_fit():
 @pytest.mark.heavy
 def test_a_text_that_never_fits_is_cut_at_a_line():
     evil = replace(result(), note="<" * 390)
-    text = render_markdown([build_report(RunData(f"run-{number}", result=evil)) for number in range(200)])
+    text = render_markdown([saved_page(RunData(f"run-{number}", result=evil)) for number in range(200)])
     assert len(text.encode()) < 64 * 1024
     assert text.endswith("\n\nThe rest does not fit: `--format html` has it.\n")
 
 
 def test_the_texts_of_nodes_stay_texts(tmp_path):
-    text = render_markdown([build_report(load_run_data(keep(tmp_path, "one", hostile=True)))])
+    text = render_markdown([saved_page(load_run_data(keep(tmp_path, "one", hostile=True)))])
     assert "<script" not in text
     assert "<img" not in text
     assert "&#60;script&#62;" in text

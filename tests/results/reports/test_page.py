@@ -8,11 +8,10 @@ from html.parser import HTMLParser
 
 import pytest
 
+from confman_tui.presentation.building.saved import saved_page
 from confman_tui.presentation.html.rendering import render_html
-from confman_tui.presentation.reports.building import build_report
-from confman_tui.presentation.reports.model import RunData
-from confman_tui.presentation.reports.writing import load_run_data
 from confman_tui.results.model import SeriesKind, ThresholdResult, ThresholdState, Unit
+from confman_tui.storage.runs.run_data import RunData, load_run_data
 from tests.support.report_runs import keep
 from tests.support.result_samples import repeated, result, sweep, user_series
 
@@ -61,7 +60,7 @@ def parsed(page):
 
 @pytest.fixture(scope="module")
 def minute(tmp_path_factory):
-    return render_html([build_report(load_run_data(keep(tmp_path_factory.mktemp("minute"), "one")))])
+    return render_html([saved_page(load_run_data(keep(tmp_path_factory.mktemp("minute"), "one")))])
 
 
 def test_a_minute_is_small(minute):
@@ -95,7 +94,7 @@ def test_its_policy_allows_its_own_style_and_script_alone(minute):
 
 
 def test_the_texts_of_nodes_stay_texts(tmp_path):
-    page = render_html([build_report(load_run_data(keep(tmp_path, "one", hostile=True)))])
+    page = render_html([saved_page(load_run_data(keep(tmp_path, "one", hostile=True)))])
     assert "<script>alert" not in page
     assert "<img" not in page
     found = parsed(page)
@@ -111,7 +110,7 @@ def test_the_texts_of_nodes_stay_texts(tmp_path):
 def test_thresholds_stand_above_the_graphs_the_broken_first():
     held = ThresholdResult("write.p(99)<200ms", ThresholdState.PASSED, Unit.MICROSECONDS, 200_000, 110_400)
     broken = ThresholdResult("write.p(99)<50ms", ThresholdState.FAILED, Unit.MICROSECONDS, 50_000, 110_400)
-    page = render_html([build_report(RunData("one", result=result(thresholds=(held, broken))))])
+    page = render_html([saved_page(RunData("one", result=result(thresholds=(held, broken))))])
     assert "failed: threshold failed" in page
     assert "failed (threshold failed): " in page
     places = [page.index(words) for words in ("✖ write.p(99)&lt;50ms", "✔ write.p(99)&lt;200ms", "Caveats")]
@@ -119,7 +118,7 @@ def test_thresholds_stand_above_the_graphs_the_broken_first():
 
 
 def test_text_can_not_end_a_script_element():
-    found = parsed(render_html([build_report(RunData("one", result=result()))]))
+    found = parsed(render_html([saved_page(RunData("one", result=result()))]))
     assert "</" not in found.scripts[0]
     assert "</" not in found.styles[0]
 
@@ -137,7 +136,7 @@ def test_text_can_not_end_a_script_element():
     ids=lambda data: data.id,
 )
 def test_any_part_of_a_run_makes_a_page(data):
-    page = render_html([build_report(data)])
+    page = render_html([saved_page(data)])
     assert parsed(page).names <= ALLOWED
     assert data.id in page
     if data.series is not None and data.series.points:

@@ -7,13 +7,13 @@ import pytest
 
 from confman_tui.cluster.elections import WriteWindow
 from confman_tui.cluster.states import ClusterView, NodeState, NodeView
+from confman_tui.presentation.building.saved import saved_page
 from confman_tui.presentation.graphs.chart_data import MAX_ROWS_DRAWN, time_chart_data
 from confman_tui.presentation.html.time_charts import throughput_graph, time_charts
-from confman_tui.presentation.reports.building import build_report
-from confman_tui.presentation.reports.writing import load_run_data
 from confman_tui.results.timeline.cluster_events import ClusterChanged, ElectionMeasured, SlicedSecond, WindowClosed
 from confman_tui.results.timeline.run_timeline import RunTimeline
 from confman_tui.storage.files.timeline_rows import Timeline, read_timeline
+from confman_tui.storage.runs.run_data import load_run_data
 from confman_tui.storage.runs.run_store import RunStore
 from tests.support import screen_runs
 from tests.support.report_runs import the_election, timeline
@@ -147,7 +147,7 @@ def test_a_watch_has_lanes_and_no_graphs():
 def test_a_watch_names_members_and_their_trouble_lasts_to_its_end(tmp_path):
     screen_runs.keep_watch(tmp_path)
     store = RunStore(tmp_path)
-    report = build_report(load_run_data(store.find("latest")))
+    report = saved_page(load_run_data(store.find("latest")))
     found = lanes(report.time_chart_data)
     assert found["leader"] == [("n1", 0.0, 30.0)]
     assert found["n3"] == [("follower", 0.0, 10.0), ("down", 10.0, 30.0)]

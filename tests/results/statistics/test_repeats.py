@@ -10,11 +10,11 @@ import pytest
 from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.core.errors import EXIT_NO_SUCCESS, UsageError
 from confman_tui.history.write_verdict import Breach, BrokenKey, UnreadNode, Verification
-from confman_tui.presentation.tables.result_notes import comparison_line, first_seconds_differ, first_seconds_line
-from confman_tui.presentation.tables.results_table import results_table
+from confman_tui.presentation.tables.result_notes import comparison_line, first_seconds_line
 from confman_tui.results.manifest import ClusterInfo
 from confman_tui.results.model import Outage, RateChange, RunFault, ThresholdState
 from confman_tui.results.statistics.repeats import median_of, merge_repeats, spread_by_metric, values_of
+from confman_tui.results.statistics.trend import first_seconds_differ
 from confman_tui.results.thresholds.evaluation import check_value
 from confman_tui.results.thresholds.grammar import parse
 from confman_tui.results.verdict import verdict_of
@@ -24,6 +24,7 @@ from confman_tui.storage.files.summary import read_summary, save_result
 from confman_tui.storage.previous_run import PreviousRun
 from confman_tui.storage.runs.manifest_file import write_manifest
 from tests.support import compared_runs, result_samples
+from tests.support.pages import in_pipe
 
 
 def test_repeats_hold_each_run_and_their_spread():
@@ -109,7 +110,7 @@ def test_a_run_that_was_stopped_counts_for_no_spread():
 def test_runs_without_success_have_a_spread_of_what_there_is():
     nothing = result_samples.run(0, p99_us=None)
     assert list(spread_by_metric(merge_repeats(nothing, nothing))) == ["rps"]
-    assert "p99" not in results_table([merge_repeats(nothing, nothing)]).split("elections")[0].split("\n\n")[-1]
+    assert "p99" not in in_pipe(merge_repeats(nothing, nothing)).split("elections")[0].split("\n\n")[-1]
 
 
 def saved(result, folder):
@@ -153,7 +154,7 @@ def test_a_difference_smaller_than_the_noise_is_called_noise(tmp_path, before, a
     later = against_previous(result_samples.repeated(after), tmp_path)
     assert words in comparison_line(later)
     # lines of the table are wrapped
-    assert words in results_table([later]).replace("\n    ", " ")
+    assert words in in_pipe(later).replace("\n    ", " ")
 
 
 @pytest.mark.parametrize(
@@ -234,7 +235,7 @@ def test_a_summary_with_other_things_there_is_refused(tmp_path, name, value):
 
 
 def test_the_table_of_repeated_runs():
-    lines = results_table([result_samples.repeated([100, 104, 96, 102, 98])]).splitlines()
+    lines = in_pipe(*[result_samples.repeated([100, 104, 96, 102, 98])]).splitlines()
     assert any(line.startswith("peak read throughput: 100.0 req/s") for line in lines)
     assert lines[5:8] == [
         "read-10u, 5 runs  median   min    max   mad   mean  95 % confidence      ±",

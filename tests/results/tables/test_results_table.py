@@ -9,8 +9,9 @@ from confman_tui.cluster.elections import ElectionCause
 from confman_tui.cluster.polling_mode import MonitoringIntervals, MonitoringLoad
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.run_model import Cause
-from confman_tui.presentation.tables.results_table import peak_throughput_lines, results_table
+from confman_tui.presentation.tables.results_table import peak_throughput_lines
 from tests.support import result_samples
+from tests.support.pages import in_pipe
 
 UNCHECKED = "durability inconclusive: acknowledged writes could not be checked: nothing was read back ("
 
@@ -23,7 +24,7 @@ def test_the_table_of_a_series():
         result_samples.result(),
         result_samples.result("read-10u", outcome=reads, elections=(), verification=None),
     ]
-    assert results_table(series).splitlines() == [
+    assert in_pipe(*series).splitlines() == [
         "tier small",
         "scenario     requests       failed  req/s  p50 ms  p95 ms  p99 ms  max ms   keys",
         "write-10u       1,332  12 (0.90 %)   88.0    34.1    81.2     110   1,630  1,000",
@@ -53,7 +54,7 @@ def test_a_scenario_without_any_success():
         writes_ok=0,
         **dict.fromkeys(("p50_us", "p95_us", "p99_us", "max_us")),
     )
-    lines = results_table([result_samples.result(outcome=nothing, verification=None, elections=())]).splitlines()
+    lines = in_pipe(result_samples.result(outcome=nothing, verification=None, elections=())).splitlines()
     assert lines[2].split() == ["write-10u", "3", "3", "(100", "%)", "0.0", "-", "-", "-", "-", "1,000"]
     assert not any("peak" in line for line in lines)
     assert "elections: none" in lines
@@ -64,7 +65,7 @@ def test_what_watching_added_is_mentioned_from_one_per_cent_of_the_requests_on()
     for requests, mentioned in ((1399, True), (1400, False)):
         watch = MonitoringLoad(MonitoringIntervals(), polls=5, probe_writes=3, alert_s=1.5, scrapes=6)
         run = result_samples.result(outcome=result_samples.outcome(requests=requests), watch=watch)
-        assert (line in " ".join(results_table([run]).split())) == mentioned
+        assert (line in " ".join(in_pipe(run).split())) == mentioned
 
 
 def _rates(name, reads, writes, **changes):
@@ -111,11 +112,11 @@ def test_writes_of_the_probe_and_of_the_warm_up_are_listed_separately():
     """Otherwise "1,742 acknowledged" stands beside 1,735 writes that succeeded."""
     verified = Verification(acknowledged=1742, checked=1742, by_probe=7)
     outcome = result_samples.outcome(writes_ok=1735)
-    table = results_table([result_samples.result(outcome=outcome, verification=verified)])
+    table = in_pipe(result_samples.result(outcome=outcome, verification=verified))
     assert "the acknowledged writes include 7 probe writes" in table
     assert "warm-up" not in table
     outcome = result_samples.outcome(writes_ok=1700)
-    table = results_table([result_samples.result(outcome=outcome, verification=verified, warmup_s=1.0)])
+    table = in_pipe(result_samples.result(outcome=outcome, verification=verified, warmup_s=1.0))
     assert "7 probe writes and 35 warm-up writes" in table
 
 
@@ -123,17 +124,17 @@ def test_a_leader_stall_is_not_counted_as_an_election():
     stall = result_samples.election(
         fault=None, new_leader=result_samples.NODES[0], term_before=1, term_after=1, serving_s=0.96
     )
-    lines = results_table([result_samples.result(elections=(stall,))]).splitlines()
+    lines = in_pipe(result_samples.result(elections=(stall,))).splitlines()
     assert "elections: none" in lines
     assert any(line.endswith("127.0.0.1:6100 leads again, still in term 1 after 0.96 s") for line in lines)
-    assert "elections: 1\n" in results_table([result_samples.result(elections=(stall, result_samples.election()))])
+    assert "elections: 1\n" in in_pipe(result_samples.result(elections=(stall, result_samples.election())))
 
 
 def test_elections_are_counted_by_cause_and_say_what_speaks_for_it():
     ours = result_samples.election(cause=ElectionCause.INJECTED, evidence="kill of the old leader")
     why = "the old leader answered all 12 polls of the 3 s before, the slowest after 2 ms"
     late = result_samples.election(fault=None, cause=ElectionCause.SPURIOUS, evidence=why)
-    lines = results_table([result_samples.result(elections=(ours, late))]).splitlines()
+    lines = in_pipe(result_samples.result(elections=(ours, late))).splitlines()
     at = lines.index("elections: 1 injected, 1 spurious")
     account = " ".join(" ".join(lines[at:]).split())
     assert "elected in term 7 after 1.43 s; kill 127.0.0.1:6100 (drill)" in account
@@ -141,7 +142,7 @@ def test_elections_are_counted_by_cause_and_say_what_speaks_for_it():
 
 
 def test_tiers_stand_apart():
-    lines = results_table([result_samples.result(), result_samples.result(tier="large")]).splitlines()
+    lines = in_pipe(result_samples.result(), result_samples.result(tier="large")).splitlines()
     assert [line for line in lines if line.startswith("tier")] == ["tier small", "tier large"]
 
 
@@ -187,7 +188,7 @@ def test_tiers_stand_apart():
     ],
 )
 def test_the_verdict_on_the_writes(verification, said):
-    assert said in " ".join(results_table([result_samples.result(verification=verification)]).split())
+    assert said in " ".join(in_pipe(result_samples.result(verification=verification)).split())
 
 
 @pytest.mark.heavy
@@ -205,8 +206,8 @@ def test_no_line_is_wider_than_a_hundred_columns(failed, ok, name, note, gap):
     outcome = result_samples.outcome(
         requests=failed + ok, failures=failed, failures_by_cause={Cause.OTHER: failed}, writes_ok=ok
     )
-    table = results_table(
-        [
+    table = in_pipe(
+        *[
             result_samples.result(
                 name, outcome=outcome, note=note, elections=(result_samples.election(without_writes_s=gap),)
             )
@@ -218,33 +219,31 @@ def test_no_line_is_wider_than_a_hundred_columns(failed, ok, name, note, gap):
 def test_timeouts_are_named_with_the_setting_that_makes_them():
     outcome = result_samples.outcome(requests=40, failures=40, failures_by_cause={Cause.TIMEOUT: 40}, writes_ok=0)
     slow = result_samples.result(outcome=outcome, request_timeout_s=2.5)
-    assert "write-10u: 40 requests timed out after 2.5 s (--request-timeout)" in results_table([slow])
-    assert "--request-timeout" not in results_table([result_samples.result()])
+    assert "write-10u: 40 requests timed out after 2.5 s (--request-timeout)" in in_pipe(slow)
+    assert "--request-timeout" not in in_pipe(result_samples.result())
 
 
 def test_the_durability_of_the_demo_clusters_writes_is_stated_below_its_figures():
     kernels, disks = "not fsynced", "on a majority (--demo-fsync)"
     for fsync, expected, absent in ((False, kernels, disks), (True, disks, kernels)):
-        table = results_table([result_samples.result(fsync=fsync)])
+        table = in_pipe(result_samples.result(fsync=fsync))
         assert expected in table
         assert absent not in table
-    assert "demo cluster" not in results_table([result_samples.result(fsync=None)]), (
-        "nobody knows it of another cluster"
-    )
+    assert "demo cluster" not in in_pipe(result_samples.result(fsync=None)), "nobody knows it of another cluster"
 
 
 def test_returns_and_nodes_without_reads_are_named_where_there_were_any():
     availability = (NodeAvailability(result_samples.NODES[0], 5.25, 1, Basis.POLLS, 3),)
     quiet = NodeAvailability(result_samples.NODES[1], 0.0, 0, Basis.POLLS)
     found = result_samples.result(returns=(result_samples.node_return(),), availability=(*availability, quiet))
-    lines = " ".join(results_table([found]).split())
+    lines = " ".join(in_pipe(found).split())
     steps = "responds after 0.02 s, follows after 0.05 s, caught up after 0.11 s; writes at 62 % for 1.4 s"
     assert f"127.0.0.1:6100 back: {steps}" in lines
     assert "write-10u: 127.0.0.1:6100 did not respond for 5.2 s while others did (by polls)" in lines
     assert "127.0.0.1:6200 served" not in lines
     early = result_samples.result(returns=(result_samples.node_return(over=False, dip_s=None),))
     assert "caught up after 0.11 s; the run ended before the recovery was measured in full" in " ".join(
-        results_table([early]).split()
+        in_pipe(early).split()
     )
 
 
@@ -252,5 +251,5 @@ def test_redirects_that_led_away_are_named_with_their_target():
     texts = {"redirected away: 302 to http://foreign:80": 30, "redirected away: further texts": 10, "timeout": 90}
     outcome = result_samples.outcome(failures_by_cause={Cause.REDIRECTED_AWAY: 40}, error_texts=texts)
     said = "write-10u: 40 requests redirected to none of the nodes and not sent there, most by 302 to"
-    assert said in results_table([result_samples.result(outcome=outcome)])
-    assert "redirected to none" not in results_table([result_samples.result()])
+    assert said in in_pipe(result_samples.result(outcome=outcome))
+    assert "redirected to none" not in in_pipe(result_samples.result())

@@ -11,9 +11,6 @@ from confman_tui.cluster.polling_mode import MonitoringIntervals, MonitoringLoad
 from confman_tui.core.percentiles import percentile
 from confman_tui.history.write_verdict import Breach, BrokenKey, Verification
 from confman_tui.load.metrics.histogram import LatencyCounts, decode_buckets, encode
-from confman_tui.presentation.tables.drill_table import drill_table
-from confman_tui.presentation.tables.results_table import results_table
-from confman_tui.presentation.tables.series_table import series_summary_text
 from confman_tui.results.late_phantoms import drill_with_phantoms, result_with_phantoms
 from confman_tui.results.model import DrillEnded, ThresholdState
 from confman_tui.results.statistics.repeats import merge_repeats
@@ -32,6 +29,7 @@ from confman_tui.storage.files.drill_files import drill_document
 from confman_tui.storage.files.scenario_json import result_from, scenario_document
 from confman_tui.storage.files.series_files import read_series, save_series
 from tests.support import result_samples
+from tests.support.pages import in_pipe
 
 KEPT = Verification(acknowledged=1320, checked=1320, nodes_read=3, nodes=3)
 STALE = ReadsVerdict(reads=711, registers=3, linearizable=False, stale=3, oldest_s=0.45, enough=True)
@@ -188,7 +186,7 @@ def test_each_failed_threshold_is_its_own_reason():
 def test_table_and_json_hold_them_and_old_files_load():
     ended = tuple(map(judged, ("write.p(99)<50ms", "failures.rate<1%", "read.p(99)<5ms")))
     result = replace(RESULT, thresholds=ended)
-    table = results_table([result])
+    table = in_pipe(result)
     assert "thresholds:\n  write-10u: ✖ write.p(99)<50ms: failed at 110 ms\n" in table
     assert "  write-10u: ✔ failures.rate<1%: 0.901 %\n" in table
     assert "  write-10u: ✖ read.p(99)<5ms: unknown (no read succeeded)" in table
@@ -205,7 +203,7 @@ def test_table_and_json_hold_them_and_old_files_load():
     assert [one.state for one in result_from(document).thresholds] == [one.state for one in ended]
     del document["thresholds"]
     assert result_from(document).thresholds == ()
-    assert "thresholds" not in results_table([RESULT])
+    assert "thresholds" not in in_pipe(RESULT)
 
 
 def test_of_repeated_runs_the_worst_counts():
@@ -261,7 +259,7 @@ def test_a_drill_shows_thresholds_in_its_verdict_its_table_and_its_document():
     ended = with_load_verdict(DrillEnded((), KEPT, "1 of 1 rounds checked"), load)
     assert ended.exit_code == 9
     assert ended.verdict == "1 of 1 rounds checked; 1 of 2 thresholds failed"
-    assert "thresholds:\n  ✖ unavailable.max<1s: failed at 1.62 s\n  ✔ lost.count==0: 0" in drill_table(ended)
+    assert "thresholds:\n  ✖ unavailable.max<1s: failed at 1.62 s\n  ✔ lost.count==0: 0" in in_pipe(ended)
     assert [one["state"] for one in drill_document(ended)["thresholds"]] == ["broken", "held"]
     late = drill_with_phantoms(ended, [BrokenKey("bench-small-000/key-a", Breach.LATE_PHANTOM)])
     assert late.thresholds == ended.thresholds
@@ -274,7 +272,7 @@ def test_a_series_shows_the_thresholds_of_each_step(tmp_path):
         for point in series.points
     )
     saved = save_series(replace(series, points=points), result_samples.settings_for(tmp_path), result_samples.CLUSTER)
-    table = series_summary_text(saved)
+    table = in_pipe(saved)
     assert "thresholds:\n  read-10u, 1 user: ✖ read.rps>500: failed at 100/s\n" in table
     assert "  read-10u, 10 users: ✔ read.rps>500: 900/s" in table
     back = read_series(Path(saved.files[-1]))

@@ -238,7 +238,7 @@ def visible(picture):
             state.open_downtime,
             state.elections,
             state.last_fault_by_node,
-            state.results_by_name,
+            state.ended_runs,
         ),
         *(
             rows,

@@ -1,4 +1,4 @@
-"""Describes for a report how a run was measured, with warnings (what went wrong) and caveats (how to read results)."""
+"""Describes how a saved run was measured: its cluster, settings and machine, and the caveats that follow from them."""
 
 from __future__ import annotations
 
@@ -7,26 +7,13 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from confman_tui.core.plural import plural_s
-from confman_tui.presentation.reports.model import RunData
 from confman_tui.presentation.tables.model import Table
-from confman_tui.presentation.tables.result_notes import (
-    first_seconds_line,
-    generator_bound_line,
-    monitoring_load_line,
-    read_distribution_notes,
-    redirect_notes,
-    system_caveat_lines,
-    target_rate_note,
-    timeout_note,
-    unfollowed_redirects_note,
-    unsent_requests_note,
-)
-from confman_tui.presentation.tables.run_tables import resource_usage_table, run_overview_table
-from confman_tui.results.formatting import node_display_name, one_line, seconds
+from confman_tui.results.formatting import node_display_name, one_line
 from confman_tui.results.monitoring_text import polling_text
+from confman_tui.results.node_names import NodeNames
+from confman_tui.storage.runs.run_data import RunData
 
 _LOOPBACK_HOSTS = {"127.0.0.1", "localhost", "::1"}
-_MIN_DOWNTIME_FOR_CAVEAT_S = 0.5
 _CONFMAN = "Confman"
 
 
@@ -63,20 +50,19 @@ def cluster_text(data: RunData) -> str:
     return f"{_system_name_and_version(data)} at {node_display_name(nodes[0])}{more}"
 
 
-def run_setup_tables(data: RunData) -> list[Table]:
-    result = data.result
-    own = [run_overview_table(result), resource_usage_table(result.generator)] if result is not None else []
-    return [*own[:1], _settings_table(data), _machine_table(data), *own[1:]]
+def setup_tables(data: RunData) -> list[Table]:
+    return [_settings_table(data), _machine_table(data)]
 
 
 def _settings_table(data: RunData) -> Table:
     settings, cluster = section_of(data.environment, "settings"), section_of(data.environment, "cluster")
     timeouts = settings.get("demo") is True and settings.get("demo_election_timeout_ms")
     use = data.result.watch if data.result is not None else None
+    names = NodeNames(data.result.node_names) if data.result is not None else data.run_timeline.node_names
     return Table.of_pairs(
         "Settings",
         ("system", cluster.get("system")),
-        ("nodes", ", ".join(map(node_display_name, node_urls(data)))),
+        ("nodes", ", ".join(_name_and_address(node, names) for node in node_urls(data))),
         ("launched from", settings.get("launch")),
         ("variables", isinstance(variables := settings.get("launch_env"), list) and " ".join(map(str, variables))),
         ("cluster ID", cluster.get("cluster_id")),
@@ -84,8 +70,7 @@ def _settings_table(data: RunData) -> Table:
         (
             "leader at the end",
             (led := cluster.get("leader"))
-            and node_display_name(str(led))
-            + (f", term {cluster.get('term')}" if cluster.get("term") is not None else ""),
+            and names(str(led)) + (f", term {cluster.get('term')}" if cluster.get("term") is not None else ""),
         ),
         ("certificates", cluster.get("insecure") is True and "not verified (--insecure)"),
         *((name, settings.get(name)) for name in ("consistency", "writes", "verify", "workers", "expect_workers")),
@@ -99,6 +84,10 @@ def _settings_table(data: RunData) -> Table:
         ),
         ("run", data.id),
     )
+
+
+def _name_and_address(node: str, names: NodeNames) -> str:
+    return node_display_name(node) if ":" in names(node) else f"{names(node)} at {node_display_name(node)}"
 
 
 def _members_text(members: object) -> str:
@@ -123,29 +112,6 @@ def _machine_table(data: RunData) -> Table:
     )
 
 
-def warnings_of(data: RunData) -> list[str]:
-    found = list(data.problems)
-    if not data.complete:
-        found.append("The run was cut off: these are the results saved until then.")
-    if data.timeline.skipped:
-        found.append(f"{data.timeline.skipped:,} seconds of the timeline can't be read and are left out.")
-    result = data.result
-    if result is None:
-        return found
-    outcome = result.outcome
-    if outcome.invalid:
-        found.append(f"Invalid: {outcome.invalid}")
-    if outcome.stopped_early:
-        found.append(f"It was stopped early, after {seconds(result.duration_s)}.")
-    elif result.note:
-        found.append(result.note)
-    if result.generator_bound is not None:
-        found.append(generator_bound_line(result.name, result.generator_bound))
-    if outcome.not_started:
-        found.append(f"{outcome.not_started:,} requests were scheduled but never sent, and are not in the results.")
-    return [one_line(text, 400) for text in found]
-
-
 def caveats_of(data: RunData) -> list[str]:
     result = data.result
     found: list[str] = []
@@ -153,27 +119,12 @@ def caveats_of(data: RunData) -> list[str]:
     settings = section_of(data.environment, "settings")
     is_demo = settings.get("demo") is True and not settings.get("launch")
     if is_demo and data.system == _CONFMAN and (result is None or result.fsync is not None):
-        found.append("The demo cluster shows how elections behave, not how fast Confman is.")
-    if nodes and not data.monitoring_headline and all(_hostname(node) in _LOOPBACK_HOSTS for node in nodes):
-        found.append("Nodes and load shared one machine: they competed for CPU.")
-    if result is None:
-        return found
-    found += system_caveat_lines([result])
-    found.append("Latencies are those of successful requests; failed requests are only counted.")
-    longest = max((election.without_writes_s or 0.0 for election in result.elections), default=0.0)
-    if result.rate is None and longest >= _MIN_DOWNTIME_FOR_CAVEAT_S:
-        found.append(
-            f"Closed loop: in the {longest:.2f} s of write downtime each user waited for its response, so the "
-            "percentiles understate the outage (coordinated omission); --rate corrects for that."
-        )
-    if len(result.repeats) < 2 and data.series is None:
-        found.append("A single run does not show run-to-run variance: use --repeat 5.")
-    found += [timeout_note(result), unfollowed_redirects_note(result), *read_distribution_notes(result)]
-    found += [target_rate_note(result), unsent_requests_note(result), *redirect_notes(result)]
-    sentences = [text[:1].upper() + text[1:] for text in found]
-    # these start with the scenario's name, which keeps its spelling
-    sentences += [first_seconds_line(result), monitoring_load_line(result)]
-    return [one_line(text, 400) for text in sentences if text]
+        found.append("the demo cluster shows how elections behave, not how fast Confman is")
+    if nodes and data.kind != "watch" and all(_hostname(node) in _LOOPBACK_HOSTS for node in nodes):
+        found.append("nodes and load shared one machine: they competed for CPU")
+    if result is not None and len(result.repeats) < 2:
+        found.append("a single run does not show run-to-run variance: use --repeat 5")
+    return found
 
 
 def _hostname(node: str) -> str:

@@ -1,0 +1,87 @@
+"""Words the findings of a result for people. JSON keeps the checks' own summaries, with all their counts."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from confman_tui.checks.downtime import CHECK as DOWNTIME
+from confman_tui.checks.downtime import reasons_text
+from confman_tui.checks.durability.finding import CHECK as DURABILITY
+from confman_tui.checks.durability.finding import violations_text
+from confman_tui.checks.reads.finding import CHECK as READS
+from confman_tui.history.finding import Evidence, Finding, FindingStatus
+from confman_tui.history.write_verdict import Verification
+from confman_tui.presentation.building.tiles import acknowledged_text
+from confman_tui.results.findings import AnyResult, findings_of
+from confman_tui.results.formatting import counted
+from confman_tui.results.model import RunSeries, ScenarioResult, downtime_events
+from confman_tui.results.node_names import NodeNames
+from confman_tui.results.number import duration, format_number
+from confman_tui.results.statistics.repeats import merge_reads_verdicts, merge_verifications
+
+
+def worded_findings(
+    results: Sequence[AnyResult], names: NodeNames, loads: Sequence[ScenarioResult] = ()
+) -> list[tuple[Finding, Finding]]:
+    """Return each check's finding as it is stored, and as it is shown. ``loads`` has a drill's background load."""
+    runs = [run for one in results for run in (one.results if isinstance(one, RunSeries) else [one])]
+    scenarios = [*loads, *(run for run in runs if isinstance(run, ScenarioResult))]
+    verification = merge_verifications(run.verification for run in runs)
+    reads = merge_reads_verdicts(run.reads_verdict for run in runs)
+    pairs = []
+    for finding in findings_of(*results):
+        summary = names.resolve(finding.summary)
+        if finding.check == DURABILITY and verification is not None:
+            summary = durability_text(verification, names, scenarios) or summary
+        elif finding.check == DOWNTIME and finding.status is FindingStatus.WARNING:
+            summary = _downtime_text(scenarios, verification)
+        elif (
+            finding.check == READS and reads is not None and not (reads.conclusive or reads.unexplained or reads.stale)
+        ):
+            summary = f"{reads.note or 'too few reads'}, so linearizability is undecided"
+        shown = finding
+        if len(scenarios) == 1 and len(scenarios[0].repeats) < 2:  # early versions saved no origin
+            shown = finding.with_axis_origin(scenarios[0].outcome.started - scenarios[0].warmup_s)
+        pairs.append((finding, replace(shown, summary=summary, evidence=named_evidence(shown.evidence, names))))
+    return pairs
+
+
+def durability_text(v: Verification, names: NodeNames, results: Sequence[ScenarioResult] = ()) -> str:
+    """Say first what went wrong in reading the writes back; empty if there was nothing to read back."""
+    note = names.resolve(v.note)
+    if v.failed:
+        return "; ".join(filter(None, (violations_text(v), note)))
+    if v.inconclusive:
+        return f"acknowledged writes could not be checked: {note or 'nothing was read back'}"
+    if not v.conclusive:
+        return ""
+    causes = [f"{counted(v.stale, 'write')} reached a node only seconds later"] * bool(v.stale)
+    causes += [note] if note else [f"checked without {names(one.node)} ({one.why})" for one in v.without]
+    causes += [f"reads of {counted(v.read_errors, 'key')} keep failing on a node"] * bool(v.read_errors and not note)
+    nodes = f", read back from {v.nodes_read} of {counted(v.nodes, 'node')}" if v.nodes else ""
+    return "; ".join([*causes, f"0 lost of {acknowledged_text(v, results)}{nodes}"])
+
+
+def _downtime_text(results: Sequence[ScenarioResult], verification: Verification | None) -> str:
+    """Return what the tile of write downtime leaves out: the total of several outages, and advice. Else empty."""
+    outages = [outage for result in results for outage in result.outages]
+    reasons = [outage.reason for outage in outages if outage.reason is not None]
+    if len(outages) < 2 and not any(reason.advice for reason in reasons):
+        return ""
+    seconds, margin = sum(one.seconds for one in outages), sum(one.uncertainty_s for one in outages)
+    text = format_number(duration(seconds, margin, unfinished=any(one.lasting for one in outages)))
+    if len(outages) > 1:
+        events = len(downtime_events(outages))
+        text += f" in total, in {'one run of slow acknowledgements' if events == 1 else f'{events:,} outages'}"
+    return f"{text}: {reasons_text(reasons, verification)}" if reasons else text
+
+
+def named_evidence(evidence: Evidence, names: NodeNames) -> Evidence:
+    bars = (
+        replace(
+            bar, lane=names(bar.lane) if "://" in bar.lane else names.resolve(bar.lane), label=names.resolve(bar.label)
+        )
+        for bar in evidence.bars
+    )
+    return replace(evidence, notes=tuple(map(names.resolve, evidence.notes)), bars=tuple(bars))

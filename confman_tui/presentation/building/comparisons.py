@@ -1,0 +1,155 @@
+"""Builds the page of a comparison of saved runs, and of an experiment."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+from itertools import compress
+
+from confman_tui.core.errors import EXIT_OK, EXIT_REGRESSION
+from confman_tui.presentation.building.advice import kind_and_advice
+from confman_tui.presentation.building.ci_cases import failed_case
+from confman_tui.presentation.building.headline import TONE_BY_STATE
+from confman_tui.presentation.building.remarks import remark_fields, remarks_of
+from confman_tui.presentation.graphs.of_comparison import comparison_graphs
+from confman_tui.presentation.page import NO_TABLE, Badge, Headline, Remark, ResultPage, Section, Table, TestCase, Tone
+from confman_tui.results.comparison import text as words
+from confman_tui.results.comparison.comparability import DifferenceKind, differing_properties
+from confman_tui.results.comparison.experiment import ExperimentResult
+from confman_tui.results.comparison.experiment_answer import UNDECIDED
+from confman_tui.results.comparison.experiment_text import LEGEND
+from confman_tui.results.comparison.model import ComparisonVerdict, RunComparison
+from confman_tui.results.formatting import one_line
+from confman_tui.results.node_names import NodeNames
+from confman_tui.results.verdict import label_of, short_reason, verdict_from_reasons
+
+_DIFFERENCE_KIND_LABELS = {
+    DifferenceKind.CLUSTER: "cluster",
+    DifferenceKind.BUILD: "build",
+    DifferenceKind.LOAD: "load or measurement",
+    DifferenceKind.MINOR: "minor",
+}
+_TONES: dict[str, Tone] = {
+    ComparisonVerdict.BETTER: "good",
+    ComparisonVerdict.WORSE: "bad",
+    words.MIXED_ANSWER: "bad",
+    ComparisonVerdict.NO_DIFFERENCE: "plain",
+}
+_GLYPHS: dict[Tone, str] = {"good": "✓", "bad": "✗", "warn": "▲", "plain": "="}
+
+
+def comparison_page(comparisons: Sequence[RunComparison], problems: Sequence[str] = ()) -> ResultPage:
+    """Build the page of the comparisons; ``problems`` say which runs were left out."""
+    doubts = [("failed", one.name, text) for one in comparisons for text in one.failures]
+    doubts += [
+        ("not comparable", one.name, f"{words.NOT_COMPARABLE_WARNING}: {'; '.join(one.not_comparable)}")
+        for one in comparisons
+        if one.not_comparable
+    ]
+    doubts += [("not comparable", "", text) for text in problems]
+    warnings = [
+        Remark(kind, "warning", text, kind_and_advice([kind])[1], where=where * (len(comparisons) > 1))
+        for kind, where, text in doubts
+    ]
+    tone = _TONES.get(words.overall_verdict(comparisons), "warn")
+    tone = "warn" if warnings and tone != "bad" else tone
+    sections, differed = [], NO_TABLE
+    for one in comparisons:
+        sections.append(_metrics_section(one, (words.summary_line(one), *words.side_lines(one))))
+        if (table := _differing_settings_table(one)) != differed:
+            sections.append(Section(differed := table, place="wide"))
+    legend = Table("", (), (), words.legend_lines(comparisons))
+    titles = {f"{one.old.label} → {one.new.label}" if one.old.label and one.new.label else "" for one in comparisons}
+    return ResultPage(
+        one_line(titles.pop() if len(titles) == 1 else "", 200) or "Compared",
+        Headline(Badge(_GLYPHS[tone], words.overall_answer(comparisons, problems), tone)),
+        **remark_fields(warnings),
+        sections=(*sections, Section(_runs_table(comparisons), place="wide"), Section.main(legend)),
+    )
+
+
+def _metrics_section(comparison: RunComparison, lead: tuple[str, ...], *, with_graphs: bool = True) -> Section:
+    """Tabulate each metric's change, without the columns that would say nothing in any row."""
+    omitted = set() if comparison.is_tested else {"95 % interval"}
+    omitted |= {"verdict"} if words.is_undecided(comparison) else set()
+    titles = ("metric", *comparison.side_names, "change", "95 % interval", "verdict")
+    shown = [title not in omitted for title in titles]
+    rows = [
+        (
+            words.metric_label_with_unit(one),
+            *(words.format_value(value, one.metric.unit) for value in (one.old, one.new)),
+            *(words.change_text(one), words.interval_text(one), str(one.verdict)),
+        )
+        for one in comparison.metrics
+    ]
+    heading, *cells = (tuple(compress(row, shown)) for row in (titles, *rows))
+    tones = [_TONES.get(one.verdict, "plain") for one in comparison.metrics]
+    table = Table(comparison.name, heading, cells, comparison.notes, 1, tones, ("95 % interval", *titles[1:3]))
+    return Section(table, table, "wide", lead, tuple(comparison_graphs(comparison)) if with_graphs else ())
+
+
+def _differing_settings_table(comparison: RunComparison) -> Table:
+    found = differing_properties(comparison.old.manifests, comparison.new.manifests)
+    rows = [(name, old, new, _DIFFERENCE_KIND_LABELS[role]) for role, name, old, new in found]
+    tones: list[Tone] = ["warn" if role is DifferenceKind.LOAD else "plain" for role, *_ in found]
+    notes = [] if rows else ["Nothing that the runs record: settings, machine, known versions and commit are the same."]
+    return Table("What differed", ("", "old", "new", "kind") if rows else (), rows, notes, 4, tones)
+
+
+def _runs_table(comparisons: Sequence[RunComparison]) -> Table:
+    sides = [pair for one in comparisons for pair in (("old", one.old), ("new", one.new))]
+    runs = {run.id: (word, run.figures) for word, side in sides for run in side.manifests}
+    rows = [(id, word, label_of(one.state), ", ".join(map(label_of, one.reasons))) for id, (word, one) in runs.items()]
+    by_state = {state.value: tone for state, tone in TONE_BY_STATE.items() if tone != "good"}
+    tones = [by_state.get(one.state, "plain") for _, one in runs.values()]
+    return Table("Runs", ("run", "side", "verdict", "cause"), rows, (), 4, tones)
+
+
+def experiment_page(result: ExperimentResult, with_histograms: Sequence[RunComparison] = ()) -> ResultPage:
+    """Build an experiment's page. It has latency graphs if its comparisons are given ``with_histograms``."""
+    experiment, decision = result.experiment, result.decision
+    remarks = remarks_of((*experiment.troubles, *result.sample_reasons), (), NodeNames({}))
+    tone: Tone = "good" if decision.better else "plain"
+    if decision.worse or any(reason.code for reason in result.sample_reasons):
+        tone = "bad"
+    elif remarks or result.verdict.exit_code or decision.kind in UNDECIDED:
+        tone = "warn"
+    sections = [
+        _metrics_section(one, (words.summary_line(one),), with_graphs=bool(with_histograms))
+        for one in with_histograms or result.comparisons
+    ]
+    legend = Table("", (), (), [LEGEND] * any(one.is_tested for one in result.comparisons))
+    return ResultPage(
+        one_line(f"Experiment: {', '.join(load.name for load in experiment.loads)}", 200),
+        Headline(Badge(_GLYPHS[tone], result.answer, tone)),
+        intro=tuple(filter(None, (result.sensitivity, result.beside, *result.identity_lines()))),
+        **remark_fields([*remarks, *(Remark("experiment", "note", text) for text in result.notes())]),
+        sections=(*sections, Section(_samples_table(result), place="wide"), Section.main(legend)),
+        id=one_line(experiment.run_id, 120),
+        test_cases=_experiment_cases(result),
+        properties=(("answer", result.answer),),
+    )
+
+
+def _samples_table(result: ExperimentResult) -> Table:
+    rows, tones = [], list[Tone]()
+    for sample in result.experiment.samples:
+        verdict = verdict_from_reasons(sample.reasons)
+        runs = " ".join(one.run_id for one in sample.measurements)
+        rows.append((str(sample.pair), sample.side, runs, str(verdict) if sample.finished else "not finished"))
+        tones.append("bad" if verdict.exit_code else "warn" if verdict.reasons or not sample.finished else "plain")
+    return Table("Samples, in the order in which they ran", ("pair", "side", "run", "verdict"), rows, (), 4, tones)
+
+
+def _experiment_cases(result: ExperimentResult) -> tuple[TestCase, ...]:
+    """Return a case for each load, which fails if B is worse, and one for each other failure."""
+    comparisons, cases = {one.name: one for one in result.comparisons}, []
+    for load in result.experiment.loads:
+        case, compared = TestCase(load.name, "B is not worse than A"), comparisons.get(load.name)
+        if compared is None or not compared.is_tested:
+            case = replace(case, outcome="skipped", message="too few pairs were measured")
+        elif compared.is_worse:
+            case = replace(case, outcome="failure", message=words.summary_line(compared), type="worse")
+        cases.append(case)
+    others = [reason for reason in result.verdict.reasons if reason.code not in (EXIT_OK, EXIT_REGRESSION)]
+    return (*cases, *(failed_case("samples", short_reason(reason), reason) for reason in others))

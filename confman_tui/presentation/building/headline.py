@@ -1,0 +1,164 @@
+"""Builds the `Headline` of scenarios, a drill or a series: its verdict, what ran, and its tiles."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator, Sequence
+
+from confman_tui.checks.counters import CHECK as COUNTERS
+from confman_tui.checks.durability.finding import CHECK as DURABILITY
+from confman_tui.checks.reads.finding import CHECK as READS
+from confman_tui.cluster.elections import Election, ElectionCause
+from confman_tui.core.errors import EXIT_OK, ExitReason, Reason
+from confman_tui.presentation.building.tiles import capacity_tile, drill_tiles, impact_tiles, lost_tile, speed_tiles
+from confman_tui.presentation.page import Badge, Headline, Tile, Tone
+from confman_tui.results.findings import AnyResult, findings_of, first_non_linearizable_reads
+from confman_tui.results.formatting import counted
+from confman_tui.results.headline_metric import HeadlineMetric as Phrase
+from confman_tui.results.headline_metric import HeadlineTopic as Topic
+from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
+from confman_tui.results.series_text import series_headline_metrics
+from confman_tui.results.statistics.drill_rounds import drill_headline_metrics
+from confman_tui.results.statistics.repeats import merge_verifications
+from confman_tui.results.verdict import State, Verdict, label_of, verdict_from_reasons, verdict_of
+from confman_tui.settings.fault_kinds import PAST_TENSE
+
+TONE_BY_STATE: dict[State, Tone] = {**dict.fromkeys(State, "warn"), State.PASSED: "good", State.FAILED: "bad"}
+STOPPED_GLYPH = "■"
+_GLYPH_BY_STATE = dict.fromkeys(State, "▲") | {State.PASSED: "✓", State.FAILED: "✗", State.OVER_LIMIT: "↑"}
+_PROMISE_SUFFIXES = {True: " (although the system promises it)", False: " (the system does not promise it)", None: ""}
+"""The text after "reads not linearizable", by whether the system promises linearizable reads."""
+_COUNT_LABELS_BY_CHECK = {
+    COUNTERS: {"swapped": "swaps", "conflicts": "conflicts"},
+    "watches": {"events": "watch events"},
+    "leases": {"renewals": "lease renewals"},
+}
+_CLIENT_IMPACT = (Topic.DOWNTIME, Topic.CLIENT_STALL)
+_FAULT_SOURCE_TEXTS = {"you": "by you", "drill": "by the drill", "schedule": "as scheduled"}
+
+
+def badge_of(verdict: Verdict, tiles: Sequence[Tile] = (), where: str = "") -> Badge:
+    """Return the verdict as it is shown; ``where`` names the runs that its main reason comes from."""
+    stopped = verdict.main_reason in (Reason.STOPPED_EARLY, Reason.STOPPED_IN_WARMUP)
+    glyph = STOPPED_GLYPH if stopped else _GLYPH_BY_STATE[verdict.state]
+    reason = " in ".join(filter(None, (label_of(verdict.main_reason), where)))
+    # a warning's reason gives way to write downtime and client stall; a failure's reason never does
+    short = "passed (warnings)" if verdict.state is State.PASSED_WITH_WARNINGS and _affected_clients(tiles) else ""
+    return Badge(glyph, label_of(verdict.state.value), TONE_BY_STATE[verdict.state], reason, short)
+
+
+def headline_of(result: AnyResult, drill_load: ScenarioResult | None = None) -> Headline:
+    if isinstance(result, DrillEnded):
+        return _drill_headline(result, drill_load)
+    return series_headline(result) if isinstance(result, RunSeries) else scenarios_headline([result])
+
+
+def reasons_outside(results: Sequence[AnyResult], session_reasons: Sequence[ExitReason]) -> list[ExitReason]:
+    """Return the session's reasons that none of the results has, since the session repeats theirs."""
+    known = {reason.code for result in results for reason in verdict_of(result).reasons}
+    outside = [reason for reason in session_reasons if reason.code not in known]
+    # one run reads as it is saved: a warning of the session is not one of the run
+    return [reason for reason in outside if reason.code != EXIT_OK or len(results) > 1]
+
+
+def _verdict_with(results: Sequence[AnyResult], outside: Sequence[ExitReason]) -> Verdict:
+    if len(results) == 1 and not outside:
+        return verdict_of(results[0])
+    return verdict_from_reasons([*(reason for one in results for reason in verdict_of(one).reasons), *outside])
+
+
+def scenarios_headline(
+    results: Sequence[ScenarioResult], outside: Sequence[ExitReason] = (), labels: Sequence[str] = ()
+) -> Headline:
+    """Summarize one scenario or several. ``outside`` is from `reasons_outside`; ``labels`` replace the names."""
+    labels, several = labels or [one.name for one in results], len(results) > 1
+    verdict = _verdict_with(results, outside)
+    blamed = (
+        label for label, one in zip(labels, results, strict=True) if verdict_of(one).main_reason == verdict.main_reason
+    )
+    elections = [election for result in results for election in result.elections if not election.stalled]
+    runs = max(len(result.repeats) for result in results)
+    what = counted(len(results), "run" if len({one.name for one in results}) < len(results) else "scenario")
+    medians = [f"medians of {runs} runs"] * (runs > 1)
+    subject = [what if several else labels[0], *medians, *[counted(len(elections), "election")] * bool(elections)]
+    speed, impact = speed_tiles(results, labels), impact_tiles(results)
+    phrases = [
+        *[Phrase(Topic.OTHER, what)] * several,
+        *_phrases_of(speed),
+        *(() if several else _operation_counts(results[0])),
+        *(Phrase(Topic.OTHER, text) for text in medians),
+        *_election_phrases(elections),
+        *_phrases_of(impact),
+        *_failed_checks(verdict, results),
+    ]
+    badge = badge_of(verdict, impact, ", ".join(blamed) if several and verdict.exit_code else "")
+    return Headline(badge, ", ".join(subject), (*speed, *impact), tuple(phrases))
+
+
+def _drill_headline(drill: DrillEnded, load: ScenarioResult | None) -> Headline:
+    verdict, progress, tiles = verdict_of(drill), drill_headline_metrics(drill.rounds)[0], drill_tiles(drill, load)
+    # a drill is about its faults, so a narrow line drops its speed first
+    phrases = [
+        one._replace(topic=Topic.OTHER) if one.topic in (Topic.THROUGHPUT, Topic.P99) else one
+        for one in _phrases_of(tiles)
+    ]
+    return Headline(
+        badge_of(verdict, tiles), progress.text, tuple(tiles), (progress, *phrases, *_failed_checks(verdict, [drill]))
+    )
+
+
+def series_headline(series: RunSeries, outside: Sequence[ExitReason] = ()) -> Headline:
+    verdict, results = _verdict_with([series], outside), series.results
+    if (capacity := series.capacity) is None:
+        shape, tiles = series_headline_metrics(series), impact_tiles(results) if results else []
+        subject = "; ".join(phrase.text for phrase in shape)
+    else:
+        shape, subject = [], f"{series.title}, {counted(len(capacity.trials), 'trial')}"
+        tiles = [capacity_tile(capacity), lost_tile(merge_verifications(one.verification for one in results), results)]
+    return Headline(
+        badge_of(verdict), subject, tuple(tiles), (*shape, *_phrases_of(tiles), *_failed_checks(verdict, [series]))
+    )
+
+
+def _phrases_of(tiles: Sequence[Tile]) -> list[Phrase]:
+    """Return the tiles' phrases. Once clients were affected, downtime and stall matter more than speed."""
+    phrases = [tile.phrase for tile in tiles if tile.phrase is not None]
+    urgent = _CLIENT_IMPACT if _affected_clients(tiles) else ()
+    return [one._replace(topic=Topic.LOST_WRITES) if one.topic in urgent else one for one in phrases]
+
+
+def _affected_clients(tiles: Sequence[Tile]) -> bool:
+    return any(tile.phrase and tile.phrase.topic in _CLIENT_IMPACT and tile.tone != "good" for tile in tiles)
+
+
+def _operation_counts(result: ScenarioResult) -> Iterator[Phrase]:
+    for finding in result.findings:
+        labels = _COUNT_LABELS_BY_CHECK.get(finding.check, {})
+        counts = ((finding.metrics.get(name), label) for name, label in labels.items())
+        if parts := [f"{count:,} {label}" for count, label in counts if isinstance(count, int)]:
+            yield Phrase(Topic.THROUGHPUT, ", ".join(parts) + " in one run" * (len(result.repeats) > 1), parts[0])
+
+
+def _election_phrases(elections: Sequence[Election]) -> Iterator[Phrase]:
+    if counts := Counter(map(_election_cause_text, elections)):
+        causes = ", ".join((f"{count} " if len(counts) > 1 else "") + cause for cause, count in counts.items())
+        yield Phrase.with_detail(Topic.ELECTIONS, counted(len(elections), "election"), f" ({causes})")
+
+
+def _election_cause_text(election: Election) -> str:
+    fault, cause = election.fault, election.cause
+    if fault is not None:
+        return f"{PAST_TENSE[fault.kind]} {_FAULT_SOURCE_TEXTS.get(fault.by, f'by {fault.by}')}"
+    return "cause unknown" if cause is None or cause is ElectionCause.UNKNOWN else cause.text
+
+
+def _failed_checks(verdict: Verdict, results: Sequence[AnyResult]) -> Iterator[Phrase]:
+    """Yield the failed checks that neither the verdict's main reason nor a tile names."""
+    for finding in findings_of(*results):
+        is_main = bool(finding.brief) and finding.brief == verdict.main_reason
+        if finding.check == READS and (reads := first_non_linearizable_reads(*results)) is not None:
+            if reads.promised is not None or not is_main:
+                suffix = _PROMISE_SUFFIXES[reads.promised]
+                yield Phrase.with_detail(Topic.LINEARIZABILITY, "reads not linearizable", suffix)
+        elif finding.exit_code and finding.brief and finding.check != DURABILITY and not is_main:
+            yield Phrase(Topic.LOST_WRITES if finding.check == COUNTERS else Topic.OTHER, label_of(finding.brief))

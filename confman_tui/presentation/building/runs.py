@@ -1,0 +1,225 @@
+"""Builds the page of scenarios, a drill or a series, and the pages of a whole session."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from dataclasses import replace
+from itertools import groupby
+from pathlib import Path
+from typing import Any
+
+from confman_tui.core.errors import ExitReason, Reason
+from confman_tui.presentation.building.checks import worded_findings
+from confman_tui.presentation.building.headline import headline_of, reasons_outside, scenarios_headline, series_headline
+from confman_tui.presentation.building.remarks import of_run, remark_fields, remarks_of
+from confman_tui.presentation.graphs.of_latency import latency_graphs
+from confman_tui.presentation.graphs.of_series import series_graphs
+from confman_tui.presentation.page import Remark, ResultPage, Section, Table
+from confman_tui.presentation.tables import drill_table, result_notes, run_tables
+from confman_tui.presentation.tables.election_text import elections_table
+from confman_tui.presentation.tables.results_table import measurement_notes, scenarios_table
+from confman_tui.presentation.tables.series_table import metrics_by_step_table
+from confman_tui.results.findings import AnyResult
+from confman_tui.results.formatting import one_line
+from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, SeriesKind, ThresholdResult
+from confman_tui.results.node_names import NodeNames
+from confman_tui.results.series_text import insignificant_change_lines, step_value_text
+from confman_tui.results.statistics.repeats import merge_verifications
+from confman_tui.results.timeline.run_timeline import Incident, IncidentKind, incidents_of
+from confman_tui.results.verdict import Verdict, capacity_reasons, stopped_series_reasons, trial_reasons, verdict_of
+
+_BRIEF_EVENTS, _BRIEF_THRESHOLDS = 8, 4
+_KEY_INCIDENTS = (IncidentKind.FAULT, IncidentKind.ELECTION, IncidentKind.OUTAGE)
+"""What a brief page keeps of the events, if not all of them fit."""
+EndedRun = tuple[AnyResult, ScenarioResult | None]
+"""A result and, if it is a drill's, the result of its load."""
+
+
+def names_of(results: Iterable[ScenarioResult]) -> NodeNames:
+    return NodeNames({node: name for result in results for node, name in result.node_names.items()})
+
+
+def scenarios_page(
+    results: Sequence[ScenarioResult], session_reasons: Sequence[ExitReason] = (), labels: Sequence[str] = ()
+) -> ResultPage:
+    """Build the page of one scenario or several. ``labels`` replace their names."""
+    names, outside = names_of(results), reasons_outside(results, session_reasons)
+    labels, several = labels or [one.name for one in results], len(results) > 1
+    remarks = remarks_of(outside, (), names)
+    for label, result in zip(labels, results, strict=True):
+        own = _scenario_remarks(result, verdict_of(result), names, several=several)
+        remarks += of_run(label, own) if several else own
+    remarks += _passed_checks(results, names) if several else []
+    events = [
+        (f"{f'{label}, ' * several}{one.at - _first_start(result):.2f} s", one)
+        for label, result in zip(labels, results, strict=True)
+        for one in incidents_of(result, names)
+    ]
+    thresholds = [(label * several, one) for label, run in zip(labels, results, strict=True) for one in run.thresholds]
+    sections = [
+        Section.main(scenarios_table(results, labels), scenarios_table(results, labels, with_legend=False)),
+        *(Section.main(run_tables.repeat_statistics_table(result)) for result in results),
+        _thresholds_section(thresholds),
+        *(() if several else _run_sections(results[0], names)),
+    ]
+    return ResultPage(
+        ", ".join(labels),
+        scenarios_headline(results, outside, labels),
+        **_shared_fields(remarks, sections, results, measurement_notes(results, names)),
+        events=events_section(events, names),
+        graphs=() if several else latency_graphs(results[0].outcome),
+    )
+
+
+def drill_page(drill: DrillEnded, load: ScenarioResult | None) -> ResultPage:
+    """Build the page of a drill and its background ``load``."""
+    loads = [load] if load is not None else []
+    names = names_of(loads)
+    remarks = remarks_of(verdict_of(drill).reasons, worded_findings([drill], names, loads), names, load)
+    thresholds = drill.thresholds or (load.thresholds if load is not None else ())
+    sections = [
+        Section.main(
+            drill_table.rounds_table(drill.rounds, names), drill_table.brief_rounds_table(drill.rounds, names)
+        ),
+        Section.main(*(drill_table.recovery_table(drill.rounds, names, only_notable=brief) for brief in (False, True))),
+        _thresholds_section([("", one) for one in thresholds]),
+        *(_run_sections(replace(load, verification=drill.verification), names) if load else ()),
+        *(() if load else [Section(run_tables.verification_table(drill.verification, names))]),
+    ]
+    events = [(f"{one.at - run.outcome.started:.2f} s", one) for run in loads for one in incidents_of(run, names)]
+    return ResultPage(
+        "rolling restart" if drill.is_rolling_restart else "election drill",
+        headline_of(drill, load),
+        **_shared_fields(remarks, sections, loads, measurement_notes(loads, names)),
+        events=Section(events_section(events, names).table),
+        graphs=latency_graphs(load.outcome) if load is not None else (),
+    )
+
+
+def series_page(series: RunSeries, session_reasons: Sequence[ExitReason] = ()) -> ResultPage:
+    names, outside, capacity = names_of(series.results), reasons_outside([series], session_reasons), series.capacity
+    own = stopped_series_reasons(series) if capacity is None else capacity_reasons(series, capacity)
+    remarks = remarks_of([*outside, *own], (), names)
+    thresholds: list[tuple[str, ThresholdResult]] = []
+    for point in series.points:
+        for result in point.results:
+            where = f"{result.name} at {step_value_text(series.kind, point.value)}"
+            if capacity is None:
+                remarks += of_run(where, _scenario_remarks(result, verdict_of(result), names, several=True))
+                thresholds += [(where, one) for one in result.thresholds]
+            else:  # a search is meant to overload the cluster, so what follows from that is left out
+                found = remarks_of(trial_reasons(result), worded_findings([result], names), names)
+                remarks += of_run(where, (one for one in found if one.status != "note"))
+    remarks += _passed_checks(series.results, names)
+    remarks += [Remark("knee", "note", text) for text in insignificant_change_lines(series) if capacity is None]
+    sections = [
+        *(Section.main(metrics_by_step_table(series, name)) for name in series.scenarios),
+        _thresholds_section(thresholds),
+        Section(run_tables.verification_table(merge_verifications(one.verification for one in series.results), names)),
+        Section(elections_table([one for result in series.results for one in result.elections], names), place="wide"),
+    ]
+    caveats = [f"each step lasted {series.step_s:g} s"]
+    if series.kind is SeriesKind.ENTRIES:
+        caveats.append("slopes: least squares over the sizes, ± their 95 % confidence; writers have think time")
+    return ResultPage(
+        one_line(series.title, 120),
+        series_headline(series, outside),
+        **_shared_fields(remarks, sections, series.results, caveats),
+        graphs=tuple(series_graphs(series)),
+    )
+
+
+def session_pages(
+    ended: Sequence[EndedRun], reasons: Sequence[ExitReason] = (), *, numbered: bool = False
+) -> list[ResultPage]:
+    """Return the pages of all that a session ran, in order. Scenarios that follow one another share a page.
+    The session's ``reasons`` that no result has go to the first page that can have them."""
+    pages, outside = [], reasons_outside([result for result, _ in ended], reasons)
+    for is_scenario, group in groupby(enumerate(ended, 1), lambda one: isinstance(one[1][0], ScenarioResult)):
+        runs = [(f"#{number} " * numbered, result, load) for number, (result, load) in group]
+        if is_scenario:
+            results = [(f"{mark}{one.name}", one) for mark, one, _ in runs if isinstance(one, ScenarioResult)]
+            pages.append(scenarios_page([one for _, one in results], outside, [label for label, _ in results]))
+            outside = []
+        for mark, result, load in runs:
+            if isinstance(result, DrillEnded):
+                pages.append(_marked(drill_page(result, load), f"{mark}drill: " * numbered))
+            elif isinstance(result, RunSeries):
+                is_named = result.capacity is not None or (len(ended) == 1 and not numbered)
+                pages.append(_marked(series_page(result, outside), mark + f"{result.title}: " * (not is_named)))
+                outside = []
+    return [*(replace(page, footer=(), brief_caveats=()) for page in pages[:-1]), *pages[-1:]]
+
+
+def _marked(page: ResultPage, mark: str) -> ResultPage:
+    return replace(page, head=replace(page.head, subject=mark + page.head.subject))
+
+
+def _first_start(result: ScenarioResult) -> float:
+    return result.repeats[0].started if result.repeats else result.outcome.started
+
+
+def _scenario_remarks(result: ScenarioResult, verdict: Verdict, names: NodeNames, *, several: bool) -> list[Remark]:
+    # what limited the generator differs from run to run in its percentages, and is a caveat of each
+    same = "the generator was the limit, not the cluster"
+    reasons = [
+        replace(one, text=same) if several and one.word == Reason.GENERATOR_BOUND else one for one in verdict.reasons
+    ]
+    return remarks_of(reasons, worded_findings([result], names), names, result)
+
+
+def _passed_checks(results: Sequence[ScenarioResult], names: NodeNames) -> list[Remark]:
+    return [one for one in remarks_of((), worded_findings(results, names), names) if one.status == "passed"]
+
+
+def _shared_fields(
+    remarks: Sequence[Remark], sections: Sequence[Section], runs: Sequence[ScenarioResult], caveats: Sequence[str]
+) -> dict[str, Any]:
+    """Return the fields that every page on these runs has."""
+    folders = [Path(file).parent for run in runs for file in run.files]
+    files = [f"files in {one_line(str(min(folders, key=lambda one: len(one.parts))), 400)}/"] if folders else []
+    protocols = result_notes.etcd_protocol_notes(runs)
+    return {
+        **remark_fields([*remarks, *(Remark("caveat", "note", text) for text in result_notes.system_remarks(runs))]),
+        "sections": tuple(section for section in sections if section.table),
+        "elections": tuple(one for run in runs for one in run.elections),
+        "caveats": (*caveats, *protocols, *result_notes.fsync_notes(runs)),
+        "brief_caveats": (*protocols, *result_notes.fsync_notes(runs, short=True)),
+        "footer": (*files, *(f"tier {one_line(run.tier, 20)}" for run in runs[-1:])),
+    }
+
+
+def events_section(events: Sequence[tuple[str, Incident]], names: NodeNames) -> Section:
+    """Tabulate (time label, incident) pairs. A brief page has a few of them, faults, elections and downtime first."""
+
+    def table(some: Sequence[tuple[str, Incident]]) -> Table:
+        return Table.of_pairs(
+            "What happened",
+            *((at, one.text if one.kind is IncidentKind.OTHER else names.resolve(one.text)) for at, one in some),
+        )
+
+    key = [pair for pair in events if pair[1].kind in _KEY_INCIDENTS]
+    kept = events if len(events) <= _BRIEF_EVENTS else (key or events)[:_BRIEF_EVENTS]
+    return Section(table(events), replace(table(kept), left_out=len(events) - len(kept)))
+
+
+def _thresholds_section(thresholds: Sequence[tuple[str, ThresholdResult]]) -> Section:
+    """A brief page has only the thresholds that passed, since each other one is a warning."""
+    passed = run_tables.thresholds_table([pair for pair in thresholds if not pair[1].failed])
+    return Section.main(run_tables.thresholds_table(thresholds), passed.first(_BRIEF_THRESHOLDS))
+
+
+def _run_sections(result: ScenarioResult, names: NodeNames) -> list[Section]:
+    outcome = result.outcome
+    columns = (
+        run_tables.latency_table(result),
+        run_tables.run_overview_table(result),
+        run_tables.warmup_comparison_table(result),
+        run_tables.repeats_table(result),
+        run_tables.verification_table(result.verification, names),
+        run_tables.failures_table(outcome.failures_by_cause, outcome.error_texts, outcome.requests),
+        run_tables.node_requests_table(result, names),
+        run_tables.member_requests_table(result),
+        run_tables.resource_usage_table(result.generator, names),
+    )
+    return [Section(elections_table(result.elections, names), place="wide"), *map(Section, columns)]

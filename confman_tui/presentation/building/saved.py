@@ -1,0 +1,129 @@
+"""Builds the page of a watch, and of a saved run: that of the live result, with its graphs over time and its set-up."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from confman_tui.cluster.watch_summary import WatchSummary
+from confman_tui.presentation.building import ci_cases
+from confman_tui.presentation.building.conditions import caveats_of, cluster_text, setup_tables
+from confman_tui.presentation.building.headline import badge_of
+from confman_tui.presentation.building.remarks import remark_fields, remarks_of
+from confman_tui.presentation.building.runs import drill_page, events_section, scenarios_page, series_page
+from confman_tui.presentation.graphs.chart_data import time_chart_data
+from confman_tui.presentation.page import Headline, Remark, ResultPage, Section, TestCase
+from confman_tui.presentation.tables.election_text import elections_table
+from confman_tui.presentation.tables.health_tables import findings_history_table, health_headline, members_table
+from confman_tui.results.formatting import clock_time, one_line
+from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
+from confman_tui.results.model import Outage
+from confman_tui.results.monitoring_text import monitoring_headline_text
+from confman_tui.results.node_names import NodeNames, display_names
+from confman_tui.results.timeline.run_timeline import (
+    Incident,
+    IncidentKind,
+    cluster_incidents,
+    fault_text,
+    incidents_of,
+    membership_incidents,
+)
+from confman_tui.results.verdict import Verdict
+from confman_tui.storage.runs.run_data import RunData
+
+
+def watch_page(watched: WatchSummary, verdict: Verdict, now: float) -> ResultPage:
+    """Build the page of read-only monitoring that ended, or is looked at, at the epoch time ``now``."""
+    nodes = [node.node for node in watched.view.nodes] if watched.view is not None else []
+    names = NodeNames(display_names(nodes, watched.health.latest))
+    seen = monitoring_headline_text(watched, now) if watched.view is not None else ""
+    remarks = remarks_of(verdict.reasons, (), names)
+    if why := watched.last_spurious_evidence:
+        remarks.append(Remark("election", "note", f"at the last spurious election, {names.resolve(why)}"))
+    head = Headline(badge_of(verdict), seen, (), (HeadlineMetric(HeadlineTopic.ELECTIONS, seen),) * bool(seen))
+    return ResultPage("watch", head, **remark_fields(remarks), sections=_health_sections(watched))
+
+
+def saved_page(data: RunData) -> ResultPage:
+    result, events = data.result, data.run_timeline
+    outages = result.outages if result is not None else _recorded_outages(data)
+    incidents = incidents_of(result, NodeNames(result.node_names)) if result else _recorded_incidents(data, outages)
+    charts = time_chart_data(data.timeline, events, outages, incidents)
+    page, cases = _page_and_test_cases(data)
+    sections = [*page.sections, *(() if data.kind == "watch" else _health_sections(events.watched))]
+    if data.final_result is None:
+        origin = charts.origin if charts is not None else data.started or 0.0
+        happened = events_section([(f"{one.at - origin:.2f} s", one) for one in incidents], events.node_names)
+        page = replace(page, elections=tuple(events.elections), events=happened)
+        sections.insert(0, Section(elections_table(events.elections, events.node_names), place="wide"))
+    started = result.outcome.started if result is not None else data.started
+    about = (
+        "" if started is None else clock_time(started, "%Y-%m-%d %H:%M"),
+        cluster_text(data),
+        f"tier {one_line(result.tier, 20)}" if result is not None else "",
+    )
+    problems = [*data.problems, *["The run was cut off: these are the results saved until then."] * (not data.complete)]
+    if data.timeline.skipped:
+        problems.append(f"{data.timeline.skipped:,} seconds of the timeline can't be read and are left out.")
+    return replace(
+        page,
+        sections=tuple(
+            one for one in (*sections, *(Section(one, place="setup") for one in setup_tables(data))) if one.table
+        ),
+        caveats=(*caveats_of(data), *page.caveats),
+        id=one_line(data.id, 120),
+        label=one_line(data.label, 120),
+        about=tuple(filter(None, about)),
+        file_problems=tuple(problems),
+        time_charts=charts,
+        test_cases=tuple(cases),
+        properties=_properties(data),
+    )
+
+
+def _page_and_test_cases(data: RunData) -> tuple[ResultPage, list[TestCase]]:
+    if data.series is not None:
+        return series_page(data.series), ci_cases.series_cases(data.series)
+    if data.drill is not None:
+        return drill_page(data.drill, data.result), ci_cases.drill_cases(data.drill, data.result)
+    if data.result is not None:
+        return scenarios_page([data.result]), ci_cases.scenario_cases(data.result, data.result.name)
+    watched, verdict = data.run_timeline.watched, data.verdict
+    if data.kind == "watch" and watched.view is not None:
+        page = watch_page(watched, verdict, data.ended or watched.view.at)
+        return page, ci_cases.watch_cases(verdict, watched.health, page.head.subject)
+    remarks = remark_fields(remarks_of(verdict.reasons, (), data.run_timeline.node_names))
+    return ResultPage(one_line(data.kind, 60), Headline(badge_of(verdict)), **remarks), [
+        ci_cases.incomplete_run_case(data.kind)
+    ]
+
+
+def _properties(data: RunData) -> tuple[tuple[str, str], ...]:
+    verdict = data.verdict
+    found: dict[str, object] = {"label": data.label or None, "state": verdict.state, "reason": verdict.main_reason}
+    found["exit_code"] = verdict.exit_code
+    if data.result is not None:
+        outcome = data.result.outcome
+        found |= {"requests": outcome.requests, "failures": outcome.failures}
+        found |= {"rps": f"{outcome.rps:.3f}", "p99_us": outcome.p99_us}
+    return tuple((name, str(value)) for name, value in found.items() if value is not None)
+
+
+def _health_sections(watched: WatchSummary) -> tuple[Section, ...]:
+    if (health := watched.health.latest) is None:
+        return ()
+    members = replace(members_table(health, "Members at the end"), notes=[health_headline(health)])
+    return tuple(Section(table, place="wide") for table in (members, findings_history_table(watched.health)) if table)
+
+
+def _recorded_outages(data: RunData) -> tuple[Outage, ...]:
+    rows = data.timeline.rows
+    return data.run_timeline.outages(rows[0].at, rows[-1].at + rows[-1].seconds) if rows else ()
+
+
+def _recorded_incidents(data: RunData, outages: Sequence[Outage]) -> list[Incident]:
+    timeline, names = data.run_timeline, data.run_timeline.node_names
+    found = [Incident(fault.at, IncidentKind.FAULT, fault_text(fault, names)) for fault in timeline.faults]
+    found += membership_incidents(timeline.watched.member_changes)
+    found += cluster_incidents(timeline.elections, outages, timeline.recoveries, names)
+    return sorted(found, key=lambda one: one.at)

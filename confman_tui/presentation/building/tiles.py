@@ -1,0 +1,218 @@
+"""Builds the tiles of a result: throughput, p99, write downtime, client stall, failed requests and lost writes."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+from statistics import median
+
+from confman_tui.checks.client_stall import ClientStall
+from confman_tui.checks.downtime import CHECK as DOWNTIME
+from confman_tui.cluster.elections import DowntimeKind
+from confman_tui.history.finding import FindingStatus
+from confman_tui.history.write_verdict import Verification
+from confman_tui.presentation.page import Tile, Tone
+from confman_tui.results.capacity import Capacity
+from confman_tui.results.findings import findings_of
+from confman_tui.results.formatting import counted, milliseconds
+from confman_tui.results.headline_metric import HeadlineMetric as Phrase
+from confman_tui.results.headline_metric import HeadlineTopic as Topic
+from confman_tui.results.model import DrillEnded, Outage, ScenarioResult, downtime_events
+from confman_tui.results.number import NOT_MEASURED, Certainty, Number, duration, format_number
+from confman_tui.results.statistics.drill_rounds import round_metrics
+from confman_tui.results.statistics.repeats import median_of, merge_verifications, repetitions_of
+
+
+def speed_tiles(results: Sequence[ScenarioResult], labels: Sequence[str] = ()) -> list[Tile]:
+    """Return throughput and p99; of several runs, the highest of each, with that run's label."""
+    tiles = []
+    for metric, tile_of in (("rps", _throughput_tile), ("p99_us", _latency_tile)):
+        values = [median_of(result, metric) or 0.0 for result in results]
+        highest = values.index(max(values))
+        tile = tile_of(results[highest])
+        if len(results) > 1 and tile.phrase is not None:
+            phrase = Phrase(Topic.OTHER, f"max {tile.phrase.text}")
+            tile = replace(tile, details=("max, in", labels[highest]), phrase=phrase)
+        tiles.append(tile)
+    return tiles
+
+
+def _throughput_tile(result: ScenarioResult) -> Tile:
+    outcome = result.outcome
+    title = " and ".join(word for word, count in (("reads", outcome.reads_ok), ("writes", outcome.writes_ok)) if count)
+    if not any(run.requests for run in repetitions_of(result)):
+        return Tile("Requests", "throughput", NOT_MEASURED, details=("no requests",))
+    number = Number(median_of(result, "rps") or 0.0, "req/s")
+    details = (counted(result.users, "user") if result.users else "", "median" * (len(result.repeats) > 1))
+    phrase = Phrase(Topic.THROUGHPUT, format_number(number))
+    return Tile(
+        title.capitalize() or "Requests", "throughput", number, "plain" if number.value else "bad", details, phrase
+    )
+
+
+def _latency_tile(result: ScenarioResult) -> Tile:
+    if (p99 := median_of(result, "p99_us")) is None:
+        return Tile("Latency p99", "p99", NOT_MEASURED)
+    number, details = Number(p99 / 1000, "ms"), (f"p50 {milliseconds(median_of(result, 'p50_us'))}",)
+    return Tile("Latency p99", "p99", number, "plain", details, Phrase(Topic.P99, f"p99 {format_number(number)}"))
+
+
+def capacity_tile(found: Capacity) -> Tile:
+    phrase = Phrase(Topic.CAPACITY, found.result_text, found.short_result_text)
+    if found.rps is None:
+        return Tile("Capacity", "capacity", NOT_MEASURED, "bad", ("no rate sustained", f"at {found.objective}"), phrase)
+    certainty = Certainty.AT_LEAST if found.is_lower_bound else Certainty.EXACT
+    number = Number(found.rps, found.unit, certainty, counts=f"at {found.objective}")
+    return Tile("Capacity", "capacity", number, "plain", () if found.confirmed else ("not confirmed",), phrase)
+
+
+def impact_tiles(results: Sequence[ScenarioResult]) -> list[Tile]:
+    """Return write downtime, client stall, failed requests and lost writes over all ``results`` and their repeats."""
+    runs = [run for result in results for run in repetitions_of(result)]
+    outages = [outage for result in results for outage in result.outages]
+    return [
+        _outages_tile(outages) if outages else _no_outage_tile(results),
+        _stall_tile(max(filter(None, (one.stall for one in results)), default=None), outages),
+        _failed_tile(sum(run.failures for run in runs), sum(run.requests for run in runs)),
+        lost_tile(merge_verifications(one.verification for one in results), results),
+    ]
+
+
+def drill_tiles(drill: DrillEnded, load: ScenarioResult | None) -> list[Tile]:
+    """Return the tiles of a drill, whose throughput and latency are those of its background ``load``."""
+    loads, counts = ([load], load.outcome) if load is not None else ([], drill)
+    outages = load.outages if load is not None else ()
+    return [
+        _drill_downtime_tile(drill, outages),
+        _stall_tile(drill.stall, outages),
+        _failed_tile(counts.failures, counts.requests),
+        lost_tile(drill.verification, loads),
+        *(speed_tiles(loads) if loads else ()),
+    ]
+
+
+def _downtime_tile(number: Number, tone: Tone, detail: str = "", phrase: Phrase | None = None) -> Tile:
+    known = "no write downtime" if tone == "good" else f"write downtime {format_number(number)}"
+    phrase = phrase or (None if tone == "plain" else Phrase(Topic.DOWNTIME, known))
+    return Tile("Write downtime", "write downtime", number, tone, (detail,), phrase)
+
+
+def _outages_tile(outages: Sequence[Outage]) -> Tile:
+    longest, events = max(outages, key=lambda one: one.seconds), len(downtime_events(outages))
+    unfinished = any(one.lasting for one in outages)
+    number = duration(longest.seconds, longest.uncertainty_s, unfinished=unfinished)
+    details = [f"longest of {events}"] if events > 1 else []
+    if longest.reason is not None and longest.reason.kind is not DowntimeKind.NO_LEADER:
+        details.append(longest.reason.text)
+    text = f"{format_number(number)} write downtime" + (f" ({'; '.join(details)})" if details else "")
+    phrase = Phrase(Topic.DOWNTIME, text, f"{format_number(number, with_margin=False)} write downtime")
+    detail = "had not ended" if unfinished else f"max of {len(outages):,}" if len(outages) > 1 else ""
+    return _downtime_tile(number, "warn", detail, phrase)
+
+
+def _no_outage_tile(results: Sequence[ScenarioResult]) -> Tile:
+    """Return "none" only if the check passed: a run without writes has no value."""
+    finding = next((one for one in findings_of(*results) if one.check == DOWNTIME), None)
+    if finding is None:
+        return _downtime_tile(NOT_MEASURED, "plain", "" if _sent_writes(results) else "no writes")
+    passed = finding.status is FindingStatus.PASSED
+    return _downtime_tile(duration(0.0), "good") if passed else _downtime_tile(NOT_MEASURED, "warn")
+
+
+def _sent_writes(results: Sequence[ScenarioResult]) -> bool:
+    outcomes = [result.outcome for result in results]
+    return any(one.writes_ok or one.named or any(node.writes for node in one.by_node) for one in outcomes)
+
+
+def _drill_downtime_tile(drill: DrillEnded, outages: Sequence[Outage]) -> Tile:
+    """Return the downtime of the checked rounds, unless the load met a longer outage outside them."""
+    checked = [round_metrics(one) for one in drill.rounds if one.judged]
+    gaps = [(one["without_writes_s"] or 0.0, one["uncertainty_s"] or 0.0) for one in checked]
+    failed = any(one.check == DOWNTIME and one.status is FindingStatus.FAILED for one in drill.findings)
+    tone: Tone = "bad" if failed else "warn"
+    seconds, margin = (
+        map(sum, zip(*gaps, strict=True)) if gaps and drill.is_rolling_restart else max(gaps, default=(0, 0))
+    )
+    if any(one.seconds - one.uncertainty_s > seconds + margin for one in outages):
+        return replace(_outages_tile(outages), tone=tone)
+    if not seconds:
+        proven = gaps and len(gaps) == len(drill.rounds) and not (failed or any(one.lasting for one in outages))
+        return _downtime_tile(duration(0.0), "good") if proven else _downtime_tile(NOT_MEASURED, tone)
+    number = duration(seconds, margin, unfinished=any(one.lasting for one in outages))
+    if drill.is_rolling_restart:
+        detail, words = "in total", "total write downtime"
+    else:
+        middle = format_number(duration(median(gap for gap, _ in gaps)))
+        detail, words = (f"max of {len(gaps):,}", f"write downtime median {middle}, max")
+        detail, words = (detail, words) if len(gaps) > 1 else ("1 round", "write downtime")
+    texts = (f"{words} {format_number(number, with_margin=with_margin)}" for with_margin in (True, False))
+    return _downtime_tile(number, tone, detail, Phrase(Topic.DOWNTIME, *texts))
+
+
+def _stall_tile(stall: ClientStall | None, outages: Sequence[Outage]) -> Tile:
+    if stall is None:
+        return Tile("Client stall", "client stall", NOT_MEASURED)
+    number = duration(stall.seconds, unfinished=stall.users > 0 and any(one.lasting for one in outages))
+    users = counted(stall.users, "user")
+    phrase = Phrase.with_detail(
+        Topic.CLIENT_STALL, f"client stall {format_number(number)}", f" ({users})" * bool(stall.users)
+    )
+    return Tile("Client stall", "client stall", number, "warn" if stall.users else "good", (users,), phrase)
+
+
+def _failed_tile(failures: int, requests: int) -> Tile:
+    if not requests:
+        return Tile("Failed requests", "failed", NOT_MEASURED, details=("no requests",))
+    number = Number(failures, counts=f"of {requests:,}")
+    text = (
+        f"{failures:,} of {requests:,} requests failed" if failures else f"0 failures in {counted(requests, 'request')}"
+    )
+    phrase = Phrase(Topic.OTHER, text, f"{failures:,} failed" if failures else "0 failures")
+    return Tile("Failed requests", "failed", number, "warn" if failures else "good", (), phrase)
+
+
+def lost_tile(v: Verification | None, results: Sequence[ScenarioResult]) -> Tile:
+    """Return the lost writes of the verification ``v``, with the load's writes apart from this program's own."""
+    if v is None or not ((v.asked and v.acknowledged) or v.failed or v.inconclusive):
+        return Tile(
+            "Writes lost", "lost", NOT_MEASURED, details=("not verified" if _sent_writes(results) else "no writes",)
+        )
+    load, own = split_acknowledged(v, results)
+    counts, details = f"of {load:,}", tuple(f"+ {count:,} {kind}" for kind, count in own.items())
+    if not (v.conclusive or v.failed):
+        phrase = Phrase(
+            Topic.OTHER, f"lost writes not measured, of {acknowledged_text(v, results)}", "writes not checked"
+        )
+        return Tile("Writes lost", "lost", replace(NOT_MEASURED, counts=counts), "warn", details, phrase)
+    certainty = Certainty.AT_LEAST if v.lost and not v.conclusive else Certainty.EXACT
+    number = Number(v.lost, certainty=certainty, counts=counts)
+    lost = format_number(number)
+    text = f"{lost} lost of {acknowledged_text(v, results)}" if own else f"{lost} of {load:,} acknowledged writes lost"
+    text += "".join(
+        f", {count:,} {word}" for word, count in (("diverged", v.diverged), ("phantom", v.phantom)) if count
+    )
+    return Tile(
+        "Writes lost",
+        "lost",
+        number,
+        "bad" if v.failed else "good",
+        details,
+        Phrase(Topic.LOST_WRITES, text, f"{lost} lost"),
+    )
+
+
+def split_acknowledged(v: Verification, results: Sequence[ScenarioResult]) -> tuple[int, dict[str, int]]:
+    """Return the acknowledged writes of the measured load, and by kind those that no other number of the run counts."""
+    load, warm = v.acknowledged - v.by_probe, 0
+    for one in results:
+        if one.warmup_s and one.verification is not None:
+            # of repeats, only the last has its writes apart from its reads
+            earlier = sum(run.requests - run.failures for run in one.repeats[:-1])
+            warm += max(0, one.verification.acknowledged - one.verification.by_probe - one.outcome.writes_ok - earlier)
+    return load - warm, {kind: count for kind, count in (("probe", v.by_probe), ("warm-up", warm)) if count}
+
+
+def acknowledged_text(v: Verification, results: Sequence[ScenarioResult]) -> str:
+    """Return a text such as ``1,005 acknowledged writes and 113 probe writes``."""
+    load, own = split_acknowledged(v, results)
+    return " and ".join(counted(count, f"{kind} write") for kind, count in {"acknowledged": load, **own}.items())

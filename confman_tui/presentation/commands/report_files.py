@@ -1,0 +1,173 @@
+"""Reads saved runs and writes their report files: for named runs, and for those that this process has just finished."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
+from pathlib import Path
+
+from confman_tui.core.errors import UsageError
+from confman_tui.presentation.building.comparisons import comparison_page, experiment_page
+from confman_tui.presentation.building.saved import saved_page
+from confman_tui.presentation.commands.compare import compare_all
+from confman_tui.presentation.page import ResultPage
+from confman_tui.presentation.renderers.markdown import render_markdown
+from confman_tui.results.comparison.experiment import ExperimentResult
+from confman_tui.results.comparison.experiment_model import Experiment
+from confman_tui.results.comparison.model import RunComparison, Side
+from confman_tui.results.formatting import one_line
+from confman_tui.results.manifest import Manifest
+from confman_tui.settings.options.results import format_of_file
+from confman_tui.storage.files.output_folder import ResultsError, os_error_text, replacing
+from confman_tui.storage.runs.manifest_file import read_manifest
+from confman_tui.storage.runs.run_data import load_run_data
+from confman_tui.storage.runs.run_store import RunStore, StoredRun
+
+HTML, MARKDOWN, JUNIT = "html", "markdown", "junit"
+FILE_NAMES = {HTML: "report.html", MARKDOWN: "report.md", JUNIT: "report.xml"}
+STEP_SUMMARY_VARIABLE = "GITHUB_STEP_SUMMARY"
+
+
+def report_text(
+    store: RunStore, runs: Sequence[StoredRun], format: str, *, anyway: bool = False, compares: bool = True
+) -> str:
+    """Render a report on the runs, with a comparison if there are several and it ``compares``. ``anyway`` allows
+    comparing runs whose settings differ. Raises ResultsError if a compared run is unreadable."""
+    if (experiment := _only_experiment(runs)) is not None:
+        result = ExperimentResult(experiment)
+        comparisons = [_with_histograms(one, runs[0].folder.parent) for one in result.comparisons]
+        return render_pages([experiment_page(result, comparisons)], format)
+    comparison = comparison_of(store, runs, anyway=anyway) if compares and format != JUNIT else None
+    return render_pages([*filter(None, [comparison]), *(page_of_run(store, run) for run in runs)], format)
+
+
+def page_of_run(store: RunStore, run: StoredRun) -> ResultPage:
+    """Return the page of a saved run, with its earlier repeats."""
+    return saved_page(
+        load_run_data(run, [one for one in store.repeats(run) if one.manifest.repeat < run.manifest.repeat])
+    )
+
+
+def render_pages(pages: Sequence[ResultPage], format: str) -> str:
+    # imported here, so that only a report of that format waits for its library
+    if format == JUNIT:
+        from confman_tui.presentation.renderers.junit import render_junit
+
+        return render_junit(pages)
+    if format == MARKDOWN:
+        return render_markdown(pages)
+    from confman_tui.presentation.html.rendering import render_html
+
+    return render_html(pages)
+
+
+def _only_experiment(runs: Sequence[StoredRun]) -> Experiment | None:
+    """Return the experiment if that is what ``runs`` holds; raise UsageError if there are other runs beside one."""
+    for run in runs:
+        if (experiment := run.experiment()) is not None:
+            if len(runs) > 1:
+                raise UsageError(f"{run.id} is an experiment, which gets a report of its own: name it alone")
+            return experiment
+    return None
+
+
+def _with_histograms(comparison: RunComparison, runs_folder: Path) -> RunComparison:
+    """Add the latencies of an experiment's samples, as far as their own folders are still there."""
+
+    def completed(side: Side) -> Side:
+        histograms = []
+        for folder in (runs_folder / Path(run_id).name for run_id in side.ids):
+            with contextlib.suppress(ResultsError):
+                run = StoredRun(read_manifest(folder), folder)
+                if run.manifest.kind != "drill" and (result := run.result()) is not None:
+                    histograms.append(result.outcome.histogram)
+        return replace(side, histograms=tuple(histograms))
+
+    return replace(comparison, old=completed(comparison.old), new=completed(comparison.new))
+
+
+def render_comparison(comparisons: Sequence[RunComparison], problems: Sequence[str] = (), format: str = HTML) -> str:
+    return render_pages([comparison_page(comparisons, problems)], format)
+
+
+def comparison_of(store: RunStore, runs: Sequence[StoredRun], *, anyway: bool = False) -> ResultPage | None:
+    """Group the runs by label (if labels differ) or else by ``--repeat`` invocation, and compare the first group with
+    each other group; None with only one group. ``anyway`` allows comparing runs whose settings differ."""
+    by_label = len({run.manifest.label for run in runs}) > 1
+    sides: dict[str, list[StoredRun]] = {}
+    for run in runs:
+        sides.setdefault(run.manifest.label * by_label or run.manifest.group or run.id, []).append(run)
+    (name, first), *others = sides.items()
+    comparisons, problems = [], []
+    for other_name, other in others:
+        try:
+            compared, left_out = compare_all(store, first, other, anyway=anyway)
+        except UsageError as error:
+            compared, left_out = [], [f"{name} and {other_name} are not compared: {error}"]
+        comparisons += compared
+        problems += left_out
+    return comparison_page(comparisons, problems) if others else None
+
+
+def write_report(store: RunStore, runs: Sequence[StoredRun], format: str) -> Path:
+    """Write a report to the run's folder or, for several runs, to the output folder. Raises ResultsError."""
+    return save_report_text(report_text(store, runs, format), store, runs, format, None)
+
+
+def save_report_text(text: str, store: RunStore, runs: Sequence[StoredRun], format: str, path: Path | None) -> Path:
+    """Save a rendered report to ``path`` or, if None, where `write_report` would; return the file's path."""
+    if path is None:
+        folder = runs[0].folder if len(runs) == 1 else store.output_dir
+        with contextlib.suppress(OSError):  # missing if all runs were named by their directories
+            folder.mkdir(parents=True, exist_ok=True)
+        path = folder / FILE_NAMES[format]
+    with replacing(path) as stream:
+        stream.write(text)
+    return path
+
+
+def append_github_summary(text: str, environ: Mapping[str, str]) -> Path | None:
+    """Append Markdown to GitHub's job summary and return its path; None outside GitHub. Raises ResultsError."""
+    name = environ.get(STEP_SUMMARY_VARIABLE)
+    if not name:
+        return None
+    path = Path(name)
+    try:
+        with path.open("a", encoding="utf-8") as stream:
+            stream.write(text + "\n")
+    except (OSError, ValueError) as error:
+        why = os_error_text(error) if isinstance(error, OSError) else str(error)
+        raise ResultsError(f"{STEP_SUMMARY_VARIABLE}: {one_line(name)} can't be written: {why}") from error
+    return path
+
+
+def write_reports_for_own_runs(
+    output_dir: Path, formats: Sequence[str], began: float, environ: Mapping[str, str]
+) -> Iterator[str]:
+    """Write reports on this process's runs since the epoch time ``began``: one per run for each of ``formats``, or one
+    of all runs where that is a file's name. Yield status lines. Raises ResultsError."""
+    store = RunStore(output_dir)
+    own = [StoredRun(one, store.folder / one.id) for one in _runs_of_this_process(store.runs(since=began))]
+    wanted = dict.fromkeys(formats)
+    reports: list[tuple[list[StoredRun], str, Path | None]] = [
+        ([run], format, None) for run in own for format in wanted if format in FILE_NAMES
+    ]
+    reports += [(own, format, path) for path in map(Path, wanted) if own and (format := format_of_file(path))]
+    for runs, format, path in reports:
+        if path is not None:
+            with contextlib.suppress(OSError):  # saving names the cause
+                path.parent.mkdir(parents=True, exist_ok=True)
+        text = report_text(store, runs, format, compares=False)
+        yield f"report: {save_report_text(text, store, runs, format, path)}"
+        is_new_markdown = format == MARKDOWN and (path is None or MARKDOWN not in wanted)
+        if is_new_markdown and append_github_summary(text, environ):
+            yield f"report: appended to {STEP_SUMMARY_VARIABLE}"
+
+
+def _runs_of_this_process(runs: Sequence[Manifest]) -> list[Manifest]:
+    """Return this process's runs in order, except series steps and earlier repeats, which other reports include."""
+    mine = sorted((one for one in runs if one.writer_pid == os.getpid()), key=lambda one: (one.started, one.id))
+    last = {one.group: one.id for one in mine if one.group}
+    return [one for one in mine if not one.parent and last.get(one.group, one.id) == one.id]

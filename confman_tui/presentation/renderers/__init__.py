@@ -1,0 +1,1 @@
+"""Lays a `ResultPage` out. A renderer computes nothing, chooses nothing and parses nothing."""

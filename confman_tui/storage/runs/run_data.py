@@ -1,0 +1,140 @@
+"""`RunData`: all that is saved of one run, read for showing it."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from functools import reduce
+from typing import Any
+
+from confman_tui.core.errors import ExitReason, Reason
+from confman_tui.results.formatting import one_line
+from confman_tui.results.manifest import Manifest
+from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
+from confman_tui.results.statistics.repeats import merge_repeats
+from confman_tui.results.timeline.run_timeline import RunTimeline
+from confman_tui.results.verdict import ABORTED, Verdict, label_of, verdict_of
+from confman_tui.storage.files.series_files import SERIES_SUFFIXES
+from confman_tui.storage.files.timeline_rows import Timeline
+from confman_tui.storage.runs.loader import OpenedRun, open_run
+from confman_tui.storage.runs.run_store import StoredRun, is_in_progress
+
+_SERIES_FILE_ENDINGS = tuple(ending[1:] for ending in SERIES_SUFFIXES)
+
+
+@dataclass(frozen=True, slots=True)
+class RunData:
+    """The saved data of one run, as far as it could be read."""
+
+    id: str
+    kind: str = "scenario"
+    """``scenario``, ``step``, ``series``, ``drill``, ``sweep`` or ``watch``."""
+    label: str = ""
+    complete: bool = True
+    """False if the run was killed before its end."""
+    result: ScenarioResult | None = None
+    drill: DrillEnded | None = None
+    series: RunSeries | None = None
+    timeline: Timeline = field(default_factory=Timeline)
+    """The per-second samples of throughput, latency and failures."""
+    run_timeline: RunTimeline = field(default_factory=RunTimeline)
+    """The run's elections, faults and node states, built from its recorded events; empty if they can't be read."""
+    environment: Mapping[str, Any] = field(default_factory=dict)
+    """How the run was measured: ``settings``, ``machine``, ``versions``, ``cluster``."""
+    started: float | None = None
+    ended: float | None = None
+    """Seconds since the epoch, as is ``started``; used for runs without a result."""
+    problems: tuple[str, ...] = ()
+    """What is wrong with the saved data, such as files that could not be read."""
+    saved_verdict: Verdict = ABORTED
+    """The verdict to show if the run has no result."""
+    system: str = "Confman"
+    """The name of the system under test, without its version."""
+
+    @property
+    def final_result(self) -> ScenarioResult | DrillEnded | RunSeries | None:
+        """The series, drill or scenario result; None if the run was aborted."""
+        return self.series or self.drill or self.result
+
+    @property
+    def verdict(self) -> Verdict:
+        return self.saved_verdict if self.final_result is None else verdict_of(self.final_result)
+
+
+def load_run_data(run: StoredRun, earlier: Sequence[StoredRun] = ()) -> RunData:
+    """Read a saved run, merging in the results of its ``earlier`` repeats (``--repeat``)."""
+    manifest, opened = run.manifest, open_run(run)
+    result, timeline = opened.result, opened.per_second_timeline()
+    events = opened.run_timeline() if timeline.rows or manifest.kind == "watch" else RunTimeline()
+    if result is not None and events.roles.nodes and "outages" not in (run.document("summary.json") or {}):
+        began = result.outcome.started - result.warmup_s
+        result = replace(result, outages=events.outages(began, result.outcome.ended))
+    if result is not None and not result.node_names:
+        result = replace(result, node_names=events.node_names.by_url)
+    repeated = [one for other in earlier if (one := opened.read_or_default(other.result, None)) is not None]
+    environment = opened.read_or_default(lambda: _read_run_environment(run), _environment_from_manifest(manifest))
+    if manifest.kind == "watch" and manifest.ended:
+        events.extend_to(manifest.ended)
+    return RunData(
+        id=run.id,
+        kind=manifest.kind,
+        label=manifest.label,
+        system=manifest.cluster.system,
+        complete=manifest.complete or is_in_progress(manifest),
+        result=reduce(merge_repeats, [*repeated, result]) if result is not None else None,
+        drill=opened.drill,
+        series=opened.series,
+        timeline=timeline,
+        run_timeline=events,
+        environment=environment,
+        started=manifest.started,
+        ended=manifest.ended,
+        problems=tuple(_problems_of(opened)),
+        saved_verdict=saved_verdict(manifest),
+    )
+
+
+def _problems_of(run: OpenedRun) -> Iterator[str]:
+    manifest = run.stored.manifest
+    if manifest.has_newer_schema:
+        yield "A newer version of confman-tui saved this run: what it adds is not shown."
+    if is_in_progress(manifest):
+        yield "The run is still in progress: these are its results so far."
+    yield from (one_line(problem, 300) for problem in run.problems)
+    if manifest.complete and not (run.result or run.drill or run.series or manifest.kind == "watch"):
+        yield "The run's folder holds no results."
+
+
+def saved_verdict(manifest: Manifest) -> Verdict:
+    """Return the verdict for a run without a result: a watch's own, and otherwise that the run was aborted."""
+    if manifest.kind != "watch" or not (manifest.complete or is_in_progress(manifest)):
+        return ABORTED
+    code = manifest.figures.exit_code or 0
+    labels = tuple(ExitReason(code, label_of(word), Reason(word)) for word in manifest.figures.reasons)
+    return Verdict(manifest.watch_reasons or labels)  # earlier versions saved only the labels
+
+
+def _read_run_environment(run: StoredRun) -> dict[str, Any]:
+    known = _environment_from_manifest(run.manifest)
+    for kind in ("summary.json", *_SERIES_FILE_ENDINGS):
+        document = run.document(kind)
+        if isinstance(document, dict):
+            parts = {name: document[name] for name in known if isinstance(document.get(name), dict)}
+            return {**known, **parts}
+    return known
+
+
+def _environment_from_manifest(manifest: Manifest) -> dict[str, Any]:
+    machine, cluster = manifest.machine, manifest.cluster
+    return {
+        "settings": {"demo": cluster.demo, "launch": cluster.launch, "workers": manifest.workers},
+        "versions": {**manifest.versions, "python": machine.python},
+        "machine": {
+            "cpu_model": machine.model,
+            "cpu_count": machine.cores,
+            "memory_bytes": machine.memory_bytes,
+            "system": machine.kernel,
+        },
+        "cluster": {"nodes": list(cluster.nodes), "system": f"{cluster.system} {cluster.server_version}".strip()},
+        "git": {"commit": manifest.git_commit, "branch": manifest.git_branch},
+    }

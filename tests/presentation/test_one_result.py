@@ -1,0 +1,211 @@
+"""Every renderer says the same of a result, and every word that it says is explained."""
+
+import re
+import shutil
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from confman_tui import docs
+from confman_tui.checks.reads.analysis import ReadsVerdict
+from confman_tui.core import errors
+from confman_tui.core.errors import ExitReason, Reason
+from confman_tui.history.finding import Finding, FindingStatus
+from confman_tui.history.write_verdict import UnreadNode, Verification
+from confman_tui.load.metrics.saturation import GeneratorBound
+from confman_tui.load.run_model import Cause
+from confman_tui.presentation.building.advice import KINDS
+from confman_tui.presentation.building.comparisons import comparison_page, experiment_page
+from confman_tui.presentation.building.runs import scenarios_page
+from confman_tui.presentation.building.saved import saved_page
+from confman_tui.presentation.commands.report_files import page_of_run
+from confman_tui.presentation.commands.results_only import load
+from confman_tui.presentation.renderers.markdown import render_markdown
+from confman_tui.results.capacity import Capacity, Trial, TrialOutcome
+from confman_tui.results.comparison.compare import compare_runs
+from confman_tui.results.comparison.experiment import ExperimentResult
+from confman_tui.results.model import (
+    DrillEnded,
+    DrillRound,
+    Outage,
+    SeriesKind,
+    ThresholdResult,
+    ThresholdState,
+    Trend,
+    Unit,
+)
+from confman_tui.results.verdict import label_of, verdict_of
+from confman_tui.storage.runs.run_data import RunData, load_run_data
+from confman_tui.storage.runs.run_store import RunStore, StoredRun
+from confman_tui.tui.colours import ThemeStyles
+from tests.support import result_samples as samples
+from tests.support.kept_runs import kept
+from tests.support.pages import page_of, read_back, single_lines, unwrapped
+from tests.support.result_samples import NODES, START, election, outcome, result
+
+STORED = sorted((Path(__file__).parents[1] / "data/stored").glob("results-*"))
+LOOK = ThemeStyles(True)
+KEPT = Verification(acknowledged=1320, checked=1320, nodes_read=3, nodes=3)
+GOOD = result(verification=KEPT, outcome=outcome(client_stall_s=1.7, stalled_users=10))
+NOTHING = outcome(requests=0, failures=0, failures_by_cause={}, writes_ok=0, by_node=(), p99_us=None, max_us=None)
+SLOW = ThresholdResult("p99<50ms", ThresholdState.FAILED, Unit.MICROSECONDS, 50_000, 110_400)
+
+
+def drill(*checked, **changes):
+    rounds = tuple(
+        DrillRound(number, len(checked), election().fault, good, "" if good else "too few writes", election())
+        for number, good in enumerate(checked, 1)
+    )
+    return replace(DrillEnded(rounds, KEPT, ""), **changes)
+
+
+def search(*outcomes, **changes):
+    trials = tuple(Trial(100 * (1 + place), one, "p99 80 ms") for place, one in enumerate(outcomes))
+    found = Capacity("p99 < 50 ms", "reads/s", trials, **changes)
+    return samples.user_series({one.rate: one.rate for one in trials}, kind=SeriesKind.CAPACITY, capacity=found)
+
+
+def with_finding(status, check="end state", brief="node down"):
+    return replace(GOOD, findings=(Finding(check, status, f"{NODES[1]} is <down> | *gone*", brief=brief),))
+
+
+GENERATED = {
+    "passed": GOOD,
+    "open outage": replace(GOOD, outages=(Outage(START + 10.11, 4.89, 0.02, lasting=True),)),
+    "nothing measured": result(outcome=replace(NOTHING, stopped_early=True), elections=(), verification=None),
+    "only reads": samples.run(300),
+    "repeats": samples.repeated([100, 120, 110]),
+    "probe writes": replace(GOOD, verification=replace(KEPT, acknowledged=1433, by_probe=113)),
+    "node not read back": replace(
+        GOOD, verification=replace(KEPT, nodes_read=2, without=(UnreadNode(NODES[2], "down"),))
+    ),
+    "lost": replace(GOOD, verification=replace(KEPT, lost=2, diverged=1)),
+    "not read back": replace(GOOD, verification=Verification(acknowledged=9, unread=9)),
+    "generator-bound": replace(GOOD, generator_bound=GeneratorBound(3, "no core was free", "--workers 2")),
+    "not steady": replace(GOOD, trend=Trend(900.0, 200.0)),
+    "stopped early": replace(GOOD, outcome=outcome(stopped_early=True)),
+    "invalid": replace(GOOD, outcome=outcome(invalid="worker-1 ended by signal 9")),
+    "no success": replace(GOOD, outcome=outcome(requests=12, writes_ok=0)),
+    "throttled": replace(GOOD, outcome=outcome(failures_by_cause={Cause.THROTTLED: 12})),
+    "threshold": replace(GOOD, thresholds=(SLOW, replace(SLOW, expression="p50<1s", state=ThresholdState.UNKNOWN))),
+    "stale reads": replace(
+        GOOD, reads_verdict=ReadsVerdict(reads=711, linearizable=False, enough=True), strict_reads=True
+    ),
+    **{f"check {status}": with_finding(status) for status in FindingStatus},
+    **{
+        f"reason {word} {code}": replace(GOOD, troubles=(ExitReason(code, f"something was {label_of(word)}", word),))
+        for word, code in zip([one for one in Reason if one] * 2, [*errors.EXIT_CODES] * 2, strict=False)
+    },
+    "drill": drill(True, True, True),
+    "unchecked drill": drill(
+        False, reasons=(ExitReason(1, "drill: no round could be checked", Reason.NO_ROUND_CHECKED),)
+    ),
+    "series": samples.user_series({1: 1500, 10: 3000, 20: 3100}),
+    "stopped series": samples.user_series({1: 1500}, wanted=(1, 10), stopped_early=True),
+    "sweep": samples.sweep(),
+    "capacity": search(TrialOutcome.SUSTAINED, TrialOutcome.OVERLOADED),
+    "capacity not reached": search(TrialOutcome.SUSTAINED, cut_short="--max-rate allows no more"),
+    "no capacity": search(TrialOutcome.OVERLOADED),
+}
+
+
+def generated_page(name):
+    one = GENERATED[name]
+    field = {DrillEnded: "drill", type(GOOD): "result"}.get(type(one), "series")
+    return saved_page(RunData("run", **{field: one}))
+
+
+@pytest.fixture(scope="module")
+def stored_pages(tmp_path_factory):
+    """The page of each result that a release saved, and of a comparison."""
+    pages = {}
+    for folder in STORED:
+        store = RunStore(shutil.copytree(folder, tmp_path_factory.mktemp("stored") / folder.name))
+        for manifest in store.runs():
+            run = StoredRun(manifest, store.folder / manifest.id)
+            experiment = run.experiment()
+            pages[folder.name, run.id] = (
+                experiment_page(ExperimentResult(experiment)) if experiment else page_of_run(store, run)
+            )
+        latest = load(store.output_dir)
+        pages |= {(folder.name, one.name): page_of(one) for one in latest.results}
+    store = RunStore(tmp_path_factory.mktemp("compared"))
+    old, new = (
+        store.find(kept(store.output_dir, at, samples.run(rate, "write-10u")).id) for at, rate in enumerate((300, 100))
+    )
+    pages["", "comparison"] = comparison_page([compare_runs([old], [new])], ["only on the old side: read-1u"])
+    return pages
+
+
+def assert_all_agree(page):
+    verdict, warnings = page.head.badge.text, [unwrapped(one.text) for one in page.warnings]
+    for renderer, said in read_back(page, LOOK).items():
+        exact = renderer in ("html", "markdown", "junit")
+        assert said.verdict == verdict if exact else re.match(rf"{re.escape(verdict)}($| (?!with|\())", said.verdict), (
+            renderer
+        )
+        assert said.tiles == [tile.value for tile in page.head.tiles], renderer
+        assert len(said.warnings) == len(warnings), renderer
+        assert [
+            unwrapped(shown)[: None if exact else len(one)] for shown, one in zip(said.warnings, warnings, strict=True)
+        ] == warnings
+    for renderer, (line, said) in single_lines(page, LOOK).items():
+        assert re.match(rf"{re.escape(verdict)}($|: | · | smallest| a comp| also| A:)", line), renderer
+        for tile in page.head.tiles:
+            value = {"none": "no write downtime", "not measured": ""}.get(tile.value, tile.value)
+            assert value in line.replace("at least ", "≥ "), (renderer, tile)
+        assert said is None or [shown[: len(one)] for shown, one in zip(said, warnings, strict=True)] == warnings
+
+
+@pytest.mark.parametrize("name", GENERATED)
+def test_all_renderers_agree_on_a_generated_result(name):
+    page, verdict = generated_page(name), verdict_of(GENERATED[name])
+    assert_all_agree(page)
+    assert page.head.badge.state == label_of(verdict.state)
+    assert bool(page.warnings) == bool(verdict.reasons) == (page.head.badge.text != "passed")
+    assert all(one.cause and one.advice for one in page.warnings)
+
+
+@pytest.mark.heavy
+def test_all_renderers_agree_on_what_the_releases_saved(stored_pages):
+    assert {folder for folder, _ in stored_pages} >= {folder.name for folder in STORED}
+    for page in stored_pages.values():
+        assert_all_agree(page)
+
+
+@pytest.mark.parametrize("changed", ["verdict", "tiles", "warnings"])
+def test_a_renderer_that_says_something_else_is_noticed(changed, monkeypatch):
+    page = generated_page("lost")
+    other = {
+        "verdict": replace(page, head=replace(page.head, badge=generated_page("passed").head.badge)),
+        "tiles": replace(page, head=replace(page.head, tiles=generated_page("passed").head.tiles)),
+        "warnings": replace(page, warnings=()),
+    }[changed]
+    monkeypatch.setattr("tests.support.pages.render_markdown", lambda _: render_markdown([other]))
+    with pytest.raises(AssertionError, match="markdown"):
+        assert_all_agree(page)
+
+
+@pytest.mark.parametrize("name", ["passed", "open outage", "lost", "probe writes", "generator-bound"])
+def test_a_saved_run_has_the_page_of_the_live_one(name, tmp_path):
+    live = replace(GENERATED[name], node_names=dict(zip(NODES, "abc", strict=True)), longest_failure_s=7.0)
+    saved = saved_page(load_run_data(RunStore(tmp_path).find(kept(tmp_path, 0, live).id)))
+    page = scenarios_page([live])
+    assert (saved.head, saved.remarks, saved.events) == (page.head, page.remarks, page.events)
+
+
+def words_of(page):
+    yield from (word for tile in page.head.tiles for word in (tile.name, tile.title))
+    yield from (one.kind for one in page.remarks)
+    tables = [table for one in page.sections for table in (one.table, one.brief)]
+    # these columns are named after the run's own scenario, side or seconds
+    own = re.compile(r", \d+ runs$|^first [\d.]+ s$|^[AB#]?$")
+    yield from (title.strip() for table in tables for title in table.heading if not own.search(title.strip()))
+
+
+@pytest.mark.heavy
+def test_each_tile_column_and_kind_of_warning_is_in_the_glossary(stored_pages):
+    pages = [*stored_pages.values(), *map(generated_page, GENERATED)]
+    words = {*KINDS, *(word for page in pages for word in words_of(page))}
+    assert sorted(word for word in words if docs.explain(word) is None) == []

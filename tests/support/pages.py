@@ -1,0 +1,123 @@
+"""Renders a page through every renderer, and reads its verdict, tiles and warnings back from each output."""
+
+import html
+import re
+from typing import NamedTuple
+from xml.etree import ElementTree
+
+from confman_tui.presentation.building.comparisons import comparison_page
+from confman_tui.presentation.building.headline import headline_of
+from confman_tui.presentation.building.runs import drill_page, scenarios_page, series_page
+from confman_tui.presentation.html.rendering import render_html
+from confman_tui.presentation.printed_summary import brief_text
+from confman_tui.presentation.renderers.junit import render_junit
+from confman_tui.presentation.renderers.markdown import render_markdown
+from confman_tui.presentation.renderers.text import render_text
+from confman_tui.presentation.tables.terminal import PLAIN, Terminal
+from confman_tui.results.model import DrillEnded, RunSeries
+from confman_tui.tui.colours import ThemeStyles
+from confman_tui.tui.screens.result_dialog import head_block
+from confman_tui.tui.verdict import verdict_parts
+
+
+def page_of(*results, load=None, reasons=()):
+    if isinstance(results[0], DrillEnded):
+        return drill_page(results[0], load)
+    return series_page(results[0], reasons) if isinstance(results[0], RunSeries) else scenarios_page(results, reasons)
+
+
+def in_pipe(*results, verbose=True, **more):
+    """Return the summary of scenarios, a drill or a series as a pipe gets it."""
+    page = page_of(*results, **more)
+    return render_text([page]) if verbose else brief_text([page], "--verbose", None)
+
+
+def on_terminal(*results, verbose=False, terminal=PLAIN, **more):
+    page = page_of(*results, **more)
+    return render_text([page], terminal) if verbose else brief_text([page], "--verbose", terminal)
+
+
+def headline(result):
+    return headline_of(result).sentence
+
+
+def comparison_text(comparisons, problems=()):
+    return render_text([comparison_page(comparisons, problems).brief("")])
+
+
+def unwrapped(text):
+    return " ".join(text.split())
+
+
+class ReadBack(NamedTuple):
+    verdict: str
+    tiles: list[str]
+    """The values, in order."""
+    warnings: list[str]
+
+
+def _warnings_in_text(text):
+    found = re.findall(r"(?m)^[✗?▲] (.*(?:\n  (?![→ ]).*)*)", text)
+    return [unwrapped(one) for one in found]
+
+
+def _from_terminal(text):
+    first, _, rest = text.partition("\n\n")
+    verdict = unwrapped(first)[2:]
+    rows = [block.splitlines() for block in rest.split("\n\n") if block.startswith("┃")]
+    tiles = [cell.strip() for row in rows for cell in row[1].split("┃")[1:]]
+    return ReadBack(verdict, tiles, _warnings_in_text(rest))
+
+
+def _from_html(text):
+    def texts(pattern, within=text):
+        return [html.unescape(one) for one in re.findall(pattern, within, flags=re.DOTALL)]
+
+    warnings = "".join(re.findall(r'class="remarks warnings">(.*?)</ul>', text, flags=re.DOTALL))
+    [verdict] = texts(r'class="verdict \w+">. (.*?)<')
+    return ReadBack(verdict, texts(r'class="value">(.*?)<'), texts(r'class="cause">(.*?)<', warnings))
+
+
+def _from_markdown(text):
+    verdict = re.search(r"(?m)^\*\*(?:[✅❌⚠]️? )?(.*?)\*\*", text)[1]
+    tiles = re.findall(
+        r"(?m)^\| [\w ]+ \| (?:[✅❌⚠]️? )?\*\*(.*?)\*\* \| .*\|$", text.partition("\n###")[0].partition("| scenario")[0]
+    )
+    warnings = re.findall(r"(?m)^- [❌⚠]️? (.*)", text)
+    return ReadBack(html.unescape(verdict), [*map(html.unescape, tiles)], [*map(html.unescape, warnings)])
+
+
+def _from_junit(text):
+    pairs = [(one.get("name"), one.get("value")) for one in ElementTree.fromstring(text).iter("property")]
+    tiles, warnings = ([value for name, value in pairs if name.startswith(word)] for word in ("tile ", "warning "))
+    return ReadBack(dict(pairs)["verdict"], tiles, warnings)
+
+
+def read_back(page, look: ThemeStyles):
+    """Return, by renderer, what its output says. The verdict of the text renderers is followed by the rest of its
+    line, and their warnings by any evidence."""
+    brief = page.brief("--verbose")
+    dialog = "\n".join(line.plain for line in head_block(page)(110, look))
+    texts = {
+        "terminal": render_text([brief], Terminal(80)),
+        "verbose terminal": render_text([page], Terminal(200)),
+        "dialog": dialog + "\n\n",
+    }
+    if page.file_problems:
+        texts = {
+            name: text[text.index(f"{page.head.badge.glyph} {page.head.badge.state[:6]}") :]
+            for name, text in texts.items()
+        }
+    return {
+        **{name: _from_terminal(text) for name, text in texts.items()},
+        "html": _from_html(render_html([page])),
+        "markdown": _from_markdown(render_markdown([page])),
+        "junit": _from_junit(render_junit([page])),
+    }
+
+
+def single_lines(page, look: ThemeStyles):
+    """Return, by renderer, the one line that has the verdict and the tiles, and the warnings if it shows them."""
+    blocks = render_text([page.brief("--verbose")]).split("\n\n")[bool(page.file_problems) :]
+    dashboard = " · ".join(part.text for part in verdict_parts(page.head, "", look))[2:]
+    return {"pipe": (unwrapped(blocks[0]), _warnings_in_text("\n".join(blocks[1:]))), "verdict line": (dashboard, None)}
