@@ -5,8 +5,13 @@ import json
 import re
 import shlex
 import signal
+import socket
+import subprocess
+import sys
 import textwrap
+import threading
 import urllib.request
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
 import psutil
@@ -119,9 +124,165 @@ def test_classes_listeners_and_imports_work_in_several_workers(node, tmp_path):
     assert 0 < row["per_node"][node.urls[0]] <= row["requests"] - 4 - named["READ nap"]["requests"]
     assert done.stderr.count("requests of the type 'X' count as writes") == 1
     output = (tmp_path / "results/small-own_output.log").read_text()
-    for line in ("fired init", "fired test_start", "fired test_stop", "fired quitting", "stopped", "key (hidden)"):
-        assert output.splitlines().count(line) == 2, output
+    for line in ("fired init", "fired test_start", "fired test_stop", "fired quitting", "key (hidden)"):
+        assert output.splitlines().count(line) == 3, output  # the master too
+    assert output.splitlines().count("stopped") == 2
     assert "fired" not in done.stdout + done.stderr
+
+
+DISTRIBUTED = """
+from locust.runners import MasterRunner, WorkerRunner
+item = None
+
+def note(text):
+    with open("notes", "a") as file:
+        file.write(text + "\\n")
+
+def take(msg, **_):
+    global item
+    item = msg.data
+
+@events.init.add_listener
+def init(environment, **_):
+    note(f"init {type(environment.runner).__name__}")
+    if isinstance(environment.runner, WorkerRunner):
+        environment.runner.register_message("item", take)
+    else:
+        environment.runner.register_message("used", lambda msg, **_: note(f"used {msg.data}"))
+
+@events.test_start.add_listener
+def prepare(environment, **_):
+    if not isinstance(environment.runner, WorkerRunner):
+        time.sleep(0.2)
+        note("prepared")
+        for number, worker in enumerate(environment.runner.clients):
+            environment.runner.send_message("item", number, worker)
+
+@events.quitting.add_listener
+def judge(environment, **_):
+    if isinstance(environment.runner, MasterRunner):
+        print("requests", environment.stats.total.num_requests)
+        environment.process_exit_code = 3
+
+class Client(HttpUser):
+    wait_time = constant(0.05)
+    def on_start(self):
+        assert "prepared" in open("notes").read()
+        self.environment.runner.send_message("used", item)
+    @task
+    def look(self):
+        self.client.get("/health")
+"""
+DISTRIBUTED_NOTES = ["init MasterRunner", "init WorkerRunner", "init WorkerRunner", "prepared", "used 0", "used 1"]
+
+
+def test_several_workers_have_one_master_that_prepares_sends_messages_and_sees_all_requests(node, tmp_path):
+    write(tmp_path, DISTRIBUTED)
+    done, row = headless(node.urls[0], tmp_path, "--users", "2", "--workers", "2", "--duration", "4")
+    assert sorted((tmp_path / "notes").read_text().splitlines()) == DISTRIBUTED_NOTES, done.stderr
+    assert (done.returncode, row["users"], row["failures"]) == (1, 2, 0), done.stderr
+    assert "exit code 3" in finding(row, "locustfile")["summary"]
+    assert f"requests {row['requests']}\n" in (tmp_path / "results/small-own_output.log").read_text()
+
+
+@pytest.mark.slow
+def test_stock_locust_does_the_same_with_two_processes(node, tmp_path):
+    write(tmp_path, DISTRIBUTED)
+    with socket.create_server(("127.0.0.1", 0)) as free:
+        port = str(free.getsockname()[1])
+    flags = ["--master-bind-host", "127.0.0.1", "--master-bind-port", port, "--master-port", port, "-H", node.urls[0]]
+    command = [sys.executable, "-m", "locust", "-f", "own.py", "--headless", "--processes", "2", *flags]
+    done = subprocess.run(
+        [*command, "-u2", "-r2", "-t4"], cwd=tmp_path, capture_output=True, timeout=LONG_S, check=False
+    )
+    assert (done.returncode, sorted((tmp_path / "notes").read_text().splitlines())) == (3, DISTRIBUTED_NOTES)
+
+
+def test_a_stop_ends_the_workers_load_while_the_master_still_tears_down(node, tmp_path):
+    write(
+        tmp_path,
+        """
+        from pathlib import Path
+        from locust.runners import MasterRunner
+
+        @events.test_stop.add_listener
+        def tear_down(environment, **_):
+            while isinstance(environment.runner, MasterRunner) and not Path("stopped").exists():
+                time.sleep(0.01)
+
+        class Client(HttpUser):
+            wait_time = constant(0.05)
+            def on_stop(self):
+                Path("stopped").touch()
+            @task
+            def look(self):
+                self.client.get("/health")
+                Path("began").touch()
+        """,
+    )
+    flags = ["--headless", "--nodes", node.urls[0], "-f", "own.py", "-u", "2", "--workers", "2", "-t", "300"]
+    started = StartedProgram(flags, tmp_path)
+    try:
+        wait_for((tmp_path / "began").exists, "a request")
+        started.note_ports()
+        started.process.send_signal(signal.SIGINT)
+        assert started.wait_end() == 130, started.said()
+    finally:
+        started.process.kill()
+    assert (tmp_path / "stopped").exists()
+    started.assert_nothing_left(temporary_too=False)
+
+
+@pytest.mark.parametrize(
+    ("task", "duration", "reason"),
+    [
+        ("os._exit(9)", "300", "ended during the run"),
+        pytest.param("while True: pass", "1", "a task did not yield", marks=pytest.mark.slow),
+    ],
+)
+def test_a_master_does_not_wait_for_workers_that_are_lost(node, tmp_path, task, duration, reason):
+    write(tmp_path, f"class Broken(User):\n    @task\n    def work(self):\n        {task}\n")
+    done, row = headless(node.urls[0], tmp_path, "--users", "2", "--workers", "2", "--duration", duration)
+    assert done.returncode == 7, done.stderr
+    assert reason in row["reasons"][0]["text"]
+    assert "master" not in row["reasons"][0]["text"]
+
+
+def test_a_class_with_another_host_reaches_it_and_long_names_keep_their_rows(node, tmp_path):
+    asked = []
+
+    class Service(BaseHTTPRequestHandler):
+        def do_GET(self):
+            asked.append(self.path)
+            self.send_response(204)
+            self.end_headers()
+
+    long_name = "/search?" + "x" * 120
+    with ThreadingHTTPServer(("127.0.0.1", 0), Service) as service:
+        threading.Thread(target=service.serve_forever, daemon=True).start()
+        write(
+            tmp_path,
+            f"""
+            class Store(HttpUser):
+                host, wait_time = "{node.urls[0]}", constant(0.05)
+                @task
+                def look(self):
+                    self.client.get("/health", name="{long_name}1")
+            class Login(HttpUser):
+                host, wait_time = "http://127.0.0.1:{service.server_port}/auth", constant(0.05)
+                @task
+                def look(self):
+                    self.client.get("/login", name="{long_name}2")
+            """,
+        )
+        try:
+            done, row = headless(node.urls[0], tmp_path, "--users", "2")
+        finally:
+            service.shutdown()
+    assert (done.returncode, set(asked)) == (0, {"/auth/login"}), done.stderr
+    assert by_name(row).keys() == {f"GET {long_name}1", f"GET {long_name}2"}
+    assert row["per_node"][node.urls[0]] == by_name(row)[f"GET {long_name}1"]["requests"]
+    assert "Login sends to its own host" in done.stderr
 
 
 def test_exceptions_are_counted_with_their_tracebacks_and_fail_the_run(node, tmp_path):

@@ -26,6 +26,10 @@ MAIN_NAMES = (
     "locust.main:get_locustfiles_locally",
     "locust.runners:Runner.spawn_users",
     "locust.runners:Runner.shape_greenlet",
+    "locust.runners:rpc",
+    "locust.runners:HEARTBEAT_LIVENESS",
+    "locust.runners:MASTER_HEARTBEAT_TIMEOUT",
+    "locust.runners:MasterRunner.handle_message",
     "locust.argument_parser:LocustArgumentParser.secret_args_included_in_web_ui",
 )
 """The undocumented names that a locustfile's worker needs."""
@@ -59,6 +63,13 @@ def run_main(locustfile: str) -> None:
     check_private_names(MAIN_NAMES)
     main.get_locustfiles_locally = lambda options: [locustfile]
     main.main()
+
+
+def ignore_missed_heartbeats() -> None:
+    """Keep a busy master or worker from being given up, in a process whose end the program notices by itself.
+    Unnecessary once a runner takes its timeouts as arguments."""
+    module: Any = runners
+    module.HEARTBEAT_LIVENESS = module.MASTER_HEARTBEAT_TIMEOUT = 10**9
 
 
 def send_stats(worker: Any) -> None:

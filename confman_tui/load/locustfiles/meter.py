@@ -3,9 +3,11 @@ statistics, which have no such limits, are left alone."""
 
 from __future__ import annotations
 
+import contextlib
 import re
 from collections.abc import Callable, Iterable
 from functools import wraps
+from hashlib import blake2b
 from math import inf
 from typing import Any
 
@@ -25,7 +27,7 @@ from confman_tui.load.targets import Targets
 from confman_tui.load.transport.failures import RequestFailure, failure_from_error
 from confman_tui.load.workers.protocol.messages import sanitize_text
 from confman_tui.settings.values import MAX_USERS
-from confman_tui.systems.interface import Request
+from confman_tui.systems.interface import Refusal, Request, System
 from confman_tui.systems.request_kinds import READ_TYPES, WRITE_TYPES, IsRead
 
 MAX_NAMES, MAX_ERROR_TEXTS = 50, 40
@@ -35,6 +37,8 @@ OTHER = "(other)"
 UNKNOWN_NODE = "elsewhere"
 """The node of a request whose URL has none of the cluster's addresses."""
 _MAX_LATENCY_MS = 1e9
+_MAX_TYPE_LENGTH = 20
+_MAX_NAME_LENGTH = MAX_TEXT_LENGTH - _MAX_TYPE_LENGTH - 1
 _REFUSAL_BY_STATUS = {401: Cause.DENIED, 403: Cause.DENIED, 429: Cause.THROTTLED}
 """These fail a locustfile's run, as under Locust, but they say nothing about the cluster."""
 _OUTAGE_CAUSES = frozenset((Cause.REFUSED, Cause.RESET, Cause.TIMEOUT))
@@ -46,8 +50,9 @@ class Meter:
     schedule: Schedule | None = None
     """Always None: a locustfile's users set their own pace, so there is no fixed-rate schedule."""
 
-    def __init__(self, is_read: IsRead, secrets: Iterable[str]) -> None:
-        """``is_read`` is the system's test for reads; ``secrets`` are hidden in all texts."""
+    def __init__(self, is_read: IsRead, secrets: Iterable[str], system: System | None = None) -> None:
+        """``is_read`` is the test for reads of the ``system``, which also knows its refusals. ``secrets`` are hidden in
+        all texts."""
         self.recorder = Recorder(now())
         self.stalls = StallMeter()
         self.in_flight: dict[int, float] = {}
@@ -62,6 +67,7 @@ class Meter:
         self.unreported_stats: Any = RequestStats(use_response_times_cache=False)
         """The requests since the last `close_second` in Locust's format, for the CSV files."""
         self._is_read = is_read
+        self._system = system
         self._secrets = tuple(secrets)
         self._longest_failure_s = 0.0
         self._node_names: dict[str, str] = {}
@@ -160,9 +166,25 @@ class Meter:
         has_read_type = str(request_type).upper() in READ_TYPES
         if len(self._stats_rows) >= MAX_NAMES:
             return "", OTHER, OTHER, has_read_type
-        method, shown = self.sanitize(request_type, 20).replace(" ", "_"), self.sanitize(name, 100)
+        method, shown = self.sanitize(request_type, _MAX_TYPE_LENGTH).replace(" ", "_"), self._shown_name(name)
         row = self._stats_rows[request_type, name] = (method, shown, f"{method} {shown}", has_read_type)
         return row
+
+    def _shown_name(self, name: Any) -> str:
+        """Return a request's name. One that is too long keeps its start and end, and a hash that tells it apart."""
+        whole = self.sanitize(name, len(str(name)) + MAX_TEXT_LENGTH)
+        if len(whole) <= _MAX_NAME_LENGTH:
+            return whole
+        end = f"…{whole[-60:]} #{blake2b(whole.encode(), digest_size=4).hexdigest()}"
+        return whole[: _MAX_NAME_LENGTH - len(end)] + end
+
+    def _cause_of_status(self, status: int, response: Any, node: str) -> Cause:
+        """Return the cause of an error response. Only its body may tell a refusal, as in Consul's 503."""
+        if status not in _REFUSAL_BY_STATUS and self._system is not None and node != UNKNOWN_NODE:
+            with contextlib.suppress(Exception):  # the file's own response object, or a body that can't be read
+                if (refusal := self._system.outcome(status, response.content).refusal) is not None:
+                    return Cause.THROTTLED if refusal is Refusal.THROTTLED else Cause.DENIED
+        return _REFUSAL_BY_STATUS.get(status, Cause.ERROR_STATUS)
 
     def _classify_failure(self, error: Any, response: Any, node: str) -> RequestFailure:
         status = getattr(response, "status_code", 0)
@@ -173,9 +195,7 @@ class Meter:
         if isinstance(status, int) and status >= 300:
             message = f": {self.sanitize(error)}" if isinstance(error, CatchResponseError) else ""
             host = self._node_names.get(node, "an unknown host" if node is NO_NODE else "another host")
-            failure = RequestFailure(
-                _REFUSAL_BY_STATUS.get(status, Cause.ERROR_STATUS), f"{status} from {host}{message}"
-            )
+            failure = RequestFailure(self._cause_of_status(status, response, node), f"{status} from {host}{message}")
             failure.text = failure.text[:MAX_TEXT_LENGTH]
         elif isinstance(cause, BaseException):
             failure = failure_from_error(cause)
@@ -186,7 +206,7 @@ class Meter:
             failure.text = RequestFailure(failure.cause, OTHER).text
         else:
             self._error_texts.add(failure.text)
-        if failure.cause in _OUTAGE_CAUSES or status in (503, 504):
+        if failure.cause in _OUTAGE_CAUSES or (status in (503, 504) and failure.cause not in REFUSAL_CAUSES):
             self.outage_text = f"a request failed: {failure}"
         return failure
 

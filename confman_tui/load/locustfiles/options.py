@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from typing import Any
+from typing import Any, Literal
 
 from confman_tui.core.errors import UsageError
 from confman_tui.load.run_model import RunPlan
@@ -49,7 +49,7 @@ def _runs_nothing_error(flag: str) -> UsageError:
 class LocustOptions:
     """Overrides Locust's options that this program owns, and remembers what the user had set."""
 
-    def __init__(self, plan: RunPlan) -> None:
+    def __init__(self, plan: RunPlan, role: Literal["master", "worker"] | None = None) -> None:
         self.overridden: list[str] = []
         """The flags whose values were set by the user and replaced."""
         self.host = ""
@@ -59,6 +59,7 @@ class LocustOptions:
         self.affecting_load: dict[str, str] = {}
         """The user's values that may change what is sent, except secrets. They count towards the file's digest."""
         self._plan = plan
+        self._role_values = {role: True, "expect_workers": plan.workers} if role else {}
 
     def watch(self, parser: Any) -> None:
         """Make Locust's ``parser`` return options with this program's values. Parsing then raises UsageError."""
@@ -104,6 +105,7 @@ class LocustOptions:
             "run_time": plan.duration_s and _whole_if_possible(plan.warmup_s + plan.duration_s),
             "headless": True,
             "only_summary": True,
+            **self._role_values,
         }
 
     def _record_values(self, given: Mapping[str, object], secret_names: Mapping[str, object]) -> None:

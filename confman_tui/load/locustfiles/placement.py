@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Collection
+from itertools import count
 from typing import Any
 
 from locust import FastHttpUser, HttpUser
@@ -11,8 +13,8 @@ from locust.contrib.fasthttp import FastHttpSession
 from locust.runners import STATE_SPAWNING
 from locust.user.users import PytestUser
 
-from confman_tui.clients.tls import DEFAULT_TLS_OPTIONS, make_context
-from confman_tui.load.locustfiles.hosts import on_node
+from confman_tui.clients.tls import DEFAULT_TLS_OPTIONS, TlsOptions, make_context
+from confman_tui.load.locustfiles.hosts import on_node, other_services
 from confman_tui.load.locustfiles.meter import Meter
 from confman_tui.load.locustfiles.protocol import LoadLocustfile
 from confman_tui.load.targets import ROUTES, Targets
@@ -25,13 +27,14 @@ _CREDENTIALS = re.compile(r"(?<=://)[^/]*@")
 class UserPlacement:
     """Gives each user a host of its own, where Locust has one for a whole class."""
 
-    def __init__(self, environment: Any, job: LoadLocustfile, meter: Meter, given_host: str) -> None:
-        """``given_host`` is the user's value of Locust's ``--host``, or empty."""
+    def __init__(
+        self, environment: Any, job: LoadLocustfile, meter: Meter, given_host: str, usual_ports: Collection[int]
+    ) -> None:
+        """``given_host`` is the user's value of Locust's ``--host``, or empty; ``usual_ports`` are the system's."""
         self._environment = environment
         self._job = job
         self._meter = meter
         self._route = ROUTES[job.plan.reads]
-        self._tls = job.plan.tls
         self._targets = Targets()
         self._given_host = given_host
         self._initial_host = ""
@@ -39,7 +42,10 @@ class UserPlacement:
         """Each class's host as Locust would have it."""
         self._placed: dict[Any, tuple[int, Any, str]] = {}
         """Each user's number, `User` object and assigned host, by its greenlet."""
-        self._next_number = 0
+        self._usual_ports = usual_ports
+        self._other_services: set[str] = set()
+        """The names of the classes whose host is not the cluster."""
+        self._numbers = count(job.index, job.plan.workers)
 
     def attach(self, targets: Targets) -> None:
         """Take over the spawning of users. Call this before the locustfile's ``init`` listeners run."""
@@ -47,13 +53,28 @@ class UserPlacement:
         self.set_targets(targets)
         self._initial_host = on_node(self._given_host, targets.for_leader(0) or "")
         environment.host = environment.parsed_options.host = self._initial_host
-        runner.worker_index, runner.worker_count = self._job.index, self._job.plan.workers
-        runner.spawn_users = self._spawn_users
+        if not self._job.is_master:
+            runner.worker_count, runner.spawn_users = self._job.plan.workers, self._spawn_users
 
-    def record_class_hosts(self) -> None:
-        """Note the host of each class, before Locust overwrites it with the environment's at the start."""
-        for user_class in self._environment.user_classes:
-            self._original_hosts.setdefault(user_class, user_class.host)
+    def record_class_hosts(self) -> list[str]:
+        """Note the host of each class, before Locust overwrites it with the environment's at the start. Return remarks
+        on hosts that differ."""
+        self._original_hosts = {user_class: user_class.host for user_class in self._environment.user_classes}
+        if self._common_host():
+            return []
+        hosts = {
+            one.__name__: host for one, host in self._original_hosts.items() if host or issubclass(one, _HTTP_USERS)
+        }
+        nodes = (*self._targets.nodes, *self._targets.others)
+        self._other_services, remarks = other_services(hosts, nodes, self._usual_ports)
+        return [self._meter.sanitize(text, 300) for text in remarks]
+
+    def _common_host(self) -> object:
+        """Return the host that ``--host`` or a listener has set for all classes, if any."""
+        return self._environment.host if self._environment.host != self._initial_host else self._given_host
+
+    def _keeps_host(self, user_class: type) -> bool:
+        return user_class.__name__ in self._other_services and not self._common_host()
 
     def set_targets(self, targets: Targets) -> None:
         """Point each user at its current node, unless the locustfile has changed the address."""
@@ -66,8 +87,9 @@ class UserPlacement:
                     _move_session(session, old, new)
 
     def _host_of(self, user_class: Any, number: int) -> str:
-        changed = self._environment.host != self._initial_host  # by a listener
-        original = self._environment.host if changed else self._given_host or self._original_hosts.get(user_class)
+        original = self._common_host() or self._original_hosts.get(user_class)
+        if self._keeps_host(user_class):
+            return str(original)
         node = self._route(self._targets, number) or self._targets.for_leader(number) or ""
         return on_node(original if isinstance(original, str) else "", node, is_url=issubclass(user_class, _HTTP_USERS))
 
@@ -75,10 +97,8 @@ class UserPlacement:
         """Do what `Runner.spawn_users` does, but set each user's host before its ``__init__`` reads it."""
         runner, users = self._environment.runner, []
         runner.update_state(STATE_SPAWNING)
-        for name in (name for name, count in user_classes_spawn_count.items() for _ in range(count)):
-            number, self._next_number = self._next_number, self._next_number + 1
-            if number % self._job.plan.workers == self._job.index:
-                users.append(self._start_user(runner.user_classes_by_name[name], number))
+        for name in (name for name, wanted in user_classes_spawn_count.items() for _ in range(wanted)):
+            users.append(self._start_user(runner.user_classes_by_name[name], next(self._numbers)))
         if wait:
             runner.user_greenlets.join()
         return users
@@ -89,7 +109,7 @@ class UserPlacement:
         user = user_class(self._environment)
         user.host = user.host  # copies the class attribute to the instance
         for session in _sessions_of(user):
-            self._prepare_session(session, number)
+            self._prepare_session(session, user_class, number)
         greenlet = user.start(self._environment.runner.user_greenlets)
         self._placed[greenlet], self._meter.user_numbers[greenlet] = (number, user, host), number
         greenlet.rawlink(self._forget_user)
@@ -99,8 +119,12 @@ class UserPlacement:
         del self._placed[greenlet]
         self._meter.forget_user(greenlet)
 
+    def _tls_of(self, user_class: type) -> TlsOptions:
+        """Return the cluster's TLS options only to its own users: another service must not get its certificate."""
+        return DEFAULT_TLS_OPTIONS if self._keeps_host(user_class) else self._job.plan.tls
+
     def _prepare_class(self, user_class: Any) -> None:
-        tls = self._tls
+        tls = self._tls_of(user_class)
         if tls != DEFAULT_TLS_OPTIONS and issubclass(user_class, FastHttpUser) and not user_class.ssl_context_factory:
             context = make_context(tls)
             user_class.ssl_context_factory, user_class.insecure = staticmethod(lambda *_, **__: context), tls.insecure
@@ -111,10 +135,10 @@ class UserPlacement:
     def _set_fixtures(self, user: Any, fixtures: list[object]) -> None:
         vars(user)["fixtures"] = fixtures
         for session in _sessions_of(user):
-            self._prepare_session(session, self._meter.user_numbers[user.greenlet])
+            self._prepare_session(session, type(user), self._meter.user_numbers[user.greenlet])
 
-    def _prepare_session(self, session: Any, number: int) -> None:
-        tls = self._tls
+    def _prepare_session(self, session: Any, user_class: type, number: int) -> None:
+        tls = self._tls_of(user_class)
         session.request = self._meter.track_in_flight(session.request, number)
         if tls != DEFAULT_TLS_OPTIONS and isinstance(session, HttpSession):
             session.verify = False if tls.insecure else tls.ca_file or True

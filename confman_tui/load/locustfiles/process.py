@@ -8,7 +8,7 @@ import os
 import signal
 import socket
 import tempfile
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from pathlib import Path
 
@@ -38,10 +38,14 @@ MAX_OUTPUT_BYTES = 1 << 20
 class WorkerProcess:
     """The main process's handle on a locustfile worker. Used on one thread; waiting methods yield to gevent."""
 
-    def __init__(self, plan: RunPlan, index: int, registry_file: str, arguments: Sequence[str] = ()) -> None:
-        """Start worker number ``index``; ``registry_file`` lists the seeded keys, and ``arguments`` are for Locust.
-        Raises WorkerError."""
-        self.name = f"worker-{index + 1}"
+    def __init__(
+        self, plan: RunPlan, index: int, registry_file: str, arguments: Sequence[str] = (), links: Sequence[int] = ()
+    ) -> None:
+        """Start worker number ``index``, or the master; `LoadLocustfile` has the arguments. Raises WorkerError."""
+        job = protocol.LoadLocustfile(
+            replace(plan, csv_prefix=None), index, registry_file, clock_anchor(), tuple(arguments), tuple(links)
+        )
+        self.name = job.name
         self._plan = plan
         self._output = bytearray()
         variables = user_environment()
@@ -50,7 +54,7 @@ class WorkerProcess:
         self._pipe, sink = os.pipe()
         try:
             module = "confman_tui.load.locustfiles.entry"
-            self.process = start(module, str(theirs.fileno()), output=sink, inherit=[theirs.fileno()])
+            self.process = start(module, str(theirs.fileno()), output=sink, inherit=[theirs.fileno(), *links])
         except OSError as error:
             ours.close()
             os.close(self._pipe)
@@ -62,8 +66,7 @@ class WorkerProcess:
         self._connection = gevent.socket.socket(fileno=ours.detach())
         self.messages = protocol.incoming(self._connection)
         self._reader = gevent.spawn(self._read_output)
-        plan = replace(plan, csv_prefix=None)
-        self.send(protocol.LoadLocustfile(plan, index, registry_file, clock_anchor(), tuple(arguments)))
+        self.send(job)
 
     def _hand_over_withheld(self, variables: dict[str, str]) -> None:
         """Send the variables that children don't inherit through the pipe, where other processes can't read them."""
@@ -124,6 +127,18 @@ class WorkerProcess:
         self.messages.close()
         self._connection.close()
         os.close(self._pipe)
+
+
+def start_processes(plan: RunPlan, registry_file: str, arguments: Sequence[str]) -> Iterator[WorkerProcess]:
+    """Yield the only worker or, as ``locust --processes`` has them, a master and then its workers."""
+    if plan.workers == 1:
+        yield WorkerProcess(plan, 0, registry_file, arguments)
+        return
+    with contextlib.ExitStack() as ours:
+        pairs = [[ours.enter_context(end).fileno() for end in socket.socketpair()] for _ in range(plan.workers)]
+        yield WorkerProcess(plan, protocol.MASTER_INDEX, registry_file, arguments, [pair[0] for pair in pairs])
+        for index, pair in enumerate(pairs):
+            yield WorkerProcess(plan, index, registry_file, arguments, pair[1:])
 
 
 def check_locustfiles(settings: Settings) -> None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 from collections.abc import Generator, Iterable
 from typing import Any
 
@@ -12,6 +13,9 @@ from confman_tui.core.secret import decode_secret, encode_secret
 from confman_tui.load.metrics.second_counts import SecondCounts
 from confman_tui.load.run_model import RunPlan, TaskError
 from confman_tui.load.workers.protocol.messages import EndRun, TroubleSeen, UseTargets
+
+MASTER_INDEX = -1
+"""The index of the process that runs Locust's master, which several workers get."""
 
 
 class LoadLocustfile(Struct, tag=True):
@@ -25,6 +29,16 @@ class LoadLocustfile(Struct, tag=True):
     """The seconds that the main process's clock adds to the machine's monotonic clock."""
     arguments: tuple[str, ...] = ()
     """The user's arguments for Locust."""
+    links: tuple[int, ...] = ()
+    """The descriptors of a worker's socket to its master, or of the master's to each worker; empty without a master."""
+
+    @property
+    def is_master(self) -> bool:
+        return self.index == MASTER_INDEX
+
+    @property
+    def name(self) -> str:
+        return "master" if self.is_master else f"worker-{self.index + 1}"
 
 
 class LocustfileLoaded(Struct, tag=True):
@@ -100,18 +114,23 @@ _decode = msgspec.msgpack.Decoder(Message, dec_hook=decode_secret).decode
 
 
 def send(connection: Any, message: Message) -> None:
-    data = msgspec.msgpack.encode(message, enc_hook=encode_secret)
+    send_frame(connection, msgspec.msgpack.encode(message, enc_hook=encode_secret))
+
+
+def send_frame(connection: Any, data: bytes) -> None:
     connection.sendall(len(data).to_bytes(4) + data)
 
 
 def incoming(connection: Any) -> Generator[Any, None, None]:
     """Yield a socket's messages until the other side closes it or dies."""
-    try:
-        with connection.makefile("rb") as stream:
-            while (size := int.from_bytes(stream.read(4))) and len(data := stream.read(size)) == size:
-                yield _decode(data)
-    except OSError:
-        return
+    with contextlib.closing(frames(connection)) as received:
+        yield from map(_decode, received)
+
+
+def frames(connection: Any) -> Generator[bytes, None, None]:
+    with contextlib.suppress(OSError), connection.makefile("rb") as stream:
+        while (size := int.from_bytes(stream.read(4))) and len(data := stream.read(size)) == size:
+            yield data
 
 
 def hide_secrets(text: str, secrets: Iterable[str]) -> str:

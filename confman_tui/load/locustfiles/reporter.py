@@ -64,12 +64,12 @@ class Reporter:
             trouble, meter.outage_text = meter.outage_text or "a request is stalled", ""
             self._send(TroubleSeen(0, sanitize_text(trouble)))
         if self._stopped_at is None and self._runner.state not in (STATE_CLEANUP, STATE_STOPPED):
-            self._users = self._runner.user_count
+            self._users = len(self._runner.user_greenlets)
         if at < self._next_report_at:
             return
         if self._stopped_at is None:
             self._next_report_at = self._started + int(at - self._started) + 1
-            self._users = self._runner.user_count
+            self._users = len(self._runner.user_greenlets)
             self._report(at, int(at - self._started))
         else:
             self._next_report_at = at + 1
@@ -79,7 +79,7 @@ class Reporter:
         """Note that the run is over, except for the requests of users and listeners that are still finishing."""
         if self._stopped_at is None:
             self._stopped_at = now()
-            self._users = self._runner.user_count or self._users
+            self._users = len(self._runner.user_greenlets) or self._users
             self._next_report_at = self._stopped_at + 1
             self._send(UsersStopping())
 

@@ -18,7 +18,7 @@ from locust.stats import setup_distributed_stats_event_listeners
 from confman_tui.core.clock import now
 from confman_tui.history.operation import OperationSink
 from confman_tui.load.locust_support.locust_csv import CsvFiles
-from confman_tui.load.locustfiles.process import WorkerProcess
+from confman_tui.load.locustfiles.process import WorkerProcess, start_processes
 from confman_tui.load.locustfiles.protocol import (
     LocustfileFinished,
     LocustfileLoaded,
@@ -52,6 +52,7 @@ class LocustfileRun:
         self._board = target_board
         self._on_notice = on_notice
         self._workers: list[WorkerProcess] = []
+        """The master, if there is one, and the workers."""
         self._latest_reports: dict[str, SecondReport] = {}
         self._errors: dict[str, list[tuple[str, TaskError]]] = {}
         self._loaded = LocustfileLoaded()
@@ -73,12 +74,18 @@ class LocustfileRun:
         """Start the workers, wait until they are ready, and describe the locustfile. ``registry_file`` is the path of
         the file that lists the seeded keys, and ``arguments`` are for Locust. Raises UsageError."""
         try:
-            for index in range(plan.workers):
-                self._workers.append(WorkerProcess(plan, index, registry_file, arguments))
-            for worker in self._workers:
+            for worker in start_processes(plan, registry_file, arguments):
+                self._workers.append(worker)
+            first, *others = self._workers  # workers finish loading only once their master has
+            first.wait_until_loaded()
+            targets = UseTargets(self._board.current)
+            first.send(targets)
+            self._loaded = first.wait_until_loaded()  # after the init listeners
+            for worker in others:
                 worker.wait_until_loaded()
-            self._broadcast(UseTargets(self._board.current))
-            self._loaded, *_ = [worker.wait_until_loaded() for worker in self._workers]  # after the init listeners
+                worker.send(targets)
+            for worker in others:
+                worker.wait_until_loaded()
         except BaseException:
             self.close()
             raise
@@ -185,7 +192,7 @@ class LocustfileRun:
         )
 
     def _wait_for_workers_to_exit(self, readers: list[Any], stopped_at: float) -> None:
-        for worker, reader in zip(self._workers, readers, strict=True):
+        for worker, reader in reversed(list(zip(self._workers, readers, strict=True))):  # a master waits for the rest
             while not reader.ready():
                 stopped = worker.name in self._stopping_workers
                 limit_s = self._loaded.stop_timeout_s + TEARDOWN_TIMEOUT_S if stopped else STOP_TIMEOUT_S

@@ -1,4 +1,5 @@
-"""Runs a locustfile with Locust's own ``main``, as ``locust --headless`` does, and takes part through its events."""
+"""Runs a locustfile with Locust's own ``main``, as ``locust --headless`` does, and takes part through its events.
+With several workers, one more such process is their master."""
 
 from __future__ import annotations
 
@@ -25,10 +26,17 @@ from confman_tui.core.environment import secret_values
 from confman_tui.core.errors import UsageError
 from confman_tui.load.locust_support import locust_hacks
 from confman_tui.load.locustfiles import loader, protocol
+from confman_tui.load.locustfiles.links import MasterLinks, WorkerLink
 from confman_tui.load.locustfiles.meter import Meter
 from confman_tui.load.locustfiles.options import LocustOptions, command_line
 from confman_tui.load.locustfiles.placement import UserPlacement
-from confman_tui.load.locustfiles.protocol import LoadLocustfile, LocustfileFinished, LocustfileLoaded, StartUsers
+from confman_tui.load.locustfiles.protocol import (
+    LoadLocustfile,
+    LocustfileFinished,
+    LocustfileLoaded,
+    Remark,
+    StartUsers,
+)
 from confman_tui.load.locustfiles.reporter import Reporter
 from confman_tui.load.locustfiles.task_errors import TaskErrorCounter
 from confman_tui.load.workers.clock_offset import ClockOffset
@@ -53,7 +61,10 @@ class LocustfileWorker:
         self._send_lock = Semaphore()
         self._messages = protocol.incoming(connection)
         self._job: LoadLocustfile = self._receive()
-        self._options = LocustOptions(self._job.plan)
+        job = self._job
+        self._to_workers = MasterLinks(job.links) if job.is_master else None
+        self._to_master = WorkerLink(*job.links) if job.links and not job.is_master else None
+        self._options = LocustOptions(job.plan, "master" if job.is_master else "worker" if job.links else None)
         self._last_listeners: list[tuple[Any, Callable[..., None]]] = []
         self._stop_requested = Event()
         self._logged_error = ""
@@ -73,7 +84,7 @@ class LocustfileWorker:
             self._finish(error.code if isinstance(error.code, int) else int(error.code is not None))
 
     def _run_locust(self, path: str) -> None:
-        self._is_read = read_test_of(SYSTEMS[self._job.plan.access.system])
+        self._system = SYSTEMS[self._job.plan.access.system]
         sys.argv = command_line(path, self._job.arguments)
         loader.prepare_import(self._job)
         events: Any = locust.events
@@ -84,7 +95,14 @@ class LocustfileWorker:
         events.quitting.add_listener(lambda **_: setattr(table_log, "disabled", True))  # this event fires in reverse
         events.quit.add_listener(lambda **_: setattr(table_log, "disabled", False))
         logging.getLogger("locust.main").addFilter(self._note_logged_error)
-        locust_hacks.run_main(path)
+        locust_hacks.ignore_missed_heartbeats()
+        with locust_hacks.replaced_sockets(server=lambda *_: self._to_workers, client=self._connect_to_master):
+            locust_hacks.run_main(path)
+
+    def _connect_to_master(self, *_: Any) -> WorkerLink:
+        assert self._to_master is not None
+        self._to_master.wait_for_master()
+        return self._to_master
 
     def _refuse(self, error: BaseException, path: str) -> None:
         if isinstance(error, UsageError):
@@ -117,10 +135,10 @@ class LocustfileWorker:
         job, options, self._environment = self._job, self._options, environment
         self._send(self._description())
         targets = self._receive().targets
-        meter = Meter(self._is_read, (*secret_values(os.environ), *options.secrets))
+        meter = Meter(read_test_of(self._system), (*secret_values(os.environ), *options.secrets), self._system)
         errors = TaskErrorCounter(meter.sanitize)
-        self._reporter = Reporter(f"worker-{job.index + 1}", environment.runner, meter, errors, self._send)
-        self._placement = UserPlacement(environment, job, meter, options.host)
+        self._reporter = Reporter(job.name, environment.runner, meter, errors, self._send)
+        self._placement = UserPlacement(environment, job, meter, options.host, self._system.facts.ports)
         self._placement.attach(targets)
         errors.listen(environment.events)
         environment.events.request.add_listener(meter.on_request)
@@ -145,13 +163,19 @@ class LocustfileWorker:
 
     def _after_init(self, **_: Any) -> None:
         """Wait for the run's beginning; Locust starts the users when this returns."""
-        self._placement.record_class_hosts()
+        remarks = self._placement.record_class_hosts()
         self._options.restore(self._environment.parsed_options)
+        if self._to_workers is not None:
+            self._to_workers.admit_workers()
         self._send(self._description())
         start: StartUsers = self._receive()
         offset_s = ClockOffset(self._job.clock_anchor).seconds
         self._reporter.begin(start.started - offset_s, offset_s)
         self._began = True
+        if self._to_master is not None:
+            self._to_master.run_began.set()
+        for text in remarks:
+            self._send(Remark(text))
         gevent.spawn(self._handle_messages)
         self._ticker = gevent.spawn(self._tick_to_end, start.ends - offset_s)
 
@@ -185,7 +209,10 @@ class LocustfileWorker:
         runner = self._environment.runner
         if runner.state == STATE_CLEANUP and runner.user_count:
             return
-        if runner.shape_greenlet is not None:
+        if self._to_master is not None and runner.state != STATE_CLEANUP:
+            # The master's order may come late, after its listeners. The worker stays to get it.
+            self._to_master.stopping = self._to_master.stopping or gevent.spawn(runner.stop)
+        elif runner.shape_greenlet is not None:
             runner.shape_greenlet.kill(block=False)  # Locust quits when its shape has ended
         elif by_request:  # at the run's end, Locust's own timer does this
             gevent.spawn(runner.quit)
@@ -193,6 +220,9 @@ class LocustfileWorker:
     def _on_quitting(self, **_: Any) -> None:
         self._locust_shut_down = True
         self._reporter.stop()
+        # Locust gives its workers half a second, but the file's listeners should see all of their statistics.
+        for message in self._to_workers.last_messages() if self._to_workers is not None else ():
+            self._environment.runner.handle_message(message.node_id, message)
 
     def _finish(self, exit_code: int) -> None:
         with self._send_lock:  # not in the middle of a message
@@ -200,6 +230,11 @@ class LocustfileWorker:
         self._reporter.stop()
         self._reporter.report_since_stop()
         environment = self._environment
+        if self._to_master is not None and self._locust_shut_down:
+            if environment.process_exit_code:
+                self._send(Remark("a worker set process_exit_code, but as under Locust only the master's counts"))
+            self._send(LocustfileFinished(0, set_by_file=True))
+            return
         set_by_file = environment.process_exit_code is not None or not environment.parsed_options.exit_code_on_error
         self._send(LocustfileFinished(exit_code, set_by_file or not self._locust_shut_down))
 
