@@ -66,9 +66,9 @@ class ClusterInfo(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def name(self) -> str:
-        """The name in run lists: the launch, ``demo``, the context, or the first endpoint."""
+        """The name in run lists: the launch, ``demo``, ``demo etcd``, the context, or the first endpoint."""
         if self.demo:
-            return self.launch or "demo"
+            return self.launch or ("demo" if self.system == "Confman" else f"demo {self.system}")
         return self.context or min(self.nodes, default="").partition("://")[2]
 
 
