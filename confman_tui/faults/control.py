@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from typing import NamedTuple, Protocol
 
@@ -64,6 +64,13 @@ class EndedNode(NamedTuple):
 
 class DemoControl(NodeControl, Protocol):
     """The interface through which a session runs the demo cluster. All methods are thread-safe and may block."""
+
+    results_folder: Path | None
+    """Where the nodes' logs are kept after a failed start or a crash; None: nowhere."""
+    crashes: list[EndedNode]
+    """All that `take_ended` has returned."""
+    before_stop: Callable[[], None] | None
+    """Called once by `stop`, while the nodes and their folders still exist."""
 
     @property
     def urls(self) -> tuple[str, ...]: ...

@@ -18,6 +18,8 @@ from confman_tui.core import disk
 from confman_tui.core.child_process.start import ChildProcess, start
 from confman_tui.core.disk import DamagedError
 from confman_tui.core.errors import UsageError
+from confman_tui.core.file_systems import folders_for_temporary_data
+from confman_tui.core.paths import ensure_folder
 from confman_tui.core.plural import plural_s
 from confman_tui.core.processes import exists
 
@@ -55,11 +57,11 @@ class DataFolder:
 
     @classmethod
     def temporary(cls, nodes: int, system: str = "confman") -> DataFolder:
-        """Create a temporary folder. `close` removes it; if this program is killed, a helper process does. Also removes
-        the folders that killed programs left behind. Raises UsageError."""
+        """Create a temporary folder, on a disk if possible. `close` removes it; if this program is killed, a helper
+        process does. Also removes the folders that killed programs left behind. Raises UsageError."""
         remove_abandoned_folders()
         try:
-            path = Path(tempfile.mkdtemp(prefix=f"{_TEMP_FOLDER_PREFIX}{os.getpid()}-"))
+            path = _new_temporary_folder()
             folder = cls._open(path, nodes, system, temporary=True)
         except OSError as error:
             raise UsageError(
@@ -132,6 +134,16 @@ class DataFolder:
         self._lock = -1
 
 
+def _new_temporary_folder() -> Path:
+    """Create a folder in the best place that takes it. Raises OSError."""
+    *better, last = folders_for_temporary_data()
+    prefix = f"{_TEMP_FOLDER_PREFIX}{os.getpid()}-"
+    for parent in better:
+        with contextlib.suppress(OSError):
+            return Path(tempfile.mkdtemp(prefix=prefix, dir=ensure_folder(parent)))
+    return Path(tempfile.mkdtemp(prefix=prefix, dir=last))
+
+
 def _check_no_other_files(path: Path) -> None:
     others = sorted(entry.name for entry in path.iterdir() if entry.name != "lock")
     if others and _CLUSTER_INFO_FILE not in others:
@@ -200,7 +212,7 @@ def _upgrade_format(path: Path, nodes: Sequence[Path], upgrade: StorageUpgrade) 
 
 def remove_abandoned_folders() -> None:
     """Remove the temporary folders of programs that were killed together with their remover process."""
-    for path in Path(tempfile.gettempdir()).glob(f"{_TEMP_FOLDER_PREFIX}*"):
+    for path in (path for parent in folders_for_temporary_data() for path in parent.glob(f"{_TEMP_FOLDER_PREFIX}*")):
         owner = _OWNER_PID_PATTERN.match(path.name)
         if owner is not None and not exists(int(owner[1])):
             with contextlib.suppress(OSError):

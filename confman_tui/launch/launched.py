@@ -222,6 +222,7 @@ class LaunchedCluster(RelayedCluster):
         """Kill the nodes at once, ignoring ``timeout_s``: in a graceful shutdown the last nodes would wait for their
         peers."""
         with self._lock:
+            self._call_before_stop()
             if self._folder is not None:
                 self._runner.end_all()
                 self._close_relay()

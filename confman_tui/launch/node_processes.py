@@ -9,7 +9,7 @@ import signal
 import subprocess
 import threading
 import time
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Literal, Self
@@ -109,6 +109,8 @@ class ProcessCluster:
         self._lock = threading.RLock()
         self._folder: DataFolder | None = None
         self._nodes: dict[str, NodeProcess] = {}
+        self.crashes: list[EndedNode] = []
+        self.before_stop: Callable[[], None] | None = None
 
     def _launch(self, node: NodeProcess, folder: DataFolder, log_fd: int, *, first: bool) -> ChildProcess:
         """Start the node's process with its output on ``log_fd``; ``first`` is False for a restart. Raises OSError."""
@@ -262,6 +264,7 @@ class ProcessCluster:
             what = f"{node.url} exited unexpectedly: {cause}"
             short = short_exit_reason(code) if self.has_demo_exit_codes or code < 0 else "crashed"
             found.append(EndedNode(node.url, short, f"{what}; {way}", what, cause))
+        self.crashes += found
         return found
 
     def alive(self, node: str) -> bool:
@@ -273,6 +276,7 @@ class ProcessCluster:
     def stop(self, timeout_s: float = 3.0) -> None:
         """End all nodes, and remove the temporary folder. Does nothing when nothing runs."""
         with self._lock:
+            self._call_before_stop()
             running = [node.process for node in self._nodes.values() if node.process is not None]
             for process in running:
                 process.send_signal(signal.SIGTERM)
@@ -288,6 +292,11 @@ class ProcessCluster:
                 self._folder.close()
                 self._folder = None
             atexit.unregister(self.stop)
+
+    def _call_before_stop(self) -> None:
+        callback, self.before_stop = self.before_stop, None
+        if callback is not None:
+            callback()
 
     def __enter__(self) -> Self:
         self.start()

@@ -91,6 +91,8 @@ class Session:
         self.late_check: LateWriteCheck | None = None
         """Re-reads rejected writes to find any that were applied later; None before connecting."""
         self.saver = RunSaver(self)
+        self.is_sample = False
+        """Whether the runs are an experiment's sample, which leaves the latest results in the output folder alone."""
         self.what_stays_text = ""
         """After `close`: a sentence on the nodes' disk space that stays used for good, if any does."""
         self.confirmed_bytes = 0

@@ -2,11 +2,16 @@
 
 import json
 import signal
+import time
 
 import pytest
 
 from confman_tui import api
+from confman_tui.session.experiment.pause_watch import MIN_PAUSE_S
+from confman_tui.settings.options import BY_NAME
+from confman_tui.settings.options.run_parameters import SAVED_PARAMETERS
 from confman_tui.storage.runs.run_store import RunStore
+from tests.support.launches import CRASH_CAUSE, confman_build
 from tests.support.program import StartedProgram, run
 from tests.support.terminal import SCREEN_DEMO, TerminalProgram
 from tests.support.waiting import wait_for
@@ -39,7 +44,7 @@ def test_an_experiment_from_python_is_one_saved_run_with_a_new_cluster_for_each_
         0,
     )
     samples = [run.manifest for run in store.steps(experiment)]
-    assert sorted(one.sample for one in samples) == ["A1", "A2", "A3", "B1", "B2", "B3"]
+    assert sorted({one.sample for one in samples}) == ["A1", "A2", "A3", "B1", "B2", "B3"]
     assert all(one.cluster.fsync == one.sample.startswith("B") and one.warmup_s == 1 for one in samples)
     assert len({one.cluster.nodes for one in samples}) > 1
     assert (experiment.folder / "report.xml").exists()
@@ -62,13 +67,85 @@ def test_the_live_view_stops_by_key_and_keeps_the_finished_pairs(tmp_path):
         program.end()
 
 
-def test_a_side_that_does_not_start_is_named_and_nothing_is_saved(tmp_path):
-    (tmp_path / "broken.toml").write_text('system = "etcd"\nnodes = 1\ncommand = "false {port}"\n')
-    done = run(["ab", "broken.toml", "--vary", "X=1,2"], tmp_path)
+def test_a_side_that_never_gets_ready_is_named_and_nothing_is_saved(tmp_path):
+    (tmp_path / "mute.toml").write_text('system = "etcd"\nnodes = 1\nstart_timeout = 1\ncommand = "sleep {port}"\n')
+    done = run(["ab", "mute.toml", "--vary", "X=1,2"], tmp_path)
     assert done.returncode == 3, done.stderr
     assert "pair 1, " in done.stderr
-    assert "(broken.toml with X=" in done.stderr
+    assert "(mute.toml with X=" in done.stderr
     assert RunStore(tmp_path / "results").runs() == ()
+
+
+def test_a_node_that_crashes_at_its_start_fails_the_experiment_and_its_log_is_saved(tmp_path):
+    build, path = confman_build(tmp_path)
+    words = ["ab", str(build), "--vary", "Token=1,2", "--launch-env", "CRASH=start", "--demo-nodes", "1", "--json"]
+    done = run(words, tmp_path, PATH=path)
+    assert done.returncode == 4, done.stderr
+    document = json.loads(done.stdout)
+    (sample,) = document["samples"]
+    assert (document["verdict"], sample["reasons"][0]["word"]) == (f"{sample['side']} failed", "node crashed")
+    logs = (tmp_path / "results/runs" / document["run_id"] / sample["crash_log"]).rglob("*.log")
+    assert any(CRASH_CAUSE in log.read_text() for log in logs)
+    assert document["log_mentions"][0]["line"].endswith("Confman.Api: token (hidden)")
+
+
+def first_sample_of(home, *words):
+    """Stop an experiment after its first sample, and return that with its saved run."""
+    program = StartedProgram([*DEMO, "--demo-nodes", "1", *words], home)
+    try:
+        wait_for(lambda: any(one["finished"] for one in saved(home).get("samples", ())), program.said, LONG_S)
+    finally:
+        program.process.terminate()
+        program.wait_end()
+    sample = next(one for one in saved(home)["samples"] if one["finished"])
+    return sample, RunStore(home / "results").find(sample["measurements"][0]["run_id"])
+
+
+def test_every_parameter_of_a_run_is_in_the_samples_saved_run(tmp_path):
+    given = {"users": 3, "rate": 40, "payload": 77, "payload-kind": "json", "warmup": 1, "reads": "all"}
+    given |= {"writes": "all", "routing": "pinned", "keepalive": 3, "duration": 1}
+    assert {BY_NAME[name].field for name in given} == SAVED_PARAMETERS.keys()
+    flags = [f"--{name}={value}" for name, value in given.items()]
+    _, stored = first_sample_of(tmp_path, "--scenario", "mixed-10u", *flags)
+    found = {name: getattr(stored.manifest, BY_NAME[name].field) for name in given}
+    assert found | {"duration": int(found["duration"] > 0)} == given
+
+
+@pytest.mark.parametrize("ending", ["quit", pytest.param("shape", marks=pytest.mark.slow)])
+def test_a_locustfile_with_an_end_is_warmed_up_and_then_measured_from_its_start(tmp_path, ending):
+    endings = {
+        "quit": "        if self.count == 5:\n            self.environment.runner.quit()\n",
+        "shape": "class Shape(LoadTestShape):\n"
+        "    def tick(self):\n        return (1, 1) if self.get_run_time() < 1 else None\n",
+    }
+    (tmp_path / "own.py").write_text(
+        "from locust import HttpUser, LoadTestShape, task\n"
+        "class Health(HttpUser):\n    count = 0\n"
+        "    def on_start(self):\n        print(file=open('starts', 'a'), flush=True)\n"
+        "    @task\n    def health(self):\n        self.client.get('/health')\n        self.count += 1\n"
+        + endings[ending]
+    )
+    sample, stored = first_sample_of(tmp_path, "-f", "own.py", "--users", "1", "--warmup", "2")
+    assert sample["measurements"][0]["values"]["rps"] > 0
+    assert "stopped early" not in str(sample["reasons"])
+    assert (stored.manifest.warmup_s, len((tmp_path / "starts").read_text()) >= 2) == (2, True)
+    assert ending != "quit" or stored.manifest.figures.requests == 5
+
+
+@pytest.mark.slow
+def test_a_suspended_sample_is_taken_again(tmp_path):
+    program = StartedProgram([*DEMO, "--demo-nodes", "1", "--duration", "2", "--pairs", "3"], tmp_path)
+    try:
+        wait_for(lambda: len(list(tmp_path.glob("results/runs/*"))) > 1, program.said, LONG_S)
+        program.process.send_signal(signal.SIGSTOP)
+        time.sleep(3 * MIN_PAUSE_S)
+        program.process.send_signal(signal.SIGCONT)
+        assert program.wait_end(LONG_S) == 0
+    finally:
+        program.process.kill()
+        program.process.wait()
+    document = saved(tmp_path)
+    assert (document["pairs"], document["retaken"][0]["cause"]) == (3, "suspended")
 
 
 @pytest.mark.slow

@@ -6,6 +6,9 @@ from pathlib import Path
 from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.comparison.experiment_model import Experiment, ExperimentSample, MeasuredLoad, Measurement
 from confman_tui.results.manifest import ManifestMetrics
+from confman_tui.session.experiment.plan import plan_experiment
+from confman_tui.settings import resolve
+from confman_tui.settings.command_line import parse
 from confman_tui.storage.files.formats import write_json
 from confman_tui.storage.runs.manifest_file import write_manifest
 from tests.support.compared_runs import manifest
@@ -37,6 +40,13 @@ def experiment_of(pairs, *, reasons=None, **changes):
         "samples": tuple(samples),
     }
     return Experiment(**fields | changes)
+
+
+def plan_of(line, config_file=None, **environ):
+    """The plan of ``confman-tui ab`` with this command line and these variables."""
+    parsed = parse(["ab", *line.split()])
+    resolved = resolve(parsed.command, parsed.flags, environ, config_file, arguments=parsed.words)
+    return plan_experiment(resolved, parsed.flags, environ)
 
 
 def drifting_pairs(count, factor=1.0):

@@ -86,7 +86,7 @@ class ExperimentSample(msgspec.Struct, frozen=True, kw_only=True):
     finished: bool = True
     """False if the sample belongs to no pair: the experiment ended during it, or its pair was taken again."""
     crash_log: str = ""
-    """If a node crashed, the name of the file in the experiment's folder that has the nodes' logs."""
+    """If a node crashed, the name of the subfolder of the experiment's folder that has the nodes' logs."""
 
     def values_of(self, load: str) -> dict[str, float]:
         return next((one.values for one in self.measurements if one.load == load), {})

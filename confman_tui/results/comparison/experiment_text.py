@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from pathlib import Path
 
+from confman_tui.core.errors import ExitReason
 from confman_tui.core.plural import plural_s
 from confman_tui.results.comparison.experiment_answer import Answer, AnswerKind, MetricOfLoad, SampleReason
 from confman_tui.results.comparison.experiment_model import (
@@ -139,10 +141,25 @@ def retaken_text(experiment: Experiment) -> str:
     return f"{count} pair{plural_s(count)} taken again ({causes})" if count else ""
 
 
+def disturbed_too_often_text(last: RetakenPair) -> str:
+    return f"pair {last.pair} was disturbed at every attempt, so the experiment ended: {disturbance_text(last)}"
+
+
+def changed_side_text(side: SideName, file: Path, pair: int) -> str:
+    return f"{side} changed by pair {pair}, so the experiment ended: {file} is not as it was at the start"
+
+
+def not_measured_text(side: SideName, reasons: Sequence[ExitReason]) -> str:
+    verdict = verdict_from_reasons(reasons)
+    why = f": {label_of(verdict.main_reason)}" if reasons else ""
+    return f"the first sample of {side} could not be measured, so the experiment ended{why}"
+
+
 def sample_reason_text(reason: SampleReason) -> str:
     """Count a failure or warning on each side, and give its first occurrence."""
     sample = reason.first_sample
-    return f"{_counts_text(reason)} (pair {sample.pair}, {sample.side}: {reason.first_text})"
+    logs = f"; the nodes' logs are in the experiment's folder, under {sample.crash_log}" if sample.crash_log else ""
+    return f"{_counts_text(reason)} (pair {sample.pair}, {sample.side}: {reason.first_text}){logs}"
 
 
 def _counts_text(reason: SampleReason) -> str:

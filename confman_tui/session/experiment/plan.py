@@ -8,22 +8,25 @@ from dataclasses import dataclass, field, replace
 from confman_tui.core.clock import now
 from confman_tui.core.errors import UsageError
 from confman_tui.results.comparison.experiment_model import SIDES, Experiment, MeasuredLoad, SideName
+from confman_tui.results.comparison.experiment_text import differences_text
+from confman_tui.results.statistics.paired_test import MIN_PAIRS
+from confman_tui.session.experiment.build_files import FileDigests
+from confman_tui.session.experiment.fingerprint import SideIdentity, differences_between, fingerprints_of, shown_value
 from confman_tui.settings import ResolvedSettings, Settings, resolve
 from confman_tui.settings.fault_kinds import ROLLING_RESTART
 from confman_tui.settings.options import BY_NAME
-from confman_tui.settings.options.experiment import DEFAULT_SCENARIO, SAMPLE_FLAGS, VARIABLE_FLAGS
+from confman_tui.settings.options.experiment import CLUSTER_FLAGS, DEFAULT_SCENARIO, SAMPLE_FLAGS, VARIABLE_FLAGS
 from confman_tui.settings.resolution import Flags
-from confman_tui.settings.scenarios import DRILL_NAME, Scenario
-from confman_tui.settings.setting import AB, BENCH, DRILL, PROGRAM
+from confman_tui.settings.scenarios import DRILL_NAME, Routing, Scenario, Target, name_with_users
+from confman_tui.settings.setting import AB, BENCH, DRILL, ENV_PREFIX, PROGRAM
 from confman_tui.settings.sources.origins import Rank
 from confman_tui.settings.values import KB
-from confman_tui.systems.launch import is_secret_name
 
 DEMO_WARMUP_S = 2.0
 _START_AND_STOP_S, _VERIFY_S, _DRILL_ROUND_S = 6.0, 1.5, 15.0
 """Rough times for the first estimate; later ones use the samples' own."""
 _SESSION_FLAGS = ("config", "output-dir", "label", "theme")
-_CLUSTER_FLAGS = ("system", "etcd", "launch-env", "api-key", *VARIABLE_FLAGS)
+_CLUSTER_FLAGS = ("system", "etcd", "launch-env", "api-key", *CLUSTER_FLAGS)
 _USAGE = f"{PROGRAM} {AB} takes two SPECs, or one SPEC or --demo with --vary NAME=V1,V2"
 
 
@@ -35,12 +38,8 @@ class ExperimentPlan:
     """The settings of each side's samples: those of a headless run, or of a drill."""
     experiment: Experiment
     """The experiment without samples."""
+    identities: Mapping[SideName, SideIdentity]
     made_at: float = field(default_factory=now)
-
-    @property
-    def scenarios(self) -> list[Scenario]:
-        """The scenarios of each sample; none for a drill."""
-        return _scenarios_of(self.sides["A"].settings)
 
     @property
     def announcement(self) -> str:
@@ -48,13 +47,15 @@ class ExperimentPlan:
         experiment = self.experiment
         loads, pairs = ", ".join(one.name for one in experiment.loads), experiment.planned_pairs
         total = time_text(2 * pairs * self.estimated_sample_s)
-        return f"{pairs} pairs of {loads}, with {experiment.warmup_s:g} s of warm-up on each new cluster: {total}"
+        text = f"{pairs} pairs of {loads}, with {experiment.warmup_s:g} s of warm-up on each new cluster: {total}"
+        text += f"; fewer than {MIN_PAIRS} pairs give numbers but no answer" if pairs < MIN_PAIRS else ""
+        return f"{text}; {differences_text(experiment)}" if experiment.is_aa_test else text
 
     @property
     def estimated_sample_s(self) -> float:
         settings = self.sides["A"].settings
         rounds = settings.demo_nodes if settings.fault == ROLLING_RESTART else 1
-        loads = [settings.duration_s or one.duration_s for one in self.scenarios] or [rounds * _DRILL_ROUND_S]
+        loads = [settings.duration_s or one.duration_s for one in _scenarios_of(settings)] or [rounds * _DRILL_ROUND_S]
         return _START_AND_STOP_S + sum(self.experiment.warmup_s + seconds + _VERIFY_S for seconds in loads)
 
 
@@ -76,20 +77,28 @@ def plan_experiment(resolved: ResolvedSettings, flags: Flags, environ: Mapping[s
         variables = [*_as_list(shared.get("launch-env")), *_as_list(own.get("launch-env"))]
         given = {**shared, **own, **({"launch-env": variables} if variables else {})}
         sides[side] = resolve(command, given, environ, resolved.config_file)
-    warmup_s = settings.warmup_s if "warmup" in flags else max(map(_warmup_of, sides.values()))
+    varied = {settings.vary.name: settings.vary.values} if settings.vary and settings.vary.name in BY_NAME else {}
+    _refuse_without_effect([side.settings for side in sides.values()], varied)
+    warmup_s = None if "warmup" in (*flags, *varied) else max(map(_warmup_of, sides.values()))
     sides = {side: replace(one, settings=_for_one_sample(one.settings, warmup_s)) for side, one in sides.items()}
-    first = sides["A"].settings
-    loads = [MeasuredLoad(one.name, _main_metric(first, one)) for one in _scenarios_of(first)]
+    first, second = (side.settings for side in sides.values())
+    digests = FileDigests(settings.output_dir)
+    a, b = SideIdentity(first, digests), SideIdentity(second, digests)
+    differences = differences_between(a, b, varied)
+    sources = {one.launch_spec and one.launch_spec.source for one in (first, second)}
     experiment = Experiment(
         a=settings.redact(variants[0][0]),
         b=settings.redact(variants[1][0]),
-        loads=tuple(loads or [MeasuredLoad(DRILL_NAME, "without_writes_s")]),
+        fingerprints=tuple(fingerprints_of(a, b, differences)),
+        differences=tuple(differences),
+        same_spec=settings.vary is None and len(sources) == 1,
+        loads=_measured_loads(first, second),
         fault=settings.fault if command == DRILL else "",
-        warmup_s=warmup_s,
+        warmup_s=max(first.warmup_s, second.warmup_s),
         planned_pairs=settings.pairs,
         fail_on_worse=settings.fail_on == "worse",
     )
-    return ExperimentPlan(settings, sides, experiment)
+    return ExperimentPlan(settings, sides, experiment, {"A": a, "B": b})
 
 
 def command_line_of_form(texts: Mapping[str, str], dashboard_flags: Flags) -> tuple[Flags, tuple[str, ...]]:
@@ -108,8 +117,12 @@ def command_line_of_form(texts: Mapping[str, str], dashboard_flags: Flags) -> tu
 
 
 def _shared_flags(resolved: ResolvedSettings, flags: Flags, command: str) -> Flags:
+    if "context" in flags:
+        raise UsageError(f"--context names a cluster of your own, but {AB} starts its clusters itself; leave it out")
     shared = {name: value for name, value in flags.items() if name in SAMPLE_FLAGS}
-    if unfit := [name for name in shared if command not in BY_NAME[name].commands]:
+    varied = [vary.name] if (vary := resolved.settings.vary) and vary.name in VARIABLE_FLAGS else []
+    # only an experiment gives a drill a warm-up
+    if unfit := [name for name in (*shared, *varied) if command not in BY_NAME[name].commands and name != "warmup"]:
         raise UsageError(f"--{unfit[0]} does not apply with --fault, which makes each sample one drill round")
     if command == DRILL:
         return shared
@@ -132,15 +145,34 @@ def _variants(settings: Settings, flags: Flags) -> list[tuple[str, Flags]]:
     (title, base), name = bases[0], variation.name
     if name in flags:
         raise UsageError(f"--vary sets {name} on both sides, so leave --{name} out")
+    if name not in VARIABLE_FLAGS and (name.replace("_", "-") in BY_NAME or name.startswith(ENV_PREFIX)):
+        raise UsageError(f"--vary: {name} is a setting that can't be varied; these can: {', '.join(VARIABLE_FLAGS)}")
     if is_demo and name not in VARIABLE_FLAGS:
         raise UsageError(f"--vary: variables need a SPEC; with --demo, vary one of {', '.join(VARIABLE_FLAGS)}")
     return [
         (
-            f"{title} with {name}={'(hidden)' if is_secret_name(name) else value}",
+            f"{title} with {name}={shown_value(settings, name, value)}",
             {**base, **({name: value} if name in VARIABLE_FLAGS else {"launch-env": [f"{name}={value}"]})},
         )
         for value in variation.values
     ]
+
+
+def _refuse_without_effect(sides: list[Settings], varied: Mapping[str, object]) -> None:
+    """Raise UsageError if a varied parameter would change nothing in any load of either side."""
+    loads = [(side, load) for side in sides for load in _scenarios_of(side) or [side.drill_scenario]]
+    built_in = [load for _, load in loads if not load.workload.locustfile]
+    routings = {side.routing or load.workload.routing or Routing.HEALTHY for side, load in loads}
+    needs = {
+        "reads": ("a load that reads", any(load.target is Target.ANY for _, load in loads)),
+        "consistency": ("a scenario or workload that reads", any(load.write_share < 1 for load in built_in)),
+        "writes": ("a load that writes", any(load.write_share for _, load in loads)),
+        "payload-kind": ("a scenario or workload that writes", any(load.write_share for load in built_in)),
+        "keepalive": ("--routing round-robin or pinned", routings != {Routing.HEALTHY}),
+    }
+    for name in varied.keys() & needs.keys():
+        if not needs[name][1]:
+            raise UsageError(f"--vary {name} would have no effect: it needs {needs[name][0]}")
 
 
 def _as_list(value: object) -> list[str]:
@@ -152,11 +184,13 @@ def _warmup_of(side: ResolvedSettings) -> float:
     return max(side.settings.warmup_s, DEMO_WARMUP_S if spec is None else spec.warmup_s)
 
 
-def _for_one_sample(settings: Settings, warmup_s: float) -> Settings:
-    """Drop what the settings file or the environment sets for other runs, such as repeats or a folder to keep."""
+def _for_one_sample(settings: Settings, warmup_s: float | None) -> Settings:
+    """Drop what the settings file or the environment sets for other runs, such as repeats or a folder to keep. Each
+    scenario starts from the seeded data, since a faster build would leave the next one a fuller store."""
     return replace(
         settings,
-        warmup_s=warmup_s,
+        warmup_s=settings.warmup_s if warmup_s is None else warmup_s,
+        fresh=len(settings.scenario_names) > 1,
         repeat=1,
         rounds=1,
         label=None,
@@ -175,6 +209,14 @@ def _scenarios_of(settings: Settings) -> list[Scenario]:
     return [] if settings.command == DRILL else [settings.scenario(name) for name in settings.scenario_names]
 
 
-def _main_metric(settings: Settings, scenario: Scenario) -> str:
-    is_paced = settings.rate or scenario.rate or max(scenario.wait_s) > 0 or scenario.workload.locustfile
-    return "p50_us" if is_paced else "rps"
+def _measured_loads(a: Settings, b: Settings) -> tuple[MeasuredLoad, ...]:
+    """Name each load as a run of it is named, with its number of users if both sides have the same."""
+    if a.command == DRILL:
+        return (MeasuredLoad(DRILL_NAME, "without_writes_s"),)
+    scenarios, loads = _scenarios_of(a), []
+    names = [name_with_users(one.name, a.users or one.users) for one in scenarios]
+    for name, one in zip(names, scenarios, strict=True):
+        is_paced = a.rate or b.rate or one.rate or max(one.wait_s) > 0 or one.workload.locustfile
+        keeps_name = a.users != b.users or a.rate or b.rate or names.count(name) > 1
+        loads.append(MeasuredLoad(one.name if keeps_name else name, "p50_us" if is_paced else "rps"))
+    return tuple(loads)

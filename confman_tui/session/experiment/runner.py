@@ -3,25 +3,39 @@
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from dataclasses import dataclass
 from random import Random
 
-import msgspec
+from msgspec.structs import replace
 
 from confman_tui.core.clock import now
-from confman_tui.core.errors import EXIT_INTERRUPTED, EXIT_SAVE_FAILED, ConfmanTuiError, ExitReason, Reason
+from confman_tui.core.errors import (
+    EXIT_INCONCLUSIVE,
+    EXIT_INTERRUPTED,
+    EXIT_OK,
+    EXIT_SAVE_FAILED,
+    ConfmanTuiError,
+    ExitReason,
+    Reason,
+)
 from confman_tui.core.event_loop import threadsafe
+from confman_tui.results.comparison import experiment_text as words
 from confman_tui.results.comparison.experiment import ExperimentResult
-from confman_tui.results.comparison.experiment_model import SIDES, ExperimentSample, SideName
+from confman_tui.results.comparison.experiment_model import SIDES, ExperimentSample, LogMention, RetakenPair, SideName
 from confman_tui.results.formatting import rate
 from confman_tui.session.cluster_access.connection import MakeDemo
 from confman_tui.session.events import Event, Level, NoticeGiven, Phase, PhaseChanged, SampleRecorded, ScenarioStarted
+from confman_tui.session.experiment.pause_watch import PauseWatch
 from confman_tui.session.experiment.plan import ExperimentPlan
 from confman_tui.session.experiment.sample import SampleTaker
 from confman_tui.session.experiment.saving import ExperimentFolder
 from confman_tui.session.session import Session
 from confman_tui.storage.files.output_folder import ResultsError, check_writable
+
+MAX_RETAKES = 3
+"""How often one pair is taken again."""
+_DISTURBED, _SIDE_CHANGED, _NOT_MEASURED = map(Reason, ("disturbed", "a side changed", "not measured"))
 
 
 @dataclass(frozen=True, slots=True)
@@ -78,24 +92,17 @@ class ExperimentRunner:
             session.abandon()
 
     async def run(self) -> ExperimentResult:
-        """Run the experiment. Raises UsageError or ClusterError if not even one sample could be taken."""
+        """Run the experiment. Raises UsageError or ClusterError if the first sample fails so, without a crash."""
         self._stop_on_loop = threadsafe(self._interrupt_session)
         check_writable(self._plan.settings.output_dir)
         folder = ExperimentFolder(self._plan, now())
         self._change(run_id=folder.id)
         try:
-            for place in self._order():
-                self._pair, self._side = place
-                if self._stopped:
-                    break
-                await self._take_sample(folder)
-                self._save(folder, ended=False)
-        except ConfmanTuiError as error:
-            where = f"pair {self._pair}, {self._side} ({self.result.experiment.title_of(self._side)})"
-            error.args = (f"{where}: {error}",)
-            if not self.result.experiment.samples:
-                raise
-            self._add_trouble(ExitReason(error.exit_code, str(error), Reason.ABORTED))
+            while not self._stopped and self._pair <= self._plan.experiment.planned_pairs:
+                if await self._take_pair(folder):
+                    self._pair += 1
+                else:
+                    self._drop_pair()
         finally:
             self._end(folder)
         return self.result
@@ -104,36 +111,105 @@ class ExperimentRunner:
         if self._session is not None:
             self._session.interrupt()
 
-    def _order(self) -> Iterator[tuple[int, SideName]]:
-        for pair in range(1, self._plan.experiment.planned_pairs + 1):
-            yield from ((pair, side) for side in self._chance.sample(SIDES, 2))
+    async def _take_pair(self, folder: ExperimentFolder) -> bool:
+        """Take a sample of each side, in random order. Return False if one was disturbed."""
+        for side in self._chance.sample(SIDES, 2):
+            self._side = side
+            if self._stopped or self._has_changed(*SIDES):
+                break
+            is_undisturbed = await self._take_sample(folder)
+            self._save(folder, ended=False)
+            if not is_undisturbed:
+                return False
+        return True
 
-    async def _take_sample(self, folder: ExperimentFolder) -> None:
-        self._sample_began, self._activity = now(), "starting"
-        session = self._session = Session(self._plan.sides[self._side].settings, self._on_event, self._make_demo)
-        session.saver.run_fields = {"parent": folder.id, "sample": f"{self._side}{self._pair}"}
-        taker = SampleTaker(session, self._plan.scenarios)
+    def _drop_pair(self) -> None:
+        """Leave the samples that the present pair has so far out of the comparison."""
+        samples = self.result.experiment.samples
+        self._change(samples=tuple(replace(one, finished=False) if one.pair == self._pair else one for one in samples))
+
+    def _has_changed(self, *sides: SideName) -> bool:
+        """Return whether a file of one of these sides has changed, which ends the experiment."""
+        for side in sides:
+            if (file := self._plan.identities[side].changed_file()) is not None:
+                self._give_up(EXIT_INCONCLUSIVE, words.changed_side_text(side, file, self._pair), _SIDE_CHANGED)
+                return True
+        return False
+
+    async def _take_sample(self, folder: ExperimentFolder) -> bool:
+        """Take the present sample and add it to the experiment. Return False if it was disturbed."""
+        self._sample_began, self._activity, self._scenario = now(), "starting", None
+        settings, name = self._plan.sides[self._side].settings, f"{self._side}{self._pair}"
+        taker = SampleTaker(self._plan.experiment, settings, self._on_event, self._make_demo, folder.path / name)
+        self._session = taker.session
+        taker.session.saver.run_fields = {"parent": folder.id, "sample": name}
         self._report_progress()
         try:
-            await taker.take()
-        except ConfmanTuiError:
-            if not self._stopped:
-                raise
+            with PauseWatch() as watch:
+                await taker.take()
         finally:
             self._session = None
-            if measurements := taker.measurements():
-                sample = ExperimentSample(
-                    pair=self._pair,
-                    side=self._side,
-                    started=self._sample_began,
-                    measurements=measurements,
-                    reasons=taker.reasons(),
-                    finished=taker.finished,
-                )
-                self._change(samples=(*self.result.experiment.samples, sample))
-        self._sample_times.append(now() - self._sample_began)
+        pause, was_stopped = watch.pause, self._stopped
+        is_valid = not self._has_changed(self._side) and pause is None
+        reasons = taker.reasons(is_valid=is_valid)
+        if is_valid and not was_stopped:
+            reasons += self._end_unless_measured(taker, reasons)
+        self._add_sample(taker, reasons, name, is_valid=is_valid)
+        self._sample_times += [now() - self._sample_began] if is_valid else []
         self._sample_began = now()
         self._report_progress()
+        if pause is None or self._stopped:
+            return True
+        retaken = RetakenPair(self._pair, self._side, *pause)
+        if sum(one.pair == self._pair for one in self.result.experiment.retaken) == MAX_RETAKES:
+            self._give_up(EXIT_INCONCLUSIVE, words.disturbed_too_often_text(retaken), _DISTURBED)
+        else:
+            self._change(retaken=(*self.result.experiment.retaken, retaken))
+            self._report_progress(f"{self._place}: {words.disturbance_text(retaken)}, so the pair is taken again")
+        return False
+
+    def _end_unless_measured(self, taker: SampleTaker, reasons: tuple[ExitReason, ...]) -> tuple[ExitReason, ...]:
+        """End the experiment after an error, or if a side's first sample can't be measured. Return the failure that
+        the sample gets for it, if any. Raises the error if there is nothing to save."""
+        if (error := taker.error) is not None:
+            self._stopped = True
+            if self.result.experiment.samples or taker.measurements():
+                return (ExitReason(error.exit_code, str(error), Reason.ABORTED),)
+            error.args = (f"{self._place} ({self.result.experiment.title_of(self._side)}): {error}",)
+            raise error
+        if self._pair == 1 and not taker.is_measured:
+            code = EXIT_OK if any(reason.code for reason in reasons) else EXIT_INCONCLUSIVE
+            self._give_up(code, words.not_measured_text(self._side, reasons), _NOT_MEASURED)
+        return ()
+
+    def _add_sample(self, taker: SampleTaker, reasons: tuple[ExitReason, ...], name: str, *, is_valid: bool) -> None:
+        experiment, measurements = self.result.experiment, taker.measurements(is_valid=is_valid)
+        if not (measurements or reasons):
+            return
+        sample = ExperimentSample(
+            pair=self._pair,
+            side=self._side,
+            started=self._sample_began,
+            measurements=measurements,
+            reasons=reasons,
+            finished=taker.finished and is_valid,
+            crash_log=name if taker.crashes else "",
+        )
+        known = {one.variable for one in experiment.log_mentions if one.side == self._side}
+        mentions = [LogMention(self._side, *one) for one in taker.log_mentions.items() if one[0] not in known]
+        self._change(
+            samples=(*experiment.samples, sample),
+            log_mentions=(*experiment.log_mentions, *mentions),
+            file_system=taker.file_system or experiment.file_system,
+        )
+
+    @property
+    def _place(self) -> str:
+        return f"pair {self._pair}, {self._side}"
+
+    def _give_up(self, code: int, text: str, word: Reason) -> None:
+        self._stopped = True
+        self._add_trouble(ExitReason(code, text, word))
 
     def _end(self, folder: ExperimentFolder) -> None:
         if self._interrupted:
@@ -155,36 +231,39 @@ class ExperimentRunner:
         self._change(troubles=tuple(dict.fromkeys((*self.result.experiment.troubles, reason))))
 
     def _change(self, **fields: object) -> None:
-        self.result = ExperimentResult(msgspec.structs.replace(self.result.experiment, **fields))
+        self.result = ExperimentResult(replace(self.result.experiment, **fields))
 
     def _on_event(self, event: Event) -> None:
         match event:
             case PhaseChanged(phase=phase) if phase not in (Phase.IDLE, Phase.RUNNING, Phase.CLOSED):
                 self._activity = str(phase)
+            case PhaseChanged(phase=Phase.RUNNING):
+                self._activity = event.detail
             case ScenarioStarted():
                 self._scenario = event
             case SampleRecorded() if self._scenario is not None:
                 self._activity = self._load_text(self._scenario, event)
             case NoticeGiven(level=level) if level is not Level.INFO:
-                self._report_progress(f"{level}: pair {self._pair}, {self._side}: {event.text}")
+                self._report_progress(f"{level}: {self._place}: {event.text}")
                 return
             case _:
                 return
         self._report_progress()
 
     def _load_text(self, scenario: ScenarioStarted, event: SampleRecorded) -> str:
-        sample, warmup_s = event.sample, self._plan.experiment.warmup_s
+        sample, warmup_s = event.sample, scenario.warmup_s
         since, speed = sample.end - scenario.at, f"{rate(sample.ok / max(sample.end - sample.start, 1e-3))} req/s"
-        if since < warmup_s + 0.5:
+        if sample.warmup:
             return f"warming up, {min(since, warmup_s):.0f} of {warmup_s:g} s: {speed}"
         if scenario.duration_s is None:
-            return f"drill round: {speed}"
+            return f"{'drill round' if self._plan.experiment.fault else scenario.name}: {speed}"
         return (
             f"{scenario.name}, {min(since - warmup_s, scenario.duration_s):.0f} of {scenario.duration_s:g} s: {speed}"
         )
 
     def _report_progress(self, notice: str = "") -> None:
         times = self._sample_times or [self._plan.estimated_sample_s]
-        each, to_go = sum(times) / len(times), 2 * self._plan.experiment.planned_pairs - len(self._sample_times)
+        done = sum(one.finished for one in self.result.experiment.samples)
+        each, to_go = sum(times) / len(times), 0 if self._stopped else 2 * self._plan.experiment.planned_pairs - done
         left_s = max(0.0, to_go * each - min(each, now() - self._sample_began))
         self._report(ExperimentProgress(self.result, self._pair, self._side, self._activity, left_s, notice))

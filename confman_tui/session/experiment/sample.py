@@ -1,94 +1,176 @@
-"""Takes one sample of an experiment in a session of its own: start, seed, warm up, measure, stop."""
+"""Takes one sample of an experiment: an ordinary headless run or drill, in a session with a new cluster."""
 
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable
+from pathlib import Path
 
 from confman_tui.clients.leader_requests import StoppedError
-from confman_tui.core.errors import EXIT_DATA_LOSS, EXIT_NOT_LINEARIZABLE, EXIT_OK, ExitReason, Reason
+from confman_tui.core import errors
+from confman_tui.core.errors import ConfmanTuiError, ExitReason, Reason
+from confman_tui.core.file_systems import file_system_of
+from confman_tui.faults.control import DemoControl, EndedNode
 from confman_tui.results.comparison.disturbances import had_unplanned_incident
-from confman_tui.results.comparison.experiment_model import Measurement
+from confman_tui.results.comparison.experiment_model import Experiment, Measurement
 from confman_tui.results.comparison.metrics import MetricValues, latest_run_sample
 from confman_tui.results.metrics import BY_NAME
 from confman_tui.results.model import DrillEnded, ScenarioResult
 from confman_tui.results.statistics.drill_rounds import round_metrics
 from confman_tui.results.verdict import verdict_of
+from confman_tui.session.cluster_access.connection import MakeDemo
+from confman_tui.session.events import Event, Sink
+from confman_tui.session.experiment.fingerprint import HIDDEN, shown_value
+from confman_tui.session.experiment.log_mentions import line_that_names
 from confman_tui.session.running.drill import run_drill
-from confman_tui.session.running.preflight import preflight
-from confman_tui.session.running.runs import SeriesStep, plan_for, run_scenario
+from confman_tui.session.running.series import run_scenarios_in_turn
 from confman_tui.session.session import Session
-from confman_tui.settings.scenarios import DRILL_NAME, Scenario
+from confman_tui.settings import Settings
+from confman_tui.settings.scenarios import DRILL_NAME
+from confman_tui.settings.setting import DRILL
 
-_VALID_AFTER_A_STOP = (EXIT_DATA_LOSS, EXIT_NOT_LINEARIZABLE)
-"""The failures that stopping a sample can't have caused."""
-_UNPLANNED_INCIDENT = ExitReason(EXIT_OK, "an election, downtime or a change of nodes", Reason.UNPLANNED_INCIDENT)
+_ALWAYS_VALID = (errors.EXIT_DATA_LOSS, errors.EXIT_NOT_LINEARIZABLE, errors.EXIT_SAVE_FAILED)
+"""The failures that a stop, a pause or a crash does not explain away."""
+_NODE_CRASHED = Reason("node crashed")
+_UNPLANNED_INCIDENT = ExitReason(
+    errors.EXIT_OK, "an election, downtime or a change of nodes", Reason.UNPLANNED_INCIDENT
+)
 
 
 class SampleTaker:
-    """Runs the scenarios in turn, or one drill round if there are none. What was measured stays after an error."""
+    """Runs the scenarios in turn, or one drill round. What was measured stays after an error."""
 
-    def __init__(self, session: Session, scenarios: Sequence[Scenario]) -> None:
-        self._session = session
-        self._scenarios = scenarios
-        self._results: dict[str, ScenarioResult] = {}
+    def __init__(
+        self, experiment: Experiment, settings: Settings, emit: Sink, make_demo: MakeDemo, folder: Path
+    ) -> None:
+        """The nodes' logs go below ``folder`` if one of them crashes."""
+        self.session = Session(settings, self._on_event, self._make_watched_cluster)
+        self.session.is_sample = True
         self.finished = False
-        """Whether everything was measured and checked."""
+        """Whether the sample ran to its end, or to a crash."""
+        self.error: ConfmanTuiError | None = None
+        """What ended the sample, unless that was a stop or a crash."""
+        self.crashes: tuple[EndedNode, ...] = ()
+        self.log_mentions: dict[str, str] = {}
+        """A line of the nodes' logs for each variable that differs between the sides and is named there."""
+        self.file_system = ""
+        self._experiment, self._emit, self._make_demo, self._folder = experiment, emit, make_demo, folder
+        self._nodes: DemoControl | None = None
 
     async def take(self) -> None:
-        """Start the cluster, measure, and stop it. Raises UsageError or ClusterError."""
-        session = self._session
+        """Start the cluster, measure, and stop it."""
+        session = self.session
         try:
             with contextlib.suppress(StoppedError):
                 await session.open()
-                await (self._run_scenarios() if self._scenarios else self._run_drill())
+                await self._measure()
                 await session.check_late_writes()
                 self.finished = not session.stopping()
+        except ConfmanTuiError as error:
+            self.error = error
         finally:
             await session.close()
+        self.finished = self.finished or bool(self.crashes)
+        if self.crashes or session.user_quit.is_set():
+            self.error = None
 
-    async def _run_drill(self) -> None:
-        if not self._session.stopping():
-            await run_drill(self._session, self._session.settings.warmup_s)
-
-    async def _run_scenarios(self) -> None:
-        session = self._session
+    async def _measure(self) -> None:
+        session, settings = self.session, self.session.settings
         if session.stopping():
             return
-        # as steps, the runs don't replace the latest results in the output folder
-        steps = [
-            SeriesStep("", f"ab-{one.name}", session.settings.duration_s or one.duration_s) for one in self._scenarios
-        ]
-        await preflight(session, [plan_for(session, *one) for one in zip(self._scenarios, steps, strict=True)])
-        await session.seed_if_needed()
-        for scenario, step in zip(self._scenarios, steps, strict=True):
-            if session.stopping() or (result := await run_scenario(session, scenario, step)) is None:
-                return
-            self._results[scenario.name] = result
+        if settings.command == DRILL:
+            await run_drill(session, settings.warmup_s)
+        else:
+            await run_scenarios_in_turn(session, settings.scenario_names)
 
-    def measurements(self) -> tuple[Measurement, ...]:
-        drill, load = self._session.drill, self._session.drill_load
-        if drill is not None and load is not None:
-            return (Measurement(DRILL_NAME, load.run_id, _compared_values(_worst_of_rounds(drill))),)
+    # -- the nodes
+
+    def _make_watched_cluster(self, settings: Settings) -> DemoControl:
+        nodes = self._nodes = self._make_demo(settings)
+        nodes.results_folder, nodes.before_stop = self._folder, lambda: self._inspect(nodes)
+        return nodes
+
+    def _on_event(self, event: Event) -> None:
+        self._note_crashes()
+        if self.crashes and self.session.run is None and not self.session.stopping():
+            self.session.stop()  # seeding would wait for the node
+        self._emit(event)
+
+    def _note_crashes(self) -> None:
+        # the signal that ends this program may reach its nodes too
+        if self._nodes is not None and not self.session.user_quit.is_set():
+            self.crashes = tuple(self._nodes.crashes)
+
+    def _inspect(self, nodes: DemoControl) -> None:
+        """Look at the nodes for the last time, on the thread that is about to stop them and remove their folders."""
+        nodes.take_ended()
+        self._note_crashes()
+        folders, settings = list(nodes.node_folders.values()), self.session.settings
+        self.file_system = file_system_of(folders[0]).name if folders else ""
+        secrets = [value for name, value in settings.launch_env if shown_value(settings, name, value) != value]
+
+        def redact(text: str) -> str:
+            for secret in sorted(filter(None, (*secrets, *nodes.secrets)), key=len, reverse=True):
+                text = text.replace(secret, HIDDEN)
+            return settings.redact(text)
+
+        lines = {name: line_that_names(name, folders, redact) for name in self._experiment.varied_variables}
+        self.log_mentions = {name: line for name, line in lines.items() if line}
+
+    # -- the results
+
+    def _values_by_run(self) -> list[tuple[str, str, MetricValues]]:
+        """Return (load, run's ID, metrics) for each load that ran."""
+        session = self.session
+        if session.drill is not None and session.drill_load is not None:
+            return [(DRILL_NAME, session.drill_load.run_id, _worst_of_rounds(session.drill))]
+        return [
+            (load.name, result.run_id, {} if self._was_cut_short(result) else latest_run_sample(result).values)
+            for load, result in zip(self._experiment.loads, session.results, strict=False)
+        ]
+
+    def _was_cut_short(self, result: ScenarioResult) -> bool:
+        return bool(result.outcome.invalid) or (result.outcome.stopped_early and not self._ended_by_itself(result))
+
+    def _ended_by_itself(self, result: ScenarioResult) -> bool:
+        """Return whether the run was of a locustfile that has done all its work."""
+        is_locustfile = self.session.settings.scenario(result.catalogue_name).workload.locustfile
+        return bool(is_locustfile) and not (result.aborted or result.troubles)
+
+    @property
+    def is_measured(self) -> bool:
+        """Whether each load has metrics, and some request that succeeded."""
+        runs = self._values_by_run()
+        return len(runs) == len(self._experiment.loads) and all(one and one.get("rps") != 0 for _, _, one in runs)
+
+    def measurements(self, *, is_valid: bool = True) -> tuple[Measurement, ...]:
+        """Return each load's run; without values after a crash, or if the caller knows that they are not valid."""
         return tuple(
-            Measurement(name, result.run_id, _compared_values(_values_of_run(result)))
-            for name, result in self._results.items()
+            Measurement(load, run_id, _compared_values(values) if is_valid and not self.crashes else {})
+            for load, run_id, values in self._values_by_run()
         )
 
-    def reasons(self) -> tuple[ExitReason, ...]:
-        """Return the sample's failures and warnings."""
-        session = self._session
-        ended: Iterable[ScenarioResult | DrillEnded] = [session.drill] if session.drill else self._results.values()
-        reasons = [reason for result in ended for reason in verdict_of(result).reasons]
+    def reasons(self, *, is_valid: bool = True) -> tuple[ExitReason, ...]:
+        """Return the sample's failures and warnings, without those that a stop, crash or disturbance may explain."""
+        session = self.session
+        ended: Iterable[ScenarioResult | DrillEnded] = [session.drill] if session.drill else session.results
+        reasons = [
+            reason
+            for result in ended
+            for reason in verdict_of(result).reasons
+            if not (reason.word is Reason.STOPPED_EARLY and self._is_complete(result))
+        ]
         reasons += [reason for reason in session.exit_reasons if reason.code not in {one.code for one in reasons}]
-        if any(map(had_unplanned_incident, self._results.values())):
+        if any(map(had_unplanned_incident, session.results)):
             reasons.append(_UNPLANNED_INCIDENT)
-        stopped = session.user_quit.is_set() and not self.finished
-        return tuple(reason for reason in reasons if not stopped or reason.code in _VALID_AFTER_A_STOP)
+        if self.crashes or not is_valid or (session.user_quit.is_set() and not self.finished):
+            reasons = [reason for reason in reasons if reason.code in _ALWAYS_VALID]
+        if self.crashes:
+            reasons.append(ExitReason(errors.EXIT_UNAVAILABLE, self.crashes[0].reason, _NODE_CRASHED))
+        return tuple(reasons)
 
-
-def _values_of_run(result: ScenarioResult) -> MetricValues:
-    return {} if result.outcome.stopped_early or result.outcome.invalid else latest_run_sample(result).values
+    def _is_complete(self, result: ScenarioResult | DrillEnded) -> bool:
+        return isinstance(result, ScenarioResult) and not self._was_cut_short(result)
 
 
 def _worst_of_rounds(drill: DrillEnded) -> MetricValues:

@@ -43,7 +43,7 @@ class ExperimentFolder:
         )
         self._store = RunStore(settings.output_dir)
         self._folder = RunFolder(settings.output_dir, manifest)
-        self.id = self._folder.id
+        self.id, self.path = self._folder.id, self._folder.path
 
     def save(self, result: ExperimentResult, *, ended: float | None) -> None:
         """Save the samples so far, so that they outlast a kill, and with ``ended`` mark the experiment complete."""

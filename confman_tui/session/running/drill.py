@@ -70,7 +70,7 @@ async def run_drill(session: Session, warmup_s: float = 0.0) -> DrillEnded | Non
         announce_run(session, run)
         cluster = SessionDrillHost(session, run)
         with as_current_run(session, run):
-            ended = await _drill_under_load(cluster, plan, session.stop_requested, warmup_s)
+            ended = await _drill_under_load(cluster, plan, session.stop_requested, run.plan.warmup_s)
         ended = with_load_verdict(ended, cluster.load_result)
         run.writer.write_drill(ended)
         session.drill, session.drill_load = ended, cluster.load_result

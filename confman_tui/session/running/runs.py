@@ -28,12 +28,12 @@ from confman_tui.session.running.locustfiles import (
     reject_unsupported_locustfile_options,
     with_locustfile_loaded,
 )
-from confman_tui.session.running.warmup import recount_keys_after_warmup, with_warmup_keys_seeded
+from confman_tui.session.running.warmup import after_separate_warmup, recount_keys_after_warmup, with_warmup_keys_seeded
 from confman_tui.session.saving.run_recorder import MAX_STOP_DELAY_S, ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.settings import Settings
 from confman_tui.settings.fault_schedule import Schedule
-from confman_tui.settings.scenarios import ReadRouting, Routing, Scenario, Target, name_with_users
+from confman_tui.settings.scenarios import DRILL_NAME, ReadRouting, Routing, Scenario, Target, name_with_users
 from confman_tui.settings.workload import WRITE_KINDS, OperationKind
 from confman_tui.storage.previous_run import PreviousRun
 from confman_tui.workloads.data.space import QuotaSpace
@@ -148,7 +148,7 @@ async def run_scenario(session: Session, scenario: Scenario, step: SeriesStep | 
     compared with, and does not replace, the previous result. Raises ClusterError or UsageError."""
     plan = plan_for(session, scenario, step)
     name = scenario.name if plan.rate is not None else name_with_users(scenario.name, plan.users)
-    previous = PreviousRun(effective_settings(session), name) if step is None else None
+    previous = PreviousRun(effective_settings(session), name) if step is None and not session.is_sample else None
     done: ScenarioResult | None = None
     for number in range(1, _repeat_count(session, step) + 1):
         run = await _prepare_run(session, scenario, step, number)
@@ -226,6 +226,8 @@ async def new_run(
     the caller must check ``session.stopping()``. Raises UsageError if the writes would exceed the storage quota."""
     reject_unsupported_locustfile_options(plan, session.settings)
     await session.wait_for_workers()
+    if session.is_sample and plan.workload.locustfile:
+        plan = await after_separate_warmup(session, plan)
     plan = await with_locustfile_loaded(
         session, await _with_workload_keys_seeded(session, plan), is_step=step is not None
     )
@@ -239,6 +241,7 @@ async def new_run(
     thresholds = thresholds_for_run(
         configured_thresholds(session.settings), plan.scenario, plan.users, plan.workload, session.chosen_workloads
     )
+    sample_stem = f"ab-{plan.scenario}" if session.is_sample and plan.scenario != DRILL_NAME else ""
     return ScenarioRun(
         plan,
         effective_settings(session),
@@ -247,7 +250,7 @@ async def new_run(
         session.cluster,
         session.emit,
         session.clock,
-        stem=step.stem if step is not None else "",
+        stem=step.stem if step is not None else sample_stem,
         thresholds=step.objective if step is not None and step.objective else thresholds,
         schedule=schedule,
         free_quota=space,

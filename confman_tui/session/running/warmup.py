@@ -4,15 +4,19 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import math
 from dataclasses import replace
 
 from confman_tui.core.errors import ConfmanTuiError
 from confman_tui.load.run_model import RunPlan
 from confman_tui.session.cluster_access.connection import ClusterConnection
+from confman_tui.session.events import Phase
+from confman_tui.session.running.locustfiles import with_locustfile_loaded
 from confman_tui.session.saving.run_recorder import ScenarioRun
-from confman_tui.session.session import Session
+from confman_tui.session.session import STOP_ON_QUIT_WITHIN_S, Session
 from confman_tui.settings.workload import KINDS_THAT_CHANGE_KEY_COUNT, MAX_WARMUP_KEYS, OperationKind
 
+_STOP_CHECK_INTERVAL_S = 0.05
 _RECOUNT_LEAD_S = 0.25
 """Keys are counted this long before the measurement starts, so that counting does not slow it down."""
 
@@ -23,6 +27,33 @@ async def with_warmup_keys_seeded(session: Session, plan: RunPlan) -> RunPlan:
     if workload.locustfile or not (plan.warmup_s and workload.request_share(*KINDS_THAT_CHANGE_KEY_COUNT)):
         return plan
     return replace(plan, warmup_keys=await session.cluster.dataset.seed_warmup_keys(min(plan.users, MAX_WARMUP_KEYS)))
+
+
+async def after_separate_warmup(session: Session, plan: RunPlan) -> RunPlan:
+    """Run a locustfile unmeasured, as often as fits into the plan's warm-up, and remove what it wrote to the tier.
+    Return the plan without a warm-up, so that a file with a load shape or an end of its own is measured from its
+    start. Raises UsageError or ClusterError."""
+    ends, has_written, dataset = session.clock() + plan.warmup_s, False, session.cluster.dataset
+    if plan.warmup_s:
+        session.saver.run_fields = {**session.saver.run_fields, "warmup_s": plan.warmup_s}
+    while (left_s := math.ceil(ends - session.clock())) > 0:
+        lap = await with_locustfile_loaded(session, replace(plan, warmup_s=0.0, duration_s=left_s), is_step=True)
+        if session.stopping():
+            break
+        session.report_phase(Phase.RUNNING, f"warming up with {plan.workload.name}")
+        load = asyncio.wrap_future(session.engine.run(lap, on_sample=lambda sample: None))
+        while not (load.done() or session.stopping()):
+            await asyncio.wait([load], timeout=_STOP_CHECK_INTERVAL_S)
+        if not load.done():
+            session.engine.stop_run(within_s=STOP_ON_QUIT_WITHIN_S)
+        outcome = await load
+        has_written = has_written or outcome.writes_ok + outcome.writes_failed > 0
+        if not outcome.requests:
+            break
+    if has_written and not session.stopping():
+        session.report_phase(Phase.SEEDING, "again, after the warm-up")
+        await dataset.reseed(dataset.seeded_value_bytes)
+    return replace(plan, warmup_s=0.0, keys=dataset.keys)
 
 
 async def recount_keys_after_warmup(cluster: ClusterConnection, run: ScenarioRun) -> None:

@@ -1,0 +1,143 @@
+"""Identifies a side of an experiment by what it runs, whatever its files are called and wherever they are."""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Iterator, Mapping
+from dataclasses import fields
+from pathlib import Path
+from urllib.parse import unquote
+
+from confman_tui import __version__
+from confman_tui.results.comparison.experiment_model import SIDES, Difference, DifferenceKind
+from confman_tui.session.experiment.build_files import (
+    FileDigests,
+    files_used_by,
+    find_program,
+    is_input_file,
+    short_hash,
+)
+from confman_tui.settings import Settings
+from confman_tui.settings.options import BY_NAME
+from confman_tui.systems import ETCD
+from confman_tui.systems.launch import LaunchKind, LaunchSpec, is_secret_name
+from confman_tui.systems.registry import is_file
+
+HIDDEN = "(hidden)"
+_HERE = "{here}"
+_COMMAND_FIELDS = ("command", "setup", "after_start")
+_NOT_IN_LAUNCH_HASH = ("source", "system", "env", "variables", "marks", "warmup_s", "start_timeout_s")
+"""The fields of a launch that are compared by themselves, or don't change what the nodes do."""
+
+
+def shown_value(settings: Settings, variable: str, value: str) -> str:
+    """Return a variable's value as it may be shown and saved: without credentials, also those within a URL."""
+    return HIDDEN if is_secret_name(variable) else re.sub(r"(?<=://)[^/@\s]+@", f"{HIDDEN}@", settings.redact(value))
+
+
+class SideIdentity:
+    """What one side runs, as it was when the experiment was planned."""
+
+    def __init__(self, settings: Settings, digests: FileDigests) -> None:
+        self.settings = settings
+        self.launch_file: str | None = None
+        """A hash of what the launch file says, with the names of its programs left out; None without one."""
+        self.variables: dict[str, str] = {}
+        """The variables that the nodes get besides the inherited ones."""
+        self._digests = digests
+        self._build: list[Path] = []
+        """The files and folders that make up the program."""
+        self._other_inputs = [Path(one.workload.locustfile) for one in settings.locustfile_scenarios]
+        if (spec := settings.launch_spec) is not None:
+            self._read_launch(spec)
+        elif settings.system == ETCD.facts.name:
+            self._add_program(find_program(str(settings.etcd.absolute()) if settings.etcd else "etcd", Path()))
+        self._at_start = digests.of((*self._build, *self._other_inputs))
+        self.program = short_hash([self._content_of(path) for path in self._build] or __version__)
+
+    def changed_file(self) -> Path | None:
+        """Return a file that was changed, added or removed since the experiment was planned."""
+        now = self._digests.of((*self._build, *self._other_inputs))
+        return min((path for path, _ in now.items() ^ self._at_start.items()), default=None)
+
+    def _content_of(self, path: Path) -> list[tuple[str, str]]:
+        return [(str(file.relative_to(path)), digest) for file, digest in self._digests.of([path]).items()]
+
+    def _add_program(self, program: Path | None) -> None:
+        if program is not None:
+            self._build += [program, *files_used_by(program)]
+
+    def _read_launch(self, spec: LaunchSpec) -> None:
+        self.variables = dict(spec.variables)
+        if spec.kind is LaunchKind.CONFMAN:
+            self._build.append(spec.source)
+        elif spec.kind is LaunchKind.ETCD:
+            self._add_program(spec.source)
+        else:
+            self._read_launch_file(spec, spec.source.parent)
+
+    def _read_launch_file(self, spec: LaunchSpec, here: Path) -> None:
+        self._other_inputs.append(spec.source)
+        said = {item.name: getattr(spec, item.name) for item in fields(spec) if item.name not in _NOT_IN_LAUNCH_HASH}
+        for name in _COMMAND_FIELDS:
+            if words := said.get(name):
+                program = find_program(words[0].replace(_HERE, str(here)), here, spec.variables.get("PATH"))
+                self._add_program(program)
+                said[name] = ["" if program else words[0], *(self._without_path(word, here) for word in words[1:])]
+        plugin = [Path(unquote(spec.system.partition("?")[0]))] if is_file(spec.system) else []
+        self._other_inputs += plugin
+        said["system"] = list(self._digests.of(plugin).values()) or spec.system
+        # what else the folder holds is unknown, so launch files in two folders may mean different things
+        self.launch_file = short_hash(repr(said).replace(_HERE, str(here)))
+        for name, value in spec.env.items():
+            if value.startswith(_HERE):
+                self._without_path(value, here)
+            self.variables.setdefault(name, value.replace(_HERE, str(here)))
+
+    def _without_path(self, word: str, here: Path) -> str:
+        """Add the file, or the folder below ``here``, that a word names to the build; return the word without it."""
+        flag, equals, value = word.rpartition("=")
+        path = Path(value.replace(_HERE, str(here)))
+        if path.is_absolute() and is_input_file(path):
+            self._add_program(path)
+        elif here in path.parents and ".." not in path.parts and os.path.isdir(path):  # noqa: PTH112 (never raises)
+            self._build.append(path)
+        else:
+            return word
+        return flag + equals
+
+
+def differences_between(a: SideIdentity, b: SideIdentity, flags: Mapping[str, tuple[str, str]]) -> list[Difference]:
+    """Return what differs between the sides. ``flags`` has the two values of a varied flag, as they were typed."""
+    found = [
+        Difference(kind, "", *both)
+        for kind, both in (
+            (DifferenceKind.PROGRAM, (a.program, b.program)),
+            (DifferenceKind.LAUNCH_FILE, (a.launch_file, b.launch_file)),
+        )
+        if both[0] != both[1]
+    ]
+    for name in sorted({name for name, _ in a.variables.items() ^ b.variables.items()}):
+        found.append(Difference(DifferenceKind.VARIABLE, name, _shown(a, name), _shown(b, name)))
+    for name, typed in flags.items():
+        if getattr(a.settings, BY_NAME[name].field) != getattr(b.settings, BY_NAME[name].field):
+            found.append(Difference(DifferenceKind.PARAMETER, name, *typed))
+    return found
+
+
+def _shown(side: SideIdentity, variable: str) -> str | None:
+    return shown_value(side.settings, variable, side.variables[variable]) if variable in side.variables else None
+
+
+def fingerprints_of(a: SideIdentity, b: SideIdentity, differences: list[Difference]) -> Iterator[str]:
+    """Yield the fingerprint of A and of B, which are equal if nothing differs. No secret's value goes into them, since
+    a weak one could be guessed from its hash."""
+    for name, side in zip(SIDES, (a, b), strict=True):
+        variables = sorted((variable, _shown(side, variable)) for variable in side.variables)
+        own = [
+            (one.name, name if one.a == one.b else one.a if side is a else one.b)
+            for one in differences
+            if one.kind is DifferenceKind.PARAMETER or one.a == one.b
+        ]
+        yield short_hash((side.program, side.launch_file, variables, own))

@@ -1,0 +1,141 @@
+"""Which samples count, and when an experiment ends early. Samples and pauses are scripted."""
+
+from collections import Counter
+from pathlib import Path
+from random import Random
+from types import SimpleNamespace
+
+import pytest
+
+from confman_tui.core.errors import ClusterError, ExitReason
+from confman_tui.results.comparison.experiment_model import Disturbance, Measurement
+from confman_tui.session.experiment import runner
+from confman_tui.session.experiment.pause_watch import Clocks, Pause, PauseWatch, pause_between
+from tests.support.experiments import plan_of
+from tests.support.launches import write_program
+
+SUSPENDED = Pause(Disturbance.SUSPENDED, 8.0)
+LOST = ExitReason(5, "1 write lost", "writes lost")
+
+
+@pytest.fixture
+def experiment(tmp_path, monkeypatch):
+    """Runs an experiment in which ``script`` has the changes of some samples by their number, from 1."""
+    monkeypatch.chdir(tmp_path)
+    for name in ("old", "new"):
+        write_program(tmp_path / name, name)
+
+    async def run(script, flags="--pairs 3"):
+        taken = []
+
+        class Taker:
+            finished, is_measured, error, crashes, file_system, pause, found = True, True, None, (), "ext4", None, ()
+
+            def __init__(self, *_):
+                self.session, self.log_mentions = SimpleNamespace(saver=SimpleNamespace()), {}
+                taken.append(self)
+                vars(self).update(script.get(len(taken), {}))
+
+            async def take(self):
+                vars(self).get("meanwhile", lambda: None)()
+
+            def measurements(self, *, is_valid=True):
+                values = {"rps": 100.0} if is_valid and self.is_measured else {}
+                return () if self.error else (Measurement("write-stress-10u", "run", values),)
+
+            def reasons(self, *, is_valid):
+                return self.found
+
+        class Watch(PauseWatch):
+            def __exit__(self, *_):
+                super().__exit__()
+                self.pause = taken[-1].pause
+
+        monkeypatch.setattr(runner, "SampleTaker", Taker)
+        monkeypatch.setattr(runner, "PauseWatch", Watch)
+        return await runner.ExperimentRunner(plan_of(f"./old ./new {flags}"), None, lambda _: None, Random(1)).run()
+
+    return run
+
+
+def counted(result):
+    return [(one.pair, one.finished) for one in result.experiment.samples]
+
+
+async def test_each_pair_has_both_sides_in_an_order_of_its_own(experiment):
+    result = await experiment({}, "--pairs 9")
+    samples = result.experiment.samples
+    assert sorted((one.pair, one.side) for one in samples) == [(pair, side) for pair in range(1, 10) for side in "AB"]
+    assert min(Counter(one.side for one in samples[::2])[side] for side in "AB") >= 2
+    assert (result.experiment.retaken, result.experiment.file_system, result.verdict.reasons) == ((), "ext4", ())
+
+
+@pytest.mark.parametrize(("number", "dropped"), [(3, 1), (4, 2)])
+async def test_a_disturbed_sample_has_its_whole_pair_taken_again(experiment, number, dropped):
+    result = await experiment({number: {"pause": SUSPENDED}})
+    assert counted(result) == [(1, True)] * 2 + [(2, False)] * dropped + [(2, True)] * 2 + [(3, True)] * 2
+    assert [(one.pair, one.cause, one.seconds) for one in result.experiment.retaken] == [(2, "suspended", 8.0)]
+    assert (len(result.experiment.pairs), result.verdict.exit_code) == (3, 0)
+
+
+async def test_a_pause_excuses_a_timeout_but_no_lost_write(experiment):
+    timed_out = {"pause": SUSPENDED, "error": ClusterError("no leader"), "is_measured": False}
+    result = await experiment({1: timed_out, 2: {"pause": SUSPENDED, "found": (LOST,)}})
+    assert (len(result.experiment.pairs), len(result.experiment.retaken), result.verdict.exit_code) == (3, 2, 5)
+
+
+async def test_a_pair_that_is_always_disturbed_ends_the_experiment(experiment):
+    result = await experiment({number: {"pause": SUSPENDED} for number in range(3, 99)})
+    assert counted(result) == [(1, True)] * 2 + [(2, False)] * 4
+    assert (result.verdict.exit_code, result.verdict.main_reason) == (11, "disturbed")
+
+
+@pytest.mark.parametrize("build", ["old", "new"])
+async def test_a_build_that_is_replaced_ends_the_experiment(experiment, tmp_path, build):
+    result = await experiment({3: {"meanwhile": lambda: write_program(Path(build), "other")}})
+    assert (len(result.experiment.samples), len(result.experiment.pairs), result.verdict.exit_code) == (3, 1, 11)
+    assert f"{tmp_path / build} is not as it was" in result.warnings[0]
+
+
+@pytest.mark.parametrize("number", [1, 2])
+async def test_a_sides_first_sample_that_is_not_measured_ends_the_experiment(experiment, number):
+    result = await experiment({number: {"is_measured": False}})
+    assert (len(result.experiment.samples), result.verdict.exit_code) == (number, 11)
+    assert "could not be measured" in result.warnings[0]
+
+
+async def test_a_later_sample_that_is_not_measured_does_not(experiment):
+    assert len((await experiment({3: {"is_measured": False}})).experiment.samples) == 6
+
+
+async def test_a_cluster_that_fails_later_is_the_failure_of_its_side(experiment):
+    result = await experiment({3: {"error": ClusterError("no leader"), "finished": False}})
+    assert (result.overall, result.verdict.exit_code) == (f"{result.experiment.samples[2].side} failed", 3)
+
+
+async def test_an_error_before_anything_was_measured_saves_nothing(experiment, tmp_path):
+    with pytest.raises(ClusterError, match=r"pair 1, . \(\./...\): no leader"):
+        await experiment({1: {"error": ClusterError("no leader")}})
+    assert not list((tmp_path / "results/runs").iterdir())
+
+
+@pytest.mark.parametrize(
+    ("after", "cause"),
+    [
+        (Clocks(8.1, 8.1, 0.0), "suspended"),
+        (Clocks(0.1, 3600.1, 0.0), "clock jumped"),
+        (Clocks(0.1, -2.0, 0.0), "clock jumped"),
+        (Clocks(0.3, 0.31, 0.0), None),
+        (Clocks(2.0, 2.0, 1.9), None),
+    ],
+)
+def test_what_counts_as_a_pause(after, cause):
+    pause = pause_between(Clocks(0.0, 0.0, 0.0), after)
+    assert (pause and pause.cause) == cause
+
+
+def test_a_pause_just_before_the_samples_end_is_noticed():
+    readings = iter([Clocks(0.0, 0.0, 0.0), Clocks(0.1, 60.1, 0.0)])
+    with PauseWatch(lambda: next(readings)) as watch:
+        pass
+    assert watch.pause == (Disturbance.CLOCK_JUMPED, 60.0)
