@@ -21,6 +21,7 @@ from confman_tui.cluster.states import ClusterView, NodeState
 from confman_tui.core import paths
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import EXIT_UNAVAILABLE, ClusterError, UsageError
+from confman_tui.core.file_systems import FileSystem, file_system_of
 from confman_tui.core.secret import Secret
 from confman_tui.faults.control import DemoControl
 from confman_tui.faults.external_nodes import ExternalNodes
@@ -117,6 +118,9 @@ class ClusterConnection:
         self.found = found
         """The nodes, system and credentials with which the cluster was identified."""
         self.demo = demo
+        folder = next(iter(demo.node_folders.values()), None) if demo is not None else None
+        self.file_system = FileSystem() if folder is None else file_system_of(folder)
+        """Where the nodes' data is; unknown unless this program runs them."""
         self._settings = settings
         self._engine = engine
         self._emit = emit

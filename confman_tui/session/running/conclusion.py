@@ -7,6 +7,7 @@ import asyncio
 from confman_tui.checks.alarms import alarms_finding
 from confman_tui.checks.counters import read_counters
 from confman_tui.checks.crashes import crashes_finding
+from confman_tui.checks.data_location import data_location_finding
 from confman_tui.checks.end_state import end_state_finding, gray_failures, member_problems
 from confman_tui.checks.failed_requests import AFTERMATH_S, failed_requests_finding
 from confman_tui.checks.observed import unobserved_finding
@@ -99,7 +100,7 @@ async def verify_and_build_result(session: Session, run: ScenarioRun, *, open_en
 
 
 async def _conclude_local_nodes(session: Session, run: ScenarioRun, started: float) -> list[Finding]:
-    """Save the logs of a demo or launched cluster's nodes, and return the finding on their crashes, if any."""
+    """Save the logs of a demo or launched cluster's nodes, and return the findings on their crashes and disk."""
     if (monitor := session.cluster.node_monitor) is None:
         return []
     await monitor.read_now()
@@ -108,7 +109,8 @@ async def _conclude_local_nodes(session: Session, run: ScenarioRun, started: flo
         with reporting_errors(run.report_write_error):
             await asyncio.to_thread(run.nodes.save_log, run.folder.path, started)
     reasons = [crash.reason for crash in monitor.crashes_since(run.nodes.began)]
-    return list(filter(None, [crashes_finding(reasons, launched=session.settings.launch_spec is not None)]))
+    crashes = crashes_finding(reasons, launched=session.settings.launch_spec is not None)
+    return list(filter(None, [crashes, data_location_finding(session.cluster.file_system)]))
 
 
 def _note_what_was_written(dataset: Dataset, plan: RunPlan, outcome: RunOutcome, log: OperationLog) -> None:
