@@ -63,6 +63,8 @@ class ClusterInfo(msgspec.Struct, frozen=True, kw_only=True):
     """The short name of ``--launch``, which also sets ``demo``."""
     launch_env: tuple[str, ...] = ()
     """The variables of ``--launch-env`` as ``NAME=VALUE``, with credentials hidden."""
+    file_system: str = ""
+    """The type of file system that held the demo or launched nodes' data, such as ``ext4``."""
 
     @property
     def name(self) -> str:

@@ -28,3 +28,4 @@ def test_data_in_memory_is_a_warning(tmp_path):
     assert done.returncode == 0, done.stderr
     (manifest,) = (json.loads(path.read_text()) for path in tmp_path.glob("results/runs/*/run.json"))
     assert "data in memory" in manifest["figures"]["reasons"]
+    assert manifest["cluster"]["file_system"] == file_system_of(RAM).name

@@ -90,6 +90,7 @@ _PROPERTIES: dict[DifferenceKind, dict[str, _PropertyGetter]] = {
     },
     DifferenceKind.BUILD: {
         "launch": lambda run: " ".join((run.cluster.launch, *run.cluster.launch_env)) or None,
+        "file system": lambda run: run.cluster.file_system or None,
         "server version": lambda run: run.cluster.server_version or None,
         "commit": lambda run: run.git_commit[:10] or None,
     },

@@ -19,7 +19,8 @@ from confman_tui.results.comparison.model import SMALL_CHANGE, ComparisonVerdict
 from confman_tui.results.comparison.paired import compare_experiment
 from confman_tui.results.comparison.text import worse_metrics_text
 from confman_tui.results.formatting import rounded, to_json
-from confman_tui.results.verdict import Verdict, short_reason, verdict_from_reasons
+from confman_tui.results.manifest import verdict_fields
+from confman_tui.results.verdict import State, Verdict, short_reason, verdict_from_reasons
 
 _AA_TEST = Reason("A/A test")
 
@@ -108,6 +109,12 @@ class ExperimentResult:
     @property
     def sensitivity(self) -> str:
         return "" if self.decision.failure else words.sensitivity_text(self.experiment, self.least_sensitive)
+
+    @property
+    def listed_verdict(self) -> dict[str, Any]:
+        """The fields of `ManifestMetrics` for the run history, with the answer unless the experiment failed."""
+        fields = verdict_fields(self.verdict)
+        return fields if self.verdict.state is State.FAILED else fields | {"verdict": self.short_answer}
 
     def identity_lines(self) -> list[str]:
         """Return each side with its fingerprint, and what differs between them."""

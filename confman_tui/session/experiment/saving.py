@@ -3,11 +3,9 @@
 from __future__ import annotations
 
 import contextlib
-from typing import Any
 
 from confman_tui.results.comparison.experiment import ExperimentResult
-from confman_tui.results.manifest import ClusterInfo, Manifest, ManifestMetrics, verdict_fields
-from confman_tui.results.verdict import State
+from confman_tui.results.manifest import ClusterInfo, Manifest, ManifestMetrics
 from confman_tui.session.experiment.plan import ExperimentPlan
 from confman_tui.settings.setting import AB
 from confman_tui.storage.files.experiment_json import FILE_NAME
@@ -80,10 +78,8 @@ def _common_cluster(clusters: list[ClusterInfo]) -> ClusterInfo:
 
 
 def _listed_metrics(result: ExperimentResult, runs: list[ManifestMetrics]) -> ManifestMetrics:
-    """Return the totals over all samples. Unless the experiment failed, the answer takes the place of the verdict."""
-    fields: dict[str, Any] = verdict_fields(result.verdict)
-    if result.verdict.state is not State.FAILED:
-        fields["verdict"] = result.short_answer
+    """Return the totals over all samples, with the experiment's verdict."""
+    fields = result.listed_verdict
     for name in ("requests", "failed", "elections", "lost"):
         known = [value for run in runs if (value := getattr(run, name)) is not None]
         fields[name] = sum(known) if known else None

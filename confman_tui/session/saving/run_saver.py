@@ -258,6 +258,7 @@ def manifest_for(
             else None,
             launch=settings.launch_name,
             launch_env=settings.redacted_launch_env,
+            file_system=cluster.file_system.name,
             system=cluster.system.facts.title,
             server_version=cluster.found.version,
             consistency=settings.consistency or next(iter(cluster.system.facts.consistencies), ""),

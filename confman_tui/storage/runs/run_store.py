@@ -15,6 +15,7 @@ import msgspec
 
 from confman_tui.core.errors import EXIT_OK, UsageError
 from confman_tui.core.processes import started_at
+from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.comparison.experiment_model import Experiment
 from confman_tui.results.formatting import one_line
 from confman_tui.results.manifest import Manifest, with_verdict_of
@@ -33,6 +34,7 @@ from confman_tui.storage.runs.run_folder import RUNS_FOLDER
 
 LATEST = "latest"
 _MAX_CANDIDATES_SHOWN = 5
+_SCHEMA_OF_OLD_ANSWERS = 4
 
 
 @dataclass(frozen=True, slots=True)
@@ -101,9 +103,13 @@ class StoredRun:
 
 def read_manifest_with_verdict(folder: Path) -> Manifest:
     """Read a manifest, correcting old verdicts: early versions saved no state, and up to 0.3.0, over-limit trials and
-    runs stopped in warm-up were saved as failed. Raises ResultsError."""
+    runs stopped in warm-up were saved as failed; 0.5.0 answered experiments by other rules. Raises ResultsError."""
     manifest = read_manifest(folder)
     metrics = manifest.figures
+    if manifest.kind == EXPERIMENT and manifest.complete and manifest.schema_version <= _SCHEMA_OF_OLD_ANSWERS:
+        with contextlib.suppress(ResultsError):
+            verdict = ExperimentResult(read_experiment(folder)).listed_verdict
+            return msgspec.structs.replace(manifest, figures=msgspec.structs.replace(metrics, **verdict))
     overloaded = metrics.state == State.FAILED and metrics.exit_code in OVERLOAD_CODES
     unmeasured = overloaded and manifest.stopped_early and metrics.requests == 0
     if overloaded and not unmeasured and _is_capacity_trial(manifest, folder):

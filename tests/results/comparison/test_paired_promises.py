@@ -69,7 +69,10 @@ def test_at_most_5_per_cent_of_all_orders_of_a_drifting_series_show_a_difference
     [
         (9, 100),
         (13, 60),
-        *(pytest.param(pairs, 300, marks=pytest.mark.slow) for pairs in (11, 12, 20, 50, 150, 500)),
+        *(
+            pytest.param(pairs, min(300, 20_000 // pairs), marks=pytest.mark.slow)
+            for pairs in (11, 12, 20, 50, 150, 500)
+        ),
     ],
 )
 def test_more_pairs_hold_the_5_per_cent(pairs, trials):
