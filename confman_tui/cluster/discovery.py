@@ -16,7 +16,7 @@ from confman_tui.systems.members import ListsMembers, MemberList
 
 TIMEOUT_S = 2.0
 """The timeout for each endpoint. An endpoint that responds later is verified when it is polled."""
-_BALANCER_PROBES = 5
+BALANCER_PROBES = 5
 """How many status requests are sent at once to find out whether an endpoint is a load balancer."""
 
 
@@ -106,16 +106,22 @@ async def _query_endpoint(client: ClusterClient, endpoint: str, timeout_s: float
     try:
         async with asyncio.timeout(timeout_s):
             report.status = await client.status(endpoint)
-            try:
-                report.member_list = await client.members(endpoint)
-            except ClusterError as error:
-                report.error = str(error)
+            await _read_member_list(client, report)
             report.is_balancer = await _is_balancer(client, report)
+            if report.is_balancer and report.error:  # another member may serve it
+                await asyncio.gather(*(_read_member_list(client, report) for _ in range(BALANCER_PROBES)))
     except TimeoutError:
         report.error = f"no response from {endpoint} within {timeout_s:g} s"
     except ClusterError as error:
         report.error = str(error)
     return report if isinstance(client.system, ListsMembers) else replace(report, error="")
+
+
+async def _read_member_list(client: ClusterClient, report: _EndpointReport) -> None:
+    try:
+        report.member_list = await client.members(report.endpoint)
+    except ClusterError as error:
+        report.error = str(error)
 
 
 async def _is_balancer(client: ClusterClient, report: _EndpointReport) -> bool:
@@ -124,9 +130,19 @@ async def _is_balancer(client: ClusterClient, report: _EndpointReport) -> bool:
     advertisers = [one.raft_id for one in members if report.endpoint in map(normalise, one.client_urls)]
     if report.status is None or report.status.proxy or advertisers == [report.raft_id]:
         return False
-    probes = (client.status(report.endpoint) for _ in range(_BALANCER_PROBES))
-    statuses = await asyncio.gather(*probes, return_exceptions=True)
-    return any(isinstance(status, Status) and status.member != report.raft_id for status in statuses)
+    first = await _probe(client, report.endpoint)
+    if report.raft_id is not None:
+        return any(status.member != report.raft_id for status in first)
+    # Without IDs, nodes differ only in their state. One node may change that once, but not twice in the same way.
+    states = {(status.leads, status.ready) for status in first}
+    second = await _probe(client, report.endpoint) if len(states) > 1 else []
+    return len(states & {(status.leads, status.ready) for status in second}) > 1
+
+
+async def _probe(client: ClusterClient, endpoint: str) -> list[Status]:
+    """Request the status several times at once, and so over several connections."""
+    found = await asyncio.gather(*(client.status(endpoint) for _ in range(BALANCER_PROBES)), return_exceptions=True)
+    return [status for status in found if isinstance(status, Status)]
 
 
 def _membership_from_reports(reports: Sequence[_EndpointReport]) -> Membership:
@@ -135,7 +151,8 @@ def _membership_from_reports(reports: Sequence[_EndpointReport]) -> Membership:
     balancers = tuple(report.endpoint for report in reports if report.is_balancer)
     proxies = (*(report.endpoint for report in reports if report.status and report.status.proxy), *balancers)
     best = max(reports, key=_freshness_sort_key)
-    found = replace(Membership.assumed(endpoints, best.error), proxies=proxies, balancers=balancers)
+    unreadable = best.error or ("the system has none, and a load balancer hides the members" if balancers else "")
+    found = replace(Membership.assumed(endpoints, unreadable), proxies=proxies, balancers=balancers)
     if best.member_list is None:
         learners = {report.endpoint for report in reports if report.status and report.status.learner}
         found = replace(found, members=tuple(replace(one, voter=one.endpoint not in learners) for one in found.members))

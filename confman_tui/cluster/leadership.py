@@ -15,7 +15,7 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping
 from dataclasses import replace
 
-from confman_tui.clients.node_names import NodeNames
+from confman_tui.clients.node_names import NodeNames, full_name
 from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.node_record import NodeRecord
 from confman_tui.cluster.states import FAILED_POLL_STATES, NodeState, NodeView, Poll, PollKind
@@ -77,6 +77,10 @@ class LeaderTracker:
 
     def _leader_reported_by(self, node: NodeRecord) -> str | None:
         leader = node.leader_id
+        if node.proxy and leader is not None and "://" in leader:
+            # Members may advertise their load balancer's address, or have been heard under their own through it.
+            named = self.nodes.get(self.node_names.match(leader) or "")
+            return named.url if named is not None and not named.proxy else f"member {full_name(leader)}"
         if leader is None or node.raft_id is None or "://" in leader:
             return self.node_names.match(leader) or leader
         # An endpoint that has never reported its ID is known by the URL that its member advertises.

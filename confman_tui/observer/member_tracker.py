@@ -33,6 +33,8 @@ LEADER_REPORT_MAX_AGE_S = 1.5
 _MIN_MEMBER_SWITCHES = 2
 """How often the responding member must change before an endpoint counts as a load balancer. Once is not enough: two
 restarted pods may have swapped their addresses."""
+_MIN_ROLE_SWITCHES = 4
+"""A single node changes its role only twice under one leader: when it begins to serve, and when it steps down."""
 
 VOTER_LIST_READ_INTERVAL_S: Final = 1.0
 
@@ -160,30 +162,60 @@ class BalancerDetector:
         self.balancer_endpoints = set(membership.balancers)
         self._responder: dict[str, str] = {}
         self._member_switches = Counter[str]()
-        self._recent_polls: dict[tuple[str, str], Poll] = {}
+        self._previous_polls: dict[str, Poll] = {}
+        self._claimed_names: dict[str, str] = {}
+        """The name under which each endpoint without an ID last claimed to lead, since its process may have started."""
+        self._recent_polls: dict[tuple[str, object], Poll] = {}
 
     def filter_poll(self, poll: Poll, membership: Membership) -> Poll:
         """Return the poll. If it went through a load balancer, its leader is replaced by the leader in that balancer's
-        best recent response: preferably from a ready member, then with the highest term, then the newest."""
-        responder, node = poll.own_name, poll.node
-        if responder is None or poll.proxy:
+        best recent response."""
+        node = poll.node
+        if poll.kind is not PollKind.ANSWER or poll.proxy:
+            if poll.kind is PollKind.REFUSED:  # its next process may have another address
+                self._claimed_names.pop(node, None)
             return poll
-        before, self._responder[node] = self._responder.get(node, responder), responder
-        if before != responder and (not membership.reported or _are_members(membership, before, responder)):
-            self._member_switches[node] += 1
-            if self._member_switches[node] >= _MIN_MEMBER_SWITCHES:
-                self.balancer_endpoints.add(node)
+        if self._shows_other_node(poll) if poll.own_name is None else self._shows_other_member(poll, membership):
+            self.balancer_endpoints.add(node)
         if node not in self.balancer_endpoints:
             return poll
         self._recent_polls = {
             key: one for key, one in self._recent_polls.items() if poll.sent - one.sent < LEADER_REPORT_MAX_AGE_S
         }
-        self._recent_polls[node, responder] = poll
-        # A member that is cut off knows no leader, which says nothing of the others.
-        responses = [one for one in self._recent_polls.values() if one.node == node]
-        best = max(responses, key=lambda one: (one.ready, one.term or 0, one.sent))
+        self._recent_polls[node, poll.own_name or (poll.role, poll.leader)] = poll
+        best = _best_response([one for one in self._recent_polls.values() if one.node == node])
         forwarded = replace(poll, own_name=f"balancer {full_name(node)}", proxy=True, learner=False, response=poll)
-        return replace(forwarded, role="follower", ready=best.ready, leader=best.leader, term=None, vitals=None)
+        forwarded = replace(forwarded, role="follower", term=None, vitals=None)
+        return replace(forwarded, ready=best.ready, leader=best.leader, detail=best.detail)
+
+    def _shows_other_member(self, poll: Poll, membership: Membership) -> bool:
+        node, responder = poll.node, poll.own_name or ""
+        before, self._responder[node] = self._responder.get(node, responder), responder
+        if before != responder and (not membership.reported or _are_members(membership, before, responder)):
+            self._member_switches[node] += 1
+        return self._member_switches[node] >= _MIN_MEMBER_SWITCHES
+
+    def _shows_other_node(self, poll: Poll) -> bool:
+        """Return whether the responses of an endpoint without an ID can't all come from one node: it keeps changing its
+        role under one leader, or it leads under two names."""
+        node = poll.node
+        before, self._previous_polls[node] = self._previous_polls.get(node, poll), poll
+        same_leader = (before.leader, before.term) == (poll.leader, poll.term)
+        self._member_switches[node] = self._member_switches[node] + (before.role != poll.role) if same_leader else 0
+        # With terms, a deposed leader keeps its role for a moment after it has learned its successor's name.
+        name = poll.leader if poll.role == "leader" and poll.term is None else None
+        renamed = name is not None and self._claimed_names.setdefault(node, name) != name
+        return renamed or self._member_switches[node] >= _MIN_ROLE_SWITCHES
+
+
+def _best_response(responses: list[Poll]) -> Poll:
+    """Return the response that best tells who leads. A member that is cut off knows no leader, or an old one, which
+    says nothing of the others. Without terms, a leader counts that says so itself, and that others follow."""
+    claimed = {one.leader for one in responses if one.role == "leader"}
+    named = Counter(one.leader for one in responses)
+    return max(
+        responses, key=lambda one: (one.ready, one.term or 0, one.leader in claimed, named[one.leader], one.sent)
+    )
 
 
 def _are_members(membership: Membership, *raft_ids: str) -> bool:

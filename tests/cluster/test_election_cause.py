@@ -288,3 +288,9 @@ def test_a_leader_that_was_not_polled_for_a_while_is_not_said_to_have_handed_ove
 def with_transfers(replay):
     replay.transfers = True
     return replay
+
+
+def test_followers_that_were_not_observed_are_no_lost_quorum_where_a_leader_may_resign():
+    polls = [Poll(A, at / 4, at / 4 + 0.001, PollKind.ANSWER) for at in range(24)]
+    evidence = ElectionEvidence(A, 3, 0.0, 4.0, 5.0, 5.1, 5.1, RecentResponses(polls), stepped_down=True)
+    assert diagnose_cause(replace(evidence, may_have_resigned=True)).cause is UNKNOWN

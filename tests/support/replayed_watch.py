@@ -57,6 +57,11 @@ class ReplayedWatch:
             self.facts.append(event.fact)
 
 
+def _on_the_clock(poll: Poll) -> Poll:
+    response = poll.response and _on_the_clock(poll.response)
+    return replace(poll, sent=EPOCH + poll.sent, answered=EPOCH + poll.answered, response=response)
+
+
 def watch_of(polls: list[Poll], until: float | None = None, membership=None) -> ReplayedWatch:
     async def play() -> ReplayedWatch:
         watch, nodes = ReplayedWatch(), tuple(sorted({poll.node for poll in polls}))
@@ -66,7 +71,7 @@ def watch_of(polls: list[Poll], until: float | None = None, membership=None) -> 
         IncidentTracker(monitor, injector, watch._on_event, lambda: watch.now)
         for number, poll in enumerate(sorted(polls, key=lambda poll: poll.answered)):
             watch.now = EPOCH + poll.answered
-            monitor._on_poll(replace(poll, sent=EPOCH + poll.sent, answered=watch.now))
+            monitor._on_poll(_on_the_clock(poll))
             if number % 10 == 0:
                 monitor.drain_writes()
         watch.now = watch.now if until is None else EPOCH + until

@@ -179,3 +179,18 @@ def test_an_acl_error_keeps_the_permission_that_is_missing():
         "lacks permission 'key:write' on \"bench-small-000/key-1\""
     )
     assert CONSUL.outcome(403, text.encode()) == (Meaning.FORBIDDEN, True, text)
+
+
+def test_a_server_tells_how_many_voters_are_expected():
+    agent = json.loads(healthy()[SELF][1])
+    agent["Member"]["Tags"]["expect"] = "5"
+    assert CONSUL.status(200, json.dumps(agent).encode()).intended_voters == 5
+
+
+@pytest.mark.parametrize(("answer", "reaches"), [((200, b'""'), True), ((500, b"No known Consul servers"), False)])
+def test_a_client_agent_without_servers_does_not_say_that_they_have_no_leader(answer, reaches):
+    reader = CONSUL.status_reader()
+    status = reader.status(200, b'{"Config": {"Server": false, "NodeName": "web", "Version": "1.7.3"}}')
+    while status is None:
+        status = reader.status(*answer)
+    assert (status.ready, status.reaches_members) == (False, reaches)

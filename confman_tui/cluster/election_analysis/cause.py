@@ -138,6 +138,8 @@ def diagnose_cause(evidence: ElectionEvidence) -> CauseDiagnosis:
     own = silences.get(evidence.old_leader)
     if own is None:
         return _unknown_cause_diagnosis("the old leader was not polled before the election")
+    if any(poll.proxy for poll in evidence.responses.polls if poll.node == evidence.old_leader):
+        return _unknown_cause_diagnosis("the old leader was polled through a load balancer")
     if own.refused or _exited_before_new_term(evidence):
         return CauseDiagnosis(ElectionCause.NODE_GONE, "the old leader refused connections: its process had ended")
     if own.is_node_dead_or_hung and not _others_responded_during(evidence, own):
@@ -176,7 +178,8 @@ def _cause_of_live_leader(
         return CauseDiagnosis(
             ElectionCause.PARTITION, f"{responses_text}, but followed its successor {late_s:.1f} s late"
         )
-    if evidence.stepped_down and responding_count < quorum_of(evidence.voter_count):
+    # Voters that were not observed are not down. Only a leader that can't resign shows that by stepping down.
+    if evidence.stepped_down and not evidence.may_have_resigned and responding_count < quorum_of(evidence.voter_count):
         seen = f"only {responding_count} of {evidence.voter_count} voters were seen to respond"
         return CauseDiagnosis(ElectionCause.NODE_GONE, f"the old leader stepped down for lack of a quorum; {seen}")
     if (leaderless_s := evidence.campaigned_at - evidence.lost_at) > evidence.look_back_s:

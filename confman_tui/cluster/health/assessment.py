@@ -17,6 +17,7 @@ from confman_tui.cluster.health.model import (
     Problem,
     Role,
     Severity,
+    as_sentence,
 )
 from confman_tui.core.quorum import quorum_of
 
@@ -134,6 +135,8 @@ def _outage_findings(health: ClusterHealth, has_leader: bool, may_serve: bool) -
     elif able < quorum or not (has_leader or _may_hide_leader(voters, quorum)):
         text = "no majority follows the leader" if has_leader else "no leader"
         advice = "If no election succeeds within seconds, check that a majority runs and can reach each other."
+        if any(member.evidence.not_ready_advice for member in members):
+            advice = "First see to the members that are not ready."
         yield HealthFinding(Problem.NO_LEADER, Severity.CRITICAL, text, advice)
 
 
@@ -164,8 +167,7 @@ def _with_read_error(evidence: MemberEvidence, text: str, advice: str) -> tuple[
     """Return a finding's (text, advice) with what is known of the member's failed reads."""
     if evidence.serves is not False or not evidence.read_error:
         return text, advice
-    specific = evidence.read_advice
-    return f"{text} ({evidence.read_error})", f"{specific[0].upper()}{specific[1:]}." if specific else advice
+    return f"{text} ({evidence.read_error})", as_sentence(evidence.read_advice) or advice
 
 
 def _member_findings(member: MemberHealth, has_leader: bool) -> Iterator[HealthFinding]:
@@ -179,15 +181,16 @@ def _member_findings(member: MemberHealth, has_leader: bool) -> Iterator[HealthF
         advice = "Check its process, its log and the network. Restart or replace it before any maintenance."
         state = "still leads, but we can't reach it" if member.role is Role.LEADER else "is down"
         yield HealthFinding(Problem.MEMBER_DOWN, Severity.DEGRADED, f"{name} {state} ({member.error})", advice, name)
-    elif evidence.conflict or not (has_leader or member.role is Role.UNKNOWN):
+    elif evidence.conflict or not (has_leader or member.role is Role.UNKNOWN or evidence.not_ready_advice):
         return
-    elif False in (evidence.serves, evidence.progresses):
+    elif False in (evidence.serves, evidence.progresses) and not evidence.not_ready_advice:
         advice = "Check its disk, its connection to the leader, and whether it is being defragmented."
         text, advice = _with_read_error(evidence, f"{name} is {member.problem_text}", advice)
         yield HealthFinding(Problem.MEMBER_STALLED, Severity.DEGRADED, text, advice, name)
     elif member.error:
         text = f"{name} is not ready ({member.error})"
         advice = "Wait if it has just started. Otherwise check its load, and its connection to the other members."
+        advice = as_sentence(evidence.not_ready_advice) or advice
         yield HealthFinding(Problem.MEMBER_NOT_READY, Severity.DEGRADED, text, advice, name)
 
 

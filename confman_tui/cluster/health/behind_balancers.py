@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
 from math import inf
 from typing import Final
@@ -17,8 +17,9 @@ from confman_tui.cluster.health.model import (
     Problem,
     Role,
     Severity,
+    as_sentence,
 )
-from confman_tui.cluster.health.reports import STALE_S, CommitCounter, EndpointReports
+from confman_tui.cluster.health.reports import FAILURE_GRACE_S, STALE_S, CommitCounter, EndpointReports
 from confman_tui.cluster.membership import Member, Membership
 from confman_tui.cluster.states import ClusterView, MemberCheck, Poll
 
@@ -37,12 +38,17 @@ class BalancedMembers:
         self._served_at_by_id: dict[str, float] = {}
         self._scrapes_by_id: dict[str, NodeScrape] = {}
         self._first_at: float | None = None
+        self._not_ready: dict[tuple[str, str], float] = {}
+        """When a member without an ID last gave each reason for not being ready, by (balancer, reason)."""
 
     def add_response(self, response: Poll, check: MemberCheck | None) -> None:
         """Record a member's status, and the balancer's latest linearizable read, which any member may have served."""
         self.endpoints.add(response.node)
         self._first_at = self._first_at or response.sent
-        self._reports_by_raft_id.setdefault(response.own_name or "", EndpointReports()).record_poll(response)
+        if response.own_name is not None:
+            self._reports_by_raft_id.setdefault(response.own_name, EndpointReports()).record_poll(response)
+        elif not response.ready:
+            self._not_ready[response.node, response.detail] = response.sent
         if check is not None and check.serves:
             self._served_at_by_id[check.member_id] = check.at
 
@@ -63,10 +69,21 @@ class BalancedMembers:
             reports.metrics = (scrape and scrape.health) or HealthMetrics()
         return found
 
+    def unnamed_member_findings(self, view: ClusterView, advice_on: Callable[[str], str]) -> Iterator[HealthFinding]:
+        """Yield a finding for each reason for not being ready that a member without an ID has recently given. To know
+        no leader is none, unless the present one had been serving for a while."""
+        self._not_ready = {key: at for key, at in self._not_ready.items() if view.at - at < RECENT_S}
+        for (url, reason), at in self._not_ready.items():
+            if reason or at > (view.leader_since or inf) + FAILURE_GRACE_S:
+                text = f"a member behind {full_name(url)} is not ready ({reason or 'it knows no leader'})"
+                advice = as_sentence(advice_on(reason)) or "List the members' own addresses in --nodes to see which."
+                yield HealthFinding(Problem.MEMBER_NOT_READY, Severity.DEGRADED, text, advice, full_name(url))
+
     def expects_first_responses(self, members: Iterable[MemberHealth], now: float) -> bool:
         """Return whether some member's state is still unknown, within `FIRST_ROUND_S` of the first response."""
         early = self._first_at is not None and now - self._first_at < FIRST_ROUND_S
-        return early and any(member.evidence.responds is None or member.works is None for member in members)
+        unknown = any(member.evidence.responds is None or member.works is None for member in members)
+        return early and (unknown or not self._reports_by_raft_id)
 
 
 def balancer_finding(url: str) -> HealthFinding:

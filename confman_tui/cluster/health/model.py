@@ -100,6 +100,11 @@ class HealthFinding:
         return self.kind, self.severity, self.subject
 
 
+def as_sentence(advice: str) -> str:
+    """Turn a system's advice, which is a clause, into a finding's; empty without any."""
+    return advice and f"{advice[0].upper()}{advice[1:]}."
+
+
 UNREACHABLE_FINDING: Final = HealthFinding(
     Problem.UNREACHABLE,
     Severity.CRITICAL,
@@ -145,6 +150,8 @@ class MemberEvidence:
     """How the latest read through the member failed, if known."""
     read_advice: str = ""
     """The system's advice for that failure."""
+    not_ready_advice: str = field(default="", kw_only=True)
+    """The system's advice for the reason that the member gives for not being ready."""
 
 
 @dataclass(frozen=True, slots=True)

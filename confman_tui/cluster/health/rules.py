@@ -9,6 +9,7 @@ from confman_tui.clients.metrics.health import MIN_FSYNCS
 from confman_tui.cluster.health.model import HealthFinding, MemberHealth, Problem, Severity
 from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.states import ClusterView
+from confman_tui.core.plural import plural_s
 from confman_tui.settings.values import format_size
 from confman_tui.systems.interface import line
 from confman_tui.systems.vitals import Alarm, HealthLimits, Limit
@@ -62,8 +63,34 @@ def check_certificates(expiries: Sequence[Expiry], now: float) -> Iterator[Healt
             )
 
 
-def check_setup(members: Sequence[MemberHealth], membership: Membership) -> Iterator[HealthFinding]:
-    """Warn of mixed versions, unidentified non-voters and an even number of voters, as during maintenance."""
+class ExpectedVoters:
+    """How many voters there should be: as many as the nodes are configured for, and as this cluster has had."""
+
+    def __init__(self) -> None:
+        self._most = 0
+        self._cluster_identity: set[str] = set()
+
+    def shortfall(self, membership: Membership, configured: int) -> HealthFinding | None:
+        """Record the present number of voters, and return a finding if they are too few."""
+        if not (membership.reported or membership.counted):
+            return None
+        if membership.identity and self._cluster_identity.isdisjoint(membership.identity):
+            self._most = 0  # restored or recreated
+        voters, self._cluster_identity = membership.voter_count, set(membership.identity)
+        self._most = max(self._most, voters)
+        if voters >= max(self._most, configured):
+            return None
+        expected = f"{configured} are configured" if configured >= self._most else f"there were {self._most}"
+        remedy = "lower the configured size" if configured >= self._most else "start this program anew"
+        advice = f"Wait until all members vote before you stop another. If the cluster was shrunk on purpose, {remedy}."
+        text = f"only {voters} voter{plural_s(voters)}, but {expected}"
+        return HealthFinding(Problem.VOTERS_MISSING, Severity.DEGRADED, text, advice)
+
+
+def check_setup(
+    members: Sequence[MemberHealth], membership: Membership, shortfall: HealthFinding | None = None
+) -> Iterator[HealthFinding]:
+    """Yield mixed versions, unidentified non-voters, and the ``shortfall`` or else an even number of voters."""
     versions = sorted({member.version for member in members if member.version and member.id})
     if len(versions) > 1:
         text = f"members run different versions: {', '.join(versions)}"
@@ -73,7 +100,9 @@ def check_setup(members: Sequence[MemberHealth], membership: Membership) -> Iter
         text = f"only {counted.voters} of {len(membership.members)} nodes vote, and the list does not say which"
         advice = "The failure tolerance assumes the worst. Promote the members that should vote."
         yield HealthFinding(Problem.NON_VOTERS, Severity.WARNING, text, advice)
-    if (membership.reported or counted) and voters % 2 == 0:
+    if shortfall is not None:
+        yield shortfall
+    elif (membership.reported or counted) and voters % 2 == 0:
         text = f"{voters} voters tolerate no more failures than {voters - 1}"
         advice = "Use an odd number of voters. If a failed member was removed, replace it."
         yield HealthFinding(Problem.EVEN_VOTERS, Severity.WARNING, text, advice)

@@ -67,7 +67,9 @@ class HealthTracker:
         self.hash_comparison_text = ""
         """The progress or result of comparing the hashes of the members' data, as shown to the user."""
         self.certificate_expiries: Sequence[Expiry] = ()
-        self._limits = limits
+        self.advice_on: Callable[[str], str] = lambda reason: ""
+        """Returns the system's advice for a node's reason for not being ready."""
+        self._limits, self._voters = limits, rules.ExpectedVoters()
         self._has_checks, self._reports_links = checks, links
         self._reports: defaultdict[str, EndpointReports] = defaultdict(EndpointReports)
         self._alarms: tuple[Alarm, ...] = ()
@@ -164,7 +166,11 @@ class HealthTracker:
         for member in members:
             yield from rules.check_limits(member, self._limits)
         yield from rules.check_certificates(self.certificate_expiries, view.at)
-        yield from rules.check_setup(members, view.membership)
+        polls = (self._reports[node.node].poll for node in view.present)
+        configured = max((poll.intended_voters or 0 for poll in polls if poll is not None), default=0)
+        yield from rules.check_setup(members, view.membership, self._voters.shortfall(view.membership, configured))
+        if view.leader is not None:
+            yield from self._balanced_members.unnamed_member_findings(view, self.advice_on)
         yield from map(balancer_finding, self.balancers(view.membership))
         hints = {url: reports.metrics_hint for url, reports in self._reports.items() if reports.metrics_hint}
         yield from rules.unobserved_findings(members, view.membership, hints)
@@ -255,6 +261,7 @@ class HealthTracker:
             reads_elsewhere=not reports.check.offered,
             read_error=reports.check.error,
             read_advice=reports.check.advice,
+            not_ready_advice=self.advice_on(node.detail) if role is Role.NOT_READY else "",
         )
         known = MemberHealth(reports.name, node.node, role, voter, member_id, error=error, evidence=evidence)
         if not has_status:

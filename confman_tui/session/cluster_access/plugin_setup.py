@@ -7,6 +7,7 @@ from collections.abc import Mapping, Sequence
 
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.errors import RETRYABLE, NotReplicatedError, RedirectedAwayError, RejectedError
+from confman_tui.cluster.discovery import BALANCER_PROBES
 from confman_tui.core.clock import now
 from confman_tui.core.errors import ClusterError, UsageError
 from confman_tui.settings import Settings
@@ -40,7 +41,7 @@ async def run_setup(client: ClusterClient, nodes: Sequence[str], settings: Setti
     system, writing = client.system, settings.command not in MONITORING_COMMANDS
     if not isinstance(system, PluginSystem) or not system.guard.supports("setup"):
         return {}
-    deadline = now() + settings.wait_s
+    deadline, unavailable = now() + settings.wait_s, False
     while True:
         for node in nodes:
             try:
@@ -49,11 +50,18 @@ async def run_setup(client: ClusterClient, nodes: Sequence[str], settings: Setti
                 if error.intended or writing:
                     raise UsageError(str(error)) from None
             except ClusterError as error:
+                unavailable = isinstance(error, NotReplicatedError)
                 if writing and (not isinstance(error, RETRYABLE) or (node == nodes[-1] and now() > deadline)):
                     raise
         if not writing:
-            return {}
+            return await _setup_through_balancer(client, nodes[0]) if unavailable and len(nodes) == 1 else {}
         await asyncio.sleep(_SETUP_RETRY_INTERVAL_S)
+
+
+async def _setup_through_balancer(client: ClusterClient, node: str) -> dict[str, str]:
+    """Run the read-only setup over several connections, which a load balancer may give to members that serve."""
+    tries = (client.run_plugin_method(node, "setup", _detected_options, False) for _ in range(BALANCER_PROBES))
+    return next((one for one in await asyncio.gather(*tries, return_exceptions=True) if isinstance(one, dict)), {})
 
 
 def _detected_options(detected: Mapping[str, object] | None) -> dict[str, str]:

@@ -118,6 +118,7 @@ class Monitor:
         self.metrics = MetricsHistory()
         links = options.metrics and bool(system.metrics.health.peers)
         self.health = HealthMonitor(self.facts.limits, emit, checks=signs_of(system) is not None, links=links)
+        self.health.tracker.advice_on = self.facts.advice_on
         self.observer = Observer(
             options,
             self.recorder,
@@ -228,7 +229,8 @@ class Monitor:
             if all(one.state is NodeState.SILENT for one in view.nodes)
             else ""
         )
-        return f"{local_limit}{term}{', '.join(parts)}{stranger}{slow}"
+        advice = {self.facts.advice_on(one.detail) for one in view.nodes if one.state is NodeState.NOT_READY} - {""}
+        return "; ".join((f"{local_limit}{term}{', '.join(parts)}{stranger}{slow}", *sorted(advice)))
 
     async def wait_for(self, condition: Callable[[ClusterView], bool], timeout_s: float) -> bool:
         """Wait until the cluster view meets the condition; return False on timeout."""
