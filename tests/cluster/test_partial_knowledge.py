@@ -13,6 +13,7 @@ from confman_tui.presentation.tables.health_tables import health_headline
 from confman_tui.session.running.fault_scheduler import target_nodes_of_step
 from confman_tui.settings.fault_schedule import parse
 from confman_tui.storage.files.health_json import health_document
+from confman_tui.systems import SYSTEMS
 from confman_tui.systems.members import MemberCount, MemberList
 from confman_tui.systems.vitals import HealthLimits
 from tests.support.health import URLS
@@ -91,6 +92,15 @@ def test_nobody_is_a_follower_of_a_leader_that_matches_no_endpoint():
     assert (health.state, health.findings[0].kind) == ("degraded", "leader_unknown")
     assert {member.role for member in health.members} == {"unknown"}
     assert safe_to_pause(log) == target_nodes_of_step(log, parse("pause follower @1s")[0]) == []
+
+
+def test_a_system_advises_on_a_node_that_is_not_ready_even_without_a_leader():
+    machine, tracker = ViewMachine(counted(1, 1, 1)), HealthTracker(HealthLimits())
+    tracker.advice_on = SYSTEMS["vault"].facts.advice_on
+    machine.apply(Poll(A, 100.0, 100.001, PollKind.ANSWER, role="follower", detail="sealed"))
+    no_leader, sealed = tracker.assess(machine.view(100.1)).findings
+    assert "election" not in no_leader.advice
+    assert (sealed.text, sealed.advice) == (":6100 is not ready (sealed)", "Unseal it with `vault operator unseal`.")
 
 
 def test_a_node_that_names_an_old_leader_is_stale_and_no_split_brain():

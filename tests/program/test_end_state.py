@@ -1,5 +1,6 @@
 """A cluster that breaks by itself during a run and stays broken never gives a plain "passed"."""
 
+import json
 import os
 import signal
 
@@ -13,13 +14,13 @@ from tests.support.waiting import wait_for
 pytestmark = pytest.mark.heavy
 
 
-def summary_after(damage, arguments, home):
+def summary_after(damage, arguments, home, code=0):
     """The summary of a run in which ``damage`` is called once the load is on."""
     started = StartedProgram(["--headless", "--duration", "8", "--no-cleanup", *arguments], home)
     try:
         started.wait_said("req/s")
         damage()
-        assert started.wait_end() == 0, started.said()
+        assert started.wait_end() == code, started.said()
     finally:
         started.process.kill()
     return started.output.read_text()
@@ -43,5 +44,6 @@ def test_a_leader_that_stops_accepting_writes(tmp_path):
             server.control(mode="not_replicated")
 
         arguments = ["--nodes", server.url, "--scenario", "write-10u", "--verify", "off"]
-        summary = summary_after(damage, arguments, tmp_path)
-    assert summary.startswith("passed with warnings (writes did not resume)"), summary
+        summary = summary_after(damage, [*arguments, "--json"], tmp_path, code=4)
+    findings = {one["check"]: one for one in json.loads(summary)["scenarios"][0]["findings"]}
+    assert (findings["end state"]["status"], findings["end state"]["brief"]) == ("failed", "writes did not resume")

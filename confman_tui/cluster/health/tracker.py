@@ -314,7 +314,9 @@ class HealthTracker:
         behind = self._balanced_members.recent(view.membership, view.at)
         contacts = [reports.live_peers for reports in responding if view.at - reports.live_peers_at < STALE_S]
         role, error, evidence = Role.UNKNOWN, "", MemberEvidence()
-        if member.label == view.leader:
+        # Where members are only counted, the first stands for the leader that a load balancer shows.
+        stands_in = view.membership.counted and self._balanced_members.endpoints and view.leader_has_no_endpoint
+        if member.label == view.leader or (stands_in and member == view.membership.unlisted[0]):
             role = Role.LEADER
             if self._has_checks:
                 served = any(one.evidence.serves for one in polled) or None

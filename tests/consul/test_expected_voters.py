@@ -1,0 +1,20 @@
+"""Real Consul with fewer voters than its servers expect."""
+
+import pytest
+
+from tests.support.consul import consul_cluster
+from tests.support.health import status_of
+from tests.support.waiting import wait_for
+
+pytestmark = pytest.mark.consul
+
+
+def test_two_voters_of_an_expected_three_are_degraded(tmp_path):
+    with consul_cluster(config={"performance": {"raft_multiplier": 3}, "leave_on_terminate": True}) as cluster:
+        gone, follower = cluster.followers()
+        gone.stop()
+        peers = f"{cluster.leader().url}/v1/status/peers"
+        wait_for(lambda: len(cluster.http.get(peers).json()) == 2, "the server's removal")
+        code, status = status_of([cluster.leader().url, follower.url], tmp_path)
+    assert (code, status["health"]) == (14, "degraded")
+    assert "only 2 voters, but 3 are configured" in [finding["text"] for finding in status["findings"]]
