@@ -3,6 +3,7 @@
 import json
 import re
 import shutil
+from base64 import b64encode
 
 import httpx
 import pytest
@@ -61,6 +62,50 @@ def test_rolled_back_data_directories_are_exit_5_in_the_run_and_in_check(tmp_pat
     assert (checked.returncode, again["metrics"]["lost"]) == (5, scenario["verification"]["lost"])
     assert again["evidence"] == scenario["findings"][0]["evidence"]
     assert "lost: acknowledged by 127.0.0.1:" in again["evidence"]["notes"][0]
+
+
+def run_and_disturb(cluster, folder, disturb, *flags):
+    flags = ["--system", "etcd", "--nodes", ",".join(cluster.urls), "--check-reads", *flags]
+    program = StartedProgram(["--headless", "--json", *flags], folder)
+    try:
+        program.wait_said(" req/s")
+        disturb()
+        code = program.wait_end(2 * DEADLINE_S)
+    finally:
+        program.process.kill()
+    (scenario,) = json.loads(program.output.read_text())["scenarios"]
+    return code, {one["check"]: one for one in scenario["findings"]}
+
+
+def test_counters_and_registers_that_somebody_deleted_accuse_nobody(tmp_path):
+    prefix = {"key": b64encode(b"bench-").decode(), "range_end": b64encode(b"bench.").decode()}
+    with EtcdCluster(election_timeout_ms=STEADY_MS) as cluster:
+        assert cluster.wait_ready(DEADLINE_S)
+
+        def delete():
+            httpx.post(f"{cluster.urls[0]}/v3/kv/deleterange", json=prefix, trust_env=False).raise_for_status()
+
+        code, findings = run_and_disturb(cluster, tmp_path, delete, "--scenario", "cas-10u", "--duration", "8")
+    assert (code, findings["claim"]["status"]) == (11, "inconclusive"), findings
+    assert run(["check", "latest"], tmp_path).returncode == 11
+
+
+@pytest.mark.slow
+def test_a_cluster_that_comes_back_empty_has_lost_the_writes_although_the_claim_is_gone_too(tmp_path):
+    with EtcdCluster(election_timeout_ms=(300, 600)) as cluster:
+        assert cluster.wait_ready(DEADLINE_S)
+
+        def wipe():
+            for url in cluster.urls:
+                cluster.kill(url)
+            wait_for(lambda: not any(map(cluster.alive, cluster.urls)), "all members dead")
+            for folder in cluster.data_folder.glob("*/data"):
+                shutil.rmtree(folder)
+            for url in cluster.urls:
+                cluster.restart(url)
+
+        code, findings = run_and_disturb(cluster, tmp_path, wipe, "--scenario", "write-10u", "--duration", "15")
+    assert (code, findings["claim"]["status"]) == (5, "warning"), findings
 
 
 async def test_each_member_serves_its_own_read_back():

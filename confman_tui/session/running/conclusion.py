@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 
 from confman_tui.checks.alarms import alarms_finding
+from confman_tui.checks.claim import is_accusation, without_accusations
 from confman_tui.checks.counters import read_counters
 from confman_tui.checks.crashes import crashes_finding
 from confman_tui.checks.data_location import data_location_finding
@@ -24,6 +25,7 @@ from confman_tui.results.model import ScenarioResult
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.cluster_access.dataset import Dataset
 from confman_tui.session.events import CheckEnded, Phase
+from confman_tui.session.running.claim_check import check_claim
 from confman_tui.session.running.fault_scheduler import wait_for_recovery
 from confman_tui.session.running.locustfiles import finding_on_locustfile
 from confman_tui.session.running.write_check import verify_run
@@ -87,6 +89,8 @@ async def verify_and_build_result(session: Session, run: ScenarioRun, *, open_en
     except ResultsError as error:
         run.report_write_error(str(error))
     findings += await _conclude_local_nodes(session, run, started)
+    if await check_claim(session, run, history, look_now=any(map(is_accusation, findings))):
+        findings, reads = without_accusations(findings), None
     for finding in findings:
         session.emit(CheckEnded(run.name, finding))
     run.findings += findings
