@@ -54,8 +54,8 @@ def test_the_files_of_a_killed_run_stay_readable_and_are_marked(tmp_path):
             started.wait_end()
         finally:
             started.process.kill()
-    assert going_on.endswith("in progress")
-    assert listed(tmp_path).endswith("aborted")
+    assert "  in progress" in going_on
+    assert "  aborted" in listed(tmp_path)
     (one,) = store.runs()
     assert (one.complete, one.scenario, one.users) == (False, "write-1u", 1)
     killed = store.find(one.id)
