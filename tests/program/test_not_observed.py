@@ -19,7 +19,8 @@ pytestmark = pytest.mark.heavy
 
 def test_a_run_whose_tunnels_drop_has_downtime_but_no_loss_of_the_leader(tmp_path):
     with odd_store() as store, tunnels(store.urls) as (urls, dropped):
-        arguments = ["--headless", "--json", "--scenario", "write-1u", "--rate", "20", "--duration", "10"]
+        store.urls[:] = urls  # where followers redirect to
+        arguments = ["--headless", "--json", "--scenario", "write-1u", "--duration", "8"]
         started = StartedProgram([*arguments, "--verify", "off", *plugin_flags(tmp_path, MINIMAL, urls)], tmp_path)
         try:
             started.wait_said("req/s")
