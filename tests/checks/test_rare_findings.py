@@ -111,7 +111,8 @@ def test_a_wrong_read_without_an_age_is_not_called_stale(broke, text):
 
 def test_an_outage_before_the_period_does_not_count():
     availability = ReadAvailability([A, B], 1.0)
-    availability.record_poll(Poll(A, 1.0, 1.0, PollKind.REFUSED))
+    for at in (1.0, 2.0):
+        availability.record_poll(Poll(A, at, at, PollKind.REFUSED))
     availability.record_poll(Poll(A, 3.0, 3.0, PollKind.ANSWER))
     assert [availability.between(start, 9.0, Basis.POLLS)[0].unserved_s for start in (0.0, 5.0)] == [2.0, 0.0]
 

@@ -17,9 +17,12 @@ def interventions(result: ScenarioResult) -> set[str]:
 
 
 def had_unplanned_incident(result: ScenarioResult) -> bool:
-    """Return whether a run without a fault schedule had an election or write downtime, or a node joined or returned."""
+    """Return whether a run without a fault schedule had an election, write downtime or time that was not observed, or
+    a node joined or returned."""
     elected = any(not election.stalled for election in result.elections)
-    return not result.fault_schedule and bool(elected or result.outages or result.returns or result.membership_changes)
+    unobserved = any(not interval.node for interval in result.unobserved)
+    incidents = (elected, unobserved, result.outages, result.returns, result.membership_changes)
+    return not result.fault_schedule and any(incidents)
 
 
 def can_be_baseline(result: ScenarioResult) -> bool:

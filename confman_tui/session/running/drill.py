@@ -11,7 +11,7 @@ from confman_tui.checks.downtime import downtime_finding
 from confman_tui.checks.reads.finding import CHECK as READS
 from confman_tui.clients.leader_requests import StoppedError, unless_stopped
 from confman_tui.cluster.downtime.gaps import WriteStream
-from confman_tui.cluster.elections import DowntimeKind, Election, Fault
+from confman_tui.cluster.elections import Election, Fault
 from confman_tui.cluster.states import STATE_TEXT
 from confman_tui.core.errors import EXIT_WORKER_FAILED, ClusterError, UsageError
 from confman_tui.core.event_loop import sleep_or_until_set
@@ -229,7 +229,7 @@ async def _drill_under_load(
 
 def _downtime_with_a_leader_findings(load: ScenarioResult) -> list[Finding]:
     """Explain the downtime that an election does not: the rounds show only its length."""
-    led = [one for one in load.outages if one.reason is not None and one.reason.kind is not DowntimeKind.NO_LEADER]
+    led = [one for one in load.outages if one.reason is not None and one.reason.had_leader]
     finding = downtime_finding([one.seconds for one in led], [one.reason for one in led], load.verification)
     return [replace(finding, check="downtime with a leader")] if led else []
 
