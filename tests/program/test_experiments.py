@@ -138,7 +138,7 @@ def test_a_suspended_sample_is_taken_again(tmp_path):
     try:
         wait_for(lambda: len(list(tmp_path.glob("results/runs/*"))) > 1, program.said, LONG_S)
         program.process.send_signal(signal.SIGSTOP)
-        time.sleep(3 * MIN_PAUSE_S)
+        time.sleep(5 * MIN_PAUSE_S)
         program.process.send_signal(signal.SIGCONT)
         assert program.wait_end(LONG_S) == 0
     finally:

@@ -1,5 +1,6 @@
 """Which samples count, and when an experiment ends early. Samples and pauses are scripted."""
 
+import signal
 from collections import Counter
 from pathlib import Path
 from random import Random
@@ -10,7 +11,7 @@ import pytest
 from confman_tui.core.errors import ClusterError, ExitReason
 from confman_tui.results.comparison.experiment_model import Disturbance, Measurement
 from confman_tui.session.experiment import runner
-from confman_tui.session.experiment.pause_watch import Clocks, Pause, PauseWatch, pause_between
+from confman_tui.session.experiment.pause_watch import Clocks, Pause, PauseWatch
 from tests.support.experiments import plan_of
 from tests.support.launches import write_program
 
@@ -94,14 +95,14 @@ async def test_a_pair_that_is_always_disturbed_ends_the_experiment(experiment):
 async def test_a_build_that_is_replaced_ends_the_experiment(experiment, tmp_path, build):
     result = await experiment({3: {"meanwhile": lambda: write_program(Path(build), "other")}})
     assert (len(result.experiment.samples), len(result.experiment.pairs), result.verdict.exit_code) == (3, 1, 11)
-    assert f"{tmp_path / build} is not as it was" in result.warnings[0]
+    assert f"{tmp_path / build} is not as it was" in result.experiment.troubles[0].text
 
 
 @pytest.mark.parametrize("number", [1, 2])
 async def test_a_sides_first_sample_that_is_not_measured_ends_the_experiment(experiment, number):
     result = await experiment({number: {"is_measured": False}})
     assert (len(result.experiment.samples), result.verdict.exit_code) == (number, 11)
-    assert "could not be measured" in result.warnings[0]
+    assert "could not be measured" in result.experiment.troubles[0].text
 
 
 async def test_a_later_sample_that_is_not_measured_does_not(experiment):
@@ -120,22 +121,21 @@ async def test_an_error_before_anything_was_measured_saves_nothing(experiment, t
 
 
 @pytest.mark.parametrize(
-    ("after", "cause"),
+    ("after", "continued", "cause"),
     [
-        (Clocks(8.1, 8.1, 0.0), "suspended"),
-        (Clocks(0.1, 3600.1, 0.0), "clock jumped"),
-        (Clocks(0.1, -2.0, 0.0), "clock jumped"),
-        (Clocks(0.3, 0.31, 0.0), None),
-        (Clocks(2.0, 2.0, 1.9), None),
+        (Clocks(0.8, 0.8, 0.0), True, "suspended"),
+        (Clocks(8.1, 8.1, 0.0), False, "suspended"),
+        (Clocks(0.1, 3600.1, 0.0), False, "clock jumped"),
+        (Clocks(0.1, -2.0, 0.0), False, "clock jumped"),
+        (Clocks(0.8, 0.81, 0.0), False, None),
+        (Clocks(0.1, 0.1, 0.0), True, None),
+        (Clocks(5.0, 5.0, 4.9), False, None),
     ],
 )
-def test_what_counts_as_a_pause(after, cause):
-    pause = pause_between(Clocks(0.0, 0.0, 0.0), after)
-    assert (pause and pause.cause) == cause
-
-
-def test_a_pause_just_before_the_samples_end_is_noticed():
-    readings = iter([Clocks(0.0, 0.0, 0.0), Clocks(0.1, 60.1, 0.0)])
-    with PauseWatch(lambda: next(readings)) as watch:
-        pass
-    assert watch.pause == (Disturbance.CLOCK_JUMPED, 60.0)
+def test_what_counts_as_a_pause(after, continued, cause):
+    readings, handler = iter([Clocks(0.0, 0.0, 0.0)]), signal.getsignal(signal.SIGCONT)
+    with PauseWatch(lambda: next(readings, after)) as watch:
+        if continued:
+            signal.raise_signal(signal.SIGCONT)
+    assert (watch.pause and watch.pause.cause) == cause
+    assert signal.getsignal(signal.SIGCONT) == handler

@@ -3,6 +3,8 @@
 import json
 from pathlib import Path
 
+from confman_tui.presentation.building.comparisons import experiment_page
+from confman_tui.presentation.renderers.text import render_text
 from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.comparison.experiment_model import Experiment, ExperimentSample, MeasuredLoad, Measurement
 from confman_tui.results.manifest import ManifestMetrics
@@ -56,6 +58,11 @@ def drifting_pairs(count, factor=1.0):
         return {"write-stress-10u": {"rps": rps, "p50_us": 9e6 / rps, "p99_us": 3e7 / rps, "failed": 0.0}}
 
     return [(loads(DRIFT[2 * at]), loads(factor * DRIFT[2 * at + 1])) for at in range(count)]
+
+
+def text_of(result):
+    """What the command prints."""
+    return render_text([experiment_page(result)])
 
 
 def keep_experiment(output_dir, experiment, id="the-experiment"):

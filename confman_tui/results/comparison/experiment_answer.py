@@ -82,7 +82,8 @@ def sample_reasons_of(experiment: Experiment) -> tuple[SampleReason, ...]:
     for sample in experiment.samples:
         for kind, text in {ExitReason(one.code, "", short_reason(one)): one.text for one in sample.reasons}.items():
             by_kind.setdefault(kind, []).append((sample, text))
-    totals = {side: sum(sample.side == side for sample in experiment.samples) for side in SIDES}
+    counted = [sample.side for sample in experiment.samples if sample.finished or sample.reasons]
+    totals = {side: counted.count(side) for side in SIDES}
     return tuple(
         SampleReason(
             kind.code,

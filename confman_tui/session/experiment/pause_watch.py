@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import contextlib
+import signal
 import threading
 import time
 from collections.abc import Callable
@@ -9,7 +11,9 @@ from typing import NamedTuple, Self
 
 from confman_tui.results.comparison.experiment_model import Disturbance
 
-MIN_PAUSE_S = 0.5
+MIN_PAUSE_S = 0.3
+MIN_UNSIGNALLED_PAUSE_S = 3.0
+"""Without a SIGCONT to prove it, a shorter standstill may be a busy machine's, which both sides have to bear."""
 _TICK_S = 0.1
 
 
@@ -22,7 +26,11 @@ class Clocks(NamedTuple):
 
 
 def read_clocks() -> Clocks:
-    return Clocks(time.monotonic(), time.time(), time.process_time())
+    """Read the clocks, again if this thread was held up between two of them, which would look like a jump."""
+    while True:
+        reading = Clocks(time.monotonic(), time.time(), time.process_time())
+        if time.monotonic() - reading.monotonic < _TICK_S:
+            return reading
 
 
 class Pause(NamedTuple):
@@ -30,36 +38,45 @@ class Pause(NamedTuple):
     seconds: float
 
 
-def pause_between(before: Clocks, after: Clocks) -> Pause | None:
-    """Return what happened between two readings that were due a tick apart. A reading that is late because another of
-    this program's threads computed is no pause."""
-    elapsed = after.monotonic - before.monotonic
-    if elapsed - _TICK_S - (after.process_cpu - before.process_cpu) >= MIN_PAUSE_S:
-        return Pause(Disturbance.SUSPENDED, elapsed - _TICK_S)
-    jump = abs(after.wall - before.wall - elapsed)
-    return Pause(Disturbance.CLOCK_JUMPED, jump) if jump >= MIN_PAUSE_S else None
-
-
 class PauseWatch:
-    """A context manager that reads the clocks on a thread of its own, since the event loop may be busy."""
+    """A context manager that reads the clocks on a thread of its own, since the event loop may be busy. On the main
+    thread it also listens for SIGCONT."""
 
     def __init__(self, read: Callable[[], Clocks] = read_clocks) -> None:
         self.pause: Pause | None = None
-        """The first pause; final once the context has been left."""
+        """Set when the context is left."""
         self._read = read
+        self._longest_standstill_s = self._largest_jump_s = 0.0
+        self._was_continued = False
         self._ended = threading.Event()
+        self._cleanup = contextlib.ExitStack()
 
     def __enter__(self) -> Self:
-        self._thread = threading.Thread(target=self._watch, args=(self._read(),), name="pause watch", daemon=True)
-        self._thread.start()
+        if threading.current_thread() is threading.main_thread():
+            before = signal.signal(signal.SIGCONT, self._on_continued)
+            self._cleanup.callback(signal.signal, signal.SIGCONT, before or signal.SIG_DFL)
+        thread = threading.Thread(target=self._watch, args=(self._read(),), name="pause watch", daemon=True)
+        thread.start()
+        self._cleanup.callback(thread.join)
         return self
 
     def __exit__(self, *_: object) -> None:
         self._ended.set()
-        self._thread.join()
+        self._cleanup.close()
+        if self._longest_standstill_s >= (MIN_PAUSE_S if self._was_continued else MIN_UNSIGNALLED_PAUSE_S):
+            self.pause = Pause(Disturbance.SUSPENDED, self._longest_standstill_s)
+        elif self._largest_jump_s >= MIN_PAUSE_S:
+            self.pause = Pause(Disturbance.CLOCK_JUMPED, self._largest_jump_s)
+
+    def _on_continued(self, *_: object) -> None:
+        self._was_continued = True
 
     def _watch(self, before: Clocks) -> None:
         has_ended = False
-        while self.pause is None and not has_ended:
+        while not has_ended:
             has_ended, after = self._ended.wait(_TICK_S), self._read()
-            self.pause, before = pause_between(before, after), after
+            elapsed, computed = after.monotonic - before.monotonic, after.process_cpu - before.process_cpu
+            # a reading is also late if another thread has computed meanwhile
+            self._longest_standstill_s = max(self._longest_standstill_s, elapsed - _TICK_S - computed)
+            self._largest_jump_s = max(self._largest_jump_s, abs(after.wall - before.wall - elapsed))
+            before = after

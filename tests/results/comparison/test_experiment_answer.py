@@ -11,7 +11,7 @@ from confman_tui.results.comparison.experiment_model import (
     LogMention,
     RetakenPair,
 )
-from tests.support.experiments import drifting_pairs, experiment_of
+from tests.support.experiments import drifting_pairs, experiment_of, text_of
 
 CRASH = (ExitReason(4, "a node exited unexpectedly: fatal", "node crashed"),)
 GOGC = {"fingerprints": ("aaaa", "bbbb"), "differences": (Difference(DifferenceKind.VARIABLE, "GOGC", None, "50"),)}
@@ -29,15 +29,15 @@ def with_metric(pairs, name, a, b):
 
 
 def words_of(result):
-    return " ".join(result.text().split())
+    return " ".join(text_of(result).split())
 
 
 def test_five_pairs_show_their_numbers_and_no_answer():
     result = result_of(drifting_pairs(5, 0.3))
     assert result.answer == "too few pairs to say, after 5 pairs"
     assert result.comparisons[0].metric("rps").change < -0.6
-    assert "write-stress-10u: throughput -" in result.text()
-    assert "worse" not in result.text()
+    assert "write-stress-10u: throughput -" in text_of(result)
+    assert "worse" not in text_of(result)
 
 
 def test_a_slower_build_that_wrote_less_is_not_partly_better():
@@ -92,18 +92,18 @@ def test_the_gate_does_not_pass_on_one_scenario_while_another_was_not_measured()
 )
 def test_equal_sides_are_an_aa_test_that_passes_no_gate_unless_it_was_asked_for(changes, code, state):
     result = result_of(drifting_pairs(8), fingerprints=("aaaa", "aaaa"), **changes)
-    assert "this is an A/A test" in result.text().split("\n\n")[0]
+    assert "this is an A/A test" in text_of(result).split("\n\n")[0]
     assert (result.verdict.exit_code, result.verdict.state) == (code, state)
 
 
 @pytest.mark.parametrize("changes", [GOGC, {}], ids=["different", "unknown"])
 def test_other_sides_are_no_aa_test(changes):
     result = result_of(drifting_pairs(8), fail_on_worse=True, **changes)
-    assert (result.verdict.exit_code, "A/A" in result.text()) == (0, False)
+    assert (result.verdict.exit_code, "A/A" in text_of(result)) == (0, False)
 
 
 def test_fingerprints_and_differences_are_at_the_top():
-    assert result_of(drifting_pairs(8), **GOGC).text().split("\n\n")[0].splitlines()[-3:] == [
+    assert text_of(result_of(drifting_pairs(8), **GOGC)).split("\n\n")[0].splitlines()[-3:] == [
         "A: old-build (fingerprint aaaa)",
         "B: new-build (fingerprint bbbb)",
         "what differs: variable GOGC: not set against 50",

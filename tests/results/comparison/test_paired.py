@@ -11,7 +11,7 @@ from confman_tui.core.errors import EXIT_DATA_LOSS, ExitReason
 from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.comparison.experiment_model import MeasuredLoad
 from confman_tui.results.statistics.paired_test import PairedDifferences, paired_results
-from tests.support.experiments import DRIFT, drifting_pairs, experiment_of
+from tests.support.experiments import DRIFT, drifting_pairs, experiment_of, text_of
 
 
 def verdicts_on_drift(pairs, factor, orders=3):
@@ -88,7 +88,7 @@ def test_each_row_agrees_with_itself(pairs, factor):
 
 def test_the_answer_comes_first_with_what_could_have_been_detected():
     result = ExperimentResult(experiment_of(drifting_pairs(8)))
-    first, second = result.text().splitlines()[:2]
+    first, second = text_of(result).splitlines()[:2]
     document = result.document()
     assert first == "no difference shown, after 8 pairs"
     assert second == (
@@ -118,8 +118,8 @@ def test_a_faster_side_that_loses_writes_fails_and_that_is_the_answer():
     lost = (ExitReason(EXIT_DATA_LOSS, "2 acknowledged writes lost", "writes lost"),)
     result = ExperimentResult(experiment_of(drifting_pairs(8, 1.6), reasons={"B2": lost, "B5": lost}))
     assert result.answer == "B failed: writes lost in 0 of 8 samples of A and 2 of 8 samples of B, after 8 pairs"
-    assert (result.verdict.exit_code, result.tone) == (EXIT_DATA_LOSS, "bad")
-    assert result.warnings == [
+    assert result.verdict.exit_code == EXIT_DATA_LOSS
+    assert [one.text for one in result.sample_reasons] == [
         "writes lost in 0 of 8 samples of A and 2 of 8 samples of B (pair 2, B: 2 acknowledged writes lost)"
     ]
 
@@ -128,7 +128,7 @@ def test_a_scenario_that_one_side_never_measured_is_not_called_equal():
     pairs = [({**a, "read-10u": {"rps": 5.0}}, {**b, "read-10u": {}}) for a, b in drifting_pairs(8)]
     result = ExperimentResult(experiment_of(pairs))
     assert result.short_answer == "too few pairs to say"
-    assert "read-10u: nothing to compare" in result.text()
+    assert "read-10u: nothing to compare" in text_of(result)
 
 
 def test_the_answer_names_what_is_worse_and_what_is_better():
@@ -150,7 +150,7 @@ def test_downtime_where_there_was_none():
     result = ExperimentResult(experiment)
     assert result.answer == "B is worse than A in write downtime, after 6 pairs"
     assert result.beside.startswith("also in B: elected +")
-    assert "write downtime from 0" in result.text()
+    assert "write downtime from 0" in text_of(result)
 
 
 def test_a_stray_election_does_not_become_a_row():
