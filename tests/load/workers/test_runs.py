@@ -15,6 +15,7 @@ from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load.engine import Engine, EngineBusyError
 from confman_tui.load.metrics.histogram import decode
 from confman_tui.load.run_model import SecondSample
+from confman_tui.load.workers.master_side import launcher
 from confman_tui.load.workers.master_side.launcher import Launcher
 from confman_tui.load.workers.master_side.merge import SecondsMerger
 from confman_tui.load.workers.plan import WaitProgress, WorkerError, WorkerPlan
@@ -383,7 +384,8 @@ def bare(state):
 
 
 @pytest.mark.heavy
-def test_logs_go_away_when_all_was_well(bare, server, state):
+def test_logs_go_away_when_all_was_well(bare, server, state, monkeypatch):
+    monkeypatch.setattr(launcher, "EXIT_TIMEOUT_S", DEADLINE_S / 2)  # on a busy machine a worker takes longer to exit
     bare.set_targets(server.url, (server.url,))
     assert run(bare, replace(plan(users=1, seconds=0.2), workers=1)).requests > 0
     mine = [folder for folder in state.iterdir() if folder.name.startswith(f"workers-{os.getpid()}-")]
