@@ -16,7 +16,7 @@ from confman_tui.launch.readiness import accepts_connections
 from confman_tui.systems.launch import LaunchSpec
 from confman_tui.systems.placeholders import API_KEY_FILE, SETUP_FOLDER, Command, Placeholders
 
-RETRY_INTERVAL_S = 0.5
+RETRY_INTERVAL_S = 0.2
 
 
 @dataclass

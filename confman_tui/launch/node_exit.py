@@ -73,10 +73,15 @@ def _severity_of(line: str) -> LogLevel:
     return LogLevel.ERROR if is_error else level_of(line) or LogLevel.DEBUG
 
 
+def _is_logged(line: str) -> bool:
+    """Return whether a line after the beginning of a usage text is a message of its own."""
+    return bool(time_of(line) or (not line[0].isspace() and _severity_of(line) > LogLevel.DEBUG))
+
+
 def _messages(lines: list[str]) -> list[str]:
     """Drop what can't name a cause, and join each error that ends in a colon with its next line."""
     usage_at = next((at for at, line in enumerate(lines) if _USAGE.match(line)), len(lines))
-    complaints = [line for line in lines[usage_at + 1 :] if _COMPLAINT.match(line) or time_of(line)]
+    complaints = [line for line in lines[usage_at + 1 :] if _is_logged(line)]
     is_explained = complaints or any(_NAMES_A_MISTAKE.search(line) for line in lines[:usage_at][-2:])
     messages: list[str] = []
     for line in (*lines[: usage_at if is_explained else usage_at + 1], *complaints):

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import json
 import os
 import re
+import shlex
 import shutil
 import sys
 from pathlib import Path
@@ -12,11 +14,14 @@ from confman_tui.cli import make_demo
 from confman_tui.settings import resolve
 from tests.support.needed_programs import missing
 from tests.support.plugins import EXAMPLE
-from tests.support.program import runs
+from tests.support.program import run, runs
 from tests.support.waiting import DEADLINE_S
 
-_PAGE = (Path(__file__).parents[2] / "confman_tui/docs/launch.md").read_text(encoding="utf-8")
-MANUAL_FILES = dict(re.findall(r"as `(\w+\.toml)`.*?```toml\n(.*?)```", _PAGE, flags=re.DOTALL))
+_DOCS = Path(__file__).parents[2] / "confman_tui/docs"
+_PAGES = "".join((_DOCS / page).read_text(encoding="utf-8") for page in ("launch.md", "own-store.md"))
+MANUAL_FILES = dict(re.findall(r"this as `(\w+\.\w+)`.*?```\w+\n(.*?)```", _PAGES, flags=re.DOTALL))
+PATH_WITH_PYTHON = f"{Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}"
+"""A PATH whose ``python3`` has PySyncObj."""
 
 CRASH_CAUSE = "System.IO.InvalidDataException: Log entry 312 is out of range"
 CRASH_LOG = (
@@ -64,11 +69,24 @@ def write_program(path: Path, source: str) -> Path:
     return path
 
 
-def confman_build(folder: Path) -> tuple[Path, str]:
+def confman_build(folder: Path, dotnet: str = _DOTNET) -> tuple[Path, str]:
     """Return a build's folder, and a PATH that has the stand-in for ``dotnet``."""
     (build := folder / "my {build}").mkdir(parents=True)
     (build / "Confman.Api.dll").touch()
-    return build, f"{write_program(folder / 'bin' / 'dotnet', _DOTNET).parent}{os.pathsep}{os.environ['PATH']}"
+    return build, f"{write_program(folder / 'bin' / 'dotnet', dotnet).parent}{os.pathsep}{os.environ['PATH']}"
+
+
+def run_manual_file(folder: Path, name: str, command_line: str, timeout_s: float = 300.0) -> tuple[int, dict]:
+    """Run a command on one of the manual's launch files, and return its exit code and JSON."""
+    write_manual_files(folder)
+    arguments = [*shlex.split(command_line), "--launch", name, "--json"]
+    done = run(arguments, folder, timeout_s=timeout_s, PATH=PATH_WITH_PYTHON)
+    assert done.stdout, done.stderr
+    return done.returncode, json.loads(done.stdout)
+
+
+def statuses_of(result: dict) -> dict[str, str]:
+    return {finding["check"]: finding["status"] for finding in result["findings"]}
 
 
 def check_manual_file_survives_a_kill(folder: Path, name: str, program: str) -> None:

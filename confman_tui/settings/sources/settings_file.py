@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import stat
 from collections.abc import Mapping
 from dataclasses import dataclass, field
@@ -99,6 +100,8 @@ def _parse_toml(path: Path, text: str, file_kind: str, example: str) -> dict[str
                 return tomllib.loads("\n".join(map(values.replace_lookalikes, text.split("\n"))))
             except tomllib.TOMLDecodeError:
                 why = f"is not TOML: {error}; a line looks like {example}"
+                if re.search(r'"[^"\n]*[\w.:]\\[A-Za-z]', text):
+                    why += ", and a Windows path needs / instead of \\"
                 raise UsageError(f"{path}: {why}") from None
     except RecursionError:
         raise UsageError(f"{path}: is nested too deeply: a {file_kind} holds keys, lists and tables") from None

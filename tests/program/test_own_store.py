@@ -1,0 +1,53 @@
+"""The manual's guide: a PySyncObj store under power cuts and isolation."""
+
+import json
+
+import pytest
+
+from tests.support.launches import CRASH_CAUSE, confman_build, run_manual_file, statuses_of
+from tests.support.program import run
+
+pytestmark = pytest.mark.heavy
+LOAD = "--headless --scenario write-1u --tier small --late 0"
+
+
+def test_a_store_without_a_journal_loses_its_writes_in_a_power_cut(tmp_path):
+    code, drill = run_manual_file(tmp_path, "mykv.toml", "drill --fault power-cut --rounds 1 --late 0")
+    assert (code, statuses_of(drill)["durability"]) == (5, "failed")
+    assert drill["verification"]["lost"] > 0
+
+
+def test_with_a_journal_every_write_is_read_back_from_every_node(tmp_path):
+    faults = "--faults 'kill all @2s for 500ms' --duration 3 --launch-env JOURNAL=1"
+    code, result = run_manual_file(tmp_path, "mykv.toml", f"{LOAD} {faults}")
+    (scenario,) = result["scenarios"]
+    kills = [fault for fault in scenario["faults"] if fault["kind"] == "kill"]
+    assert len({fault["node"] for fault in kills}) == 3
+    assert len({fault["offset_s"] for fault in kills}) == 1
+    checked = scenario["verification"]
+    assert (code, checked["lost"], checked["nodes_read"]) == (0, 0, 3)
+    assert checked["checked"] >= checked["acknowledged"] > 0
+    (manifest,) = tmp_path.glob("results/runs/*/run.json")
+    assert json.loads(manifest.read_text())["cluster"]["relay"] is False
+
+
+def test_its_isolated_leader_is_replaced(tmp_path):
+    faults = "--faults 'isolate leader @1s for 8s' --duration 9 --verify off --wait 10s"
+    _, result = run_manual_file(tmp_path, "mykv.toml", f"{LOAD} {faults}")
+    (scenario,) = result["scenarios"]
+    isolated = scenario["faults"][0]["node"]
+    assert any(one["fault_node"] == isolated != one["new_leader"] for one in scenario["elections"])
+    (manifest,) = tmp_path.glob("results/runs/*/run.json")
+    assert json.loads(manifest.read_text())["cluster"]["relay"] is True
+
+
+def test_a_cluster_that_does_not_start_again_fails_with_each_nodes_cause(tmp_path):
+    build, path = confman_build(tmp_path / "kept")
+    launch = ["--launch", str(build), "--launch-env", "CRASH=restart"]
+    done = run(
+        ["drill", *launch, "--fault", "power-cut", "--wait", "10m", "--json"], tmp_path, timeout_s=120, PATH=path
+    )
+    assert done.returncode == 4, done.stderr
+    (faults,) = (one for one in json.loads(done.stdout)["findings"] if one["check"] == "faults")
+    assert faults["summary"].count(CRASH_CAUSE) == 3
+    assert any(CRASH_CAUSE in log.read_text() for log in tmp_path.glob("results/node-logs/*/node-3.log"))
