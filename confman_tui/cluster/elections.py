@@ -8,6 +8,7 @@ from enum import StrEnum
 
 from confman_tui.cluster.fault_command import FaultCommand as FaultCommand
 from confman_tui.cluster.unobserved import Blindness
+from confman_tui.settings.fault_kinds import POWER_CUT
 from confman_tui.settings.fault_kinds import FaultKind as FaultKind
 
 BY_USER = "you"
@@ -30,6 +31,13 @@ class Fault:
     """None if this program caused the fault directly, without a user's command."""
     peer: str = ""
     """The other end of a partition, also on the `FaultKind.HEAL` that ends it."""
+    power_cut: bool = False
+    """Whether all nodes got this fault at once."""
+
+    @property
+    def name(self) -> str:
+        """The fault as ``--fault`` names it."""
+        return POWER_CUT if self.power_cut and self.kind is FaultKind.KILL else str(self.kind)
 
     @property
     def nodes(self) -> tuple[str, ...]:

@@ -229,6 +229,9 @@ class ClusterView:
     leader_since: float | None = None
     known_membership: Membership | None = None
     """The membership, or None if only the endpoints are known. Prefer `membership`, which is never None."""
+    is_powered_off: bool = False
+    """Whether this program has ended or paused every node's process, and none has recovered yet. Their silence is then
+    no sign of a failed path."""
 
     @property
     def membership(self) -> Membership:
@@ -256,14 +259,15 @@ class ClusterView:
     @property
     def blindness(self) -> Blindness | None:
         """Why nothing is known of the cluster now; None if a member responds, or some node was not polled yet."""
-        if any(view.is_evidence or view.state is NodeState.UNKNOWN for view in self.nodes):
+        if self.is_powered_off or any(view.is_evidence or view.state is NodeState.UNKNOWN for view in self.nodes):
             return None
         return Blindness.REFUSED if any(view.state in REFUSAL_STATES for view in self.nodes) else Blindness.UNREACHABLE
 
     @property
     def member_lacks_leader(self) -> bool:
         """Whether no leader is known, and a member says so. One that follows a leader we can't reach does not."""
-        return self.leader is None and any(one.is_evidence and one.state in _LEADERLESS_STATES for one in self.nodes)
+        says_so = any(one.is_evidence and one.state in _LEADERLESS_STATES for one in self.nodes)
+        return self.leader is None and (says_so or self.is_powered_off)
 
     @property
     def last_change_at(self) -> float:

@@ -4,7 +4,7 @@ name."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import replace
 
 from confman_tui.clients.node_names import short_names
@@ -38,6 +38,7 @@ class ViewMachine:
         self._unconfigured_leader: tuple[str | None, float] = (None, 0.0)
         """The leader that is none of the configured nodes, and since when all name it."""
         self._reported_unconfigured: str | None = None
+        self.is_powered_off: Callable[[], bool] = lambda: False
         self._has_terms = False
         self._agreed = False
         self.agreed_leader: str | None = None
@@ -90,7 +91,8 @@ class ViewMachine:
         since = known.leader_since if known.leader is not None else None
         views = tuple(node.view for node in known.nodes.values())
         membership = None if known.membership.is_assumed else known.membership
-        return ClusterView(at, views, known.leader, known.term if self._has_terms else None, since, membership)
+        term = known.term if self._has_terms else None
+        return ClusterView(at, views, known.leader, term, since, membership, self.is_powered_off())
 
     def apply(self, poll: Poll) -> tuple[Fact, ...]:
         """Process a poll and return its changes in causal order. Ignores a poll that is of an unknown node, arrives out

@@ -87,6 +87,7 @@ class Reason(StrEnum):
     ROUNDS_NOT_CHECKED = "rounds not checked"
     HALTED = "halted"
     NOT_RECOVERED = "node did not come back"
+    NOT_RESTARTED = "cluster did not start again"
     DOWNTIME_OVER_LIMIT = "unavailable too long"
     DOWNTIME_NOT_CHECKED = "downtime limit not checked"
     LATE_PHANTOMS = "refused writes present"

@@ -104,6 +104,11 @@ class FaultLog:
     def awaiting_undo(self, node: str | None = None) -> list[FaultCycle]:
         return [cycle for cycle in self.unrecovered(node) if cycle.needs_undo]
 
+    def has_all_processes_down(self) -> bool:
+        """Return whether every node was killed, stopped or paused, and has not recovered."""
+        down = {cycle.node for cycle in self.unrecovered() if not cycle.fault.kind.affects_links}
+        return bool(down) and down.issuperset(node.node for node in self.view.nodes)
+
     def unconfirmed_kills(self) -> list[FaultCycle]:
         """Return the kills and stops whose command succeeded without a visible effect: the process may still end."""
         return [

@@ -30,7 +30,9 @@ def _failure_labels_and_texts(
     cycles: Sequence[FaultCycle], left: Iterable[FaultCycle], down_nodes: Sequence[str], advice_for: RecoveryAdvice
 ) -> list[tuple[str, str]]:
     problems = [(_cut_short_label(one), leaderless_text(one)) for one in cycles if one.leaderless_s is not None]
-    problems += [(Reason.NOT_RECOVERED, left_down_text(one, advice_for)) for one in left if failed_to_recover(one)]
+    failed = [one for one in left if failed_to_recover(one)]
+    label = Reason.NOT_RESTARTED if has_failed_to_restart(cycles) else Reason.NOT_RECOVERED
+    problems += [(label, left_down_text(one, advice_for)) for one in failed]
     problems += [
         (Reason.NOT_RECOVERED, f"{one.node} did not come back in time: {one.late_reason}")
         for one in cycles
@@ -102,6 +104,12 @@ def _warning_labels_and_texts(cycles: Sequence[FaultCycle], elections: Sequence[
 
 def failed_to_recover(cycle: FaultCycle) -> bool:
     return cycle.open and bool(cycle.overdue_reason or cycle.undo_error)
+
+
+def has_failed_to_restart(cycles: Iterable[FaultCycle]) -> bool:
+    """Return whether no majority of the nodes has come back from their latest power cut."""
+    latest = {cycle.node: cycle for cycle in cycles if cycle.fault.power_cut}.values()
+    return bool(latest) and 2 * sum(map(failed_to_recover, latest)) >= len(latest)
 
 
 def leaderless_text(cycle: FaultCycle) -> str:

@@ -118,7 +118,10 @@ def verdict_of(result: ScenarioResult | DrillEnded | RunSeries) -> Verdict:
 
 
 def verdict_from_reasons(reasons: Iterable[ExitReason]) -> Verdict:
-    order = {code: place for place, code in enumerate(EXIT_ORDER)}
+    order, reasons = {code: place for place, code in enumerate(EXIT_ORDER)}, list(reasons)
+    if any(one.word == Reason.NOT_RESTARTED for one in reasons):
+        # That nothing could be read back follows from this failure, and must not hide it.
+        reasons = [replace(one, code=EXIT_OK) if one.code == EXIT_INCONCLUSIVE else one for one in reasons]
     return Verdict(tuple(sorted(dict.fromkeys(reasons), key=lambda one: order.get(one.code, len(order)))))
 
 

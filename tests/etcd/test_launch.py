@@ -8,7 +8,7 @@ import pytest
 
 from confman_tui.cli import make_demo
 from confman_tui.settings import resolve
-from tests.support.launches import check_manual_file_survives_a_kill
+from tests.support.launches import check_manual_file_survives_a_kill, run_manual_file, statuses_of
 from tests.support.needed_programs import missing
 from tests.support.waiting import DEADLINE_S, wait_for
 
@@ -17,6 +17,19 @@ pytestmark = pytest.mark.etcd
 
 def test_the_manuals_file_starts_a_plugins_store_that_comes_back(tmp_path):
     check_manual_file_survives_a_kill(tmp_path, "store.toml", "etcd")
+
+
+def test_etcd_behind_the_relay_passes_isolations_and_a_power_cut(tmp_path):
+    if shutil.which("etcd") is None:
+        missing("no etcd on the PATH")
+    faults = "isolate leader @1s for 4s; isolate leader @6s for 4s; kill all @11s for 500ms"
+    line = f"--headless --scenario write-1u --duration 16 --late 0 --faults '{faults}'"
+    code, result = run_manual_file(tmp_path, "store.toml", line)
+    (run,) = result["scenarios"]
+    assert code == 0, run["findings"]
+    assert [statuses_of(run)[check] for check in ("durability", "faults")] == ["passed"] * 2
+    assert run["verification"]["nodes_read"] == 3
+    assert sum(one["fault"] == "isolate" and one["new_leader"] != one["fault_node"] for one in run["elections"]) == 2
 
 
 def test_a_variable_replaces_our_flag_and_a_snapshot_is_marked(monkeypatch):

@@ -7,7 +7,7 @@ import pytest
 
 from confman_tui import api
 from tests.support.launches import CRASH_CAUSE, confman_build
-from tests.support.program import StartedProgram
+from tests.support.program import StartedProgram, run
 
 pytestmark = pytest.mark.heavy
 
@@ -44,8 +44,27 @@ def test_the_api_launches_a_build_and_measures_its_nodes(tmp_path, monkeypatch):
         with pytest.raises(api.UsageError, match="describes the cluster"):
             cluster.run(launch_env={"A": "1"})
     assert result.passed, result.summary
-    (run,) = result.json["scenarios"]
-    assert [node["node"] for node in run["node_resources"]] == list(cluster.nodes)
-    assert run["written_bytes"] == 1024 * run["writes_ok"]
-    assert run["fsync"] is None
-    assert "crashes" not in [one["check"] for one in run["findings"]]
+    (scenario,) = result.json["scenarios"]
+    assert [node["node"] for node in scenario["node_resources"]] == list(cluster.nodes)
+    assert scenario["written_bytes"] == 1024 * scenario["writes_ok"]
+    assert scenario["fsync"] is None
+    assert "crashes" not in [one["check"] for one in scenario["findings"]]
+
+
+def test_a_link_fault_is_refused_before_any_load_if_no_traffic_passes_the_relay(tmp_path):
+    build, path = confman_build(tmp_path / "kept")  # its nodes talk over Unix sockets
+    done = run(["drill", "--launch", str(build), "--fault", "isolate"], tmp_path, PATH=path)
+    assert (done.returncode, "has passed the relay" in done.stderr) == (2, True), done.stderr
+    assert not (tmp_path / "results" / "runs").exists()
+
+
+def test_commands_cut_the_links_of_a_launch_while_we_kill_its_nodes(tmp_path):
+    build, path = confman_build(tmp_path / "kept")
+    commands = ["--isolate-cmd", "touch {dir}/cut", "--heal-cmd", f"mv {{dir}}/cut {tmp_path}/healed-{{number}}"]
+    faults = ["--faults", "isolate node:2 @200ms for 200ms; kill all @2s for 200ms", "--duration", "4", "--late", "0"]
+    line = ["--headless", "--json", "--scenario", "write-1u", "--launch", str(build), *commands, *faults, "--yes"]
+    done = run(line, tmp_path, PATH=path)
+    assert (tmp_path / "healed-2").exists(), done.stderr
+    (result,) = json.loads(done.stdout)["scenarios"]
+    by_command = {fault["kind"]: fault["command"] is not None for fault in result["faults"]}
+    assert by_command == {"isolate": True, "heal": True, "kill": False, "restart": False}

@@ -48,6 +48,7 @@ def test_a_cluster_that_does_not_start_again_fails_with_each_nodes_cause(tmp_pat
         ["drill", *launch, "--fault", "power-cut", "--wait", "10m", "--json"], tmp_path, timeout_s=120, PATH=path
     )
     assert done.returncode == 4, done.stderr
+    assert "unreachable from here" not in done.stderr
     (faults,) = (one for one in json.loads(done.stdout)["findings"] if one["check"] == "faults")
     assert faults["summary"].count(CRASH_CAUSE) == 3
     assert any(CRASH_CAUSE in log.read_text() for log in tmp_path.glob("results/node-logs/*/node-3.log"))

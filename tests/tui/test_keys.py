@@ -180,6 +180,16 @@ async def test_a_fault_that_must_be_confirmed_shows_its_target_as_text(tmp_path)
         assert board.asked("cause_fault") == [("cause_fault", FaultKind.KILL, LEADER)]
 
 
+async def test_a_power_cut_kills_all_nodes_once_it_is_confirmed(tmp_path):
+    async with open_screen(tmp_path) as board:
+        board.session.needs_confirmation = True
+        await board.press("O")
+        await until(lambda: isinstance(board.app.screen, ConfirmDialog), "the question")
+        assert board.asked("cause_fault") == []
+        await board.press("y")
+        assert board.asked("cause_fault") == [("cause_fault", FaultKind.KILL, "all")]
+
+
 async def test_a_refused_fault_says_why(tmp_path):
     async with open_screen(tmp_path) as board:
         board.session.refusal = "Port 6100 belongs to [another] user's process."

@@ -77,7 +77,7 @@ def _election_table(rounds: Sequence[DrillRound], name_of: NodeNames) -> Table:
     rows = [
         (
             _round_label(one),
-            str(one.fault.kind) if one.fault else UNKNOWN_TEXT,
+            one.fault.name if one.fault else UNKNOWN_TEXT,
             _faulted_node_name(one, name_of),
             *_metric_cells(one, measures),
             _term_change(one),
@@ -133,7 +133,9 @@ def _round_label(round_: DrillRound) -> str:
     return f"{round_.number}{' ?' if not round_.judged else ''}"
 
 
-def _faulted_node_name(round_: DrillRound, name_of: NodeNames) -> str:
+def _faulted_node_name(round_: DrillRound, name_of: NodeNames, *, recovering: bool = False) -> str:
+    if round_.fault and round_.fault.power_cut and not recovering:
+        return "all"
     return one_line(name_of(round_.fault.node), 21) if round_.fault else UNKNOWN_TEXT
 
 
@@ -184,7 +186,7 @@ def recovery_table(rounds: Sequence[DrillRound], name_of: NodeNames, *, only_not
             rows.append(
                 (
                     str(one.number),
-                    _faulted_node_name(one, name_of),
+                    _faulted_node_name(one, name_of, recovering=True),
                     *steps,
                     dip,
                     count(back.writes_failed) if back else UNKNOWN_TEXT,

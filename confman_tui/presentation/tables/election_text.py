@@ -40,7 +40,7 @@ def phase_end_times(election: Election) -> dict[int, float]:
 def short_cause(election: Election, name_of: NodeNamer = node_display_name) -> str:
     """Return a short label for what caused the election and on which node, such as ``kill :6100``."""
     if election.fault is not None:
-        return f"{election.fault.kind} {name_of(election.fault.node)}"
+        return f"{election.fault.kind} {'all' if election.fault.power_cut else name_of(election.fault.node)}"
     if election.cause in (ElectionCause.SPURIOUS, ElectionCause.TRANSFER, ElectionCause.PARTITION):
         return f"{election.cause}, {name_of(election.old_leader)}"
     return f"{name_of(election.old_leader)} {'gone' if election.cause is ElectionCause.NODE_GONE else 'lost'}"

@@ -173,7 +173,7 @@ def _pool_scenario(pooled: _PooledSamples, run: SavedRun) -> None:
     pooled.add(run, samples)
     pooled.interventions.add(" + ".join(sorted(interventions(result))) or "none")
     pooled.latency_histograms.append(result.outcome.histogram)
-    pooled.faults |= {str(one.fault.kind) if one.fault else "" for one in result.elections if not one.stalled}
+    pooled.faults |= {one.fault.name if one.fault else "" for one in result.elections if not one.stalled}
     pooled.notes += _unreliable_result_notes(run.id, result)
     if result.verification is not None:
         pooled.lost += result.verification.lost + result.verification.diverged
@@ -196,7 +196,7 @@ def _pool_drill(pooled: _PooledSamples, run: SavedRun) -> None:
     if ended is None or not rounds:
         raise UsageError(f"{run.id} has no round that could be checked")
     pooled.add(run, [round_sample(one, run.manifest.started, run.manifest.entries_before) for one in rounds])
-    pooled.faults |= {str(one.fault.kind) if one.fault else "" for one in rounds}
+    pooled.faults |= {one.fault.name if one.fault else "" for one in rounds}
     if ended.verification is not None:
         pooled.lost += ended.verification.lost + ended.verification.diverged
 

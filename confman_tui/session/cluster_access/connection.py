@@ -225,6 +225,8 @@ class ClusterConnection:
         limits = FaultTimeLimits(self._settings.wait_s, monitor.facts.longest_election_timeout_s)
         in_process = means.demo and not means.commands
         log = FaultLog(monitor.view, limits, link_faults_end_with_process=in_process, health=monitor.health.tracker)
+        if demo is not None:
+            monitor.view_machine.is_powered_off = log.has_all_processes_down
         if demo is not None and not means.commands:
             return FaultInjector(log, demo, means, exited_nodes=lambda: demo.ended, clock=clock, local=demo)
         logs = paths.writable_folder_or_fallback(paths.state_dir())

@@ -19,7 +19,13 @@ from confman_tui.faults.fault_log import external_undo
 from confman_tui.faults.lifecycle import EFFECT_WITHIN_S, FaultCycle
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.faults.quorum import quorum_risk
-from confman_tui.faults.report import failed_to_recover, leaderless_text, no_effect_text, no_recovery_text
+from confman_tui.faults.report import (
+    failed_to_recover,
+    has_failed_to_restart,
+    leaderless_text,
+    no_effect_text,
+    no_recovery_text,
+)
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import Verification
 from confman_tui.session.events import DrillEnded, DrillRound
@@ -196,10 +202,7 @@ class _RoundRunner:
         return await self._wait_for_writes_to_resume(cycles[0])
 
     def _has_failed_to_restart(self) -> bool:
-        """Return whether too few nodes have come back from a power cut to form a quorum."""
-        failed = [cycle.node for cycle in self._log.unrecovered() if failed_to_recover(cycle)]
-        membership = self._log.view.membership
-        return self._plan.power_cut and len(membership.voters) - membership.votes(failed) < membership.quorum
+        return self._plan.power_cut and has_failed_to_restart(self._log.cycles)
 
     async def _wait_for_writes_to_resume(self, cycle: FaultCycle) -> bool:
         """Wait until the cluster accepts writes without the faulted node. Returns False if it does not, or if a leader

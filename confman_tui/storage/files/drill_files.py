@@ -50,7 +50,7 @@ def _round_document(round_: DrillRound) -> dict[str, Any]:
     fault, election = round_.fault, round_.election
     return {
         "round": round_.number,
-        "fault": str(fault.kind) if fault is not None else None,
+        "fault": fault.name if fault is not None else None,
         "node": fault.node if fault is not None else None,
         **copied_fields(round_, "judged", "reason", "stalled_users", "no_return", "was_leader"),
         **round_metrics(round_),

@@ -8,7 +8,8 @@ from functools import partial
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.injector import FaultPlan
-from confman_tui.settings.fault_kinds import ROLLING_RESTART
+from confman_tui.settings.fault_kinds import POWER_CUT, ROLLING_RESTART
+from confman_tui.settings.fault_schedule import ALL
 from confman_tui.tui.base_app import BaseApp
 from confman_tui.tui.keys.availability import applicable_faults, followers
 from confman_tui.tui.node_names import name_of
@@ -50,6 +51,11 @@ class FaultActions(BaseApp):
         dialog = PartitionDialog(self.state.view.responding, self.state.view.leader, self.state.names)
         self.push_screen(dialog, lambda link: self._inject_fault(FaultKind.PARTITION, *link) if link else None)
 
+    def action_power_cut(self) -> None:
+        cut = partial(self.session.cause_fault, FaultKind.KILL, ALL)
+        preview = partial(self.session.preview_fault, FaultKind.KILL, ALL)
+        self._preview_and_confirm(preview, cut, "Cut the power?", "The fault, and its undo for later:", "kill them all")
+
     def action_revive(self) -> None:
         """Undo all injected faults: restart, resume or reconnect the nodes."""
         self.session.revive()
@@ -60,6 +66,8 @@ class FaultActions(BaseApp):
         kinds: list[str] = [kind for kind in self.state.config.faults if kind.is_common or kind == self.drill_plan[0]]
         if FaultKind.STOP in kinds:
             kinds.append(ROLLING_RESTART)
+        if self.state.config.demo:
+            kinds.append(POWER_CUT)
 
         def on_chosen(plan: tuple[str, int] | None) -> None:
             if plan is not None:
@@ -74,6 +82,8 @@ class FaultActions(BaseApp):
         what = f"{times} under write load: {kind} the leader, wait for the next, bring the node back"
         if kind == ROLLING_RESTART:
             what = "Under write load: stop and restart every member, one at a time, the leader last"
+        if kind == POWER_CUT:
+            what = f"{times} under write load: kill all nodes at once and restart them; then read every write back"
         preview = partial(self.session.preview_drill, kind, rounds)
         self._preview_and_confirm(preview, begin, "Start the drill?", what, "start the drill")
 

@@ -59,7 +59,7 @@ def why_unavailable(action: str, context: KeyContext) -> str | None:
     load_actions = ("suite", "workload", "capacity", "drill", "sweep", "overrides", "tier", "leftovers", "put_back")
     if action.startswith(RUN_ACTION_PREFIX) or action in load_actions:
         return _why_load_action_unavailable(action, state)
-    if action in ("kill", "pause", "isolate", "partition", "fault", "revive"):
+    if action in ("kill", "pause", "isolate", "partition", "power_cut", "fault", "revive"):
         return _why_fault_action_unavailable(action, state)
     match action:
         case "rate_down" | "rate_up":
@@ -193,6 +193,10 @@ def _why_fault_action_unavailable(action: str, state: UiState) -> str | None:
         return "No node is down, paused or isolated by us."
     if state.phase is Phase.DRILL:
         return f"The drill causes the faults; {shown_key('stop', state.keymap)} stops it."
+    if action == "power_cut":
+        return None if state.config.demo else "Only a demo or launched cluster can have a power cut."
+    if action in ("isolate", "partition") and action not in state.config.faults and state.config.launch:
+        return f"To {action} these nodes, use {{relay:NAME}} or {{proxy}} in the launch file, or give --{action}-cmd."
     if action in ("kill", "pause", "isolate", "partition") and action not in state.config.faults:
         return f"No command to {action} these nodes: give --{action}-cmd."
     if action == "pause" and state.nodes_with_fault(FaultKind.PAUSE):

@@ -94,6 +94,7 @@ ACTIONS: tuple[Action, ...] = (
     _changing("pause", "p", "pause leader", "Pause the leader's process (SIGSTOP); again: resume it", "Elections", 6),
     _changing("isolate", "i", "isolate leader", "Cut the leader's Raft links, its HTTP stays up", "Elections", 9),
     _changing("partition", "P", "partition", "Cut the Raft link between two nodes", "Elections", 15),
+    _changing("power_cut", "O", "power cut", "Kill all nodes of a demo or launched cluster at once", "Elections", 99),
     _changing("fault", "f", "fault", "Inject a fault on a follower", "Elections", 8),
     _changing("revive", "r", "restart", "Undo our faults: restart, resume or reconnect every node", "Elections", 1),
     Action("members", "m", "members", "Members, their health, and what to do about each finding", "Cluster", 6),

@@ -6,12 +6,13 @@ from collections.abc import Mapping, Sequence
 from itertools import combinations
 
 from confman_tui.cluster.elections import FaultKind
-from confman_tui.settings.fault_kinds import ROLLING_RESTART
+from confman_tui.settings.fault_kinds import POWER_CUT, ROLLING_RESTART
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.screens.choice import ChoiceDialog
 
 FAULT_DESCRIPTIONS: dict[str, str] = {
     ROLLING_RESTART: "each member in turn, the leader last",
+    POWER_CUT: "kill all nodes at once (SIGKILL)",
     **{kind: kind.traits.description for kind in FaultKind},
 }
 

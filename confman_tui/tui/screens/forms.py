@@ -17,7 +17,7 @@ from confman_tui.results.thresholds.objective import DEFAULT_LATENCY_THRESHOLD, 
 from confman_tui.session.events import ConfigurationChanged
 from confman_tui.session.experiment.plan import ExperimentPlan
 from confman_tui.settings import Settings, from_fields
-from confman_tui.settings.fault_kinds import ROLLING_RESTART
+from confman_tui.settings.fault_kinds import POWER_CUT, ROLLING_RESTART
 from confman_tui.settings.options.experiment import DEFAULT_PAIRS, DEFAULT_SCENARIO
 from confman_tui.settings.options.run_parameters import EDITABLE_PARAMETERS
 from confman_tui.settings.scenarios import Scenario
@@ -29,9 +29,10 @@ from confman_tui.tui.start_options import PlanExperiment
 _ELECTION_DRILL_DESCRIPTION = (
     "Each round injects this fault on the leader under write load, waits for a new leader and undoes it."
 )
-_ROLLING_RESTART_DESCRIPTION = (
-    "Each round restarts one member under write load, and waits until it has caught up and votes."
-)
+_DRILL_DESCRIPTIONS = {
+    ROLLING_RESTART: "Each round restarts one member under write load, and waits until it has caught up and votes.",
+    POWER_CUT: "Each round kills all nodes under write load, restarts them, and waits until all have caught up.",
+}
 
 
 class FormDialog(Dialog[Result]):
@@ -103,11 +104,9 @@ class DrillDialog(FormDialog[tuple[str, int]]):
         self.query_one(OptionList).highlighted = chosen
 
     def on_option_list_option_highlighted(self, event: OptionList.OptionHighlighted) -> None:
-        rolling = self._kinds[event.option_index] == ROLLING_RESTART
-        self.query_one("#about", Static).update(
-            _ROLLING_RESTART_DESCRIPTION if rolling else _ELECTION_DRILL_DESCRIPTION
-        )
-        self.query_one(".field").visible = not rolling
+        kind = self._kinds[event.option_index]
+        self.query_one("#about", Static).update(_DRILL_DESCRIPTIONS.get(kind, _ELECTION_DRILL_DESCRIPTION))
+        self.query_one(".field").visible = kind != ROLLING_RESTART
 
     def read_form(self) -> tuple[str, int]:
         kind = self._kinds[self.query_one(OptionList).highlighted or 0]
