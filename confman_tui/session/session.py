@@ -39,7 +39,7 @@ from confman_tui.settings.setting import MONITORING_COMMANDS
 from confman_tui.settings.volume import SeedVolume, UnconfirmedVolumeError
 from confman_tui.settings.workload import Workload
 from confman_tui.storage.files.output_folder import check_writable
-from confman_tui.systems import CONFMAN, CONFMANS_ACCESS
+from confman_tui.systems import CONFMAN, CONFMANS_ACCESS, SYSTEMS
 from confman_tui.systems.signs import signs_of
 from confman_tui.workloads.compatibility import check_workload
 
@@ -279,6 +279,9 @@ class Session:
                 self.notice(f"the usual ports are taken, so the demo cluster listens on {ports}")
         else:
             found = await unless_stopped(find_cluster(settings), self.stop_requested, 0.0)
+        facts = SYSTEMS[found.access.system].facts
+        if facts.is_plugin and facts.stale_reads and settings.check_reads != "off":  # it promises linearizable reads
+            settings = self.settings = replace(settings, check_reads="strict")
         self._start_engine()
         self.emit(PhaseChanged(Phase.FINDING, self.clock(), ", ".join(found.nodes), found.nodes))
         cluster = self.connection = ClusterConnection(

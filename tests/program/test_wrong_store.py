@@ -13,7 +13,7 @@ pytestmark = pytest.mark.heavy
 WRITE = ["--headless", "--json", "--scenario", "write-1u", "--duration", "3s", "--late", "0"]
 
 
-@pytest.mark.parametrize(("promises", "code", "status"), [(False, 0, "warning"), (True, 7, "failed")])
+@pytest.mark.parametrize(("promises", "code", "status"), [(False, 0, "warning"), (True, 10, "failed")])
 def test_a_store_that_applies_late_passes_the_round_trip_and_its_reads_are_stale(tmp_path, promises, code, status):
     with odd_store() as store:
         respond = store.respond
@@ -42,7 +42,7 @@ def test_followers_that_forward_nothing_get_no_writes(tmp_path):
             return respond(0 if "get" in call else node, path, token, call)
 
         store.respond = serve_only_reads
-        done = run([*WRITE, "--rate", "1", *plugin_flags(tmp_path, MINIMAL, store.urls)], tmp_path)
+        done = run([*WRITE, "--rate", "2", "--probe", "50ms", *plugin_flags(tmp_path, MINIMAL, store.urls)], tmp_path)
     assert done.returncode == 0, done.stderr
     (result,) = json.loads(done.stdout)["scenarios"]
     assert result["verification"]["acknowledged"] > result["writes_ok"], "the probe has written too"

@@ -12,7 +12,7 @@ UNSEAL_URL = "{url}/v1/sys/unseal"
 
 
 def test_two_isolations_of_the_leader_leave_two_active_servers(tmp_path):
-    """Vault 2.0.1 does that to a server that got its key twice while it joined. The test does not leave it to chance."""
+    """Vault 2.0.1 does that to a server that got its key twice while it joined. Here that is not left to chance."""
     if shutil.which("vault") is None:
         missing("no vault on the PATH")
     (tmp_path / "twice.toml").write_text(MANUAL_FILES["vault.toml"].replace(UNSEAL_URL, f"{UNSEAL_URL} {UNSEAL_URL}"))
