@@ -215,10 +215,11 @@ class Monitor:
     def describe_cluster_state(self) -> str:
         """Describe the cluster's state in one line, for a user who waits for a leader."""
         view = self.view
-        parts = []
+        names_by_state: dict[str, list[str]] = {}
         for node in view.nodes:
-            word = STATE_TEXT[node.state]
-            parts.append(f"{self.short_node_names[node.node]} {word}{' (' + node.detail + ')' if node.detail else ''}")
+            state = STATE_TEXT[node.state] + (f" ({node.detail})" if node.detail else "")
+            names_by_state.setdefault(state, []).append(self.short_node_names[node.node])
+        parts = [f"{' and '.join(names)} {state}" for state, names in names_by_state.items()]
         term = f"term {view.term}; " if view.term is not None else ""
         stranger = (
             f"; leader {view.unconfigured_leader} is not among --nodes" if view.unconfigured_leader is not None else ""
