@@ -81,7 +81,7 @@ async def _find_leader(cluster: ClusterConnection, settings: Settings, target: s
     monitor = cluster.monitor
     await monitor.wait_for(lambda view: _working_leader(view) is not None, settings.wait_s)
     if (leader := _working_leader(monitor.view)) is None:
-        raise ClusterError(f"no leader within {settings.wait_s:g} s: {monitor.describe_cluster_state()}")
+        raise ClusterError(monitor.describe_missing_leader(settings.wait_s))
     return leader
 
 

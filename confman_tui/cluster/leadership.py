@@ -298,6 +298,8 @@ class LeaderTracker:
                     chosen = node
         if chosen is None and (hidden := self._leader_that_refuses_polls()) is not None:
             return self._set_leader(*hidden, poll.sent)
+        if chosen is None and present is not None and self._is_about_to_serve(present, poll.sent):
+            return False
         if chosen is None:
             return self._infer_leader_from_followers(polled_node, poll)
         changed = self._set_leader(chosen.url, chosen.raft_id or chosen.url, chosen.term, poll.sent)
@@ -306,6 +308,12 @@ class LeaderTracker:
         if changed or chosen is polled_node:
             self.last_led_at = chosen.poll.sent if chosen.poll is not None else None
         return changed
+
+    def _is_about_to_serve(self, leader: NodeRecord, at: float) -> bool:
+        """Return whether a leader that was known only from its followers turns out to be only just elected."""
+        is_elected = leader.responding and leader.named_leader_and_term == (leader.url, self.leader_term)
+        is_new = leader.led_term != self.leader_term and at - self.leader_since < MAX_ELECTION_TO_SERVING_S
+        return is_elected and is_new and not leader.claims_leadership and self.leader_term >= self.proven_term
 
     def _leader_that_refuses_polls(self) -> tuple[str, str | None, int] | None:
         """Return (URL, Raft ID, term) of a leader that refuses its polls: the known one, or one that a node follows."""

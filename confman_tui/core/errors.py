@@ -13,7 +13,7 @@ EXIT_NO_SUCCESS = 1
 EXIT_USAGE = 2
 EXIT_NO_CLUSTER = 3
 EXIT_UNAVAILABLE = 4
-"""A node crashed or did not recover from a fault, or a drill's write downtime exceeded ``--max-unavailable``."""
+"""A node crashed or did not recover in time, writes did not resume, or a drill exceeded ``--max-unavailable``."""
 EXIT_DATA_LOSS = 5
 EXIT_GENERATOR_BOUND = 6
 """The load generator, not the cluster, was the bottleneck."""
@@ -34,7 +34,7 @@ EXIT_CODES = {
     EXIT_NO_SUCCESS: "no request succeeded, a locustfile failed, or no round of a drill could be checked",
     EXIT_USAGE: "invalid usage or settings, or too few resources here or in the cluster",
     EXIT_NO_CLUSTER: "no cluster, no leader, or rejected credentials; worker: no master",
-    EXIT_UNAVAILABLE: "a node crashed or did not come back, or a drill exceeded --max-unavailable",
+    EXIT_UNAVAILABLE: "a node crashed, a node or writes did not come back, or --max-unavailable failed",
     EXIT_DATA_LOSS: "a lost, diverged or phantom write; a CAS, watch or lease violation",
     EXIT_GENERATOR_BOUND: "--strict: the generator, not the cluster, was the limit of a run",
     EXIT_WORKER_FAILED: "a worker did not start, did not join or was lost: the results are invalid",

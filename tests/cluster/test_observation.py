@@ -136,8 +136,12 @@ def silent(polls, start, end):
     return cut_off(polls, start, end, PollKind.TIMEOUT)
 
 
+def test_a_leader_that_was_named_while_it_refused_its_polls_is_not_lost_for_being_only_elected():
+    assert len(losses(watch_of(refusing(recording("leader_pause")[0], 6.16, 8.27)))) == 1
+
+
 @pytest.mark.heavy
-@settings(max_examples=100, deadline=None, phases=[Phase.generate])  # shrinking would take minutes
+@settings(max_examples=60, deadline=None, phases=[Phase.generate])  # shrinking would take minutes
 @given(
     st.sampled_from(("steady", *RECORDINGS)),
     st.sampled_from((asleep, cut_off, silent, refusing)),

@@ -335,7 +335,7 @@ class ClusterConnection:
             waited = self._clock() - began
             if waited >= wait_s:
                 more = await why_no_leader(self._settings, self.system, monitor.view) if phase is Phase.FINDING else ""
-                raise ClusterError(f"no leader within {wait_s:g} s: {monitor.describe_cluster_state()}{more}")
+                raise ClusterError(f"{monitor.describe_missing_leader(wait_s)}{more}")
             if waited > PROGRESS_EVERY_S:
                 if not announced:
                     self._emit(PhaseChanged(phase, self._clock()))

@@ -20,7 +20,7 @@ from confman_tui.cluster.metrics.history import MetricsHistory
 from confman_tui.cluster.observation import LeaderLossFilter, Observation
 from confman_tui.cluster.polling_mode import MonitoringLoad
 from confman_tui.cluster.states import STATE_TEXT, ClusterView, Fact, NodeState, Poll, PollKind
-from confman_tui.cluster.unobserved import Unobserved
+from confman_tui.cluster.unobserved import Blindness, Unobserved
 from confman_tui.cluster.view import ViewMachine
 from confman_tui.core.clock import Clock, now, suspended_s
 from confman_tui.core.errors import ClusterError
@@ -232,6 +232,11 @@ class Monitor:
         )
         advice = {self.facts.advice_on(one.detail) for one in view.nodes if one.state is NodeState.NOT_READY} - {""}
         return "; ".join((f"{local_limit}{term}{', '.join(parts)}{stranger}{slow}", *sorted(advice)))
+
+    def describe_missing_leader(self, waited_s: float) -> str:
+        unreachable = self.view.blindness is Blindness.UNREACHABLE
+        what = f"{self.view.why_no_leader}, so no leader was seen" if unreachable else "no leader"
+        return f"{what} within {waited_s:g} s: {self.describe_cluster_state()}"
 
     async def wait_for(self, condition: Callable[[ClusterView], bool], timeout_s: float) -> bool:
         """Wait until the cluster view meets the condition; return False on timeout."""
