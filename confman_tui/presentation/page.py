@@ -139,11 +139,13 @@ class Section:
     """``setup`` tables say how the run was measured, and are for reports."""
     lead: tuple[str, ...] = ()
     graphs: tuple[Graph, ...] = ()
+    may_be_cut: bool = False
+    """Whether its last rows give way, after the events, if a brief page is too long."""
 
     @classmethod
-    def main(cls, table: Table, brief: Table | None = None) -> Section:
+    def main(cls, table: Table, brief: Table | None = None, *, may_be_cut: bool = False) -> Section:
         """Return a wide section that a brief page has too."""
-        return cls(table, table if brief is None else brief, "wide")
+        return cls(table, table if brief is None else brief, "wide", may_be_cut=may_be_cut)
 
 
 @dataclass(frozen=True, slots=True)
@@ -210,13 +212,24 @@ class ResultPage:
             passed_checks=(Remark("passed", "passed", f"passed: {names}"),) if names else (),
             events=Section(replace(self.events.brief, rest_in=details_in)),
             sections=tuple(
-                Section(replace(one.brief, rest_in=details_in), lead=one.lead)
+                replace(one, table=replace(one.brief, rest_in=details_in))
                 for one in self.sections
                 if one.brief or one.lead
             ),
             caveats=(),
             footer=(*footer, f"details: {details_in}") if footer and details_in else footer,
         )
+
+    def shortened(self, details_in: str) -> ResultPage | None:
+        """Return the page without its last event or, if it has none, without a row that may be cut; else None."""
+
+        def shorter(section: Section) -> Section:
+            return replace(section, table=section.table.first(len(section.table.rows) - 1, details_in))
+
+        if self.events.table.rows:
+            return replace(self, events=shorter(self.events))
+        cut = next((one for one in self.sections if one.may_be_cut and len(one.table.rows) > 1), None)
+        return cut and replace(self, sections=tuple(shorter(one) if one is cut else one for one in self.sections))
 
 
 def _with_brief_evidence(remark: Remark, details_in: str) -> Remark:

@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from dataclasses import replace
 from typing import Any, NamedTuple
 
-from confman_tui.presentation.page import ResultPage, Section
+from confman_tui.presentation.page import ResultPage
 from confman_tui.presentation.renderers.text import render_text
 from confman_tui.presentation.tables.terminal import Terminal
 from confman_tui.results.model import ScenarioResult
@@ -40,12 +39,11 @@ class CommandOutput(NamedTuple):
 
 
 def brief_text(pages: Sequence[ResultPage], details_in: str, terminal: Terminal | None) -> str:
-    """Render the pages without details, which are in ``details_in``, and with fewer events where that makes one fit."""
+    """Render the pages without details, which are in ``details_in``, and with fewer rows where that makes one fit."""
     texts = []
     for page in (one.brief(details_in) for one in pages):
-        text, events = render_text([page], terminal), page.events.table
-        while len(text.splitlines()) > MAX_LINES and events.rows and not page.warnings:
-            events = events.first(len(events.rows) - 1, details_in)
-            text = render_text([replace(page, events=Section(events))], terminal)
+        text = render_text([page], terminal)
+        while len(text.splitlines()) > MAX_LINES and not page.warnings and (shorter := page.shortened(details_in)):
+            page, text = shorter, render_text([shorter], terminal)
         texts.append(text)
     return "\n\n".join(texts)

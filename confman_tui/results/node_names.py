@@ -54,3 +54,7 @@ class NodeNames:
             return sentence
         pattern = rf"{_COMMAND}|(?<![\w./\]-])(?:{'|'.join(map(re.escape, addresses))})(?![\w/])"
         return re.sub(pattern, lambda found: self._by_address.get(found[0], found[0]), sentence)
+
+
+NO_NAMES = NodeNames({})
+"""Shows each node by its address."""

@@ -15,7 +15,7 @@ from confman_tui.core.clock import now
 from confman_tui.core.streams import write_result
 from confman_tui.presentation.printed_summary import CommandOutput
 from confman_tui.presentation.tables.terminal import PLAIN, Tone, terminal_of
-from confman_tui.results.node_names import NodeNames, display_names
+from confman_tui.results.node_names import NO_NAMES, NodeNames, display_names
 from confman_tui.session.event_text import EventLine, Topic, log_line_of
 from confman_tui.session.events import (
     DrillEnded,
@@ -74,7 +74,7 @@ class Printer:
         self._stream = stream
         self._bar = (bar or ProgressBar()) if terminal_of(stream) else None
         self._with_log = with_log or self._bar is None
-        self._names = NodeNames({})
+        self._names = NO_NAMES
         self._bar_shown = False
         self._printed_at: dict[str, float] = {}
         self._current_scenario: ScenarioStarted | None = None

@@ -23,7 +23,7 @@ from confman_tui.presentation.tables.result_notes import comparison_line, read_r
 from confman_tui.results import formatting
 from confman_tui.results.late_phantoms import late_phantoms_text
 from confman_tui.results.model import RunSeries, ScenarioResult
-from confman_tui.results.node_names import NodeNames
+from confman_tui.results.node_names import NO_NAMES
 from confman_tui.results.statistics.drill_rounds import downtimes
 from confman_tui.results.thresholds.text import pass_fail_count_text, threshold_failure_text
 from confman_tui.results.timeline.run_timeline import (
@@ -137,7 +137,7 @@ def log_line_of(
         case VerificationEnded(scenario, result):
             finding = durability_finding(result)
             return _finding_event_line(
-                scenario, replace(finding, summary=durability_text(result, NodeNames({})) or finding.summary), now
+                scenario, replace(finding, summary=durability_text(result, NO_NAMES) or finding.summary), now
             )
         case LateWritesFound(scenario, at, keys):
             return EventLine(at, "✗", late_phantoms_text(scenario, keys), Topic.PROBLEMS, Level.ERROR)

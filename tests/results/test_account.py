@@ -45,7 +45,7 @@ def test_each_outage_has_its_own_cause():
 def test_an_outage_open_at_the_end_counts_once(closed):
     still = WritesAcknowledged((), START + 14.9, WriteWindow(START + 10, None, 0.01))
     found = outages(window(2, 3), still, *([window(10, 16)] if closed else []), window(20, 21))
-    words = "6.00 ± 0.02 s" if closed else "5.00 ± 0.01 s, until the end of the run"
+    words = "6.00 ± 0.02 s" if closed else "≥ 5.00 s, until the end of the run"
     assert found == [(2.0, "write downtime 1.00 ± 0.02 s"), (10.0, f"write downtime {words}")]
 
 
@@ -76,7 +76,7 @@ def test_an_outage_whose_end_is_never_confirmed_is_dropped():
 def test_an_outage_counts_until_write_attempts_ceased():
     seen = (WritesAcknowledged((), START + 3, WriteWindow(START + 2, None, 0.01)), WritesAcknowledged((), START + 8))
     assert outages(*seen) == [(2.0, "write downtime 6.00 ± 0.01 s")]
-    assert outages(*seen, until=5) == [(2.0, "write downtime 3.00 ± 0.01 s, until the end of the run")]
+    assert outages(*seen, until=5) == [(2.0, "write downtime ≥ 3.00 s, until the end of the run")]
     assert outages(*seen, window(2, 12)) == [(2.0, "write downtime 10.00 ± 0.02 s")], "a write hung all the time"
 
 

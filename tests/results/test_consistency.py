@@ -15,7 +15,6 @@ from confman_tui.cluster.elections import ElectionCause, FaultKind
 from confman_tui.core.errors import EXIT_CODES, ExitReason
 from confman_tui.history.write_verdict import Verification
 from confman_tui.presentation.tables.drill_table import rounds_table
-from confman_tui.presentation.tables.election_text import election_lines
 from confman_tui.results.model import DrillEnded, DrillRound
 from confman_tui.results.verdict import label_of, short_reason
 from confman_tui.session.running.drill_rules import DrillPlan, drill_verdict
@@ -80,10 +79,9 @@ def test_a_scenario(held, verification, reads_verdict, strict):
                 count or total
             )
     assert named == {cause.replace("_", " "): count for cause, count in document["election_causes"].items() if count}
-    assert all(f"{count} {cause}" in election_lines([result])[0] for cause, count in named.items())
     longest = [f"{seconds:.2f}" for seconds in sorted(one["seconds"] for one in document["outages"])[-1:]]
-    assert re.findall(r"([\d.]+) s write downtime", line) == longest
-    assert re.findall(r"write downtime warning: ([\d.]+) s", text) == longest
+    assert re.findall(r"([\d.]+) ± 0.02 s write downtime", line) == longest
+    assert sorted(re.findall(r"write downtime ([\d.]+) ± ", text), key=float)[-1:] == longest
 
 
 @pytest.mark.heavy
@@ -114,7 +112,10 @@ def test_a_drill(tmp_path_factory, drawn):
             f"{spread[key]:.2f}" for key in ("median", "max")
         ]
         claim = f"write downtime median {spread['median']:.2f} s, max {spread['max']:.2f} s"
-    assert claim in line
+    if len(gaps) > 1 and all(gaps.values()):
+        assert claim in re.sub(r" ± [\d.]+", "", line)
+    longest = sum(gaps.values()) if ended.is_rolling_restart else max(gaps.values())
+    assert f"{longest:.2f} ± " in line if longest else re.search("no write downtime|write downtime not measured", line)
     assert claim in document["verdict"]
 
 

@@ -10,7 +10,7 @@ from hypothesis import strategies as st
 from confman_tui.checks.reads.availability import Basis, NodeAvailability
 from confman_tui.cluster.elections import Fault, FaultKind
 from confman_tui.history.write_verdict import Verification
-from confman_tui.presentation.tables.drill_table import recovery_table
+from confman_tui.presentation.tables.drill_table import recovery_table, rounds_table
 from confman_tui.results.model import DrillEnded, DrillRound
 from confman_tui.results.statistics.drill_rounds import distribution
 from confman_tui.storage.files.drill_files import drill_document, read_drill, save_drill
@@ -100,13 +100,13 @@ def test_an_inconclusive_round_never_counts():
     election = result_samples.election(without_writes_s=0.01)
     ended = DrillEnded((DrillRound(1, 1, election.fault, False, "no steady state", election),), None, "Nothing judged.")
     assert drill_document(ended)["spread"]["without_writes_s"]["min"] is None
-    assert "min" not in in_pipe(ended)
+    assert "\nmin " not in in_pipe(ended)
     assert "round 1 inconclusive: no steady state" in in_pipe(ended)
-    assert "no round was run" in in_pipe(DrillEnded((), None, "Stopped."))
+    assert "0 of 0 rounds checked" in in_pipe(DrillEnded((), None, "Stopped."))
 
 
 def test_the_drills_table():
-    assert in_pipe(_drill()).splitlines()[:9] == [
+    assert in_pipe(_drill()).partition("\nRounds\n")[2].splitlines()[:9] == [
         "round   fault  node            detected  elected  agreed  write ok  90 % rate  downtime  stall  term",
         "1       kill   127.0.0.1:6100      0.12     1.43    1.50      1.60       2.50      1.62      -   6→7",
         "2       kill   127.0.0.1:6100      0.12     1.43    1.50      1.60          -      2.62      -   6→7",
@@ -130,7 +130,7 @@ def test_twenty_rounds_have_a_95th_percentile_of_their_own():
 
 def test_a_round_in_which_the_leader_stalled_names_one_term():
     stall = result_samples.election(new_leader=result_samples.NODES[0], term_before=1, term_after=1)
-    table = in_pipe(DrillEnded((DrillRound(1, 1, stall.fault, True, "", stall),), None, "Done."))
+    table = rounds_table([DrillRound(1, 1, stall.fault, True, "", stall)]).text()
     assert table.splitlines()[1].endswith("  1"), "and not 1→1, as if there had been an election"
 
 
@@ -140,7 +140,7 @@ def test_moments_of_a_round_have_one_origin(first_write_s, longer):
     election = result_samples.election(
         first_write_s=first_write_s, recover90_s=first_write_s + longer, without_writes_s=first_write_s + 0.1
     )
-    line = in_pipe(DrillEnded((DrillRound(1, 1, election.fault, True, "", election),), None, "")).splitlines()[1]
+    line = rounds_table([DrillRound(1, 1, election.fault, True, "", election)]).lines()[1]
     write, back = line.split()[6:8]
     assert float(write) <= float(back)
 

@@ -7,12 +7,12 @@ from confman_tui.checks.run_history import RunHistory
 from confman_tui.history.finding import Bar, Evidence, Finding, FindingStatus
 from confman_tui.history.write_verdict import Verification
 from confman_tui.presentation.commands.report_files import report_text
-from confman_tui.presentation.tables.findings import finding_lines
 from confman_tui.results.statistics.repeats import merge_repeats
 from confman_tui.results.verdict import verdict_of
 from confman_tui.storage.runs.run_store import RunStore
 from tests.support.kept_runs import kept
 from tests.support.operations import log_of, register_read, register_write
+from tests.support.pages import in_pipe
 from tests.support.result_samples import NODES, START, result
 
 MARKUP = "<img src=x>"
@@ -25,10 +25,12 @@ def test_an_unknown_check_reaches_verdict_summary_and_reports(tmp_path, status, 
     store = RunStore(tmp_path)
     run = store.find("latest")
     assert verdict_of(run.result()).exit_code == code
-    assert any(line.endswith(f"locks {status}: 2 holders") for line in finding_lines([run.result()]))
+    # without a brief, a warning does not affect the verdict, and is a note
+    said = "locks: 2 holders" if status == "warning" else f"locks {status}: 2 holders"
+    assert f" {said}\n" in in_pipe(run.result())
     for format in ("html", "markdown", "junit"):
         text = report_text(store, [run], format)
-        assert f"{status}: 2 holders" in text
+        assert said in text or (format == "junit" and f"{status}: 2 holders" in text)
         assert MARKUP not in text
     assert text.count("<failure") + text.count("<error") == bool(code)
 
@@ -39,7 +41,7 @@ def test_a_good_repeat_hides_no_bad_one():
     )
     assert verdict_of(merge_repeats(bad, good)).exit_code == 5
     unchecked, checked = result(verification=Verification(refused=9)), result(verification=Verification(9, checked=9))
-    assert "inconclusive" in finding_lines([unchecked, checked])[0]
+    assert in_pipe(unchecked, checked).startswith("inconclusive")
 
 
 def history(*values):

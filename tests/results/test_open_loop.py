@@ -1,6 +1,7 @@
 """An open loop's figures in JSON, table and back; the cost of redirects."""
 
 import json
+import re
 from dataclasses import replace
 
 import pytest
@@ -12,7 +13,7 @@ from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.files.scenario_json import scenario_document
 from confman_tui.storage.files.summary import read_summary, save_result
 from tests.support import result_samples
-from tests.support.pages import in_pipe
+from tests.support.pages import in_pipe, unwrapped
 
 ACTUAL = UncorrectedLatencies(
     "SElTVB==", p50_us=1_010, p90_us=1_500, p95_us=2_140, p99_us=5_160, p999_us=13_000, p9999_us=23_000, max_us=27_800
@@ -95,23 +96,24 @@ def test_the_table_shows_both_and_what_never_began():
     lines = in_pipe(
         *[open_loop(), result_samples.result("read-10u", outcome=result_samples.outcome(redirected=0))]
     ).splitlines()
-    assert lines[2].endswith("88.0    34.1    81.2     110   1,630  1,000")
-    assert lines[3].endswith("1.01    2.14    5.16    27.8")
+    row = next(place for place, line in enumerate(lines) if line.startswith("write-10u  "))
+    assert lines[row].endswith("88.0    34.1    81.2     110   1,630  1,000")
+    assert lines[row + 1].endswith("1.01    2.14    5.16    27.8")
     # under the percentiles they belong to
-    assert lines[3].index("5.16") + 4 == lines[2].index(" 110") + 4
+    assert lines[row + 1].index("5.16") + 4 == lines[row].index(" 110") + 4
     text = " ".join(line.strip() for line in lines)
     assert "write-10u: 200 requests/s target, changed once, to 220 at the end; max send delay" in text
     assert "45 of 1,377 requests were scheduled but never sent" in text
     assert "served after a redirect: 1,268 requests; redirects added 0.45 ms (median), max" in text
-    assert "at a fixed rate, latency counts from the scheduled time" in lines[-1]
+    assert "at a fixed rate, latency counts from the scheduled time" in text
     assert max(len(line) for line in lines) <= 100
     assert text.count("uncorrected") == 2
-    assert not any(line.startswith(("read-10u: ", "▲ read-10u")) for line in lines), "a closed loop needs no note"
+    assert not re.search(r"read-10u: [^:]*(target|never sent)", text), "a closed loop has no schedule"
 
 
 def test_a_schedule_that_was_kept_needs_no_warning():
     kept = result_samples.outcome(uncorrected=ACTUAL, not_started=0, schedule_lag_s=0.004, redirected=1)
     text = in_pipe(open_loop(outcome=kept, rate_changes=()))
     assert "200 requests/s target; max send delay: 4.00 ms" in text
-    assert "never sent" not in text
+    assert "but never sent" not in unwrapped(text)
     assert "after a redirect: 1 request\n" in text

@@ -67,10 +67,8 @@ def test_the_timeline_has_a_row_a_second_of_it(tmp_path):
 def test_the_table_says_whose_limit_it_was_and_what_to_do():
     lines = in_pipe(*[result_samples.result(generator_bound=BOUND), result_samples.result("write-1u")]).splitlines()
     note = " ".join(line.strip() for line in lines)
-    assert (
-        "write-10u: generator-bound for 12 s, not the cluster's limit: the load thread used 97 % of a core; try "
-        "--workers 1 or more, or fewer users"
-    ) in note
+    assert "▲ write-10u: generator-bound, not the cluster's limit → try --workers 1 or more, or fewer users" in note
+    assert "write-10u: the generator was at its limit for 12 s: the load thread used 97 % of a core" in note
     assert "write-1u: generator-bound" not in note
     assert max(map(len, lines)) <= MAX_TABLE_WIDTH
 
@@ -95,7 +93,7 @@ def test_it_is_read_back_from_the_file(tmp_path):
     back = read_summary(path)[0]
     assert (back.generator, back.generator_bound) == (USE, BOUND)
     assert saved.generator_bound == BOUND
-    assert "▲ write-10u: generator-bound for 12 s" in results_only(tmp_path)
+    assert "▲ generator-bound for 12 s" in results_only(tmp_path)
 
 
 @pytest.mark.parametrize(

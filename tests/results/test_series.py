@@ -19,18 +19,19 @@ from confman_tui.results.statistics.curve import knee_of, slope_of
 from confman_tui.session.running.series import _with_key_count_note
 from confman_tui.storage.files.series_files import save_series, series_document
 from tests.support import result_samples
-from tests.support.pages import in_pipe
+from tests.support.pages import in_pipe, unwrapped
 
 
 def test_the_table_of_a_series_of_users():
-    assert in_pipe(result_samples.user_series({1: 1500, 10: 3000, 50: 3100, 100: 3050})).splitlines() == [
-        "read-10u against users · 5 s each · tier small",
+    head, table, _ = in_pipe(result_samples.user_series({1: 1500, 10: 3000, 50: 3100, 100: 3050})).split("\n\n")
+    assert head.startswith("passed: knee at 10 users: 3,000 req/s, p99 9.00 ms; 50 users bring 3 % more, ")
+    assert table.splitlines() == [
+        "Steps of read-10u",
         "users      req/s                  p50 ms  p95 ms  p99 ms  max ms  failed",
         "1          1,500  ██████▊           3.00    4.50    9.00    27.0       0",
         "10 ◀ knee  3,000  █████████████▌    3.00    4.50    9.00    27.0       0",
         "50         3,100  ██████████████    3.00    4.50    9.00    27.0       0",
         "100        3,050  █████████████▊    3.00    4.50    9.00    27.0       0",
-        "knee at 10 users: 3,000 req/s, p99 9.00 ms; 50 users bring 3 % more",
     ]
 
 
@@ -83,8 +84,8 @@ def test_a_step_that_was_stopped_is_shown_but_bends_no_curve():
     assert knee_of(series) is None
     text = in_pipe(series)
     assert "8 (stopped)" in text
-    assert "stopped early, in step 4 of 4" in text
-    assert "stopped early, after step 3 of 4" in in_pipe(replace(series, points=series.points[:3]))
+    assert "stopped early, after 4 of 4 steps" in text
+    assert "stopped early, after 3 of 4 steps" in in_pipe(replace(series, points=series.points[:3]))
 
 
 def test_the_table_of_a_sweep_shows_the_slopes():
@@ -92,10 +93,10 @@ def test_the_table_of_a_sweep_shows_the_slopes():
     line = slope_of(series, "read-1u")
     assert line is not None
     assert [line.slope, line.intercept] == pytest.approx([0.6, 2.0], abs=1e-2)
-    text = in_pipe(series)
+    text = unwrapped(in_pipe(series))
     assert "read-1u, ms per 1,000 keys: p50 +0.600 ± 0.000, p99 +1.800 ± 0.000" in text
     assert "write-1u, ms per 1,000 keys: p50 +0.000 ± 0.000 (within the noise)" in text
-    assert text.index("10,000") < text.index("\nwrite-1u\n")
+    assert text.index("10,000") < text.index("Steps of write-1u")
     assert series_headline_texts(result_samples.sweep((1000, 4000)))[0] == (
         "read-1u, ms per 1,000 keys: p50 +0.600, p99 +1.800 (of 2 steps: noise not known)"
     )
@@ -113,7 +114,7 @@ def test_a_step_that_ran_at_another_size_is_marked():
     read, write = series.points[1].results
     cut = _with_key_count_note(replace(write, entries_before=3590), 4000)
     text = in_pipe(replace(series, points=(series.points[0], SeriesPoint(4000, (read, cut)))))
-    assert "write-1u, 4,000 keys: ran with 3,590 keys, not 4,000: others removed some meanwhile" in text
+    assert "write-1u at 4,000 keys: ran with 3,590 keys, not 4,000: others removed some meanwhile" in text
     assert _with_key_count_note(replace(read, entries_before=4500), 4000).note == (
         "ran with 4,500 keys, not 4,000: others wrote meanwhile"
     )

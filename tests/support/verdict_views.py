@@ -37,8 +37,8 @@ def said_by_all(output_dir: Path, run: str = LATEST) -> tuple[str, int]:
     assert badge is not None
     assert shown in re.split(r"\s{2,}| · ", row), row
     assert ": ".join([figures["state"], *figures["reasons"][:1]]) == whole
-    assert badge[1] == shown
-    assert f"{headline}: " in report_text(store, [held], MARKDOWN)
+    assert badge[1] == headline
+    assert f" {headline}**" in report_text(store, [held], MARKDOWN)
     assert ": ".join(filter(None, (junit["state"], junit["reason"]))) == whole
     assert {figures["exit_code"], int(junit["exit_code"] or 0)} == {document["exit_code"]}
     return shown, document["exit_code"]

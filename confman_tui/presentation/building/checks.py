@@ -52,15 +52,16 @@ def durability_text(v: Verification, names: NodeNames, results: Sequence[Scenari
     note = names.resolve(v.note)
     if v.failed:
         return "; ".join(filter(None, (violations_text(v), note)))
+    nodes = f" from {v.nodes_read} of {counted(v.nodes, 'node')}" if v.nodes else ""
     if v.inconclusive:
-        return f"acknowledged writes could not be checked: {note or 'nothing was read back'}"
+        read = f"{v.checked:,} read back{nodes}" if v.checked else "nothing was read back"
+        return f"acknowledged writes could not be checked: {f'{note} ({read})' if note else read}"
     if not v.conclusive:
         return ""
     causes = [f"{counted(v.stale, 'write')} reached a node only seconds later"] * bool(v.stale)
     causes += [note] if note else [f"checked without {names(one.node)} ({one.why})" for one in v.without]
     causes += [f"reads of {counted(v.read_errors, 'key')} keep failing on a node"] * bool(v.read_errors and not note)
-    nodes = f", read back from {v.nodes_read} of {counted(v.nodes, 'node')}" if v.nodes else ""
-    return "; ".join([*causes, f"0 lost of {acknowledged_text(v, results)}{nodes}"])
+    return "; ".join([*causes, f"0 lost of {acknowledged_text(v, results)}{nodes and f', read back{nodes}'}"])
 
 
 def _downtime_text(results: Sequence[ScenarioResult], verification: Verification | None) -> str:

@@ -20,7 +20,7 @@ from confman_tui.results.comparison.experiment_answer import UNDECIDED
 from confman_tui.results.comparison.experiment_text import LEGEND
 from confman_tui.results.comparison.model import ComparisonVerdict, RunComparison
 from confman_tui.results.formatting import one_line
-from confman_tui.results.node_names import NodeNames
+from confman_tui.results.node_names import NO_NAMES
 from confman_tui.results.verdict import label_of, short_reason, verdict_from_reasons
 
 _DIFFERENCE_KIND_LABELS = {
@@ -55,9 +55,9 @@ def comparison_page(comparisons: Sequence[RunComparison], problems: Sequence[str
     tone = "warn" if warnings and tone != "bad" else tone
     sections, differed = [], NO_TABLE
     for one in comparisons:
-        sections.append(_metrics_section(one, (words.summary_line(one), *words.side_lines(one))))
         if (table := _differing_settings_table(one)) != differed:
             sections.append(Section(differed := table, place="wide"))
+        sections.append(_metrics_section(one, (words.summary_line(one), *words.side_lines(one))))
     legend = Table("", (), (), words.legend_lines(comparisons))
     titles = {f"{one.old.label} → {one.new.label}" if one.old.label and one.new.label else "" for one in comparisons}
     return ResultPage(
@@ -108,7 +108,7 @@ def _runs_table(comparisons: Sequence[RunComparison]) -> Table:
 def experiment_page(result: ExperimentResult, with_histograms: Sequence[RunComparison] = ()) -> ResultPage:
     """Build an experiment's page. It has latency graphs if its comparisons are given ``with_histograms``."""
     experiment, decision = result.experiment, result.decision
-    remarks = remarks_of((*experiment.troubles, *result.sample_reasons), (), NodeNames({}))
+    remarks = remarks_of((*experiment.troubles, *result.sample_reasons), (), NO_NAMES)
     tone: Tone = "good" if decision.better else "plain"
     if decision.worse or any(reason.code for reason in result.sample_reasons):
         tone = "bad"

@@ -80,7 +80,7 @@ def scenarios_headline(
     runs = max(len(result.repeats) for result in results)
     what = counted(len(results), "run" if len({one.name for one in results}) < len(results) else "scenario")
     medians = [f"medians of {runs} runs"] * (runs > 1)
-    subject = [what if several else labels[0], *medians, *[counted(len(elections), "election")] * bool(elections)]
+    subject = [what if several else labels[0], *medians, *(one.text for one in _election_phrases(elections))]
     speed, impact = speed_tiles(results, labels), impact_tiles(results)
     phrases = [
         *[Phrase(Topic.OTHER, what)] * several,

@@ -18,12 +18,11 @@ from confman_tui.presentation.page import STATUS_MARKS, Remark, Status
 from confman_tui.presentation.tables import result_notes
 from confman_tui.results.findings import LOCUSTFILE_CHECK
 from confman_tui.results.model import ScenarioResult
-from confman_tui.results.node_names import NodeNames
+from confman_tui.results.node_names import NO_NAMES, NodeNames
 from confman_tui.results.verdict import label_of, short_reason, text_without_drill_prefix
 
 _BRIEF_EVIDENCE_LINES, _BRIEF_TRACEBACK_LINES = 2, 33
 _TILE_CHECKS = (DURABILITY, DOWNTIME, STALL)
-_NO_NAMES = NodeNames({})
 
 
 def remarks_of(
@@ -50,7 +49,7 @@ def remarks_of(
 def finding_remarks(findings: Iterable[Finding]) -> list[Remark]:
     """Return findings as they are, for a check of a history without its run."""
     return [
-        _finding_remark(replace(one, evidence=named_evidence(one.evidence, _NO_NAMES)), one.status.value)
+        _finding_remark(replace(one, evidence=named_evidence(one.evidence, NO_NAMES)), one.status.value)
         for one in findings
     ]
 
@@ -115,7 +114,7 @@ def _reason_remark(reason: ExitReason, names: NodeNames, run: ScenarioResult | N
     return Remark(kind, _status_of(reason), cause, advice)
 
 
-def run_notes(run: ScenarioResult, names: NodeNames = _NO_NAMES) -> Iterator[Remark]:
+def run_notes(run: ScenarioResult, names: NodeNames = NO_NAMES) -> Iterator[Remark]:
     """Yield what is worth knowing of a run, and is neither a finding nor a reason of its verdict."""
     # the note repeats reasons of the verdict, unless something else stopped the run
     is_said = run.aborted or run.outcome.invalid or run.trend or run.note == Reason.STOPPED_EARLY

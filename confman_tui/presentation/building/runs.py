@@ -57,7 +57,11 @@ def scenarios_page(
     ]
     thresholds = [(label * several, one) for label, run in zip(labels, results, strict=True) for one in run.thresholds]
     sections = [
-        Section.main(scenarios_table(results, labels), scenarios_table(results, labels, with_legend=False)),
+        Section.main(
+            scenarios_table(results, labels),
+            scenarios_table(results, labels, with_legend=False),
+            may_be_cut=not several,
+        ),
         *(Section.main(run_tables.repeat_statistics_table(result)) for result in results),
         _thresholds_section(thresholds),
         *(() if several else _run_sections(results[0], names)),
@@ -75,11 +79,19 @@ def drill_page(drill: DrillEnded, load: ScenarioResult | None) -> ResultPage:
     """Build the page of a drill and its background ``load``."""
     loads = [load] if load is not None else []
     names = names_of(loads)
-    remarks = remarks_of(verdict_of(drill).reasons, worded_findings([drill], names, loads), names, load)
+    findings = worded_findings([drill], names, loads)
+    remarks = remarks_of(verdict_of(drill).reasons, findings, names, load and replace(load, availability=()))
+    # a node that the drill shut down is expected to be out of service
+    ended_by_us = {one.fault.node for one in drill.rounds if one.fault and one.fault.kind.ends_process}
+    unserved = result_notes.read_outage_texts(
+        [one for one in drill.availability if one.node not in ended_by_us], False, names
+    )
     thresholds = drill.thresholds or (load.thresholds if load is not None else ())
     sections = [
         Section.main(
-            drill_table.rounds_table(drill.rounds, names), drill_table.brief_rounds_table(drill.rounds, names)
+            drill_table.rounds_table(drill.rounds, names),
+            drill_table.brief_rounds_table(drill.rounds, names),
+            may_be_cut=True,
         ),
         Section.main(*(drill_table.recovery_table(drill.rounds, names, only_notable=brief) for brief in (False, True))),
         _thresholds_section([("", one) for one in thresholds]),
@@ -90,7 +102,7 @@ def drill_page(drill: DrillEnded, load: ScenarioResult | None) -> ResultPage:
     return ResultPage(
         "rolling restart" if drill.is_rolling_restart else "election drill",
         headline_of(drill, load),
-        **_shared_fields(remarks, sections, loads, measurement_notes(loads, names)),
+        **_shared_fields(remarks, sections, loads, [*unserved, *measurement_notes(loads, names)]),
         events=Section(events_section(events, names).table),
         graphs=latency_graphs(load.outcome) if load is not None else (),
     )
@@ -160,11 +172,15 @@ def _first_start(result: ScenarioResult) -> float:
 
 
 def _scenario_remarks(result: ScenarioResult, verdict: Verdict, names: NodeNames, *, several: bool) -> list[Remark]:
-    # what limited the generator differs from run to run in its percentages, and is a caveat of each
-    same = "the generator was the limit, not the cluster"
-    reasons = [
-        replace(one, text=same) if several and one.word == Reason.GENERATOR_BOUND else one for one in verdict.reasons
-    ]
+    reasons = list(verdict.reasons)
+    if (bound := result.generator_bound) is not None:
+        # several runs share one warning, and have their own percentages among the caveats
+        how = (
+            ", not the cluster's limit"
+            if several
+            else f" for {bound.seconds} s, not the cluster's limit: {bound.reason}"
+        )
+        reasons = [replace(one, text=one.word + how) if one.word == Reason.GENERATOR_BOUND else one for one in reasons]
     return remarks_of(reasons, worded_findings([result], names), names, result)
 
 
@@ -185,7 +201,7 @@ def _shared_fields(
         "elections": tuple(one for run in runs for one in run.elections),
         "caveats": (*caveats, *protocols, *result_notes.fsync_notes(runs)),
         "brief_caveats": (*protocols, *result_notes.fsync_notes(runs, short=True)),
-        "footer": (*files, *(f"tier {one_line(run.tier, 20)}" for run in runs[-1:])),
+        "footer": (*files, *dict.fromkeys(f"tier {one_line(run.tier, 20)}" for run in runs)),
     }
 
 

@@ -16,7 +16,7 @@ from confman_tui.results.formatting import (
     two_decimals,
 )
 from confman_tui.results.model import DrillRound
-from confman_tui.results.node_names import NodeNames
+from confman_tui.results.node_names import NO_NAMES, NodeNames
 from confman_tui.results.statistics.drill_rounds import (
     TIMES_SINCE_FAULT,
     distributions,
@@ -29,8 +29,9 @@ from confman_tui.results.timeline.run_timeline import stalled_writes_text
 _ELECTION_PHASE_TITLES = tuple(
     PHASE_NAMES[field] for field in ("detected_s", "serving_s", "agree_s", "first_write_s", "recover90_s")
 )
-_CLIENT_IMPACT_COLUMNS = {"write downtime": "without_writes_s", "client stall": "client_stall_s"}
+_CLIENT_IMPACT_COLUMNS = {"downtime": "without_writes_s", "stall": "client_stall_s"}
 _BRIEF_COLUMNS = ("round", "node", "member", "leader change", PHASE_NAMES["serving_s"], *_CLIENT_IMPACT_COLUMNS)
+_TILE_NAMES = {"downtime": "write downtime", "stall": "client stall"}
 _BRIEF_ROUNDS, _BRIEF_TOTALS = 8, ("median", "max", "total")
 _NOTABLE_RECOVERY_S = 10.0
 _PHASE_NOTE = (
@@ -43,7 +44,7 @@ _RECOVERY_NOTES = (
 )
 
 
-def rounds_table(rounds: Sequence[DrillRound], name_of: NodeNames) -> Table:
+def rounds_table(rounds: Sequence[DrillRound], name_of: NodeNames = NO_NAMES) -> Table:
     """Tabulate the timings of a drill's rounds, with statistics or, for a rolling restart, the total downtime."""
     table = (_rolling_restart_table if any(one.rolling for one in rounds) else _election_table)(rounds, name_of)
     notes = [*(note for one in rounds for note in _round_notes(one, name_of)), *table.notes]
@@ -51,9 +52,9 @@ def rounds_table(rounds: Sequence[DrillRound], name_of: NodeNames) -> Table:
         precision = (
             f"± {max(errors):.2f} s; " if any(downtimes(rounds)) else ""
         ) + f"gaps under {MIN_WINDOW_S:g} s count as 0"
-        notes.append(f"write downtime: seconds in which no write was acknowledged ({precision})")
+        notes.append(f"downtime: seconds in which no write was acknowledged ({precision})")
     if any(one.client_stall_s is not None for one in rounds):
-        notes.append("client stall: longest time in seconds that one user went without a successful request")
+        notes.append("stall: longest time in seconds that one user went without a successful request")
     tones: list[Tone] = ["bad" if one.no_return else "plain" if one.judged else "warn" for one in rounds]
     tones += ["plain"] * (len(table.rows) - len(tones))
     return replace(table, notes=notes, tones=tones)
@@ -65,6 +66,7 @@ def brief_rounds_table(rounds: Sequence[DrillRound], name_of: NodeNames) -> Tabl
     places = [place for place, title in enumerate(whole.heading) if title in _BRIEF_COLUMNS]
     kept = [*whole.rows[: min(len(rounds), _BRIEF_ROUNDS)], *(row for row in whole.rows if row[0] in _BRIEF_TOTALS)]
     heading, *rows = ([row[place] for place in places] for row in (whole.heading, *kept))
+    heading = [_TILE_NAMES.get(title, title) for title in heading]
     notes = [note for one in rounds for note in _round_problems(one, name_of)]
     texts, left_out = sum(place < whole.texts for place in places), max(0, len(rounds) - _BRIEF_ROUNDS)
     return Table(
@@ -89,7 +91,7 @@ def _election_table(rounds: Sequence[DrillRound], name_of: NodeNames) -> Table:
         for key in statistic_names_to_show(checked):
             rows.append((key, "", "", *(two_decimals(spread[measure][key]) for measure in measures), ""))
     heading = ("round", "fault", "node", *_ELECTION_PHASE_TITLES, *_CLIENT_IMPACT_COLUMNS, "term")
-    spare = ("agreed", "detected", "90 % rate", "write ok", "fault", "term")
+    spare = ("agreed", "term", "detected", "90 % rate", "write ok", "fault")
     return Table(
         "Rounds", heading, rows, [_PHASE_NOTE] * any(one.election for one in rounds), 3, optional_columns=spare
     )
@@ -173,7 +175,7 @@ def _is_notable_recovery(round_: DrillRound) -> bool:
     return (round_.return_s or 0.0) >= _NOTABLE_RECOVERY_S or bool(back and back.writes_failed)
 
 
-def recovery_table(rounds: Sequence[DrillRound], name_of: NodeNames, *, only_notable: bool = False) -> Table:
+def recovery_table(rounds: Sequence[DrillRound], name_of: NodeNames = NO_NAMES, *, only_notable: bool = False) -> Table:
     """Tabulate the nodes' recoveries; with ``only_notable``, the first few that were slow or made writes fail."""
     rows = []
     for one in filter(_is_notable_recovery, rounds) if only_notable else rounds:

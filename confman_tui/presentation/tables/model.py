@@ -13,6 +13,7 @@ from confman_tui.results.formatting import one_line, wrap_for_terminal
 
 NameValueRow = tuple[str, object] | tuple[str, object, Tone]
 """A row of a two-column table: (name, value) or (name, value, colour tone)."""
+_MIN_NOTES = 4
 
 
 @dataclass(frozen=True, slots=True)
@@ -52,9 +53,9 @@ class Table:
         return cls(title, (), [(pair[0], str(pair[1])) for pair in known], notes, 2, tones)
 
     def first(self, limit: int, rest_in: str = "") -> Table:
-        """Return a copy with at most ``limit`` rows and notes, which says how many it leaves out."""
-        cut = max(0, len(self.rows) - limit) + max(0, len(self.notes) - limit)
-        kept = replace(self, rows=self.rows[:limit], notes=self.notes[:limit])
+        """Return a copy with at most ``limit`` rows, and notes beyond a few, which says how many it leaves out."""
+        cut = max(0, len(self.rows) - limit) + max(0, len(self.notes) - max(limit, _MIN_NOTES))
+        kept = replace(self, rows=self.rows[:limit], notes=self.notes[: max(limit, _MIN_NOTES)])
         return replace(kept, left_out=self.left_out + cut, rest_in=rest_in) if cut else self
 
     @property
@@ -76,7 +77,9 @@ class Table:
         if self.heading and over() > 0:
             widths[0] = max(min(8, widths[0]), widths[0] - over())
         forms = {place: f"{'<' if place < self.texts else '>'}{size}" for place, size in widths.items()}
-        return ["  ".join(f"{one_line(row[at], widths[at]):{forms[at]}}" for at in widths).rstrip() for row in rows]
+        return [
+            "  ".join(f"{_cut_in_middle(row[at], widths[at]):{forms[at]}}" for at in widths).rstrip() for row in rows
+        ]
 
     def styled_lines(self, width: int = MAX_TABLE_WIDTH) -> list[StyledLine]:
         """Return `lines` with the heading dimmed and each row in its tone."""
@@ -89,6 +92,12 @@ class Table:
             [(wrap_for_terminal(note, min(terminal.width, MAX_TABLE_WIDTH)), "dim")] for note in self.shown_notes
         ]
         return terminal.render([*self.styled_lines(width), *notes])
+
+
+def _cut_in_middle(text: str, width: int) -> str:
+    """Keep both ends of a long cell, since names such as a locustfile's often differ only at their end."""
+    tail = (width - 1) // 2
+    return text if len(text) <= width else f"{text[: width - 1 - tail]}…{text[len(text) - tail :]}"
 
 
 NO_TABLE = Table("", (), ())

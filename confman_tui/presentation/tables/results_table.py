@@ -32,7 +32,7 @@ def scenarios_table(results: Sequence[ScenarioResult], labels: Sequence[str], *,
     legends = [_REPEATS_LEGEND] * any(len(result.repeats) > 1 for result in results)
     legends += [_OPEN_LOOP_LEGEND] * any(result.outcome.uncorrected is not None for result in results)
     legends += [_COLUMN_LEGEND, *dict.fromkeys(result.workload for result in results)] if with_legend else []
-    return Table("", _COLUMN_TITLES, rows, legends, optional_columns=("keys", "p95 ms", "p50 ms", "max ms"))
+    return Table("", _COLUMN_TITLES, rows, legends)
 
 
 def _scenario_row(result: ScenarioResult, label: str) -> tuple[str, ...]:

@@ -25,7 +25,7 @@ from confman_tui.results.formatting import (
 from confman_tui.results.latencies import Latencies
 from confman_tui.results.metrics import further_metric_texts
 from confman_tui.results.model import ScenarioResult, ThresholdResult, ThresholdState
-from confman_tui.results.node_names import NodeNames
+from confman_tui.results.node_names import NO_NAMES, NodeNames
 from confman_tui.results.statistics.repeats import repetitions_of, spread_by_metric
 from confman_tui.results.thresholds.text import THRESHOLD_GLYPHS, threshold_state_text
 from confman_tui.results.timeline.run_timeline import NodeNamer
@@ -223,7 +223,7 @@ def thresholds_table(thresholds: Sequence[tuple[str, ThresholdResult]]) -> Table
     return Table("Thresholds", (), rows, texts=2, tones=[tones.get(one.state, "bad") for _, one in ordered])
 
 
-def verification_table(v: Verification | None, name_of: NodeNames) -> Table:
+def verification_table(v: Verification | None, name_of: NodeNames = NO_NAMES) -> Table:
     """Tabulate the durability check ``v``, which read the acknowledged writes back after the run."""
     if v is None:
         return NO_TABLE

@@ -56,7 +56,7 @@ class ComparisonDialog(ResultDialog):
         self._report(self._runs.chosen)
 
     def update_content(self) -> None:
-        runs, (metrics, *others) = self._runs, self._page.sections
+        runs, (differed, metrics, *others) = self._runs, self._page.sections
         self.write("verdict", head_block(self._page), metrics)
         self.draw(self._graphs)
         elections = {"old": _elections_of(runs.old), "new": _elections_of(runs.new)}
@@ -70,7 +70,7 @@ class ComparisonDialog(ResultDialog):
             for word, found in elections.items()
             if len(found) > MAX_ELECTIONS_PER_SIDE
         ]
-        self.write("rest", partial(bars_on_common_scale, shown), Table("", (), (), more), *others)
+        self.write("rest", partial(bars_on_common_scale, shown), Table("", (), (), more), differed, *others)
 
 
 def _elections_of(runs: Sequence[OpenedRun]) -> list[tuple[Election, dict[str, str]]]:

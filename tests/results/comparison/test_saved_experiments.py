@@ -50,7 +50,7 @@ def test_its_reports(command):
     page, text, junit = (
         command("report", "latest", "--format", one, "-o", "-")[1] for one in ("html", "markdown", "junit")
     )
-    assert "✕ B is worse" in page
+    assert "✗ B is worse" in page
     assert "Throughput by sample" in page
     assert "| metric | A | B | change |" in text
     assert "smallest detectable change" in text

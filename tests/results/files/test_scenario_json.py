@@ -44,7 +44,7 @@ _KEYS = {
         "election_causes returns availability node_metrics node_resources written_bytes "
         "peak_memory_bytes disk_per_written_byte state exit_code reasons strict "
         "strict_reads remarks troubles outages findings routing membership_changes stalled_users client_stall_s"
-        " unobserved"
+        " unobserved node_names longest_failure_s"
     ),
     "failures_by_cause": "refused reset timeout no_leader not_replicated redirected_again redirected_away wrong_answer "
     "too_large out_of_files this_machine error_status other throttled denied plugin_error",
@@ -173,6 +173,8 @@ def _with_everything():
         availability=(NodeAvailability(result_samples.NODES[0], 5.125, 2, Basis.POLLS, 7),),
         node_resources=(NodeResources(result_samples.NODES[0], 2**27, 4096, 12288),),
         written_bytes=2048,
+        node_names={result_samples.NODES[0]: "node-1"},
+        longest_failure_s=7.0,
         unobserved=(Unobserved(result_samples.START + 1, result_samples.START + 3.5, Blindness.UNREACHABLE),),
         strict=True,
         strict_reads=True,

@@ -54,15 +54,17 @@ def test_the_page_has_verdict_differences_table_and_graphs_in_this_order(tmp_pat
     two_labels(tmp_path, cluster=ClusterInfo(nodes=NODES, demo=True, fsync=True), git_commit="b" * 40)
     assert report(tmp_path, "before..after") == f"report: {tmp_path / 'report.html'}"
     page = (tmp_path / "report.html").read_text(encoding="utf-8")
-    assert in_order(page, "✕ worse", "What differed", "fsync", "bbbbbbbbbb", "95 % interval", "Throughput by run")
+    assert in_order(
+        page, "✗ overall: worse", "What differed", "fsync", "bbbbbbbbbb", "95 % interval", "Throughput by run"
+    )
     text = report(tmp_path, "before..after", "--format", "markdown")
     assert text == report(tmp_path, "before", "after", "--format", "markdown")
-    assert in_order(text, "## before → after", "**❌ worse**", "| fsync | off | on |", "| throughput req/s |")
+    assert in_order(text, "## before → after", "**❌ overall: worse**", "| fsync | off | on |", "| throughput req/s |")
 
 
 def test_the_ids_of_two_labels_are_two_sides(tmp_path):
     text = report(tmp_path, *two_labels(tmp_path), "--format", "markdown")
-    assert text.startswith("## before → after\n\n**❌ worse**")
+    assert text.startswith("## before → after\n\n**❌ overall: worse**")
     assert text.count("| throughput req/s |") == 1
 
 
@@ -73,7 +75,9 @@ def test_another_load_needs_anyway(tmp_path):
     assert "NOT COMPARABLE, compared anyway: users" in report(tmp_path, "before..after", "--anyway", "-o", "-")
 
 
-@pytest.mark.parametrize(("state", "verdict"), [("passed", "**✅ better**"), ("failed", "**⚠️ better**")])
+@pytest.mark.parametrize(
+    ("state", "verdict"), [("passed", "**✅ overall: better**"), ("failed", "**⚠️ overall: better; some runs failed**")]
+)
 def test_faster_runs_that_failed_are_not_shown_as_good(tmp_path, state, verdict):
     two_labels(tmp_path, slower=0.5, ended=ManifestMetrics(state=state, verdict="lost writes"))
     text = report(tmp_path, "before..after", "--format", "markdown")

@@ -7,6 +7,7 @@ import pytest
 
 from confman_tui.core.errors import EXIT_UNAVAILABLE, ExitReason
 from confman_tui.history.write_verdict import Breach, BrokenKey, Verification
+from confman_tui.presentation.building.saved import saved_page
 from confman_tui.presentation.renderers.junit import render_junit
 from confman_tui.results.model import DrillEnded, ThresholdResult, ThresholdState, Unit
 from confman_tui.storage.runs.run_data import RunData
@@ -21,7 +22,7 @@ UNKNOWN = ThresholdResult("read.p(99)<50ms", ThresholdState.UNKNOWN, Unit.MICROS
 def cases(*runs):
     """(class, name, outcome, message) of each case."""
     found = []
-    for case in ElementTree.fromstring(render_junit(runs)).iter("testcase"):
+    for case in ElementTree.fromstring(render_junit([*map(saved_page, runs)])).iter("testcase"):
         held = next((child for child in case if child.tag in ("failure", "error", "skipped")), None)
         outcome, message = ("passed", "") if held is None else (held.tag, held.get("message") or "")
         found.append((case.get("classname") or "", case.get("name") or "", outcome, message))
@@ -41,7 +42,7 @@ def test_a_case_per_threshold_and_per_verification():
     assert {kind for kind, *_ in found} == {"confman-tui.write-10u"}
     assert "110" in found[1][3]
     assert "no reads" in found[2][3]
-    suite = next(ElementTree.fromstring(render_junit([run])).iter("testsuite"))
+    suite = next(ElementTree.fromstring(render_junit([saved_page(run)])).iter("testsuite"))
     assert (suite.get("name"), suite.get("tests"), suite.get("failures")) == ("one", "5", "2")
 
 

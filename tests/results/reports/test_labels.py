@@ -48,8 +48,7 @@ def test_evidence_counts_from_the_start_of_the_run(monkeypatch):
         registry, "CHECKS", [lambda _: Finding("own", FindingStatus.FAILED, "", evidence=Evidence((), bars))]
     )
     (finding,) = registry.run_checks(RunHistory(OperationLog(), started=1000.0))
-    drawn = evidence_chart(finding)
-    assert drawn is not None
+    drawn = evidence_chart(finding.check, finding.evidence)
     assert "read: 10.5 s to 10.59 s" in drawn.svg
     assert re.findall(r">(\d+) s</text>", drawn.svg) == ["10", "8", "6", "4"]
 

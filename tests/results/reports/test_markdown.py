@@ -17,8 +17,9 @@ from tests.support.result_samples import election, result
 
 def test_a_run_in_short(tmp_path):
     text = render_markdown([saved_page(load_run_data(keep(tmp_path, "one", label="before the fix")))])
-    assert text.startswith("## write-10u (before the fix)\n\n**✅ passed: ")
-    for words in ("| Write downtime | ⚠️ **2.34 s** |", "| p99 |", "### Elections", "### Writes, read", "req/s"):
+    assert text.startswith("## write-10u (before the fix)\n")
+    assert "\n**✅ passed** · write-10u, 1 election" in text
+    for words in ("| Write downtime | ⚠️ **2.34 ± ", "| p99 |", "### Elections", "### Writes, read", "req/s"):
         assert words in text
     assert len(text.encode()) < 10_000
 
@@ -36,7 +37,7 @@ def test_ten_thousand_elections_fit():
     many = replace(result(), elections=(election(),) * 10_000)
     text = render_markdown([saved_page(RunData(f"run-{number}", result=many)) for number in range(8)])
     assert len(text.encode()) <= 64 * 1024 - 512 == MAX_BYTES
-    assert "The first" in text
+    assert re.search(r"9,9\d\d more: --format html", text)
 
 
 @pytest.mark.heavy

@@ -68,9 +68,9 @@ def test_a_minute_is_small(minute):
 
 
 def test_the_most_important_part_comes_first(minute):
-    places = [minute.index(words) for words in ("passed", "writes lost", "Latency p99", "Write downtime")]
+    places = [minute.index(words) for words in ("✓ passed", "Latency p99", "Write downtime", "Writes lost")]
     assert places == sorted(places)
-    assert "2.34<small> s</small>" in minute
+    assert ">2.34 ± " in minute
     assert minute.index("Writes lost") < minute.index("Throughput") < minute.index("Caveats")
 
 
@@ -111,8 +111,7 @@ def test_thresholds_stand_above_the_graphs_the_broken_first():
     held = ThresholdResult("write.p(99)<200ms", ThresholdState.PASSED, Unit.MICROSECONDS, 200_000, 110_400)
     broken = ThresholdResult("write.p(99)<50ms", ThresholdState.FAILED, Unit.MICROSECONDS, 50_000, 110_400)
     page = render_html([saved_page(RunData("one", result=result(thresholds=(held, broken))))])
-    assert "failed: threshold failed" in page
-    assert "failed (threshold failed): " in page
+    assert ">✗ failed (threshold failed)<" in page
     places = [page.index(words) for words in ("✖ write.p(99)&lt;50ms", "✔ write.p(99)&lt;200ms", "Caveats")]
     assert places == sorted(places)
 

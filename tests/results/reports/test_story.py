@@ -148,8 +148,8 @@ def test_a_watch_names_members_and_their_trouble_lasts_to_its_end(tmp_path):
     screen_runs.keep_watch(tmp_path)
     store = RunStore(tmp_path)
     report = saved_page(load_run_data(store.find("latest")))
-    found = lanes(report.time_chart_data)
+    found = lanes(report.time_charts)
     assert found["leader"] == [("n1", 0.0, 30.0)]
     assert found["n3"] == [("follower", 0.0, 10.0), ("down", 10.0, 30.0)]
-    (findings,) = [table for table in report.wide_tables if table.title == "Health findings"]
+    (findings,) = [one.table for one in report.sections if one.table.title == "Health findings"]
     assert findings.rows[0][-3:] == ("active", "1", "20.0 s")

@@ -24,7 +24,7 @@ from confman_tui.storage.files.summary import read_summary, save_result
 from confman_tui.storage.previous_run import PreviousRun
 from confman_tui.storage.runs.manifest_file import write_manifest
 from tests.support import compared_runs, result_samples
-from tests.support.pages import in_pipe
+from tests.support.pages import in_pipe, unwrapped
 
 
 def test_repeats_hold_each_run_and_their_spread():
@@ -154,7 +154,7 @@ def test_a_difference_smaller_than_the_noise_is_called_noise(tmp_path, before, a
     later = against_previous(result_samples.repeated(after), tmp_path)
     assert words in comparison_line(later)
     # lines of the table are wrapped
-    assert words in in_pipe(later).replace("\n    ", " ")
+    assert words in unwrapped(in_pipe(later))
 
 
 @pytest.mark.parametrize(
@@ -237,7 +237,7 @@ def test_a_summary_with_other_things_there_is_refused(tmp_path, name, value):
 def test_the_table_of_repeated_runs():
     lines = in_pipe(*[result_samples.repeated([100, 104, 96, 102, 98])]).splitlines()
     assert any(line.startswith("peak read throughput: 100.0 req/s") for line in lines)
-    assert lines[5:8] == [
+    assert lines[lines.index("Spread") + 1 :][:3] == [
         "read-10u, 5 runs  median   min    max   mad   mean  95 % confidence      ±",
         "  req/s            100.0  96.0  104.0   2.0  100.0     96.1 … 103.9  3.9 %",
         "  p50 ms            3.00  3.00   3.00  0.00   3.00      3.00 … 3.00  0.0 %",

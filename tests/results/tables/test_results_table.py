@@ -11,9 +11,9 @@ from confman_tui.history.write_verdict import Verification
 from confman_tui.load.run_model import Cause
 from confman_tui.presentation.tables.results_table import peak_throughput_lines
 from tests.support import result_samples
-from tests.support.pages import in_pipe
+from tests.support.pages import in_pipe, unwrapped
 
-UNCHECKED = "durability inconclusive: acknowledged writes could not be checked: nothing was read back ("
+UNCHECKED = "durability inconclusive: acknowledged writes could not be checked: "
 
 
 def test_the_table_of_a_series():
@@ -25,23 +25,29 @@ def test_the_table_of_a_series():
         result_samples.result("read-10u", outcome=reads, elections=(), verification=None),
     ]
     assert in_pipe(*series).splitlines() == [
-        "tier small",
+        "passed: 2 scenarios, max 531.0 req/s, max p99 110 ms, 1 election (killed by the drill), 1.62 ± 0.02",
+        "    s write downtime, 12 of 9,297 requests failed, 0 of 1,320 acknowledged writes lost",
+        "",
+        "✓ durability passed: 0 lost of 1,320 acknowledged writes",
+        "",
         "scenario     requests       failed  req/s  p50 ms  p95 ms  p99 ms  max ms   keys",
         "write-10u       1,332  12 (0.90 %)   88.0    34.1    81.2     110   1,630  1,000",
         "  refused               8 (0.60 %)",
         "  no leader             4 (0.30 %)",
         "read-10u        7,965            0  531.0    0.51    81.2     110   1,630  1,000",
+        "req/s and latency: successful requests only; keys: in the cluster when the scenario started",
         "",
-        "✓ durability passed: 0 lost (1,320 acknowledged, 1,320 read back; 4 indeterminate, 1 applied)",
-        "▲ write downtime warning: 1.62 s",
-        "elections: 1",
-        "  write-10u, 4.98 s: write downtime 1.62 ± 0.02 s; kill 127.0.0.1:6100 (drill)",
-        "  write-10u, 5.12 s: 127.0.0.1:6100 lost as leader",
-        "  write-10u, 6.43 s: 127.0.0.1:6200 elected in term 7 after 1.43 s; kill 127.0.0.1:6100 (drill)",
+        "What happened",
+        "write-10u, 4.98 s  write downtime 1.62 ± 0.02 s; kill 127.0.0.1:6100 (drill)",
+        "write-10u, 5.12 s  127.0.0.1:6100 lost as leader",
+        "write-10u, 6.43 s  127.0.0.1:6200 elected in term 7 after 1.43 s; kill 127.0.0.1:6100 (drill)",
+        "",
         "peak read throughput: 531.0 req/s (read-10u: 10 users without think time)",
+        "write-10u: closed loop: during write downtime each user waited for its response, so the percentiles",
+        "  understate the outage (coordinated omission); --rate corrects for that",
         "write-10u: after a redirect: 3 requests",
         "read-10u: after a redirect: 3 requests",
-        "req/s and latency: successful requests only; keys: in the cluster when the scenario started",
+        "files in results/ · tier small",
     ]
 
 
@@ -55,9 +61,9 @@ def test_a_scenario_without_any_success():
         **dict.fromkeys(("p50_us", "p95_us", "p99_us", "max_us")),
     )
     lines = in_pipe(result_samples.result(outcome=nothing, verification=None, elections=())).splitlines()
-    assert lines[2].split() == ["write-10u", "3", "3", "(100", "%)", "0.0", "-", "-", "-", "-", "1,000"]
+    assert ["write-10u", "3", "3", "(100", "%)", "0.0", "-", "-", "-", "-", "1,000"] in map(str.split, lines)
     assert not any("peak" in line for line in lines)
-    assert "elections: none" in lines
+    assert "election" not in lines[0]
 
 
 def test_what_watching_added_is_mentioned_from_one_per_cent_of_the_requests_on():
@@ -112,12 +118,13 @@ def test_writes_of_the_probe_and_of_the_warm_up_are_listed_separately():
     """Otherwise "1,742 acknowledged" stands beside 1,735 writes that succeeded."""
     verified = Verification(acknowledged=1742, checked=1742, by_probe=7)
     outcome = result_samples.outcome(writes_ok=1735)
-    table = in_pipe(result_samples.result(outcome=outcome, verification=verified))
-    assert "the acknowledged writes include 7 probe writes" in table
+    table = unwrapped(in_pipe(result_samples.result(outcome=outcome, verification=verified)))
+    assert "0 lost of 1,735 acknowledged writes and 7 probe writes" in table
+    assert "1,742 ack" not in table
     assert "warm-up" not in table
     outcome = result_samples.outcome(writes_ok=1700)
-    table = in_pipe(result_samples.result(outcome=outcome, verification=verified, warmup_s=1.0))
-    assert "7 probe writes and 35 warm-up writes" in table
+    table = unwrapped(in_pipe(result_samples.result(outcome=outcome, verification=verified, warmup_s=1.0)))
+    assert "1,700 acknowledged writes and 7 probe writes and 35 warm-up writes" in table
 
 
 def test_a_leader_stall_is_not_counted_as_an_election():
@@ -125,66 +132,65 @@ def test_a_leader_stall_is_not_counted_as_an_election():
         fault=None, new_leader=result_samples.NODES[0], term_before=1, term_after=1, serving_s=0.96
     )
     lines = in_pipe(result_samples.result(elections=(stall,))).splitlines()
-    assert "elections: none" in lines
+    assert "election" not in lines[0]
     assert any(line.endswith("127.0.0.1:6100 leads again, still in term 1 after 0.96 s") for line in lines)
-    assert "elections: 1\n" in in_pipe(result_samples.result(elections=(stall, result_samples.election())))
+    assert " 1 election (" in in_pipe(result_samples.result(elections=(stall, result_samples.election())))
 
 
 def test_elections_are_counted_by_cause_and_say_what_speaks_for_it():
     ours = result_samples.election(cause=ElectionCause.INJECTED, evidence="kill of the old leader")
     why = "the old leader answered all 12 polls of the 3 s before, the slowest after 2 ms"
     late = result_samples.election(fault=None, cause=ElectionCause.SPURIOUS, evidence=why)
-    lines = in_pipe(result_samples.result(elections=(ours, late))).splitlines()
-    at = lines.index("elections: 1 injected, 1 spurious")
-    account = " ".join(" ".join(lines[at:]).split())
+    account = unwrapped(in_pipe(result_samples.result(elections=(ours, late))))
+    assert "2 elections (1 killed by the drill, 1 spurious)" in account
     assert "elected in term 7 after 1.43 s; kill 127.0.0.1:6100 (drill)" in account
     assert f"elected in term 7 after 1.43 s; spurious: {why}" in account
 
 
-def test_tiers_stand_apart():
+def test_each_tier_is_named():
     lines = in_pipe(result_samples.result(), result_samples.result(tier="large")).splitlines()
-    assert [line for line in lines if line.startswith("tier")] == ["tier small", "tier large"]
+    assert lines[-1].endswith("tier small · tier large")
 
 
 @pytest.mark.parametrize(
     ("verification", "said"),
     [
-        (Verification(), "durability warning: no acknowledged write to check"),
-        (Verification(acknowledged=9, asked=False), "durability warning: not verified"),
-        (Verification(acknowledged=9), UNCHECKED + "9 acknowledged, 0 read back"),
+        (Verification(), "· durability: no acknowledged write to check"),
+        (Verification(acknowledged=9, asked=False), "· durability: not verified"),
+        (Verification(acknowledged=9), UNCHECKED + "nothing was read back"),
         (
             Verification(acknowledged=9, checked=4, unread=5),
-            UNCHECKED + "9 acknowledged, 4 read back",
+            UNCHECKED + "4 read back",
         ),
         (
             Verification(acknowledged=9, checked=9, lost=1),
-            "failed: 1 acknowledged write lost (9 acknowledged, 9 read back",
+            "failed: 1 acknowledged write lost",
         ),
         (
             Verification(acknowledged=9, checked=9, phantom=1),
-            "failed: 1 refused write present (9 acknowledged, 9 read back",
+            "failed: 1 refused write present",
         ),
         (
             Verification(acknowledged=9, checked=3, stale=2),
-            "warning: 0 lost (9 acknowledged, 3 keys read back, 2 stale",
+            "· durability: 2 writes reached a node only seconds later; 0 lost of 9",
         ),
         (
             Verification(acknowledged=9, checked=9, nodes_read=3, nodes=3, diverged=1),
-            "failed: 1 acknowledged write different on a node for good (9 acknowledged",
+            "failed: 1 acknowledged write different on a node for good",
         ),
         (
             Verification(acknowledged=9, checked=9, nodes_read=1, nodes=3, unproven=9),
-            UNCHECKED + "9 acknowledged, 9 read back from 1 of 3 nodes, 9 on too few nodes",
+            UNCHECKED + "9 read back from 1 of 3 nodes",
         ),
         (
             Verification(acknowledged=9, checked=9, nodes_read=2, nodes=3, not_caught_up=4),
-            UNCHECKED + "9 acknowledged, 9 read back from 2 of 3 nodes, 4 not caught up",
+            UNCHECKED + "9 read back from 2 of 3 nodes",
         ),
         (
             Verification(acknowledged=9, checked=9, nodes_read=3, nodes=3, phantom=3, late=1),
-            "3 refused writes present (9 acknowledged, 9 read back from 3 of 3 nodes, 1 late)",
+            "3 (refused, but there; 1 late)",
         ),
-        (None, "write-10u: writes not verified"),
+        (None, "· writes not verified"),
     ],
 )
 def test_the_verdict_on_the_writes(verification, said):
@@ -219,7 +225,9 @@ def test_no_line_is_wider_than_a_hundred_columns(failed, ok, name, note, gap):
 def test_timeouts_are_named_with_the_setting_that_makes_them():
     outcome = result_samples.outcome(requests=40, failures=40, failures_by_cause={Cause.TIMEOUT: 40}, writes_ok=0)
     slow = result_samples.result(outcome=outcome, request_timeout_s=2.5)
-    assert "write-10u: 40 requests timed out after 2.5 s (--request-timeout)" in in_pipe(slow)
+    assert "40 more waited up to 2.50 s and failed (40 timed out, by --request-timeout 2.5s)" in unwrapped(
+        in_pipe(slow)
+    )
     assert "--request-timeout" not in in_pipe(result_samples.result())
 
 
@@ -239,7 +247,7 @@ def test_returns_and_nodes_without_reads_are_named_where_there_were_any():
     lines = " ".join(in_pipe(found).split())
     steps = "responds after 0.02 s, follows after 0.05 s, caught up after 0.11 s; writes at 62 % for 1.4 s"
     assert f"127.0.0.1:6100 back: {steps}" in lines
-    assert "write-10u: 127.0.0.1:6100 did not respond for 5.2 s while others did (by polls)" in lines
+    assert "· 127.0.0.1:6100 did not respond for 5.2 s while others did (by polls)" in lines
     assert "127.0.0.1:6200 served" not in lines
     early = result_samples.result(returns=(result_samples.node_return(over=False, dip_s=None),))
     assert "caught up after 0.11 s; the run ended before the recovery was measured in full" in " ".join(
@@ -250,6 +258,6 @@ def test_returns_and_nodes_without_reads_are_named_where_there_were_any():
 def test_redirects_that_led_away_are_named_with_their_target():
     texts = {"redirected away: 302 to http://foreign:80": 30, "redirected away: further texts": 10, "timeout": 90}
     outcome = result_samples.outcome(failures_by_cause={Cause.REDIRECTED_AWAY: 40}, error_texts=texts)
-    said = "write-10u: 40 requests redirected to none of the nodes and not sent there, most by 302 to"
+    said = "· 40 requests redirected to none of the nodes and not sent there, most by 302 to"
     assert said in in_pipe(result_samples.result(outcome=outcome))
     assert "redirected to none" not in in_pipe(result_samples.result())

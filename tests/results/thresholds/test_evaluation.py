@@ -29,7 +29,7 @@ from confman_tui.storage.files.drill_files import drill_document
 from confman_tui.storage.files.scenario_json import result_from, scenario_document
 from confman_tui.storage.files.series_files import read_series, save_series
 from tests.support import result_samples
-from tests.support.pages import in_pipe
+from tests.support.pages import in_pipe, unwrapped
 
 KEPT = Verification(acknowledged=1320, checked=1320, nodes_read=3, nodes=3)
 STALE = ReadsVerdict(reads=711, registers=3, linearizable=False, stale=3, oldest_s=0.45, enough=True)
@@ -186,10 +186,10 @@ def test_each_failed_threshold_is_its_own_reason():
 def test_table_and_json_hold_them_and_old_files_load():
     ended = tuple(map(judged, ("write.p(99)<50ms", "failures.rate<1%", "read.p(99)<5ms")))
     result = replace(RESULT, thresholds=ended)
-    table = in_pipe(result)
-    assert "thresholds:\n  write-10u: ✖ write.p(99)<50ms: failed at 110 ms\n" in table
-    assert "  write-10u: ✔ failures.rate<1%: 0.901 %\n" in table
-    assert "  write-10u: ✖ read.p(99)<5ms: unknown (no read succeeded)" in table
+    table = unwrapped(in_pipe(result))
+    assert "Thresholds ✖ write.p(99)<50ms failed at 110 ms " in table
+    assert "✔ failures.rate<1% 0.901 % " in table
+    assert "✖ read.p(99)<5ms unknown (no read succeeded)" in table
     document = scenario_document(result)
     assert document["thresholds"][0] == {
         "expression": "write.p(99)<50ms",
@@ -259,7 +259,7 @@ def test_a_drill_shows_thresholds_in_its_verdict_its_table_and_its_document():
     ended = with_load_verdict(DrillEnded((), KEPT, "1 of 1 rounds checked"), load)
     assert ended.exit_code == 9
     assert ended.verdict == "1 of 1 rounds checked; 1 of 2 thresholds failed"
-    assert "thresholds:\n  ✖ unavailable.max<1s: failed at 1.62 s\n  ✔ lost.count==0: 0" in in_pipe(ended)
+    assert "Thresholds ✖ unavailable.max<1s failed at 1.62 s ✔ lost.count==0 0" in unwrapped(in_pipe(ended))
     assert [one["state"] for one in drill_document(ended)["thresholds"]] == ["broken", "held"]
     late = drill_with_phantoms(ended, [BrokenKey("bench-small-000/key-a", Breach.LATE_PHANTOM)])
     assert late.thresholds == ended.thresholds
@@ -272,9 +272,9 @@ def test_a_series_shows_the_thresholds_of_each_step(tmp_path):
         for point in series.points
     )
     saved = save_series(replace(series, points=points), result_samples.settings_for(tmp_path), result_samples.CLUSTER)
-    table = in_pipe(saved)
-    assert "thresholds:\n  read-10u, 1 user: ✖ read.rps>500: failed at 100/s\n" in table
-    assert "  read-10u, 10 users: ✔ read.rps>500: 900/s" in table
+    table = unwrapped(in_pipe(saved))
+    assert "Thresholds ✖ read.rps>500 read-10u at 1 user failed at 100/s" in table
+    assert "✔ read.rps>500 read-10u at 10 users 900/s" in table
     back = read_series(Path(saved.files[-1]))
     assert [point.results[0].thresholds for point in back.points] == [one.results[0].thresholds for one in points]
 

@@ -62,7 +62,16 @@ _SHARED = {
 """Fields that several documents have at their top level, and that are described once."""
 _MAPS = {
     "scenario": {
-        *("failures_by_cause", "election_causes", "operations", "per_node", "error_texts", "repeated", "histograms"),
+        *(
+            "failures_by_cause",
+            "election_causes",
+            "operations",
+            "per_node",
+            "node_names",
+            "error_texts",
+            "repeated",
+            "histograms",
+        ),
     },
     "generator": {"worker_cpu", "node_cpu"},
     "verification": {"broken[].holds"},

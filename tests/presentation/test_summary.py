@@ -1,0 +1,357 @@
+"""The summary is short, says each thing once, and its verdict is never better than what happened."""
+
+import io
+import re
+from dataclasses import replace
+
+import pytest
+
+from confman_tui.checks.reads.availability import Basis, NodeAvailability
+from confman_tui.cluster.elections import FaultKind
+from confman_tui.cluster.polling_mode import MonitoringIntervals, MonitoringLoad
+from confman_tui.core.errors import EXIT_NO_CLUSTER, EXIT_SAVE_FAILED, EXIT_UNAVAILABLE, ExitReason
+from confman_tui.history.finding import Evidence, Finding, FindingStatus
+from confman_tui.history.write_verdict import UnreadNode, Verification
+from confman_tui.load.metrics.saturation import GeneratorBound
+from confman_tui.presentation.building.runs import session_pages
+from confman_tui.presentation.printed_summary import MAX_LINES, brief_text
+from confman_tui.presentation.renderers.text import head_lines
+from confman_tui.presentation.tables.terminal import PLAIN, Terminal, terminal_of
+from confman_tui.results.model import (
+    Change,
+    DrillEnded,
+    DrillRound,
+    Outage,
+    RunFault,
+    ThresholdResult,
+    ThresholdState,
+    Unit,
+)
+from confman_tui.results.node_names import NodeNames
+from confman_tui.results.statistics.repeats import merge_repeats
+from confman_tui.session.saving.run_recorder import INTERRUPTED_EXIT_REASON
+from confman_tui.settings.scenarios import GROUPS
+from tests.support import result_samples
+from tests.support.pages import in_pipe, on_terminal, page_of, unwrapped
+from tests.support.result_samples import NODES, START, election, node_return, outcome, read_by_node, result
+
+ESCAPE = re.compile(r"\x1b\[[\d;]*m")
+SLOW = ThresholdResult("p99<50ms", ThresholdState.FAILED, Unit.MICROSECONDS, 50_000, 110_400)
+VERIFIED = Verification(acknowledged=1320, checked=1320, nodes_read=3, nodes=3)
+OUTCOME = result_samples.outcome(requests=1320, failures=0, failures_by_cause={}, client_stall_s=0.05)
+BOUND = GeneratorBound(12, "the load thread used 97 % of a core", "--workers 1 or more, or fewer users")
+
+
+def shown(*results, reasons=(), width=100):
+    return on_terminal(*results, reasons=reasons, terminal=Terminal(width))
+
+
+def tiles(result):
+    return {tile.name: (tile.value, tile.tone) for tile in page_of(result).head.tiles}
+
+
+def drill(*checked, **changes):
+    rounds = tuple(
+        DrillRound(number, len(checked), election().fault, good, "" if good else "too few writes", election())
+        for number, good in enumerate(checked, 1)
+    )
+    return replace(DrillEnded(rounds, result().verification, ""), **changes)
+
+
+def test_a_result_starts_with_the_verdict_then_tiles_then_warnings_then_tables():
+    hit = outcome(client_stall_s=1.7, stalled_users=10)
+    assert shown(result(outcome=hit, thresholds=(SLOW,))).splitlines()[:11] == [
+        "✗ failed (threshold failed) · write-10u, 1 election (killed by the drill)",
+        "",
+        "┃ throughput    ┃ p99         ┃ write downtime ┃ client stall   ┃ failed      ┃ lost",
+        "┃ 88.0 req/s    ┃ 110 ms      ┃ 1.62 ± 0.02 s  ┃ 1.70 s         ┃ 12          ┃ 0",
+        "┃ 10 users      ┃ p50 34.1    ┃                ┃ 10 users       ┃ of 1,332    ┃ of 1,320",
+        "",
+        "✗ threshold p99<50ms failed: 110 ms",
+        "  → look at the graphs of `confman-tui report latest` (confman-tui docs threshold failed)",
+        "· latency max 1,630 ms; 12 more failed",
+        "",
+        "scenario     requests       failed  req/s  p50 ms  p95 ms  p99 ms  max ms   keys",
+    ]
+
+
+@pytest.mark.parametrize("width", [40, 69, 80, 113, 200])
+def test_the_overview_fits_and_keeps_every_tile(width):
+    long = Finding("reads", FindingStatus.WARNING, "a long text " * 20, brief="stale reads")
+    text = PLAIN.render(head_lines(page_of(result(findings=(long,))).head, width))
+    assert max(map(len, text.splitlines())) <= width
+    assert all(f"┃ {tile.name}" in text for tile in page_of(result()).head.tiles)
+
+
+@pytest.mark.parametrize(
+    ("changes", "words"),
+    [
+        ({"thresholds": (SLOW,)}, "p99<50ms"),
+        ({"outcome": outcome(stopped_early=True), "note": "stopped early"}, "stopped early, after"),
+        ({"outcome": outcome(invalid="a worker left")}, "a worker left"),
+        ({"troubles": (ExitReason(EXIT_SAVE_FAILED, "the disk is full"),)}, "the disk is full"),
+        ({"generator_bound": GeneratorBound(5, "no core was free", "--workers 2")}, "try --workers 2"),
+        ({"verification": replace(result().verification, lost=3)}, "3 acknowledged writes lost"),
+        ({"verification": None}, "writes not verified"),
+        ({"findings": (Finding("memory", FindingStatus.WARNING, "grew by 2 GB"),)}, "grew by 2 GB"),
+        ({"findings": (Finding("memory", FindingStatus.INCONCLUSIVE, "no node said"),)}, "no node said"),
+    ],
+)
+def test_each_problem_has_one_line_and_is_said_once(changes, words):
+    run = result(**changes)
+    [remark] = [*page_of(run).warnings, *page_of(run).notes]
+    assert words in f"{remark.text} {remark.advice}"
+    assert shown(run).partition("\n")[2].count(words) == 1
+
+
+def test_a_clean_run_has_no_warning_and_downtime_is_only_a_tile():
+    assert page_of(result()).warnings == ()
+
+
+def test_a_failure_outside_the_scenarios_decides_the_verdict():
+    text = shown(result(), reasons=[ExitReason(EXIT_UNAVAILABLE, "node-2 never came back")])
+    assert text.startswith("✗ failed")
+    assert "✗ node-2 never came back" in text
+
+
+def test_a_warning_of_the_session_leaves_the_verdict_as_a_pipe_has_it():
+    reasons = [ExitReason(0, "the event log was cut short")]
+    assert shown(result(), reasons=reasons).startswith("✓ passed ·")
+    assert in_pipe(result(), reasons=reasons).startswith("passed:")
+
+
+def test_of_several_scenarios_a_warning_names_its_own():
+    text = shown(result("read-1u"), result("write-10u", thresholds=(SLOW,)))
+    assert text.startswith("✗ failed (threshold failed in write-10u) · 2 scenarios")
+    assert "✗ write-10u: threshold p99<50ms failed" in text
+
+
+def test_what_was_not_observed_is_never_a_green_tile():
+    reads = result(outcome=outcome(writes_ok=0, reads_ok=1320), elections=(), verification=None)
+    found = tiles(reads)
+    assert found["write downtime"] == found["lost"] == found["client stall"] == ("not measured", "plain")
+    assert tiles(drill(False))["write downtime"] == ("not measured", "warn")
+    unread = replace(result().verification, checked=0)
+    assert tiles(result(verification=unread))["lost"] == ("not measured", "warn")
+
+
+def test_a_drill_has_the_same_layout():
+    reason = ExitReason(0, "drill: 1 of 3 rounds could not be checked", "rounds not checked")
+    lines = on_terminal(drill(True, True, False, reasons=(reason,)), load=result()).splitlines()
+    assert lines[0] == "▲ passed with warnings (rounds not checked) · 2 of 3 rounds checked"
+    assert lines[2].replace("┃", "").split()[:6] == ["write", "downtime", "client", "stall", "failed", "lost"]
+    assert lines[6] == "▲ 1 of 3 rounds could not be checked"
+    assert re.split(r"  +", lines[lines.index("Rounds, in seconds") + 1]) == [
+        "round",
+        "node",
+        "elected",
+        "write downtime",
+        "client stall",
+    ]
+
+
+def test_repeats_show_their_median_and_the_failures_of_all_runs():
+    runs = [
+        result(outcome=outcome(writes_ok=ok, requests=ok + failed, failures=failed, failures_by_cause={}, p99_us=p99))
+        for ok, failed, p99 in ((1500, 7, 2000), (3000, 0, 3000), (9000, 0, 9000))
+    ]
+    merged = merge_repeats(merge_repeats(runs[0], runs[1]), runs[2])
+    for text in (shown(merged), in_pipe(merged)):
+        row = next(line for line in text.splitlines() if line.startswith("write-10u  ")).split()
+        assert (row[1], row[2], row[5], row[8]) == ("13,507", "7", "200.0", "3.00")
+    assert tiles(merged)["failed"] == ("7", "warn")
+
+
+@pytest.mark.parametrize(
+    ("load", "basis", "words"),
+    [
+        (outcome(), Basis.POLLS, "did not respond for 4.3 s"),
+        (outcome(), Basis.READS, "served no reads for 4.3 s"),
+        (read_by_node(), Basis.POLLS, "served no reads for 4.3 s"),
+    ],
+)
+def test_only_a_run_with_reads_speaks_of_reads(load, basis, words):
+    run = result(outcome=load, availability=(NodeAvailability(NODES[0], 4.3, 1, basis),))
+    assert words in shown(run)
+    assert words in in_pipe(run, verbose=False)
+
+
+def test_colour_adds_nothing_but_colour_and_text_cannot_bring_its_own():
+    run = result(thresholds=(SLOW,), note="\x1b[31mred", findings=(Finding("x", FindingStatus.WARNING, "\x1b[2J"),))
+    coloured = on_terminal(run, terminal=Terminal(100, colour=True))
+    assert coloured.startswith("\x1b[1;31m✗ failed (threshold failed)\x1b[0m")
+    assert ESCAPE.sub("", coloured) == shown(run)
+    assert "\x1b" not in shown(run)
+
+
+class Tty(io.StringIO):
+    def isatty(self):
+        return True
+
+
+@pytest.mark.parametrize(
+    ("stream", "variables", "expected"),
+    [
+        (Tty(), {}, Terminal(colour=True)),
+        (Tty(), {"NO_COLOR": ""}, Terminal(colour=True)),
+        (Tty(), {"NO_COLOR": "1"}, Terminal(colour=False)),
+        (Tty(), {"TERM": "dumb"}, None),
+        (io.StringIO(), {}, None),
+    ],
+)
+def test_colour_needs_a_terminal_and_honours_no_color(stream, variables, expected, monkeypatch):
+    monkeypatch.delenv("NO_COLOR", raising=False)
+    for name, value in {"TERM": "xterm", **variables}.items():
+        monkeypatch.setenv(name, value)
+    assert terminal_of(stream) == expected
+
+
+def test_a_node_that_has_a_name_is_called_by_it_everywhere():
+    names = {node: f"node-{number}" for number, node in enumerate(NODES, 1)}
+    stale = Finding("order", FindingStatus.WARNING, f"1 from :6200, 2 from {NODES[2]}, none from db:6200 or :62001")
+    run = result(findings=(stale,), node_names=names, returns=(node_return(),))
+    text = on_terminal(run, verbose=True)
+    assert "1 from node-2, 2 from node-3, none from db:6200 or :62001" in text
+    assert "node-2 elected" in text
+    assert "127.0.0.1" not in text + in_pipe(run) + in_pipe(drill(True), load=run)
+
+
+@pytest.mark.parametrize(
+    "command",
+    ["`etcdctl --endpoints {} alarm disarm`", "(to restart it, run: up {})", "(start it yourself; it ran as: node {})"],
+)
+def test_a_command_keeps_its_addresses(command):
+    names, command = NodeNames({NODES[0]: "n1", NODES[1]: "n2"}), command.format(NODES[0])
+    assert names.resolve(f"{NODES[0]} is down {command}; {NODES[1]} too") == f"n1 is down {command}; n2 too"
+
+
+def test_a_note_has_what_the_downtime_tile_leaves_out():
+    once = result()
+    assert page_of(once).notes == ()
+    twice = replace(once, outages=(once.outages[0], replace(once.outages[0], start=once.outages[0].start + 5)))
+    assert "· write downtime: 3.24 ± 0.04 s in total, in 2 outages" in shown(twice)
+
+
+@pytest.mark.parametrize("page", ["run", "drill"])
+def test_an_outage_that_never_ended_is_a_lower_bound_everywhere(page):
+    run = result(elections=(), outages=(Outage(START + 10.11, 4.89, 0.02, lasting=True),))
+    text = unwrapped(in_pipe(run) if page == "run" else in_pipe(drill(True, False), load=run))
+    assert re.findall(r"(..)4\.89", text) == ["≥ "] * text.count("4.89") != []
+
+
+def test_the_latency_says_that_slower_requests_failed():
+    run = result(outcome=outcome(max_us=15_700, failures=10), longest_failure_s=7.0)
+    assert "· latency max 15.7 ms; 10 more waited up to 7.00 s and failed" in shown(run)
+    assert "more waited" not in shown(replace(run, longest_failure_s=0.002))
+
+
+def test_a_note_on_durability_starts_with_its_cause():
+    left_out = replace(VERIFIED, nodes_read=2, without=(UnreadNode(NODES[2], "not ready for 30 s"),))
+    [note] = page_of(result(verification=left_out, node_names={NODES[2]: "node-3"})).notes
+    assert note.text.startswith("durability: checked without node-3 (not ready for 30 s)")
+
+
+@pytest.mark.parametrize(("metric", "beyond"), [("rps", True), ("p50_us", True), ("p99_us", False)])
+def test_a_summary_allows_for_the_same_drift_as_compare(metric, beyond):
+    assert Change(metric, 100.0, 200.0, 1.0, 0.05).beyond_drift is beyond
+    assert Change(metric, 100.0, 301.0, 2.01, 0.05).beyond_drift
+
+
+@pytest.mark.parametrize("terminal", [None, Terminal(80), Terminal(120)])
+@pytest.mark.parametrize("kills", [1, 3, 30])
+def test_a_run_or_drill_that_passed_fits_24_lines_and_says_what_it_leaves_out(kills, terminal):
+    hit = result(
+        outcome=outcome(client_stall_s=7.27, stalled_users=10),
+        verification=replace(VERIFIED, acknowledged=1433, by_probe=113),
+        elections=tuple(
+            election(origin=START + at, stuck_writes=10, stuck_s=7.0, stuck_on=NODES[1]) for at in range(kills)
+        ),
+        faults=tuple(RunFault(FaultKind.KILL, NODES[0], at, "you") for at in range(kills)),
+        returns=(node_return(),) * kills,
+        findings=(Finding("faults", FindingStatus.PASSED, "all took effect"),),
+        node_names={node: f"node-{number}" for number, node in enumerate(NODES, 1)},
+        longest_failure_s=7.0,
+        fsync=False,
+    )
+    for page in (page_of(hit), page_of(drill(*[True] * kills, findings=hit.findings), load=hit)):
+        text = brief_text([page], "--verbose", terminal)
+        assert len(text.splitlines()) <= MAX_LINES, text
+        assert kills < 30 or re.search(r"\n\d+ more: --verbose", text)
+
+
+def test_a_session_has_every_run_with_its_number():
+    calm = result(elections=(), outcome=outcome(started=START + 60))
+    ended = [(result(), None), (calm, None), (drill(True), result("drill")), (result_samples.user_series({1: 9}), None)]
+    text = brief_text(session_pages(ended, numbered=True), "runs show", PLAIN)
+    assert re.findall(r"(?m)^(#\d write-10u) ", text) == ["#1 write-10u", "#2 write-10u"]
+    assert "1.62 ± 0.02 s; kill" in text
+    assert "#3 drill: 1 of 1 rounds checked" in text
+    assert "#4 read-10u against users: " in text
+    assert text.count("files in") == 1
+
+
+def suite(**changes):
+    """Five healthy scenarios; the changes apply to write-10u."""
+    healthy = {"outcome": OUTCOME, "verification": VERIFIED, "elections": (), "outages": (), "fsync": False}
+    healthy["watch"] = MonitoringLoad(MonitoringIntervals(), polls=180, probe_writes=0, alert_s=0.0, scrapes=9)
+    return [result_samples.result(name, **healthy | (changes if name == "write-10u" else {})) for name in GROUPS["all"]]
+
+
+def first_line(results, *others):
+    return " ".join(in_pipe(*results, reasons=others, verbose=False).split("\n\n")[0].split())
+
+
+def test_a_healthy_run_has_verdict_table_checks_and_files():
+    lines = in_pipe(*suite(), verbose=False).splitlines()
+    assert lines[:2] == [
+        "passed: 5 scenarios, max 88.0 req/s, max p99 110 ms, no write downtime, client stall 0.05 s, 0",
+        "    failures in 6,600 requests, 0 of 6,600 acknowledged writes lost",
+    ]
+    assert [line.split()[0] for line in lines[3:9]] == ["scenario", *GROUPS["all"]]
+    assert lines[9:] == ["", "files in results/ · tier small · demo cluster without fsync · details: --verbose"]
+
+
+def test_it_stays_within_16_lines_if_the_generator_limits_every_scenario():
+    text = in_pipe(*(replace(one, generator_bound=BOUND) for one in suite()), verbose=False)
+    assert text.startswith("passed with warnings (generator-bound): 5 scenarios")
+    assert "mixed-10u: generator-bound, not the cluster's limit → try --workers 1" in " ".join(text.split())
+    assert len(text.splitlines()) <= 16
+
+
+@pytest.mark.parametrize("note", ["monitoring added 180", "peak read", "after a redirect", "durability passed: "])
+def test_method_notes_need_verbose(note):
+    results = [replace(one, outcome=replace(one.outcome, reads_ok=5)) for one in suite()]
+    assert note in in_pipe(*results, verbose=True)
+    assert note not in in_pipe(*results, verbose=False)
+
+
+def test_one_failed_scenario_fails_all_and_is_named():
+    line = first_line(suite(verification=replace(VERIFIED, lost=2)))
+    assert line.startswith("failed (2 writes lost in write-10u): 5 scenarios")
+    assert line.endswith("2 of 6,600 acknowledged writes lost")
+
+
+def test_a_violation_comes_with_evidence():
+    revoked = Finding("leases", FindingStatus.FAILED, "3 revoked", evidence=Evidence(("first", "second", "third")))
+    text = in_pipe(*suite(findings=(revoked,)), verbose=False)
+    assert "✗ leases of write-10u failed: 3 revoked\n  first\n  second\n  1 more line: --verbose\n" in text
+
+
+@pytest.mark.parametrize("finished", [1, 3])
+@pytest.mark.parametrize(
+    ("reason", "said"),
+    [
+        (INTERRUPTED_EXIT_REASON, "inconclusive (interrupted)"),
+        (ExitReason(EXIT_NO_CLUSTER, "x", "aborted"), "failed (aborted)"),
+    ],
+)
+def test_what_happens_between_two_scenarios_counts(reason, said, finished):
+    assert first_line(suite()[:finished], reason).startswith(f"{said}: ")
+
+
+def test_what_happens_after_a_series_counts_too():
+    series = result_samples.user_series({1: 1500, 10: 3000})
+    assert in_pipe(series).startswith("passed")
+    aborted = in_pipe(series, reasons=[ExitReason(EXIT_NO_CLUSTER, "the nodes are gone", "aborted")])
+    assert aborted.startswith("failed (aborted): ")
+    assert "✗ the nodes are gone" in aborted
