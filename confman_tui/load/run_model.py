@@ -183,6 +183,8 @@ class Slice(Percentiles):
     reads_ok: int
     writes_ok: int
     failed: Mapping[Cause, int]
+    failed_after_ms: Mapping[Cause, int] = field(default_factory=dict)
+    """How long the slowest failed request of each cause waited; empty in older saved runs."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -242,6 +244,8 @@ class SecondSample(Percentiles):
     """The slices in which a request ended; empty if unknown, as in older saved runs."""
     longest_failure_s: float = 0.0
     """The longest response time of a failed request, which tells when they were sent at the earliest."""
+    stalled_count: int = 0
+    """The number of users in `stalled`, which `compacted` keeps."""
 
     def combined(self, kinds: Collection[OperationKind]) -> OperationSample:
         """Return the sum of this second's samples of the given kinds of operation."""

@@ -12,6 +12,7 @@ from confman_tui.load.targets import TargetBoard
 from confman_tui.load.transport.failures import RequestFailure
 from confman_tui.tui.charts.columns import Grid, RequestColumns
 from confman_tui.tui.charts.drawing import draw
+from confman_tui.tui.charts.gaps import request_gaps
 from confman_tui.tui.charts.graphs import PlotView
 from confman_tui.tui.charts.lanes import Lanes
 from confman_tui.tui.charts.stack import TimeStack
@@ -45,7 +46,8 @@ def texts(rows) -> list[str]:
 def plot_of(graph, axis, history, columns=60, names=NAMES):
     """What a graph shows of this period."""
     grid = Grid.of(axis, columns)
-    return graph.plot(PlotView(axis, grid, history, names, RequestColumns().of(grid, history, axis.now)))
+    requests = RequestColumns().of(grid, history, axis.now)
+    return graph.plot(PlotView(axis, grid, history, names, requests, request_gaps(grid, requests, history, axis.now)))
 
 
 def samples_of(

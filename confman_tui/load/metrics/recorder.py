@@ -107,6 +107,8 @@ class Recorder:
         counts.failed += 1
         second.longest_failure_s = max(second.longest_failure_s, took_us / 1e6)
         add_counts(part.failed, {failure.cause: 1})
+        if response_time is not None:
+            part.note_failed_wait(failure.cause, min(max(took_us + (late_us or 0), 0) // 1000, 10**9))
         if kind in READ_KINDS:
             # a request that never left this machine says nothing about an election
             self._reads_failed += failure.cause not in LOCAL_CAUSES | NOT_THE_CLUSTERS_CAUSES

@@ -77,6 +77,11 @@ class SliceCounts(Struct, array_like=True):
     failed: dict[Cause, Number] = {}
     latencies: Latencies = {}
     """Rounded down by up to 3 %, so that there are few distinct values."""
+    failed_after_ms: dict[Cause, Number] = {}
+    """How long the slowest failed request of each cause waited."""
+
+    def note_failed_wait(self, cause: Cause, waited_ms: int) -> None:
+        self.failed_after_ms[cause] = max(waited_ms, self.failed_after_ms.get(cause, 0))
 
     @property
     def requests(self) -> int:

@@ -20,6 +20,8 @@ def slices_of(second: SecondCounts) -> tuple[Slice, ...]:
         whole.writes_ok += part.writes_ok
         add_counts(whole.failed, part.failed)
         add_counts(whole.latencies, part.latencies)
+        for cause, waited_ms in part.failed_after_ms.items():
+            whole.note_failed_wait(cause, waited_ms)
     if sum(part.requests for part in by_number.values()) != second.requests:
         return ()
     percentiles = dict.fromkeys(by_number, Slice.no_percentiles())
@@ -27,7 +29,7 @@ def slices_of(second: SecondCounts) -> tuple[Slice, ...]:
         latencies = merged_latencies(by_number[number].latencies for number in group)
         percentiles |= dict.fromkeys(group, Slice.percentiles_of(latencies))
     return tuple(
-        Slice(number, part.reads_ok, part.writes_ok, part.failed, **percentiles[number])
+        Slice(number, part.reads_ok, part.writes_ok, part.failed, part.failed_after_ms, **percentiles[number])
         for number, part in sorted(by_number.items())
     )
 

@@ -229,6 +229,7 @@ class RunTotals:
             unsent=second.unsent,
             longest_failure_s=second.longest_failure_s,
             slices=slices_of(second),
+            stalled_count=len(set(second.stalled)),
         )
 
     def _record_stalled_users(self, second: SecondCounts) -> None:

@@ -14,6 +14,9 @@ from confman_tui.results.seconds_bucket import RequestStep
 
 MAX_GAP_S = 0.5
 """A line is interrupted between samples that are more than this many seconds apart."""
+OLDEST_REQUEST = "oldest open request"
+MIN_OPEN_AGE_S = 0.1
+"""The line of the oldest open request begins at this age."""
 
 
 class TimedSample(Protocol):

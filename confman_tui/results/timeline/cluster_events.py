@@ -3,7 +3,8 @@ the program's steady clock (`confman_tui.core.clock`)."""
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from collections.abc import Mapping
+from dataclasses import dataclass, field
 
 from confman_tui.cluster.elections import Election, Fault, WriteWindow
 from confman_tui.cluster.health.model import ClusterHealth, HealthFinding
@@ -108,10 +109,19 @@ class StreamsSampled:
 
 @dataclass(frozen=True, slots=True)
 class SlicedSecond:
-    """The part of a `SecondSample` that the timeline's CSV file lacks."""
+    """The part of a `SecondSample` that a report's graphs need besides the timeline's CSV file."""
 
     start: float
     slices: tuple[Slice, ...] = ()
+    end: float = 0.0
+    users: int = 0
+    max_us: int | None = None
+    oldest_in_flight_s: float = 0.0
+    client_stall_s: float | None = None
+    still_stalled: int = 0
+    stalled_count: int = 0
+    hub_lag_s: float = 0.0
+    worker_cpu: Mapping[str, float] = field(default_factory=dict)
 
 
 ClusterEvent = (

@@ -36,6 +36,7 @@ from confman_tui.results.timeline.cluster_events import (
     WritesAcknowledged,
 )
 from confman_tui.results.timeline.roles import MAX_RECORDS, Roles
+from confman_tui.results.timeline.waits import WaitLog
 from confman_tui.settings.fault_kinds import ALL_FAULTS, format_fault
 
 NodeNamer = Callable[[str | None], str]
@@ -59,6 +60,7 @@ class RunTimeline:
         """Per-second metrics of watch streams and leases."""
         self.sliced_seconds: list[SlicedSecond] = []
         """When the load's requests ended; filled only from a saved run's events, for its report."""
+        self.waits = WaitLog()
         self.watched = WatchSummary()
         """Totals from monitoring: elections, leaderless time and health problems."""
         self.roles = Roles()
@@ -70,7 +72,7 @@ class RunTimeline:
 
     def copy(self) -> RunTimeline:
         clone = copy(self)
-        for name in ("faults", "windows", "streams", "watched", "roles", "_abandoned"):
+        for name in ("faults", "windows", "streams", "waits", "watched", "roles", "_abandoned"):
             setattr(clone, name, getattr(self, name).copy())
         return clone
 

@@ -23,7 +23,7 @@ _MAX_SLICED_SECONDS = 1_000
 
 @dataclass(frozen=True, slots=True)
 class SampleRecorded:
-    """Decodes only the slices of the session's event of this name."""
+    """Decodes only what a report needs of the session's event of this name."""
 
     sample: SlicedSecond
 
@@ -70,7 +70,9 @@ class OpenedRun:
         for _, event in lines:
             if not isinstance(event, SampleRecorded):
                 events.add_event(event)
-            elif len(events.sliced_seconds) < _MAX_SLICED_SECONDS:
+                continue
+            events.waits.add(event.sample)
+            if len(events.sliced_seconds) < _MAX_SLICED_SECONDS:
                 events.sliced_seconds.append(event.sample)
         if self.stored.manifest.complete and (lines.truncated or lines.damaged or lines.over_read_limit):
             self.problems += (f"{lines.path.name} is truncated or damaged: faults and elections may be missing.",)

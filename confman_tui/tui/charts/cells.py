@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 Cell = tuple[str, str]
 """A glyph and its colour role. The role ``a on b`` has the colour of ``b`` as its background."""
 Cells = list[Cell]
@@ -19,6 +21,14 @@ def text_cells(text: str, role: str) -> Cells:
 def write_text(row: Cells, start: int, text: str, role: str) -> None:
     """Overwrite cells from ``start`` on; the text must fit."""
     row[start : start + len(text)] = text_cells(text, role)
+
+
+def write_label(row: Cells, columns: range, texts: Sequence[str], role: str) -> bool:
+    """Centre the first of ``texts`` that fits into these columns; return False if none does."""
+    text = next((text for text in texts if len(text) <= len(columns)), "")
+    # no-break spaces, which bands and lines don't take for blanks
+    write_text(row, columns.start + (len(columns) - len(text)) // 2, text.replace(" ", "\u00a0"), role)
+    return bool(text)
 
 
 def drawn_over(cell: Cell, glyph: str, role: str) -> Cell:

@@ -4,11 +4,20 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
+from functools import cached_property
 
-from confman_tui.load.run_model import CAUSE_TEXT
-from confman_tui.presentation.graphs.over_time import LEASE_GRAPH, WATCH_GRAPH, StreamGraphDefinition
+from confman_tui.load.run_model import CAUSE_TEXT, Cause
+from confman_tui.presentation.graphs.gaps import GapReason
+from confman_tui.presentation.graphs.over_time import (
+    LEASE_GRAPH,
+    MIN_OPEN_AGE_S,
+    OLDEST_REQUEST,
+    WATCH_GRAPH,
+    StreamGraphDefinition,
+)
 from confman_tui.tui.charts.axis import TimeAxis
 from confman_tui.tui.charts.columns import ColumnValues, Grid, RequestColumn, failure_rates
+from confman_tui.tui.charts.gaps import ColumnGaps, reading_gaps
 from confman_tui.tui.charts.palette import CAUSE_GLYPHS, CAUSE_ROLES, member_role
 from confman_tui.tui.history.history import History
 from confman_tui.tui.node_names import name_of
@@ -27,6 +36,7 @@ class PlotView:
     names: Mapping[str, str]
     """The display name of each node, keyed by endpoint."""
     requests: Sequence[RequestColumn | None]
+    request_gaps: ColumnGaps
 
 
 @dataclass(frozen=True, slots=True)
@@ -36,10 +46,10 @@ class Series:
     """The name of its colour in the palette."""
     values: ColumnValues
     glyph: str = ""
-    """The character that fills the series' bars; only for `Plot.failures`."""
+    """The character that fills the series' cells; only for `Plot.failures`."""
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True)
 class Plot:
     """The content of one graph. Its series are drawn as steps, and nothing is drawn where a value is None."""
 
@@ -47,7 +57,8 @@ class Plot:
     bars: Sequence[Series] = ()
     """Listed from the bottom up; stacked on a linear axis, and one behind the other on a logarithmic axis."""
     failures: Sequence[Series] = ()
-    """Stacked on the bars in whole cells, so that a single failure is seen."""
+    """On a linear axis stacked on the bars in whole cells, so that a single failure is seen; on a logarithmic axis, a
+    glyph at each value."""
     lines: Sequence[Series] = ()
     log_ms: bool = False
     """Whether the values are milliseconds, on a logarithmic axis."""
@@ -55,6 +66,16 @@ class Plot:
     """A linear axis reaches at least this value, so that noise stays flat."""
     hint: str = ""
     """The end of the legend, if there is room."""
+    gaps: ColumnGaps = ()
+    """Why columns are empty; without it, they were not observed."""
+    of_requests: bool = False
+    """Whether it shows the load, and so has its axes wherever one ran, even without a value."""
+
+    @cached_property
+    def legend_column(self) -> int | None:
+        """In a graph of the nodes' readings, the last column with a value, which the legend shows without a cursor."""
+        every = () if self.of_requests else (*self.bars, *self.lines)
+        return max((at for one in every for at, value in enumerate(one.values) if value is not None), default=None)
 
     @property
     def series(self) -> list[Series]:
@@ -68,8 +89,6 @@ class TimePlot:
 
     placeholders: Sequence[str] = ("no data in this period",)
     """Texts for a period without values; the first that fits is shown."""
-    weight = 1.0
-    """The graph's share of the rows, relative to the other graphs."""
 
     def plot(self, view: PlotView) -> Plot:
         """Return the graph's title and its series for the visible period."""
@@ -84,7 +103,6 @@ class ThroughputPlot(TimePlot):
     """Plots requests per second: successful writes, the reads on top of them, and failures with a glyph per cause."""
 
     placeholders: Sequence[str] = ("no request yet",)
-    weight = 1.3
 
     def plot(self, view: PlotView) -> Plot:
         def rates(count: Callable[[RequestColumn], float], *, warmup: bool = False) -> ColumnValues:
@@ -99,7 +117,8 @@ class ThroughputPlot(TimePlot):
             Series(CAUSE_TEXT[cause], CAUSE_ROLES[cause], values, CAUSE_GLYPHS[cause])
             for cause, values in failure_rates(view.requests).items()
         ]
-        return Plot("throughput · requests/s", [one for one in bars if any(one.values)], failures)
+        shown = [one for one in bars if any(one.values)]
+        return Plot("throughput · requests/s", shown, failures, gaps=view.request_gaps, of_requests=True)
 
     def placeholders_for(self, view: PlotView) -> Sequence[str]:
         """Return `placeholders`, which may be a menu, only while the axis shows no run, so that they can't flash up."""
@@ -107,7 +126,8 @@ class ThroughputPlot(TimePlot):
 
 
 class LatencyPlot(TimePlot):
-    """Plots the percentiles of successful requests. A column that covers several steps shows their highest."""
+    """Plots the percentiles of successful requests, the age of the oldest open request, and how long failed requests
+    waited. A column that covers several steps shows their highest."""
 
     placeholders: Sequence[str] = ("no request yet",)
     all_percentiles = False
@@ -129,7 +149,31 @@ class LatencyPlot(TimePlot):
             if self.all_percentiles or name in ("p50", "p99")
         )
         hint = f"{self.percentiles_key} adds p95, max" if self.percentiles_key and not self.all_percentiles else ""
-        return Plot("latency · ms, log", [p50], lines=others, log_ms=True, hint=hint)
+        lines = (*others, Series(OLDEST_REQUEST, "warn", _oldest_request_ages_ms(view)))
+        title, failed = "latency · ms, log", _failed_waits_ms(view)
+        return Plot(title, [p50], failed, lines, log_ms=True, hint=hint, gaps=view.request_gaps, of_requests=True)
+
+
+def _oldest_request_ages_ms(view: PlotView) -> ColumnValues:
+    grid, ages = view.grid, list[float | None]([None] * view.grid.cells)
+    for sent, until in view.history.timeline.waits.open_requests:
+        if until > grid.start and sent < min(grid.end, view.axis.now):
+            for cell in grid.cells_of(sent + MIN_OPEN_AGE_S, min(until, view.axis.now)):
+                age_s = min(grid.start + (cell + 1) * grid.cell_s, until) - sent
+                ages[cell] = max(age_s * 1000, ages[cell] or 0.0)
+    return ages
+
+
+def _failed_waits_ms(view: PlotView) -> list[Series]:
+    """Return a series per cause. They have no names, since the legend of the throughput has them."""
+    grid, waits = view.grid, dict[Cause, list[float | None]]()
+    for at, cause, waited_ms in view.history.timeline.waits.failures_between(grid.start, min(grid.end, view.axis.now)):
+        values, cell = (
+            waits.get(cause) or waits.setdefault(cause, [None] * grid.cells),
+            min(grid.cell_at(at), grid.cells - 1),
+        )
+        values[cell] = max(waited_ms, values[cell] or 0.0)
+    return [Series("", CAUSE_ROLES[cause], values, CAUSE_GLYPHS[cause]) for cause, values in waits.items()]
 
 
 class StreamPlot(TimePlot):
@@ -151,7 +195,14 @@ class StreamPlot(TimePlot):
         ]
         status = next(filter(None, map(self._definition.status, reversed(samples))), "")
         title = " · ".join(filter(None, (f"{self._definition.title} (max, ms)", status)))
-        return Plot(title, lines=lines, log_ms=True)
+        # each write should have an event, whereas leases are renewed only now and then
+        sampled = view.grid.peaks((one.start, one.end, 1.0) for one in samples if self._definition is WATCH_GRAPH)
+        known = [
+            gap or (column and (GapReason.STALL if watched and column.writes else GapReason.NO_LOAD))
+            for gap, column, watched in zip(view.request_gaps, view.requests, sampled, strict=True)
+        ]
+        gaps = reading_gaps(view.grid, [line.values for line in lines], axis.now, known)
+        return Plot(title, lines=lines, log_ms=True, gaps=gaps)
 
 
 def stream_plots() -> tuple[TimePlot, TimePlot]:

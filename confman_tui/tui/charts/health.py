@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import chain, pairwise
 
 from confman_tui.clients.metrics.activity import NodeActivity
 from confman_tui.cluster.health.model import ClusterHealth
+from confman_tui.presentation.graphs.gaps import GapReason
 from confman_tui.tui.charts.columns import ColumnValues, Grid
+from confman_tui.tui.charts.gaps import ColumnGaps, reading_gaps
 from confman_tui.tui.charts.graphs import MAX_NODE_LINES, Plot, PlotView, Series, TimePlot
 from confman_tui.tui.charts.palette import member_role
 from confman_tui.tui.history.samples import OLD_ASSESSMENT_INTERVAL_S
@@ -32,14 +34,13 @@ class HealthPlot(TimePlot):
             )
             for place, node in enumerate(history.nodes[:MAX_NODE_LINES])
         ]
-        return Plot("health check latency · ms, log", lines=lines, log_ms=True)
+        return Plot("ping: health check latency · ms, log", lines=lines, log_ms=True)
 
 
 class HeartbeatPlot(TimePlot):
     """Plots the slowest heartbeat and WAL fsync of each metrics scrape, in ms on a logarithmic axis."""
 
     placeholders = ("no heartbeat round or WAL fsync reported",)
-    weight = 0.5
 
     def plot(self, view: PlotView) -> Plot:
         grid = view.grid
@@ -52,7 +53,14 @@ class HeartbeatPlot(TimePlot):
         ]
         # the heartbeats last, so that no fsync line hides them
         lines.append(Series(f"heartbeat{p99}", "good", _peaks_ms(every, "heartbeats", grid)))
-        return Plot("slowest heartbeat and WAL fsync · ms, log", lines=lines, log_ms=True)
+        gaps = _gaps(view, lines, ((span.since, span.until) for span in every))
+        return Plot("slowest heartbeat and WAL fsync · ms, log", lines=lines, log_ms=True, gaps=gaps)
+
+
+def _gaps(view: PlotView, series: Sequence[Series], observed: Iterable[tuple[float, float]]) -> ColumnGaps:
+    """Return the gaps of a graph that has no value in an ``observed`` period if the nodes had nothing to do."""
+    known = [GapReason.NO_LOAD if seen else None for seen in view.grid.peaks((*period, 1.0) for period in observed)]
+    return reading_gaps(view.grid, [one.values for one in series], view.axis.now, known)
 
 
 def _peaks_ms(intervals: Iterable[NodeActivity], field: str, grid: Grid) -> ColumnValues:
@@ -75,6 +83,8 @@ class HealthMetric:
     empty_text: str = "no data in this period"
     min_axis_top: float = 1.0
     """The axis reaches at least this value, so that noise stays flat."""
+    is_idle: Callable[[ClusterHealth], bool] = lambda health: False
+    """Whether a missing value means that there was nothing to measure."""
 
 
 HEALTH_METRICS = (
@@ -90,6 +100,7 @@ HEALTH_METRICS = (
         lambda health: {member.name: member.latest_fsync_p99_ms for member in health.members},
         lambda health: any(member.fsyncs for member in health.members),
         "no fsync in this period",
+        is_idle=lambda health: any(member.fsyncs for member in health.members),
     ),
     HealthMetric(
         "database size · MB",
@@ -118,4 +129,8 @@ class HealthMetricPlot(TimePlot):
             for place, (name, found) in enumerate(periods.items())
         ]
         bars, lines = [one for one in series if not one.name], [one for one in series if one.name]
-        return Plot(self.metric.title, bars, lines=lines, min_top=self.metric.min_axis_top)
+        # a bar of no height would look like a gap
+        lines += [Series("", one.role, [value if value == 0 else None for value in one.values]) for one in bars]
+        idle = ((before.at, health.at) for before, health in pairwise(known) if self.metric.is_idle(health))
+        gaps = _gaps(view, series, idle)
+        return Plot(self.metric.title, bars, lines=lines, min_top=self.metric.min_axis_top, gaps=gaps)

@@ -2,23 +2,44 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Iterable
+from functools import lru_cache
 
 from confman_tui.cluster.node_logs import LogLine
 from confman_tui.cluster.node_usage import NodeUsage
-from confman_tui.core.log_lines import LogLevel
+from confman_tui.core.log_lines import LogLevel, message_of
 from confman_tui.settings.values import MB
 from confman_tui.tui.charts.graphs import MAX_NODE_LINES, Plot, PlotView, Series, TimePlot
 from confman_tui.tui.charts.palette import member_role
 from confman_tui.tui.node_names import name_of
 
 LOG_MARK, LOG_ERROR = "•", "!"
+_TOPICS = (
+    ("snapshot", LOG_MARK, "snapshot"),
+    ("compact", "▾", "compaction"),
+    ("defragment", "▼", "defragmentation"),
+    ("leader|candidate|election", "◆", "election"),
+)
+"""(pattern in the message, glyph, name) of what a marked line is usually about."""
+_OTHER_MARK, _WORDS_PER_NAME = "▸", 3
 _CELLS_PER_MARK = 3
 """A lane has at most one mark in this many cells, so that constant snapshots don't hide the node's role."""
 
 
+@lru_cache(maxsize=1024)
+def mark_look(line: LogLine) -> tuple[str, str]:
+    """Return the glyph of a marked line and its name in the legend: its topic, or else its first words."""
+    if line.level >= LogLevel.ERROR:
+        return LOG_ERROR, "log error"
+    message = message_of(line.text).lower()
+    known = ((glyph, name) for pattern, glyph, name in _TOPICS if re.search(pattern, message))
+    words = " ".join(re.findall(r"\b[a-z]{2,16}\b", message)[:_WORDS_PER_NAME])
+    return next(known, (_OTHER_MARK, words or "log mark"))
+
+
 def mark_glyph(line: LogLine) -> str:
-    return LOG_ERROR if line.level >= LogLevel.ERROR else LOG_MARK
+    return mark_look(line)[0]
 
 
 def lane_marks(lines: Iterable[LogLine], cell_s: float) -> list[tuple[float, str, str]]:
@@ -33,8 +54,6 @@ def lane_marks(lines: Iterable[LogLine], cell_s: float) -> list[tuple[float, str
 
 class UsagePlot(TimePlot):
     """A line per node: its memory or disk space, in MB."""
-
-    weight = 0.7
 
     def __init__(self, title: str, read: Callable[[NodeUsage], int | None]) -> None:
         self._title, self._read = title, read

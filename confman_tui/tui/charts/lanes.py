@@ -10,11 +10,12 @@ from dataclasses import dataclass, field
 from confman_tui.checks.reads.finding import format_age
 from confman_tui.cluster.polling_mode import PROBE_IDLE_S
 from confman_tui.cluster.states import ALARMING_STATES, NodeState
+from confman_tui.presentation.graphs.gaps import GapReason
 from confman_tui.results.formatting import short_seconds
 from confman_tui.settings.fault_kinds import ALL_FAULTS
-from confman_tui.tui.charts.axis import TimeAxis
 from confman_tui.tui.charts.cells import BAR_GLYPHS, BLANK, Cells
 from confman_tui.tui.charts.columns import Grid
+from confman_tui.tui.charts.graphs import PlotView
 from confman_tui.tui.charts.inside_nodes import lane_marks
 from confman_tui.tui.charts.palette import FAULT_GLYPH, FAULT_UNDONE_GLYPH, LANE_GLYPHS
 from confman_tui.tui.charts.ticks import LinearScale
@@ -23,6 +24,7 @@ from confman_tui.tui.history.reads import ReadStore
 
 NO_WRITES_SENT_GLYPH = "·"
 NO_WRITES_SENT_TEXT = "\u00a0no\u00a0writes\u00a0sent\u00a0"
+PROBE_GLYPH, PROBE_TEXT = "◦", "probe writes only"
 FRESH_GLYPH, STALE_GLYPH, REFUSED_GLYPH = "▁", "▓", "×"
 """The glyphs in the reads lane for up-to-date, stale and refused reads."""
 
@@ -47,18 +49,24 @@ class Lanes:
     """Whether the lane of acknowledged writes is drawn."""
     reads: bool = True
     """Whether the lane of checked reads is drawn, if there are any."""
+    expects_reads: bool = False
+    """Whether that lane is drawn even before the first read."""
     terms: bool = True
+    shows_probe_writes: bool = field(default=False, init=False)
+    """Whether the latest drawing has cells in which only the probe wrote."""
 
     def reset_scale(self) -> None:
         self.scale.reset()
 
-    def count(self, history: History) -> int:
-        return len(history.nodes) + self.writes + (self.reads and history.reads.has_reads) + self.terms
+    def _has_reads_lane(self, history: History) -> bool:
+        return self.reads and (self.expects_reads or history.reads.has_reads)
 
-    def rows(
-        self, axis: TimeAxis, grid: Grid, history: History, names: Mapping[str, str]
-    ) -> list[tuple[str, str, Cells]]:
-        """Return (label, the label's colour role, cells) of each lane. ``names`` maps endpoints to display names."""
+    def count(self, history: History) -> int:
+        return len(history.nodes) + self.writes + self._has_reads_lane(history) + self.terms
+
+    def rows(self, view: PlotView) -> list[tuple[str, str, Cells]]:
+        """Return (label, the label's colour role, cells) of each lane."""
+        axis, grid, history, names = view.axis, view.grid, view.history, view.names
         leader = history.timeline.roles.leader.at(min(axis.now, grid.end))
         lanes = [
             (
@@ -69,8 +77,8 @@ class Lanes:
             for node in history.nodes
         ]
         if self.writes:
-            lanes.append(("writes", "dim", self._writes_lane(grid, axis, history)))
-        if self.reads and history.reads.has_reads:
+            lanes.append(("writes", "dim", self._writes_lane(view)))
+        if self._has_reads_lane(history):
             lanes.append(("reads", "dim", reads_lane(grid, history.reads)))
         if self.terms:
             lanes.append(("term", "dim", _term_lane(grid, history, names)))
@@ -79,7 +87,8 @@ class Lanes:
             for label, role, lane in lanes
         ]
 
-    def _writes_lane(self, grid: Grid, axis: TimeAxis, history: History) -> tuple[list[str], list[str]]:
+    def _writes_lane(self, view: PlotView) -> tuple[list[str], list[str]]:
+        axis, grid, history = view.axis, view.grid, view.history
         counts = history.acks_per_cell(grid.start, grid.cell_s, grid.cells)
         current = grid.cell_at(axis.now)
         if 0 <= current < grid.cells:
@@ -95,6 +104,8 @@ class Lanes:
         for outage in outages:
             for cell in grid.cells_of(outage.start, outage.end):
                 cells[cell] = " "
+        _mark_probe_writes(cells, roles, view)
+        self.shows_probe_writes = PROBE_GLYPH in cells
         for outage in outages:
             length = short_seconds(outage.seconds)
             texts = (f" write downtime {length} ", f" downtime {length} ", length, f"{outage.seconds:.1f}s")
@@ -184,6 +195,34 @@ def _mark_cells_without_writes(cells: list[str], roles: list[str], grid: Grid, s
         at = (start + after - len(NO_WRITES_SENT_TEXT)) // 2
         if after - start >= len(NO_WRITES_SENT_TEXT) + 2:
             cells[at : at + len(NO_WRITES_SENT_TEXT)] = NO_WRITES_SENT_TEXT
+
+
+def _mark_probe_writes(cells: list[str], roles: list[str], view: PlotView) -> None:
+    """Replace the bars of acknowledged writes where none was a user's. Until the load has reported a second, its users
+    are taken to go on as before, unless a downtime came between."""
+    grid, reported = view.grid, view.history.load_reported_until
+    awaited = grid.cells if reported is None else grid.cell_at(reported)
+    # a user's write, too, is drawn until the next one is due
+    reach, last_by_user, probed = math.ceil(PROBE_IDLE_S / 2 / grid.cell_s), -grid.cells, []
+    has_reported = any(view.requests)
+    for cell, column in enumerate(view.requests):
+        goes_on = cell >= awaited and cells[cell] != " " and (cell - last_by_user <= reach or not has_reported)
+        if goes_on or (column is not None and column.writes):
+            last_by_user = cell
+        elif cells[cell] == " ":
+            last_by_user = -grid.cells
+        elif cells[cell] in BAR_GLYPHS and not _is_between_users_writes(view, cell, last_by_user, reach):
+            cells[cell], roles[cell] = PROBE_GLYPH, "text"
+            probed.append(cell)
+    for first, after in adjacent_ranges(probed):
+        _label_cells(cells, roles, first + 1, after - 1, (f" {PROBE_TEXT} ", " probe "), "text")
+
+
+def _is_between_users_writes(view: PlotView, cell: int, last_by_user: int, reach: int) -> bool:
+    """Return whether an acknowledgement is next to a user's write, or only think time separates it from one."""
+    following = view.requests[cell + 1 : cell + 2]
+    is_thinking = view.requests[cell] is not None and view.request_gaps[cell] is GapReason.NO_LOAD
+    return cell - last_by_user <= (3 * reach if is_thinking else 1) or any(one and one.writes for one in following)
 
 
 def _label_cells(cells: list[str], roles: list[str], first: int, after: int, texts: Sequence[str], role: str) -> None:

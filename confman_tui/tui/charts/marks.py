@@ -8,8 +8,11 @@ from dataclasses import dataclass
 from confman_tui.tui.charts.cells import BAR_GLYPHS, BLANK, RULE, Cell, Cells, drawn_over, write_text
 from confman_tui.tui.charts.palette import LANE_GLYPHS
 
-DOWNTIME_GLYPH, FAULT_LINE, LEADER_LINE, CURSOR_LINE = "░", "┆", "│", "┃"
-_CROSSABLE_GLYPHS = frozenset((*BAR_GLYPHS[1:], *LANE_GLYPHS.values(), DOWNTIME_GLYPH, FAULT_LINE, LEADER_LINE))
+DOWNTIME_GLYPH, STALL_GLYPH = "░", "▒"
+FAULT_LINE, LEADER_LINE, CURSOR_LINE = "┆", "│", "┃"
+_CROSSABLE_GLYPHS = frozenset(
+    (*BAR_GLYPHS[1:], *LANE_GLYPHS.values(), DOWNTIME_GLYPH, STALL_GLYPH, "/", FAULT_LINE, LEADER_LINE)
+)
 """A vertical line passes behind all other glyphs, such as labels, failures and the latency lines."""
 
 

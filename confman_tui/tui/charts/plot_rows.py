@@ -24,8 +24,11 @@ class PlotScale:
 
     def fit(self, plot: Plot, rows: int, now: float) -> RowScale:
         if plot.log_ms:
-            values = [value for one in plot.series for value in one.values if value] or [1.0]
-            return RowScale.logarithmic(*self._log.fit(min(values), max(values), now), rows)
+            values = [value for one in (*plot.bars, *plot.lines) for value in one.values if value]
+            # a refusal within microseconds does not stretch the axis
+            failed = [value for one in plot.failures for value in one.values if value]
+            low = min(values or failed or [1.0])
+            return RowScale.logarithmic(*self._log.fit(low, max([low, *values, *failed]), now), rows)
         stacked = zip(*(one.values for one in (*plot.bars, *plot.failures)), strict=True)
         heights = [sum(filter(None, column)) for column in stacked]
         heights += [value for one in plot.lines for value in one.values if value]
@@ -46,6 +49,8 @@ def title_row(plot: Plot, width: int, cursor: int | None) -> Cells:
 def _legend_entry(plot: Plot, series: Series, cursor: int | None) -> Cells:
     glyph = series.glyph or ("■" if any(series is bar for bar in plot.bars) else LINE_GLYPH)
     value = None if cursor is None else series.values[cursor]
+    if cursor is None and plot.legend_column is not None:
+        value = series.values[plot.legend_column]
     reading = "" if value is None else f" {value:,.0f}" if value >= 100 else f" {value:.3g}"
     name = f" {one_cell_each(series.name)}"
     entry = [(glyph, series.role), *text_cells(name, "label"), *text_cells(reading, "strong bold")]
@@ -87,9 +92,12 @@ def layers_of(plot: Plot, scale: RowScale, columns: int) -> Iterator[Layer]:
     for series in plot.lines:
         levels = ((column, value) for column, value in enumerate(series.values) if value is not None)
         yield Layer("steps", series.role, [(column, scale.height_inside(value)) for column, value in levels])
-    filled = [max(math.ceil(scale.height(total) - 1 / 16), 1) if total else 0 for total in totals] * bool(plot.failures)
+    filled = [max(math.ceil(scale.height(total) - 1 / 16), 1) if total else 0 for total in totals if plot.failures]
     for series in plot.failures:
-        yield Layer("points", series.role, list(_stacked_cells(series, filled, scale)), series.glyph)
+        waits = ((at + 0.5, scale.height_inside(ms)) for at, ms in enumerate(series.values) if ms is not None)
+        yield Layer(
+            "points", series.role, [*(waits if scale.log else _stacked_cells(series, filled, scale))], series.glyph
+        )
 
 
 def _stacked_cells(series: Series, filled: list[int], scale: RowScale) -> Iterator[Point]:

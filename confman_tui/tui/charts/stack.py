@@ -1,5 +1,5 @@
-"""Stacks the cluster's lanes and the graphs on one time axis, and draws downtime, faults, leader changes and the cursor
-through all of them. All rows share one `Grid`, so a moment is in the same column everywhere."""
+"""Stacks the cluster's lanes and the graphs on one time axis, and draws downtime, stalls, faults, leader changes and the
+cursor through them. All rows share one `Grid`, so a moment is in the same column everywhere."""
 
 from __future__ import annotations
 
@@ -9,13 +9,23 @@ from itertools import accumulate, pairwise
 
 from msgspec import structs
 
+from confman_tui.presentation.graphs.gaps import GapReason
 from confman_tui.settings.fault_kinds import ALL_FAULTS
 from confman_tui.tui.charts.axis import TimeAxis
 from confman_tui.tui.charts.cells import BLANK, Cells, text_cells, write_text
 from confman_tui.tui.charts.columns import Grid, RequestColumns
+from confman_tui.tui.charts.gaps import (
+    GAP_CELLS,
+    ColumnGaps,
+    downtimes,
+    draw_stall,
+    mark_gaps,
+    reading_gaps,
+    request_gaps,
+)
 from confman_tui.tui.charts.graphs import PlotView, TimePlot
 from confman_tui.tui.charts.lanes import Lanes, fit_label, label_width
-from confman_tui.tui.charts.marks import CURSOR_LINE, DOWNTIME_GLYPH, FAULT_LINE, LEADER_LINE, draw_vertical_line, shade
+from confman_tui.tui.charts.marks import CURSOR_LINE, FAULT_LINE, LEADER_LINE, draw_vertical_line, shade
 from confman_tui.tui.charts.picture import Picture
 from confman_tui.tui.charts.plot_rows import PlotScale, axis_row, layers_of, placeholder_rows, tick_rows, title_row
 from confman_tui.tui.charts.spec import GraphSpec, Layer
@@ -26,7 +36,8 @@ MIN_GRAPH_ROWS = 3
 """The rows of the flattest graph, including its title."""
 _MAX_ROWS_WITHOUT_BARS = 5
 """So flat a latency graph has only lines, since a bar and a line can't share a cell."""
-_DOWNTIME_FILL = DOWNTIME_GLYPH, "shade on downtime"
+_GRAPH_WEIGHTS = (1.3, 1.0, 0.6)
+"""The shares of a load's graphs in the rows: by place, so that no graph moves when another one is replaced."""
 
 
 class TimeStack:
@@ -35,6 +46,9 @@ class TimeStack:
     def __init__(self, lanes: Lanes) -> None:
         self.lanes = lanes
         self.plots: Sequence[TimePlot] = ()
+        self.view: PlotView | None = None
+        """What the latest picture shows."""
+        self.gap_reasons: set[GapReason | None] = set()
         self._requests = RequestColumns()
         self._scales: dict[tuple[TimePlot, bool], PlotScale] = {}
         self._last_view_key: object = None
@@ -54,73 +68,84 @@ class TimeStack:
         width, height = size
         margin = label_width(names, width)
         grid = Grid.of(axis, max(width - margin, 1))
-        lanes = self.lanes.rows(axis, grid, history, names)[:height]
+        requests = self._requests.of(grid, history, axis.now)
+        view = self.view = PlotView(
+            axis, grid, history, names, requests, request_gaps(grid, requests, history, axis.now)
+        )
+        lanes = self.lanes.rows(view)[:height]
         rows = [text_cells(fit_label(label, margin), role) + cells for label, role, cells in lanes]
         room, spec = height - len(rows) - 1, GraphSpec(margin + grid.cells, height, [])
-        view = PlotView(axis, grid, history, names, self._requests.of(grid, history, axis.now))
-        plots = self.plots[: max(room, 0) // MIN_GRAPH_ROWS]
-        for plot, plot_height in zip(plots, _share_rows(plots, room), strict=True):
-            graph_rows, layers = self._graph(plot, view, margin, plot_height, cursor)
+        plots, gaps_by_row = self.plots[: max(room, 0) // MIN_GRAPH_ROWS], dict[int, ColumnGaps]()
+        weights = [*_GRAPH_WEIGHTS * self.lanes.writes, *[1.0] * len(plots)][: len(plots)]
+        for plot, plot_height in zip(plots, _share_rows(weights, room), strict=True):
+            graph_rows, layers, gaps = self._graph(plot, view, margin, plot_height, cursor)
             rows += graph_rows
+            gaps_by_row[len(rows) - 1] = gaps
             spec.layers += [structs.replace(one, left=margin, bottom=height - len(rows)) for one in layers]
-        if plots:
-            _name_scenarios(rows[len(lanes) + 1], margin, view)
-        marked = len(rows)
-        downtimes, lines = list(_downtime_cells(axis, grid, history)), list(_vertical_lines(grid, history, cursor))
-
-        def add_marks(drawn: list[Cells]) -> None:
-            for cells in downtimes:
-                shade(drawn[:marked], range(margin + cells.start, margin + cells.stop), _DOWNTIME_FILL)
-            for column, glyph, role in lines:
-                if 0 <= column < grid.cells:
-                    draw_vertical_line(drawn[:marked], margin + column, glyph, role)
-
-        return Picture([*rows, _time_axis_row(axis, grid, margin)] if room >= 0 else rows, spec, add_marks)
+        self.gap_reasons = {reason for gaps in gaps_by_row.values() for reason in gaps}
+        marks = _Marks(view, margin, range(len(lanes), len(rows)), gaps_by_row, cursor)
+        return Picture([*rows, _time_axis_row(axis, grid, margin)] if room >= 0 else rows, spec, marks.draw)
 
     def _graph(
         self, graph: TimePlot, view: PlotView, margin: int, height: int, cursor: int | None
-    ) -> tuple[list[Cells], list[Layer]]:
-        """Return a graph's rows with its title and ticks, and its series."""
+    ) -> tuple[list[Cells], list[Layer], ColumnGaps]:
+        """Return a graph's rows with its title and ticks, its series, and the reasons for its empty columns."""
         plot, width = graph.plot(view), margin + view.grid.cells
         if plot.log_ms and height <= _MAX_ROWS_WITHOUT_BARS:
             plot = replace(plot, bars=(), lines=(*plot.bars, *plot.lines))
         title = title_row(plot, width, cursor)
-        if not plot.series:
-            return [title, *placeholder_rows(graph.placeholders_for(view), width, height - 1)], []
+        if not (plot.series or (plot.of_requests and any(view.requests))):
+            return [title, *placeholder_rows(graph.placeholders_for(view), width, height - 1)], [], ()
         scale = self._scales.setdefault((graph, plot.log_ms), PlotScale()).fit(plot, height - 1, view.axis.now)
-        return [title, *tick_rows(scale, margin, width)], list(layers_of(plot, scale, view.grid.cells))
+        gaps = plot.gaps or reading_gaps(view.grid, [one.values for one in plot.series], view.axis.now)
+        return [title, *tick_rows(scale, margin, width)], list(layers_of(plot, scale, view.grid.cells)), gaps
 
 
-def _share_rows(plots: Sequence[TimePlot], rows: int) -> list[int]:
-    """Divide the rows between the plots by their weights; each gets at least `MIN_GRAPH_ROWS`."""
-    spare, sums = rows - MIN_GRAPH_ROWS * len(plots), [0.0, *accumulate(plot.weight for plot in plots)]
+class _Marks:
+    """What lies over one picture's lanes and series. It is read from the history at once, which goes on meanwhile."""
+
+    def __init__(
+        self, view: PlotView, margin: int, graph_rows: range, gaps_by_row: Mapping[int, ColumnGaps], cursor: int | None
+    ) -> None:
+        grid, history = view.grid, view.history
+
+        def columns(start: float, end: float) -> range:
+            cells = grid.cells_of(start, end)
+            return range(margin + cells.start, margin + cells.stop)
+
+        self._margin, self._graph_rows, self._gaps_by_row = margin, graph_rows, gaps_by_row
+        self._downtimes = [columns(*period) for period in downtimes(grid, history, view.axis.now)]
+        stalls = history.timeline.waits.stalls_between(grid.start, min(grid.end, view.axis.now))
+        self._stalls = [(stall, columns(stall.start, min(stall.end, view.axis.now))) for stall in stalls]
+        lines = _vertical_lines(grid, history, cursor)
+        self._lines = [(margin + column, glyph, role) for column, glyph, role in lines if 0 <= column < grid.cells]
+        spans = history.scenarios(grid.start, grid.end)
+        # the title names a single run
+        spans = spans if view.axis.origin is None or len(spans) > 1 else ()
+        self._scenarios = [(span.name, columns(span.start, span.end or grid.end)) for span in spans]
+
+    def draw(self, picture: list[Cells]) -> None:
+        rows = picture[: self._graph_rows.stop]
+        graphs = rows[self._graph_rows.start :]
+        for name, columns in self._scenarios if graphs else ():
+            text = fit_label(name, len(name) + 1)
+            if graphs[1][columns.start : columns.stop][: len(text)] == [BLANK] * len(text):
+                write_text(graphs[1], columns.start, text, "dim")
+        for columns in self._downtimes:
+            shade(rows, columns, GAP_CELLS[GapReason.DOWNTIME])
+        for stall, columns in self._stalls:
+            draw_stall(graphs, stall, columns)
+        for row, gaps in self._gaps_by_row.items():
+            mark_gaps(rows[row], gaps, self._margin)
+        for line in self._lines:
+            draw_vertical_line(rows, *line)
+
+
+def _share_rows(weights: Sequence[float], rows: int) -> list[int]:
+    """Divide the rows between graphs by their weights; each gets at least `MIN_GRAPH_ROWS`."""
+    spare, sums = rows - MIN_GRAPH_ROWS * len(weights), [0.0, *accumulate(weights)]
     ends = [round(spare * weight / (sums[-1] or 1)) for weight in sums]
     return [MIN_GRAPH_ROWS + end - start for start, end in pairwise(ends)]
-
-
-def _name_scenarios(row: Cells, margin: int, view: PlotView) -> None:
-    """Write each scenario's name above its start, unless the axis shows only one run, which the title names."""
-    spans = view.history.scenarios(view.grid.start, view.grid.end)
-    if view.axis.origin is not None and len(spans) < 2:
-        return
-    for span in spans:
-        cells = view.grid.cells_of(span.start, span.end or view.grid.end)
-        name, start = fit_label(span.name, len(span.name) + 1), margin + cells.start
-        if len(name) <= len(cells) and row[start : start + len(name)] == [BLANK] * len(name):
-            write_text(row, start, name, "dim")
-
-
-def _downtime_cells(axis: TimeAxis, grid: Grid, history: History) -> Iterator[range]:
-    """Yield the cells of each write downtime, and of each period without a leader in which none was measured."""
-    outages = history.timeline.outages(grid.start, grid.end, axis.now)
-    yield from (grid.cells_of(outage.start, outage.end) for outage in outages)
-    roles = history.timeline.roles
-    for start, end, leader in roles.leader.between(grid.start, min(grid.end, roles.known_until or grid.start)):
-        if leader is not None or any(outage.start < end and start < outage.end for outage in outages):
-            continue
-        # before the first leader, there was no service to interrupt
-        if any(earlier for _, _, earlier in roles.leader.between(0.0, start)):
-            yield grid.cells_of(start, end)
 
 
 def _vertical_lines(grid: Grid, history: History, cursor: int | None) -> Iterator[tuple[int, str, str]]:

@@ -22,6 +22,7 @@ from confman_tui.tui.history.samples import HealthStore, SampleStore
 POLL_HISTORY_S = 600
 WARMUP = "warm-up"
 """The name under which a warm-up period is recorded in place of its scenario's name."""
+_LOAD_PHASES = (events.Phase.RUNNING, events.Phase.DRILL, events.Phase.STOPPING)
 
 
 @dataclass(frozen=True, slots=True)
@@ -61,6 +62,8 @@ class History:
         self.nodes: tuple[str, ...] = ()
         self.earliest_time: float | None = None
         self.timeline = RunTimeline()
+        self.load_reported_until: float | None = None
+        """While a load runs, the end of its latest sample or else its start; None at other times."""
         self._samples = SampleStore()
         self._acks = AckStore()
         self.reads = ReadStore()
@@ -78,6 +81,8 @@ class History:
             case events.PhaseChanged(phase=events.Phase.STARTING):
                 # new nodes are starting, perhaps on the same ports: what was seen so far is not their past
                 vars(self).update(vars(History()), nodes=self.nodes)
+            case events.PhaseChanged(phase) if phase not in _LOAD_PHASES:
+                self.load_reported_until = None
             case events.ConfigurationChanged() if event.nodes:
                 self.nodes = event.nodes
             case events.ClusterChanged(view):
@@ -89,6 +94,8 @@ class History:
             case events.SampleRecorded(scenario, sample):
                 self._update_earliest_time(sample.start)
                 self._samples.add(SecondsBucket.from_sample(sample, WARMUP if sample.warmup else scenario))
+                self.timeline.waits.add(sample)
+                self.load_reported_until = self.load_reported_until and sample.end
             case events.WritesAcknowledged(counts):
                 for start, count in counts:
                     self._acks.add(start, count)
@@ -103,8 +110,11 @@ class History:
                 self.has_watchers_and_leases = (second.silence_s is not None, second.alive is not None)
             case events.ScenarioStarted():
                 self.has_watchers_and_leases = (False, False)
+                self.load_reported_until = event.at
+                self.timeline.waits.begin_run()
                 self._record_scenario_start(event)
             case events.ScenarioEnded():
+                self.load_reported_until = None
                 self._record_scenario_end(event)
 
     def copy(self) -> History:

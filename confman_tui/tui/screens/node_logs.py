@@ -90,7 +90,7 @@ class NodeLogsDialog(Dialog[None]):
         super().__init__()
         self._state, self._moment, self._move = state, moment, move
         self._pane = _LogLines()
-        self._filter = 0
+        self._filter = 1
         self._listed: tuple[int, int] | None = None
         self._followed_moment: float | None = None
         self._chosen_line: LogLine | None = None

@@ -10,14 +10,16 @@ from textual.binding import Binding, BindingType
 from textual.message import Message
 
 from confman_tui.cluster.states import STATE_TEXT, NodeState
+from confman_tui.presentation.graphs.gaps import GapReason
 from confman_tui.results.timeline.run_timeline import outage_cause
 from confman_tui.settings.fault_kinds import ALL_FAULTS
 from confman_tui.tui.charts.axis import TimeAxis, TimeWindow, format_clock
 from confman_tui.tui.charts.columns import Grid
+from confman_tui.tui.charts.gaps import GAP_CELLS
 from confman_tui.tui.charts.graphs import TimePlot
-from confman_tui.tui.charts.inside_nodes import LOG_ERROR, LOG_MARK, mark_glyph
-from confman_tui.tui.charts.lanes import STALE_GLYPH, Lanes, label_width
-from confman_tui.tui.charts.marks import DOWNTIME_GLYPH, LEADER_LINE
+from confman_tui.tui.charts.inside_nodes import mark_look
+from confman_tui.tui.charts.lanes import PROBE_GLYPH, PROBE_TEXT, STALE_GLYPH, Lanes, label_width
+from confman_tui.tui.charts.marks import DOWNTIME_GLYPH, LEADER_LINE, STALL_GLYPH
 from confman_tui.tui.charts.palette import FAULT_GLYPH, FAULT_UNDONE_GLYPH, LANE_GLYPHS, STATE_GLYPHS
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.charts.stack import TimeStack
@@ -178,12 +180,15 @@ class ClusterTimeline(ChartWidget, can_focus=True):
             return
         axis, history = self._axis_and_history
         cursor = self._cursor_column(grid)
+        picture = self._stack.picture(axis, history, self._names, self.size, cursor)
+        assert self._stack.view is not None
         if cursor is None:
             # blanks, since a dot is one of the glyphs
-            parts, gap = [*self._subtitle_for_visible_period(axis, history), *_glyph_legend(axis, history)], "  "
+            parts, gap = [*self._subtitle_for_visible_period(axis, history), *_glyph_legend(self._stack)], "  "
         else:
-            parts, gap = self._subtitle_at_cursor(history.moment_at(grid.cell_midpoint_time(cursor), axis.now)), " · "
-        picture = self._stack.picture(axis, history, self._names, self.size, cursor)
+            moment = history.moment_at(grid.cell_midpoint_time(cursor), axis.now)
+            reason = self._stack.view.request_gaps[cursor] if self.lanes.writes else None
+            parts, gap = self._subtitle_at_cursor(moment, reason), " · "
         self.show_picture(picture, [(f"cluster · {self._window.title}", "")], self.parts_that_fit(parts, gap))
 
     def _subtitle_for_visible_period(self, axis: TimeAxis, history: History) -> list[TitlePart]:
@@ -194,9 +199,11 @@ class ClusterTimeline(ChartWidget, can_focus=True):
         longest = max((one.seconds for one in history.timeline.outages(axis.start, axis.end, axis.now)), default=None)
         if longest is not None:
             parts.append((f"{DOWNTIME_GLYPH} max write downtime {short_seconds(longest)}", "alarm"))
+        if stalls := history.timeline.waits.stalls_between(axis.start, min(axis.end, axis.now)):
+            parts.append((f"{STALL_GLYPH} stall {short_seconds(max(one.seconds for one in stalls))}", "warn"))
         return parts
 
-    def _subtitle_at_cursor(self, moment: Moment) -> list[TitlePart]:
+    def _subtitle_at_cursor(self, moment: Moment, gap: GapReason | None) -> list[TitlePart]:
         parts: list[TitlePart] = [(format_clock(moment.at, tenths=True), "text bold")]
         parts += [
             (f"{FAULT_GLYPH} {fault.kind.value} {name_of(fault.node, self._names)}", "warn") for fault in moment.faults
@@ -211,13 +218,18 @@ class ClusterTimeline(ChartWidget, can_focus=True):
                 parts.append((clean(cause, 60), "warn"))
         elif moment.acks_per_s >= 0.5:
             parts.append((f"{moment.acks_per_s:.0f} writes/s", "good"))
+        if gap is not None and gap is not GapReason.DOWNTIME:
+            parts.append((gap.value, "warn" if gap is GapReason.STALL else "dim"))
         for node, state in moment.states.items():
             if node != moment.leader:
                 parts.append((f"{STATE_GLYPHS[state]} {name_of(node, self._names)} {STATE_TEXT[state]}", ""))
         return parts if len(parts) > 1 else [*parts, ("no data", "dim")]
 
 
-def _glyph_legend(axis: TimeAxis, history: History) -> list[TitlePart]:
+def _glyph_legend(stack: TimeStack) -> list[TitlePart]:
+    """Name the glyphs in the picture, first those that don't explain themselves."""
+    assert stack.view is not None
+    axis, history = stack.view.axis, stack.view.history
     account = history.timeline
     periods = [period for node in history.nodes for period in account.roles.states(node, axis.start, axis.end)]
     seen = {state for start, end, (state, _) in periods if end - start >= axis.span * _LEGEND_MIN_SHARE}
@@ -231,8 +243,12 @@ def _glyph_legend(axis: TimeAxis, history: History) -> list[TitlePart]:
     )
     if account.roles.leader_changes(axis.start, axis.end):
         labels.append(f"{LEADER_LINE} new leader")
-    logged = set(map(mark_glyph, history.inside_nodes.marks(axis.start, axis.end)))
-    labels += [f"{glyph} log {word}" for glyph, word in ((LOG_ERROR, "error"), (LOG_MARK, "mark")) if glyph in logged]
     if history.reads.has_reads:
         labels.insert(len(usual), f"reads: {STALE_GLYPH} stale, × failed")
+    logged = dict(sorted(map(mark_look, history.inside_nodes.marks(axis.start, axis.end))))
+    labels[:0] = (f"{glyph} {name}" for glyph, name in logged.items())
+    labels += [f"{PROBE_GLYPH} {PROBE_TEXT}"] * stack.lanes.shows_probe_writes
+    stalled = history.timeline.waits.stalls_between(axis.start, axis.end)
+    named = {GapReason.DOWNTIME, *[GapReason.STALL] * bool(stalled)}
+    labels += [f"{GAP_CELLS[reason][0]} {reason}" for reason in GapReason if reason in stack.gap_reasons - named]
     return [(word, "dim") for word in labels]

@@ -1,0 +1,131 @@
+"""When and for how long the load's users waited, from a run's per-second samples. Times are epoch seconds."""
+
+from __future__ import annotations
+
+from bisect import bisect_left, insort
+from collections import deque
+from copy import copy
+from dataclasses import dataclass
+from heapq import nlargest
+from typing import NamedTuple
+
+from confman_tui.core.plural import plural_s
+from confman_tui.load.metrics.stalls import STALL_THRESHOLD_S
+from confman_tui.load.run_model import SLICES_PER_S, Cause, SecondSample
+from confman_tui.results.timeline.cluster_events import SlicedSecond
+from confman_tui.results.timeline.roles import MAX_RECORDS
+
+Period = tuple[float, float]
+_MAX_SAMPLE_GAP_S = 0.5
+_SAME_REQUEST_S = 0.05
+"""Two samples whose oldest requests were sent this close together show the same request."""
+_FROZEN_S = 1.0
+"""With this much event-loop lag, the load generator itself stood still."""
+
+
+@dataclass(frozen=True, slots=True)
+class Stall:
+    """A period in which a user had gone without a successful request for `STALL_THRESHOLD_S` or more."""
+
+    start: float
+    end: float
+    users: int
+    seconds: float
+    """The longest wait of one user, as in the run's client stall."""
+
+    @property
+    def text(self) -> str:
+        return f"{self.users:,} user{plural_s(self.users)} stalled, {self.seconds:.1f} s"
+
+
+class FailedWait(NamedTuple):
+    """The slowest request that failed for one cause within 100 ms."""
+
+    at: float
+    cause: Cause
+    waited_ms: int
+
+
+class WaitLog:
+    """Collects stalls, long open requests, failed requests and unobserved periods, in bounded memory."""
+
+    def __init__(self) -> None:
+        self.stalls: deque[Stall] = deque(maxlen=MAX_RECORDS)
+        self.open_requests: deque[Period] = deque(maxlen=MAX_RECORDS)
+        """From when until when each request was open that became the oldest, at an age of a second or more."""
+        self.unobserved: deque[Period] = deque(maxlen=MAX_RECORDS)
+        """The periods of a run for which the load reported nothing, or stood still itself."""
+        self._failures: list[FailedWait] = []
+        self._previous: SecondSample | SlicedSecond | None = None
+
+    def copy(self) -> WaitLog:
+        clone = copy(self)
+        for name in ("stalls", "open_requests", "unobserved", "_failures"):
+            setattr(clone, name, getattr(self, name).copy())
+        return clone
+
+    def begin_run(self) -> None:
+        self._previous = None
+
+    @property
+    def latest_open_request(self) -> Period | None:
+        """When the oldest request of the latest sample was sent, and the end of that sample."""
+        last = self._previous
+        return None if last is None else (last.end - last.oldest_in_flight_s, last.end)
+
+    def add(self, sample: SecondSample | SlicedSecond) -> None:
+        previous, self._previous = self._previous, sample
+        if previous is not None and sample.start - previous.end > _MAX_SAMPLE_GAP_S:
+            self.unobserved.append((previous.end, sample.start))
+            previous = None
+        self._add_failures(sample)
+        no_worker_reported = not (sample.users or sample.worker_cpu) and sample.end - sample.start > _MAX_SAMPLE_GAP_S
+        if sample.hub_lag_s >= _FROZEN_S or (no_worker_reported and not _longest_wait_s(sample)):
+            self.unobserved.append((sample.start, sample.end))
+            return
+        if _longest_wait_s(sample) >= STALL_THRESHOLD_S:
+            self._add_stall(sample, _longest_wait_s(previous) if previous else 0.0)
+        self._add_open_request(sample)
+
+    def _add_stall(self, sample: SecondSample | SlicedSecond, waited_before_s: float) -> None:
+        seconds, end = _longest_wait_s(sample), sample.end
+        if not sample.still_stalled and sample.oldest_in_flight_s < STALL_THRESHOLD_S:
+            end = min(sample.start + max(seconds - waited_before_s, 0.0), end)
+        stall = Stall(end - seconds, end, max(sample.stalled_count, sample.still_stalled, 1), seconds)
+        if self.stalls and stall.start < self.stalls[-1].end:
+            last = self.stalls.pop()
+            stall = Stall(last.start, end, max(last.users, stall.users), max(last.seconds, seconds))
+        self.stalls.append(stall)
+
+    def _add_open_request(self, sample: SecondSample | SlicedSecond) -> None:
+        sent = sample.end - sample.oldest_in_flight_s
+        if self.open_requests and sample.start - self.open_requests[-1][1] < _SAME_REQUEST_S:
+            first, until = self.open_requests.pop()
+            if sent - first < _SAME_REQUEST_S:
+                self.open_requests.append((first, sample.end))
+                return
+            # it ended within this sample, as the slowest request
+            failed_ms = (waited for part in sample.slices for waited in part.failed_after_ms.values())
+            took_s = min(max((sample.max_us or 0) / 1e6, max(failed_ms, default=0) / 1000), _longest_wait_s(sample))
+            self.open_requests.append((first, min(max(first + took_s, until), sample.end)))
+        if sample.oldest_in_flight_s >= STALL_THRESHOLD_S:
+            self.open_requests.append((sent, sample.end))
+
+    def _add_failures(self, sample: SecondSample | SlicedSecond) -> None:
+        for part in sample.slices:
+            for cause, waited_ms in part.failed_after_ms.items():
+                insort(self._failures, FailedWait((part.number + 0.5) / SLICES_PER_S, cause, waited_ms))
+        if len(self._failures) > 2 * MAX_RECORDS:
+            self._failures = sorted(nlargest(MAX_RECORDS, self._failures, key=lambda one: (one.waited_ms, one.at)))
+
+    def stalls_between(self, start: float, end: float) -> list[Stall]:
+        return [stall for stall in self.stalls if stall.end > start and stall.start < end]
+
+    def failures_between(self, start: float, end: float) -> list[FailedWait]:
+        first, after = (bisect_left(self._failures, at, key=lambda one: one.at) for at in (start, end))
+        return self._failures[first:after]
+
+
+def _longest_wait_s(sample: SecondSample | SlicedSecond) -> float:
+    """Return the sample's client stall or, in runs saved without one, the age of its oldest request."""
+    return sample.oldest_in_flight_s if sample.client_stall_s is None else sample.client_stall_s
