@@ -8,10 +8,14 @@ from dataclasses import dataclass, replace
 from functools import partial
 from itertools import cycle, groupby, starmap
 from math import ceil
+from operator import itemgetter
 
 from confman_tui.cluster.states import STATE_TEXT, ClusterView, NodeState, NodeView
 from confman_tui.history.stream_records import StreamSample
-from confman_tui.presentation.graphs.model import Mark
+from confman_tui.presentation.graphs.model import Line, Mark
+from confman_tui.presentation.graphs.gaps import GapReason, Slot, gap_reasons
+from confman_tui.presentation.graphs.over_time import wait_lines
+from confman_tui.results.timeline.waits import Stall, WaitLog
 from confman_tui.presentation.graphs.steps import chart_steps, step_length_s
 from confman_tui.results.formatting import node_display_name, one_line
 from confman_tui.results.model import Outage
@@ -24,6 +28,8 @@ from confman_tui.storage.files.timeline_rows import Timeline, TimelineRow, merge
 _INCIDENT_LOOKBACK_S = 1.0
 """Incidents up to this long before the first sample are shown, since an outage may begin before the load."""
 _ROW_TIME_PRECISION_S = 0.002
+_MAX_ROW_S = 2.0
+"""A row lasts until the next, so a longer one means that the program stood still, or that rows are missing."""
 MAX_ROWS_DRAWN = 900
 """The maximum number of samples drawn, about one per pixel. In longer runs, several seconds are merged."""
 
@@ -68,6 +74,10 @@ class TimeChartData:
     streams: tuple[StreamSample, ...] = ()
     """The per-second samples of watch events and lease renewals."""
     name_of: NodeNamer = node_display_name
+    gap_marks: tuple[Mark, ...] = ()
+    """A band for each stall, and for each other time without a successful request that is no downtime."""
+    wait_lines: tuple[Line, ...] = ()
+    """The age of the oldest open request, and how long failed requests waited, in ms."""
 
 
 def time_chart_data(
@@ -89,13 +99,17 @@ def time_chart_data(
         shown = tuple(_with_slices(row, events) for row in rows)
     else:
         shown = tuple(merge_rows(rows[at : at + step]) for at in range(0, len(rows), step))
+    steps, stalls = chart_steps(shown), events.waits.stalls_between(origin, end)
+    stall_spans = tuple(
+        Span(max(one.start - origin, 0.0), min(one.end, end) - origin, "stall", one.text, one.text) for one in stalls
+    )
     return TimeChartData(
         origin=origin,
         length_s=end - origin,
         rows=shown,
-        steps=tuple(chart_steps(shown)),
+        steps=tuple(steps),
         seconds_per_step=step_length_s(shown) or step,
-        lanes=(*_leader_term_and_node_lanes(roles, origin, end, events.node_names), *writes),
+        lanes=(*_leader_term_and_node_lanes(roles, origin, end, events.node_names), *writes, *[Lane("users", stall_spans)] * bool(stalls)),
         downtime_spans=gaps,
         incident_marks=tuple(
             Mark(one.at - origin, one_line(one.text, 200), one.kind) for one in incidents if one.at > since
@@ -103,7 +117,32 @@ def time_chart_data(
         warmup_s=sum(row.seconds for row in rows if row.warmup),
         streams=tuple(events.streams),
         name_of=events.node_names,
+        gap_marks=(
+            *(Mark(one.start_s, one.label, "stall", one.end_s, (one.label, "stall")) for one in stall_spans),
+            *_gap_marks(steps, rows, outages, events.waits),
+        ),
+        wait_lines=tuple(wait_lines(events.waits, origin, end)),
     )
+
+
+def _gap_marks(
+    steps: Sequence[RequestStep], rows: Sequence[TimelineRow], outages: Sequence[Outage], waits: WaitLog
+) -> Iterator[Mark]:
+    """Yield a band for each stretch of steps without a successful request, unless a downtime or a stall has one."""
+    slots = [
+        Slot(one.start, one.end, bool(one.reads_ok or one.writes_ok), (one.max_us or 0) / 1e6, one.failed)
+        for one in steps
+    ]
+    unobserved = [(row.start, row.end) for row in rows if row.seconds > _MAX_ROW_S]
+    if waits.latest_open_request is None:  # without events, it is unknown whether requests were open
+        unobserved += [(slot.start, slot.end) for slot in slots if not slot.causes]
+    reasons = gap_reasons(slots, waits, ((one.start, one.end) for one in outages), unobserved)
+    for reason, same in groupby(zip(slots, reasons, strict=True), itemgetter(1)):
+        first, *_, last = [slot for slot, _ in same] * 2
+        in_stall = reason is GapReason.STALL and waits.stalls_between(first.start, last.end)
+        if reason is not None and reason is not GapReason.DOWNTIME and not in_stall:
+            origin, role = rows[0].at, reason.replace(" ", "-")
+            yield Mark(first.start - origin, reason.value, role, last.end - origin, (reason.value,))
 
 
 def _with_slices(row: TimelineRow, events: RunTimeline) -> TimelineRow:

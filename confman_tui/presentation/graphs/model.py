@@ -77,7 +77,7 @@ class Line:
     """The legend entry; empty for none."""
     points: Sequence[Point | None]
     """The points in order of x. None interrupts the line."""
-    kind: Literal["line", "area", "dots", "ranges", "bars"] = "line"
+    kind: Literal["line", "area", "dots", "crosses", "ranges", "bars"] = "line"
     """How the points are drawn. ``ranges`` takes pairs of points with one x, ``bars`` pairs of opposite corners."""
     floor: Sequence[Point] = ()
     """The lower edge of an area. If it is empty, the area reaches down to the x axis."""
@@ -96,7 +96,7 @@ class Mark:
     role: str
     end: float | None = None
     short_labels: tuple[str, ...] = ()
-    """Shorter labels to use where ``text`` does not fit."""
+    """Labels for where ``text`` does not fit. A range shows only these, and has ``text`` as its tooltip."""
 
 
 @dataclass(frozen=True, slots=True)

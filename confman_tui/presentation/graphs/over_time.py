@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import cycle
 from typing import Protocol, TypeVar
@@ -11,12 +11,15 @@ from confman_tui.history.stream_records import StreamSample
 from confman_tui.load.run_model import CAUSE_TEXT, Cause
 from confman_tui.presentation.graphs.model import Line, Point
 from confman_tui.results.seconds_bucket import RequestStep
+from confman_tui.results.timeline.waits import WaitLog
 
 MAX_GAP_S = 0.5
 """A line is interrupted between samples that are more than this many seconds apart."""
 OLDEST_REQUEST = "oldest open request"
 MIN_OPEN_AGE_S = 0.1
 """The line of the oldest open request begins at this age."""
+_POINTS_PER_AGE_LINE = 16
+_CAUSE_ROLES = {cause: f"cause-{number}" for number, cause in enumerate(Cause, 9)}
 
 
 class TimedSample(Protocol):
@@ -62,6 +65,26 @@ def latency_lines(steps: Sequence[RequestStep], origin: float) -> list[Line]:
     return [*map(line, ("p50", "p95", "p99")), Line("max", "max", dots, "dots")]
 
 
+def wait_lines(waits: WaitLog, origin: float, end: float) -> Iterator[Line]:
+    """Yield the age of the oldest open request and, by cause, how long failed requests waited, in ms."""
+    ages: list[Point | None] = []
+    drawn_until = origin
+    for sent, until in waits.open_requests:
+        since, until = max(sent + MIN_OPEN_AGE_S, drawn_until), min(until, end)
+        if since < until:
+            # evenly spaced on the logarithmic axis
+            first, factor = since - sent, (until - sent) / (since - sent)
+            spaced = (first * factor ** (step / _POINTS_PER_AGE_LINE) for step in range(_POINTS_PER_AGE_LINE + 1))
+            ages += (*((sent + age_s - origin, age_s * 1000) for age_s in spaced), None)
+            drawn_until = until
+    if ages:
+        yield Line("stall", OLDEST_REQUEST, ages)
+    failures = waits.failures_between(origin, end)
+    for cause, role in _CAUSE_ROLES.items():
+        if dots := [(one.at - origin, float(one.waited_ms)) for one in failures if one.cause is cause]:
+            yield Line(role, f"failed: {CAUSE_TEXT[cause]}", dots, "crosses")
+
+
 def failure_lines(
     samples: Sequence[_S], origin: float, rates: Callable[[_S], Mapping[Cause, float]]
 ) -> dict[Cause, Line]:
@@ -72,8 +95,7 @@ def failure_lines(
         for cause in filter(failed.get, bars):
             bars[cause] += (one.start - origin, below), (one.end - origin, below + failed[cause])
             below += failed[cause]
-    found = ((number, cause) for number, cause in enumerate(bars, 9) if bars[cause])
-    return {cause: Line(f"cause-{number}", CAUSE_TEXT[cause], bars[cause], "bars") for number, cause in found}
+    return {cause: Line(_CAUSE_ROLES[cause], CAUSE_TEXT[cause], bars[cause], "bars") for cause in bars if bars[cause]}
 
 
 @dataclass(frozen=True, slots=True)

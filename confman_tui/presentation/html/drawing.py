@@ -32,6 +32,7 @@ _LANE_HEIGHT, _LANE_GAP = 22, 5
 _EVENT_LABEL_ROW_HEIGHT, _MAX_EVENT_LABEL_ROWS = 15, 6
 _LETTER_WIDTH = 6.6
 _MARK_LABELS = {"fault": "┆ fault", "election": "┆ election", "gap": "write downtime (shaded)"}
+_BAND_LABELS = {"stall": "stall (shaded)", "no-load": "no load (shaded)", "not-observed": "not observed (shaded)"}
 
 
 @dataclass(frozen=True, slots=True)
@@ -61,6 +62,9 @@ def draw_graph(graph: Graph, height: float = 180, flags: Sequence[tuple[float, s
             at = LEFT + graph.x.position(mark.x) * WIDTH + 4
             still.append(tag("text", mark.text, x=at, y=TOP + 10, fill=colour(mark.role)))
     marked = {mark.role: _MARK_LABELS[mark.role] for mark in graph.marks if flags and mark.role in _MARK_LABELS}
+    bands = [mark for mark in graph.marks if mark.role in _BAND_LABELS]
+    marked |= {mark.role: _BAND_LABELS[mark.role] for mark in bands}
+    texts += [label for mark in bands if (label := _draw_band_label(mark, graph.x, TOP + above + 14))]
     legend = tuple((colour(role), word) for role, word in (*graph.legend, *marked.items()))
     svg = _assemble_svg(graph.title, graph.x, above + height, inside, still, overlay=texts)
     return SvgChart(graph.title, graph.caption, legend, svg)
@@ -129,6 +133,17 @@ def _draw_mark(mark: Mark, x: Axis, height: float) -> Markup:
     return tag("rect", tag("title", mark.text), fill=colour(mark.role), fill_opacity=0.16, x=start, y=0, **size)
 
 
+def _draw_band_label(mark: Mark, x: Axis, y: float) -> Markup | None:
+    """Draw the first label that fits into the band. A stall's is there in any case, for when the user zooms in."""
+    assert mark.end is not None
+    room = (x.position(mark.end) - x.position(mark.x)) * WIDTH
+    text = next((text for text in mark.short_labels if len(text) * 7 + 8 <= room), None)
+    if text is None and len(mark.short_labels) < 2:
+        return None
+    place = {"data_t": mark.x, "data_end": mark.end, "x": LEFT + x.position(mark.x) * WIDTH + 5, "y": y}
+    return tag("text", text or mark.text, visibility=None if text else "hidden", **place)
+
+
 def _draw_line(line: Line, graph: Graph, height: float) -> Iterator[Markup]:
     def place(point: Point) -> Point:
         return graph.x.position(point[0]) * WIDTH, height * (1 - graph.y.position(point[1]))
@@ -155,7 +170,10 @@ def _draw_line(line: Line, graph: Graph, height: float) -> Iterator[Markup]:
         floor = [place(point) for point in line.floor] or [(x, height) for x, _ in filter(None, points)]
         d = path_data([*points, *reversed(floor)]).replace("h0", "") + "Z"
         yield tag("path", d=d, fill=tint, fill_opacity=0.2)
-    if line.kind != "dots":
+    if line.kind == "crosses":
+        d = "".join(f"M{format_coordinate(x - 3)} {format_coordinate(y - 3)}l6 6m0 -6l-6 6" for x, y in filter(None, points))
+        yield tag("path", d=d, stroke=tint, stroke_width=1.5)
+    elif line.kind != "dots":
         drawn = tag("path", class_=f"line {line.role}", d=path_data(points), fill="none")
         yield tag("g", drawn, stroke=tint, stroke_width=1.9, stroke_linejoin="round", stroke_linecap="round")
     elif not tips:

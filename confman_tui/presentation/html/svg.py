@@ -12,8 +12,9 @@ RED, GREY = "#d2463c", "#7b8694"
 _ROLE_NAMES_BY_COLOUR = {
     "#2b7fc3": "writes ok all after",
     "#12917a": "reads p95",
-    "#c07516": "uncorrected knee election",
-    "#6a7380": "asked",
+    "#c07516": "uncorrected knee election stall",
+    "#6a7380": "asked not-observed",
+    "#7fa8c9": "no-load",
     "#8d97a5": "before",
     "#3d8fd6": "p50",
     "#c2571a": "p99",

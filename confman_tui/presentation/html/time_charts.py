@@ -61,7 +61,7 @@ def _event_marks(data: TimeChartData) -> tuple[Mark, ...]:
     warmup = [Mark(0.0, "warm-up, not measured", "warmup", data.warmup_s)] if data.warmup_s else []
     gaps = [Mark(gap.start_s, gap.tooltip, "gap", gap.end_s) for gap in data.downtime_spans]
     lines = [flag for flag in data.incident_marks if flag.role in (IncidentKind.FAULT, IncidentKind.ELECTION)]
-    return (*warmup, *gaps, *lines)
+    return (*warmup, *data.gap_marks, *gaps, *lines)
 
 
 def throughput_graph(data: TimeChartData) -> Graph:
@@ -89,9 +89,13 @@ def throughput_graph(data: TimeChartData) -> Graph:
 def _latency_graph(data: TimeChartData) -> Graph | None:
     lines = latency_lines(data.steps, data.origin)
     drawn = [point[1] for line in lines for point in line.points if point]
-    if not drawn:
+    waited = [point[1] for line in data.wait_lines for point in line.points if point]
+    if not (drawn or waited):
         return None
-    about = "Milliseconds (logarithmic), of the requests that succeeded."
+    # a refusal within microseconds does not stretch the axis
+    drawn += [value for value in waited if value > min(drawn, default=0.0)]
+    lines += data.wait_lines
+    about = "Milliseconds (logarithmic); the percentiles are of the requests that succeeded."
     if data.seconds_per_step < 1:
         about += f" Each step is {data.seconds_per_step:g} s, or longer where that has too few requests."
     else:
@@ -139,7 +143,7 @@ def _cluster_swimlanes(data: TimeChartData) -> SvgChart:
         if flag.role in (IncidentKind.FAULT, IncidentKind.LOAD)
     ]
     x, shades = _time_axis(data.length_s), _event_marks(data)
-    return draw_lanes("Cluster", about, data.lanes, x, {**legend, **_DOWNTIME_LEGEND}, flags, shades)
+    return draw_lanes("Cluster", about, data.lanes, x, {**legend, **_DOWNTIME_LEGEND, "stall": "client stall"}, flags, shades)
 
 
 def election_waterfall(elections: Sequence[Election], name_of: NodeNamer = node_display_name) -> SvgChart | None:

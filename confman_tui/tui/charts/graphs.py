@@ -198,7 +198,7 @@ class StreamPlot(TimePlot):
         # each write should have an event, whereas leases are renewed only now and then
         sampled = view.grid.peaks((one.start, one.end, 1.0) for one in samples if self._definition is WATCH_GRAPH)
         known = [
-            gap or (column and (GapReason.STALL if watched and column.writes else GapReason.NO_LOAD))
+            gap or (None if column is None else GapReason.STALL if watched and column.writes else GapReason.NO_LOAD)
             for gap, column, watched in zip(view.request_gaps, view.requests, sampled, strict=True)
         ]
         gaps = reading_gaps(view.grid, [line.values for line in lines], axis.now, known)

@@ -1,5 +1,5 @@
-"""Stacks the cluster's lanes and the graphs on one time axis, and draws downtime, stalls, faults, leader changes and the
-cursor through them. All rows share one `Grid`, so a moment is in the same column everywhere."""
+"""Stacks the cluster's lanes and the graphs on one time axis, and draws downtime, stalls, faults, leader changes and
+the cursor through them. All rows share one `Grid`, so a moment is in the same column everywhere."""
 
 from __future__ import annotations
 
