@@ -54,7 +54,7 @@ from confman_tui.tui.state.event_log import deferred_run_message
 from confman_tui.tui.state.window_fitter import WindowFitter
 from confman_tui.tui.text import clean
 from confman_tui.tui.widgets.keybar import KeyBar
-from confman_tui.tui.widgets.scenario_table import ScenarioTable
+from confman_tui.tui.widgets.scenario_table import MORE, ScenarioTable
 
 TICK_S = 0.25
 """Seconds between ticks of the app's timer, which redraws gauges and counters."""
@@ -283,6 +283,9 @@ class ConfmanApp(
 
     async def on_scenario_table_row_started(self, message: ScenarioTable.RowStarted) -> None:
         name, known = message.scenario, self.KEY_TABLE.by_id
+        if name == MORE:
+            self.action_choose_run()
+            return
         action = "suite" if name is None else name if name in known else f"{RUN_ACTION_PREFIX}{name}"
         if action in known:
             await self.run_action(known[action].command)

@@ -21,7 +21,7 @@ from confman_tui.tui.charts.axis import TimeWindow
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.history.history import History
 from confman_tui.tui.keys.availability import KeyContext
-from confman_tui.tui.keys.hints import KeyHint, available_key_hints, scenario_keys_text
+from confman_tui.tui.keys.hints import KeyHint, available_key_hints
 from confman_tui.tui.keys.keymap import check_keymap
 from confman_tui.tui.keys.table import DASHBOARD_KEYS, RUN_ACTION_PREFIX, KeyTable, with_locustfiles
 from confman_tui.tui.lag import LagMeter
@@ -76,7 +76,7 @@ class BaseApp(CrashRecordingApp):
         self.renderer = ChartRenderer(
             on_notice=lambda text: self.mailbox.put(NoticeGiven(Level.INFO, text, options.clock()))
         )
-        self.dashboard = Dashboard(self.window, self.renderer, self.state, scenario_keys_text(options.keymap))
+        self.dashboard = Dashboard(self.window, self.renderer, self.state, options)
         self.drill_plan = (options.drill_fault, options.drill_rounds)
         """The fault kind and number of rounds for the next election drill."""
         self.sweep_sizes = options.sweep_sizes
@@ -171,6 +171,7 @@ class BaseApp(CrashRecordingApp):
             return
         live = self.current_frame()
         shown = self.frozen_frame or live
+        self.window.data_start = shown.history.earliest_time
         axis = self.window.axis(shown.now)
         with self.batch_update():
             if Panes.TEXT in panes:

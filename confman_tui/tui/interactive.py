@@ -13,7 +13,7 @@ from confman_tui.session.cluster_access.connection import MakeDemo
 from confman_tui.session.session_thread import SessionThread
 from confman_tui.settings import ResolvedSettings, check_key_bindings, themes
 from confman_tui.settings.options.load import CAPACITY_TRIAL_S
-from confman_tui.settings.setting import WATCH
+from confman_tui.settings.setting import DRILL, WATCH
 from confman_tui.tui.terminal.restoring import terminal_restorer
 
 if TYPE_CHECKING:
@@ -61,6 +61,7 @@ def run_interactive(
             plan_experiment=plan_experiment,
             trial_s=settings.step_s if resolved.origins["step"].rank else CAPACITY_TRIAL_S,
             sweep_sizes=settings.entries,
+            checks_reads=settings.check_reads != "off" if settings.check_reads else settings.command == DRILL,
             read_only=settings.command == WATCH,
             ends_after_s=settings.watch_s,
         ),

@@ -15,21 +15,23 @@ SIDE_BY_SIDE_WIDTH = 110
 """From this width on, the event log is beside the scenario table."""
 SIDE_COLUMN_MIN_WIDTH = 160
 """From this width on, the table and the log are in a column beside the timeline."""
-SIDE_COLUMN_SHARE, TABLE_SHARE = (0.38, 64, 96), (0.57, 76, 124)
-"""The width of that column, and of the table beside the log: (share of the terminal, minimum, maximum in cells)."""
+SIDE_COLUMN_SHARE, WATCH_COLUMN_SHARE, TABLE_SHARE = (0.38, 64, 96), (0.28, 48, 72), (0.57, 76, 124)
+"""The width of that column, also in ``watch``, and of the table beside the log: (share, minimum, maximum in cells)."""
 
 FULL_CARD_WIDTH = 26
 LINE_CARD_WIDTH = 52
 CHIP_CARD_WIDTH = 19
 MIN_LOG_ROWS, PREFERRED_LOG_ROWS = 4, 6
 """Heights of the event log, border included."""
-TABLE_FRAME_ROWS = 4
-"""The table's rows that hold no scenario: its border, the column titles and the line of keys."""
+MIN_TABLE_ROWS, MAX_TABLE_ROWS = 5, 10
+"""Heights of the scenario table. Its border, the column titles and the line of keys take four."""
 HISTOGRAM_ROWS = 11
 PREFERRED_GRAPH_ROWS = 13
 """The rows that the graphs keep together, before the table and the log get any."""
+GOOD_GRAPH_ROWS = 17
+"""The table and the log grow beyond `PREFERRED_LOG_ROWS` only with rows that the graphs have in excess of these."""
 ROWS_FOR_THIRD_GRAPH = 27
-WATCH_GRAPH_ROWS, MAX_WATCH_GRAPHS = 4, 4
+WATCH_GRAPH_ROWS, MAX_WATCH_GRAPHS = 4, 5
 
 CARD_METRICS_MIN_WIDTH = 120
 
@@ -45,15 +47,12 @@ class CardStyle(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Contents:
-    """What the dashboard has to show."""
+    """What the dashboard has to show. Nothing here changes with a run, so that no pane moves."""
 
     nodes: int
-    table_rows: int = 0
-    """The scenarios that have run or are queued."""
     reads_lane: bool = False
     node_metrics: bool = False
     thresholds: bool = False
-    last_run: bool = False
     read_only: bool = False
     members: int = 0
     """In read-only monitoring, the rows of the member table; while 0, node cards replace it."""
@@ -99,6 +98,11 @@ class LayoutPlan:
         return max(self.table, self.log) if self.table_width else self.table + self.histogram + self.log
 
     @property
+    def visible_scenarios(self) -> int:
+        """How many scenarios the table shows at most, within its border and below the column titles."""
+        return max(self.table - 3, 0)
+
+    @property
     def rows(self) -> int:
         """The rows that all panes take together."""
         lines = self.last_run + self.thresholds + self.elections + self.running_row + self.last_event
@@ -121,8 +125,6 @@ def plan_layout(width: int, height: int, contents: Contents) -> LayoutPlan:
         return plan
     if contents.read_only:
         return replace(plan, graphs=left, graph_count=min(max(left // WATCH_GRAPH_ROWS, 1), MAX_WATCH_GRAPHS))
-    if not contents.table_rows and left < PREFERRED_GRAPH_ROWS:
-        return replace(plan, graphs=left, graph_count=1)  # the menu of scenarios needs the rows
     return replace(plan, graphs=left, graph_count=3 if left >= ROWS_FOR_THIRD_GRAPH else min(left // MIN_GRAPH_ROWS, 2))
 
 
@@ -149,24 +151,22 @@ def _fixed_panes(width: int, height: int, nodes: int, contents: Contents) -> Lay
 
 def _with_table_and_log(plan: LayoutPlan, width: int, height: int, contents: Contents) -> LayoutPlan:
     """Add the table and the log: beside the timeline, below it side by side, or one below the other."""
-    table = 0 if contents.read_only else TABLE_FRAME_ROWS + max(contents.table_rows, 1)
-    plan = replace(plan, last_run=int(contents.last_run))
+    plan = replace(plan, last_run=int(not contents.read_only))
     left = height - plan.rows
     if width >= SIDE_COLUMN_MIN_WIDTH:
         rows = left + plan.timeline + plan.thresholds + plan.elections
-        table = min(table, rows - PREFERRED_LOG_ROWS)
+        table = 0 if contents.read_only else min(MAX_TABLE_ROWS, rows - PREFERRED_LOG_ROWS)
         histogram = HISTOGRAM_ROWS if table and rows - table >= 2 * HISTOGRAM_ROWS else 0
-        column = _width_by_share(width, SIDE_COLUMN_SHARE)
+        column = _width_by_share(width, WATCH_COLUMN_SHARE if contents.read_only else SIDE_COLUMN_SHARE)
         return replace(plan, table=table, histogram=histogram, log=rows - table - histogram, side_column=column)
-    spare, least = left - PREFERRED_GRAPH_ROWS, TABLE_FRAME_ROWS + 1
-    log = max(MIN_LOG_ROWS, min(max(PREFERRED_LOG_ROWS, left // 4), spare))
-    if not table:
-        return replace(plan, log=log)
+    if contents.read_only:
+        return replace(plan, log=min(max(MIN_LOG_ROWS, left // 5), MAX_TABLE_ROWS))
+    spare = max(min(PREFERRED_LOG_ROWS, left - PREFERRED_GRAPH_ROWS), left - GOOD_GRAPH_ROWS)
     if width >= SIDE_BY_SIDE_WIDTH:
-        rows = max(log, least, min(table, spare))
+        rows = max(MIN_TABLE_ROWS, min(MAX_TABLE_ROWS, spare))
         return replace(plan, table=rows, log=rows, table_width=_width_by_share(width, TABLE_SHARE))
-    table = max(least, min(table, spare - MIN_LOG_ROWS))
-    return replace(plan, table=table, log=max(MIN_LOG_ROWS, min(log, spare - table)))
+    table = max(MIN_TABLE_ROWS, min(MAX_TABLE_ROWS, spare - MIN_LOG_ROWS))
+    return replace(plan, table=table, log=max(MIN_LOG_ROWS, min(PREFERRED_LOG_ROWS, spare - table)))
 
 
 def _width_by_share(width: int, share: tuple[float, int, int]) -> int:
@@ -190,9 +190,10 @@ def _compact(plan: LayoutPlan, width: int, height: int, nodes: int, contents: Co
 
 
 def with_table(base: LayoutPlan) -> LayoutPlan:
-    """Return the layout with the scenario table in place of the graphs, for a small terminal."""
-    rows = base.graphs + base.running_row + base.last_event
-    return replace(base, graphs=0, graph_count=0, table=rows, running_row=0, last_event=0)
+    """Return the layout in which the scenario table also has the rows of the graphs."""
+    rows = base.table + base.graphs + base.running_row + base.last_event
+    log = rows if base.table_width else base.log
+    return replace(base, graphs=0, graph_count=0, table=rows, log=log, running_row=0, last_event=0)
 
 
 def _card_layout(width: int, height: int, nodes: int) -> tuple[CardStyle, int, int]:

@@ -38,6 +38,8 @@ class UiOptions:
     max_rate: float | None = None
     trial_s: float = CAPACITY_TRIAL_S
     """``thresholds``, ``max_rate`` (req/s) and ``trial_s`` (seconds per trial) are the capacity search's defaults."""
+    checks_reads: bool = False
+    """Whether runs check reads, and so need a lane for them."""
     read_only: bool = False
     """Whether the TUI only monitors the cluster, as in ``confman-tui watch``."""
     launches: bool = False

@@ -12,10 +12,9 @@ from operator import itemgetter
 
 from confman_tui.cluster.states import STATE_TEXT, ClusterView, NodeState, NodeView
 from confman_tui.history.stream_records import StreamSample
-from confman_tui.presentation.graphs.model import Line, Mark
 from confman_tui.presentation.graphs.gaps import GapReason, Slot, gap_reasons
+from confman_tui.presentation.graphs.model import Line, Mark
 from confman_tui.presentation.graphs.over_time import wait_lines
-from confman_tui.results.timeline.waits import Stall, WaitLog
 from confman_tui.presentation.graphs.steps import chart_steps, step_length_s
 from confman_tui.results.formatting import node_display_name, one_line
 from confman_tui.results.model import Outage
@@ -23,6 +22,7 @@ from confman_tui.results.number import duration, format_number
 from confman_tui.results.seconds_bucket import RequestStep
 from confman_tui.results.timeline.roles import Roles, Track, V
 from confman_tui.results.timeline.run_timeline import Incident, NodeNamer, RunTimeline, outage_text
+from confman_tui.results.timeline.waits import WaitLog
 from confman_tui.storage.files.timeline_rows import Timeline, TimelineRow, merge_rows
 
 _INCIDENT_LOOKBACK_S = 1.0
@@ -109,7 +109,11 @@ def time_chart_data(
         rows=shown,
         steps=tuple(steps),
         seconds_per_step=step_length_s(shown) or step,
-        lanes=(*_leader_term_and_node_lanes(roles, origin, end, events.node_names), *writes, *[Lane("users", stall_spans)] * bool(stalls)),
+        lanes=(
+            *_leader_term_and_node_lanes(roles, origin, end, events.node_names),
+            *writes,
+            *[Lane("users", stall_spans)] * bool(stalls),
+        ),
         downtime_spans=gaps,
         incident_marks=tuple(
             Mark(one.at - origin, one_line(one.text, 200), one.kind) for one in incidents if one.at > since

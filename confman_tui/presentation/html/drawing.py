@@ -171,7 +171,9 @@ def _draw_line(line: Line, graph: Graph, height: float) -> Iterator[Markup]:
         d = path_data([*points, *reversed(floor)]).replace("h0", "") + "Z"
         yield tag("path", d=d, fill=tint, fill_opacity=0.2)
     if line.kind == "crosses":
-        d = "".join(f"M{format_coordinate(x - 3)} {format_coordinate(y - 3)}l6 6m0 -6l-6 6" for x, y in filter(None, points))
+        d = "".join(
+            f"M{format_coordinate(x - 3)} {format_coordinate(y - 3)}l6 6m0 -6l-6 6" for x, y in filter(None, points)
+        )
         yield tag("path", d=d, stroke=tint, stroke_width=1.5)
     elif line.kind != "dots":
         drawn = tag("path", class_=f"line {line.role}", d=path_data(points), fill="none")

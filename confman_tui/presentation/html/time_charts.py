@@ -143,7 +143,9 @@ def _cluster_swimlanes(data: TimeChartData) -> SvgChart:
         if flag.role in (IncidentKind.FAULT, IncidentKind.LOAD)
     ]
     x, shades = _time_axis(data.length_s), _event_marks(data)
-    return draw_lanes("Cluster", about, data.lanes, x, {**legend, **_DOWNTIME_LEGEND, "stall": "client stall"}, flags, shades)
+    return draw_lanes(
+        "Cluster", about, data.lanes, x, {**legend, **_DOWNTIME_LEGEND, "stall": "client stall"}, flags, shades
+    )
 
 
 def election_waterfall(elections: Sequence[Election], name_of: NodeNamer = node_display_name) -> SvgChart | None:

@@ -20,6 +20,8 @@ AXIS_GROWTH_FACTOR = 1.25
 """The factor by which a run's axis grows, so that the run always fills at least four fifths of the axis."""
 AXIS_GRACE_PERIOD_S = 5.0
 """The axis stays as it is for this long after a run's planned end, while its writes are verified."""
+FIRST_SPAN_S, FIRST_SPAN_GROWTH_FACTOR = 6.0, 1.5
+"""A new session's axis begins with the data at this length, and grows in such steps until it fills the window."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,6 +55,11 @@ def whole_run_axis(start: float, end: float, now: float, *, live: bool = False) 
     return TimeAxis(start - margin, end + margin, now, live, start)
 
 
+def _grown(first: float, factor: float, needed: float) -> float:
+    """Return ``first``, multiplied by ``factor`` as often as it takes to reach ``needed``."""
+    return first * factor ** math.ceil(math.log(max(needed / first, 1.0), factor))
+
+
 @dataclass(frozen=True, slots=True)
 class CurrentRun:
     name: str
@@ -67,9 +74,7 @@ class CurrentRun:
             step = _AXIS_STEP_S_BY_SPAN[ZOOM_SPANS_S[-1]]
             end = self.start + (elapsed // step + 1) * step
             return TimeAxis(end - ZOOM_SPANS_S[-1], end, now, origin=self.start)
-        length = ZOOM_SPANS_S[0] * AXIS_GROWTH_FACTOR ** math.ceil(
-            math.log(max(elapsed / ZOOM_SPANS_S[0], 1.0), AXIS_GROWTH_FACTOR)
-        )
+        length = _grown(ZOOM_SPANS_S[0], AXIS_GROWTH_FACTOR, elapsed)
         if planned and elapsed <= planned + AXIS_GRACE_PERIOD_S:
             length = planned if planned <= MAX_FIXED_AXIS_RUN_S else min(length, planned)
         return whole_run_axis(self.start, self.start + length, now, live=True)
@@ -94,6 +99,11 @@ class TimeWindow:
         """The length of the followed run's axis when it was last drawn; zooming starts from here."""
         self.zoomed = False
         """Whether the user has chosen a length instead of following the run."""
+        self.data_start: float | None = None
+        """The time of the first data, if the axis should not begin before it."""
+        self._span_is_chosen = False
+        self._growing_span_s: float | None = None
+        """The length of the axis when it was last drawn, if it began with the data."""
 
     @property
     def _followed_run(self) -> CurrentRun | None:
@@ -114,6 +124,8 @@ class TimeWindow:
     def title(self) -> str:
         if (run := self._followed_run) is not None:
             return f"{run.name}, started {format_clock(run.start)}{' (held)' if self.frozen else ''}"
+        if self.live and self._growing_span_s and self.data_start is not None:
+            return f"since {format_clock(self.data_start)}"
         if self.live:
             return f"last {format_span(self.span)}{' (esc fits the run)' if self.current_run else ''}"
         if self.fitted_run is not None:
@@ -127,12 +139,18 @@ class TimeWindow:
     def axis(self, now: float) -> TimeAxis:
         if self._frozen_at is not None:
             now = min(now, self._frozen_at)
+        self._growing_span_s = None
         if self.fitted_run is not None:
             return whole_run_axis(self.fitted_run[1], self.fitted_run[2], now)
         if (run := self._followed_run) is not None:
             axis = run.axis(now)
             self._followed_axis_span_s = axis.span / (1 + 2 * MARGIN_FRACTION)
             return replace(axis, live=False) if self.frozen else axis
+        if self.data_start is not None and self._end is None and not self._span_is_chosen:
+            span = _grown(FIRST_SPAN_S, FIRST_SPAN_GROWTH_FACTOR, now - self.data_start)
+            if now - self.data_start < self.span:
+                span = self._growing_span_s = min(span, self.span)
+                return TimeAxis(self.data_start, self.data_start + span, now, live=False)
         step = _AXIS_STEP_S_BY_SPAN[self.span]
         right = math.floor(now / step) * step + step
         if self._end is None:
@@ -148,7 +166,7 @@ class TimeWindow:
         return self._zoom(+1)
 
     def _zoom(self, direction: int) -> bool:
-        shown = self.span if self._followed_run is None else self._followed_axis_span_s
+        shown = (self._growing_span_s or self.span) if self._followed_run is None else self._followed_axis_span_s
         if self.fitted_run is not None:
             shown = self.fitted_run[2] - self.fitted_run[1]
         wanted = [span for span in ZOOM_SPANS_S[::direction] if (span / shown) ** direction > 1 + MARGIN_FRACTION]
@@ -157,6 +175,7 @@ class TimeWindow:
         if self.fitted_run is not None:
             self._stop_fitting_run(wanted[0])
         self.span, self.zoomed = wanted[0], self.current_run is not None
+        self._span_is_chosen, self._growing_span_s = True, None
         return True
 
     def _stop_fitting_run(self, span: float) -> None:
@@ -165,6 +184,8 @@ class TimeWindow:
 
     def scroll(self, fraction: float, now: float, earliest: float | None = None) -> None:
         """Scroll by a fraction of the window (back if negative), not past ``earliest``; reaching now goes live."""
+        if self._growing_span_s is not None and self.fitted_run is None and self._followed_run is None:
+            return  # all data is shown
         if self.fitted_run is not None:
             if fraction > 0 and not self.frozen:
                 self.go_live()  # the time after the run was idle

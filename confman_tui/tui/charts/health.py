@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from itertools import chain, pairwise
 
 from confman_tui.clients.metrics.activity import NodeActivity
-from confman_tui.cluster.health.model import ClusterHealth
+from confman_tui.cluster.health.model import ClusterHealth, Role
 from confman_tui.presentation.graphs.gaps import GapReason
 from confman_tui.tui.charts.columns import ColumnValues, Grid
 from confman_tui.tui.charts.gaps import ColumnGaps, reading_gaps
@@ -85,15 +85,23 @@ class HealthMetric:
     """The axis reaches at least this value, so that noise stays flat."""
     is_idle: Callable[[ClusterHealth], bool] = lambda health: False
     """Whether a missing value means that there was nothing to measure."""
+    precedes_ping: bool = False
+    """Whether ``watch`` shows it above the graph of the health checks."""
 
 
 HEALTH_METRICS = (
-    HealthMetric("Raft commits/s", lambda health: {"": health.commits_per_s}, lambda health: True),
     HealthMetric(
-        "replication lag · entries",
-        lambda health: {member.name: member.lag_entries for member in health.members},
+        "Raft commits/s",
+        lambda health: {"": health.commits_per_s},
+        lambda health: health.commits_per_s is not None or any(one.lag_entries is not None for one in health.members),
+        precedes_ping=True,
+    ),
+    HealthMetric(
+        "replication lag per follower · entries",
+        lambda health: {one.name: None if one.role is Role.LEADER else one.lag_entries for one in health.members},
         lambda health: any(member.lag_entries is not None for member in health.members),
         min_axis_top=20,
+        precedes_ping=True,
     ),
     HealthMetric(
         "WAL fsync p99 · ms",

@@ -52,6 +52,8 @@ class Lanes:
     expects_reads: bool = False
     """Whether that lane is drawn even before the first read."""
     terms: bool = True
+    reads_replace_terms: bool = False
+    """Whether unexpected reads, as in a drill, borrow the lane of the terms while they are in view."""
     shows_probe_writes: bool = field(default=False, init=False)
     """Whether the latest drawing has cells in which only the probe wrote."""
 
@@ -78,9 +80,11 @@ class Lanes:
         ]
         if self.writes:
             lanes.append(("writes", "dim", self._writes_lane(view)))
-        if self._has_reads_lane(history):
-            lanes.append(("reads", "dim", reads_lane(grid, history.reads)))
-        if self.terms:
+        reads = reads_lane(grid, history.reads) if self._has_reads_lane(history) else None
+        shares_row = self.terms and self.reads_replace_terms and not self.expects_reads
+        if reads is not None and not (shares_row and set(reads[0]) == {" "}):
+            lanes.append(("reads", "dim", reads))
+        if self.terms and not (shares_row and lanes[-1:] and lanes[-1][2] is reads):
             lanes.append(("term", "dim", _term_lane(grid, history, names)))
         return [
             (label, role, [BLANK if cell[0] == " " else cell for cell in zip(*lane, strict=True)])

@@ -38,12 +38,16 @@ class PlotScale:
 def title_row(plot: Plot, width: int, cursor: int | None) -> Cells:
     """Return the title and as much of the legend as fits. The legend has the values in the column ``cursor``."""
     row = text_cells(f"{one_cell_each(plot.title)} "[:width], "label bold")
-    entries = [_legend_entry(plot, one, cursor) for one in plot.series if one.name]
+    entries = [_legend_entry(plot, one, cursor) for one in plot.series if one.name or _is_only_bar(plot, one)]
     legend: Cells = []
     for entry in [*entries, *([text_cells(f" {plot.hint} ", "dim")] if entries and plot.hint else [])]:
         if len(row) + len(legend) + len(entry) < width:
             legend += entry
     return row + [RULE] * (width - len(row) - len(legend)) + legend
+
+
+def _is_only_bar(plot: Plot, series: Series) -> bool:
+    return len(plot.bars) == 1 and series is plot.bars[0]
 
 
 def _legend_entry(plot: Plot, series: Series, cursor: int | None) -> Cells:
@@ -52,7 +56,7 @@ def _legend_entry(plot: Plot, series: Series, cursor: int | None) -> Cells:
     if cursor is None and plot.legend_column is not None:
         value = series.values[plot.legend_column]
     reading = "" if value is None else f" {value:,.0f}" if value >= 100 else f" {value:.3g}"
-    name = f" {one_cell_each(series.name)}"
+    name = f" {one_cell_each(series.name)}".rstrip()
     entry = [(glyph, series.role), *text_cells(name, "label"), *text_cells(reading, "strong bold")]
     return [(" ", "label"), *entry, (" ", "label")]
 

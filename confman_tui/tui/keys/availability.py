@@ -39,7 +39,7 @@ class KeyContext:
     has_hidden_graph: bool = False
     """Whether there is another page of graphs to switch to."""
     table_is_a_page: bool = False
-    """Whether the terminal is so small that it shows either the scenario table or the graphs."""
+    """Whether the scenario table can take the place of the graphs."""
     graphs_shown: bool = True
     log_shown: bool = True
     live: bool = True

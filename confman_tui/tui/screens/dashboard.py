@@ -20,6 +20,7 @@ from confman_tui.tui.keys import hints
 from confman_tui.tui.keys.hints import KeyHint
 from confman_tui.tui.keys.table import shown_key
 from confman_tui.tui.layout import Contents, LayoutPlan, plan_layout, with_table
+from confman_tui.tui.start_options import UiOptions
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.rows import Row
 from confman_tui.tui.state.ui_state import UiState
@@ -55,9 +56,9 @@ class Dashboard(ScreenUnderDialogs[None]):
     class LayoutChanged(Message):
         """Posted when the layout changed or a dialog closed, so that the app redraws all panes."""
 
-    def __init__(self, window: TimeWindow, renderer: ChartRenderer, state: UiState, scenario_keys: str) -> None:
-        """``scenario_keys`` is a text that names the hotkeys that start scenarios."""
+    def __init__(self, window: TimeWindow, renderer: ChartRenderer, state: UiState, options: UiOptions) -> None:
         super().__init__()
+        scenario_keys = hints.scenario_keys_text(options.keymap)
         self._unsupported: tuple[str, ...] = ()
         self._read_only = state.watch_summary is not None
         self.header = Header(id="header")
@@ -66,7 +67,8 @@ class Dashboard(ScreenUnderDialogs[None]):
         self.members = MembersPane(id="members")
         self.threshold_row = ThresholdRow(id="thresholds")
         self.last_run = LastRun(id="last-run")
-        self.throughput, self.latency, self.heartbeats = ThroughputPlot(), LatencyPlot(HealthPlot()), HeartbeatPlot()
+        self._ping = HealthPlot()
+        self.throughput, self.latency, self.heartbeats = ThroughputPlot(), LatencyPlot(self._ping), HeartbeatPlot()
         if not state.is_replay:
             self.throughput.placeholders = long_menu(state), short_menu(state, scenario_keys)
         self.latency.percentiles_key = shown_key("percentiles", state.keymap)
@@ -88,7 +90,12 @@ class Dashboard(ScreenUnderDialogs[None]):
         self._picture = Container(self.timeline, self.elections, self.threshold_row, id="picture")
         self._body = Container(self._picture, self._table_and_log, id="body")
         self.plan: LayoutPlan | None = None
-        self._contents = Contents(0, read_only=self._read_only)
+        self._contents = Contents(0, thresholds=bool(options.thresholds), read_only=self._read_only)
+        self.timeline.lanes.expects_reads = options.checks_reads and not self._read_only
+        self.timeline.lanes.reads_replace_terms = True
+        self._table_rows = 0
+        self._thresholds_replace_elections = False
+        """Whether thresholds that had no row from the start borrow that of the elections, while there are none."""
         self._is_offline = False
         self._chosen_page: tuple[TimePlot, ...] | None = None
         """The page of graphs that the user chose; None for the first page."""
@@ -128,16 +135,23 @@ class Dashboard(ScreenUnderDialogs[None]):
     def _plots(self) -> tuple[TimePlot, ...]:
         """All graphs that have something to show, the most important first."""
         usage = self._usage_plots if self._has_node_usage else ()
-        others = (self.latency, *([self.heartbeats] if self._contents.node_metrics else []), *usage)
+        others = (*([self.heartbeats] if self._contents.node_metrics else []), *usage)
         if self._read_only:
-            return (*self._reported_health_plots, *others)
-        return (self.throughput, *compress(self._stream_plots, self._has_watchers_and_leases), *others)
+            reported = self._reported_health_plots
+            first = [plot for plot in reported if plot.metric.precedes_ping]
+            return (*first, self._ping, *(plot for plot in reported if plot not in first), *others)
+        return (self.throughput, *self._active_stream_plots, self.latency, *others)
+
+    @property
+    def _active_stream_plots(self) -> tuple[TimePlot, ...]:
+        return tuple(compress(self._stream_plots, self._has_watchers_and_leases))
 
     @property
     def _graph_pages(self) -> tuple[tuple[TimePlot, ...], ...]:
         """The groups of graphs that the user cycles through; the throughput is in each if there is room for two. An
         empty group stands for the scenario table."""
         count, plots = max(self.plan.graph_count if self.plan is not None else 0, 1), self._plots
+        count = min(count, len(plots) - len(self._active_stream_plots))  # a run adds pages, but no pane
         pinned = plots[:1] if count > 1 and not self._read_only else ()
         size = count - len(pinned)
         pages = [(*pinned, *plots[first : first + size]) for first in range(len(pinned), len(plots), size)]
@@ -153,8 +167,11 @@ class Dashboard(ScreenUnderDialogs[None]):
 
     @property
     def table_is_a_page(self) -> bool:
-        """Whether the terminal is so small that it shows either the scenario table or the graphs."""
-        return self.plan is not None and self.plan.graph_count > 0 and not self.plan.table and not self._read_only
+        """Whether the scenario table can take the graphs' place: it is hidden, or too low for its rows."""
+        plan = self.plan
+        if plan is None or not plan.graph_count or plan.side_column or self._read_only:
+            return False
+        return not plan.table or self._table_rows > plan.visible_scenarios
 
     def selected_row(self, state: UiState) -> Row | None:
         if self.table.display and self._body.display:
@@ -188,13 +205,14 @@ class Dashboard(ScreenUnderDialogs[None]):
         self.post_message(self.LayoutChanged())
 
     def _apply_plan(self, layout: LayoutPlan) -> None:
+        borrowed = layout.elections * self._thresholds_replace_elections
         rows = {
             self.last_run: layout.last_run,
             self.cards: 0 if self._contents.members else layout.cards,
             self.members: layout.cards if self._contents.members else 0,
             self.timeline: layout.timeline + layout.graphs,
-            self.elections: layout.elections,
-            self.threshold_row: layout.thresholds,
+            self.elections: layout.elections - borrowed,
+            self.threshold_row: layout.thresholds + borrowed,
             self.table: layout.table,
             self.histogram: layout.histogram,
             self.log_pane: layout.log,
@@ -214,7 +232,7 @@ class Dashboard(ScreenUnderDialogs[None]):
         self.cards.styles.grid_rows = f"{layout.card_lines}" if layout.card_lines else None
         self.timeline.set_class(layout.framed, "framed")
         self.timeline.plots = self._current_page if layout.graph_count else ()
-        self.timeline.lanes.terms, self.timeline.lanes.reads = layout.term_lane, layout.reads_lane
+        self.timeline.lanes.terms, self.timeline.lanes.reads = layout.term_lane, layout.graph_count > 0
         self._body.set_class(layout.side_column > 0, "beside")
         self._table_and_log.set_class(layout.table_width > 0, "beside")
         self._table_and_log.styles.width = layout.side_column or "1fr"
@@ -265,17 +283,20 @@ class Dashboard(ScreenUnderDialogs[None]):
             self._chosen_page = None  # show their graph without a key press
         self._is_offline = offline.is_offline(state)
         self._has_node_usage = history.inside_nodes.has_readings
+        self.timeline.lanes.expects_reads |= state.is_replay and history.reads.has_reads
+        self._table_rows = len(state.shown_rows)
         self._contents = Contents(
             nodes=len(history.nodes),
-            table_rows=len(state.shown_rows),
-            reads_lane=history.reads.has_reads,
-            node_metrics=history.metrics.has_activity,
-            thresholds=bool(state.thresholds),
-            last_run=state.last_result is not None,
+            reads_lane=self.timeline.lanes.expects_reads,
+            node_metrics=any(map(history.metrics.latest, history.nodes)),
+            thresholds=self._contents.thresholds or (state.is_replay and bool(state.thresholds)),
             read_only=self._read_only,
             members=members,
         )
-        if (inputs := (self._contents, self._is_offline, self._plots)) != self._layout_inputs:
+        has_no_row = bool(state.thresholds) and not self._contents.thresholds
+        self._thresholds_replace_elections = has_no_row and not (state.elections or state.ongoing_election)
+        inputs = self._contents, self._is_offline, self._plots, self.table_is_a_page, self._thresholds_replace_elections
+        if inputs != self._layout_inputs:
             self._layout_inputs = inputs
             self.update_layout(force=True)
 

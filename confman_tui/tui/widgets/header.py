@@ -41,6 +41,7 @@ class Header(FrameLines):
             right = [header_parts.election_counts(state.watch_summary, look)]
         if state.health is not None and (blocked := _unavailable_badge(state.health, look)) is not None:
             left = [blocked, header_parts.leader_status(state, look)]
+        left += header_parts.failed_nodes(frame, look)
         if height == 1 and frame.replay is not None:
             left = [name, *left]
         second = fit_line(width, left, right)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from confman_tui.clients.node_names import short_names
-from confman_tui.cluster.states import STATE_TEXT, UNREACHABLE_STATES, ClusterView, NodeState
+from confman_tui.cluster.states import ALARMING_STATES, STATE_TEXT, UNREACHABLE_STATES, ClusterView, NodeState
 from confman_tui.cluster.watch_summary import WatchSummary
 from confman_tui.core.plural import plural_s
 from confman_tui.load.metrics.saturation import CPU_LIMIT, GeneratorLimit, exceeded_limit
@@ -13,6 +13,7 @@ from confman_tui.session.events import Phase
 from confman_tui.settings.options.demo import timeout_range_text, timing_text
 from confman_tui.settings.options.run_parameters import NextRuns
 from confman_tui.tui import numbers
+from confman_tui.tui.charts.palette import STATE_GLYPHS
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.keys.table import shown_key
 from confman_tui.tui.node_names import name_of
@@ -133,6 +134,17 @@ def leader_status(state: UiState, look: ThemeStyles) -> Part:
         return Part(f"★ {name} leads{term}", look.strong, 1, f"★ {name}", 4)
     reason = no_leader_reason(view, state)
     return Part(f"no leader ({reason})", f"bold {look.alarm}", 1, "no leader", 4)
+
+
+def failed_nodes(frame: Frame, look: ThemeStyles) -> list[Part]:
+    """Return the nodes that are down or otherwise failed now, for as long as that lasts."""
+    state = frame.state
+    failed = [node for node in state.view.present if node.state in ALARMING_STATES] if state.view else []
+    if not failed or state.is_offline:
+        return []
+    texts = (f"{STATE_GLYPHS[one.state]} {name_of(one.node, state.names)} {STATE_TEXT[one.state]}" for one in failed)
+    short = "" if len(failed) == 1 else f"✕ {len(failed)} nodes failed"
+    return [Part("  ".join(texts), f"bold {look.alarm}", 2, short, 5)]
 
 
 def unlisted_leader_text(leader: str, state: UiState) -> str:

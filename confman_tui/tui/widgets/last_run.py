@@ -56,7 +56,9 @@ class LastRun(FrameLines):
     def build_frame_lines(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         state = frame.state
         if state.last_result is None:
-            return ()
+            running = state.running_scenario
+            text = f"{clean(running, 40)}: the verdict follows when it ends" if running else "no verdict yet"
+            return (fit_line(width, [Part(text, look.dim)]),)
         if together := batch_parts(state, look):
             return (fit_line(width, together, gap=" · "),)
         series, last = state.series, state.last_result

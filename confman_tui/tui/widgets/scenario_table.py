@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import lru_cache
+from itertools import accumulate
 from typing import ClassVar
 
 from rich.cells import cell_len
@@ -57,6 +58,8 @@ CHANGE_COLUMN = {"req/s": ScenarioColumn("change", 8, 3)}
 """The column of the throughput change since an earlier run, by the title of the column that it follows."""
 _HOTKEY_COLUMN_WIDTH = 3
 CURSOR = "›"
+MORE = ""
+"""In place of a scenario's name: the entry that opens the list of all scenarios."""
 
 
 def columns_for(width: int, *, open_loop: bool = False, with_change: bool = False) -> tuple[ScenarioColumn, ...]:
@@ -86,7 +89,7 @@ class ScenarioTable(FrameLines, can_focus=True):
 
     @dataclass
     class RowStarted(Message):
-        """The user clicked on a row's hotkey to run its scenario; ``scenario`` is None for all default scenarios."""
+        """The user clicked on a hotkey to run ``scenario``, which is None for all default scenarios, or `MORE`."""
 
         scenario: str | None
 
@@ -174,25 +177,29 @@ class ScenarioTable(FrameLines, can_focus=True):
             lines.append(self._row_line(frame, row, columns, look, width, at_cursor=index == self.cursor))
         if not frame.state.shown_rows:
             lines = [Content.assemble(("no scenario has run yet", look.dim))]
-        if frame.state.is_replay:
+        if frame.state.is_replay or len(lines) >= height:  # results matter more than the line of keys
             return self._visible_lines(lines, height)
         lines = self._visible_lines(lines, height - 1)
         return [*lines, self._line_of_keys(frame.state, len(lines), width, look)]
 
     def _line_of_keys(self, state: UiState, line: int, width: int, look: ThemeStyles) -> Content:
-        """Return the keys of the default scenarios and of those without a row, with as many names as fit."""
+        """Return the keys and names of the scenarios without a row, as many as fit, and of the default scenarios."""
         others = [row.scenario for row in state.supported_rows if row.scenario.name not in self._scenario_names]
-        entries = [(one.key, one.name) for one in others] + [(shown_key("suite", state.keymap), "all defaults")]
-        room, spans = width - sum(len(key) + len(GAP) for key, _ in entries) - len(" all defaults"), []
-        end = 0
-        for (key, name), scenario in zip(entries, [*(one.name for one in others), None], strict=True):
-            label = f" {fit(name, COLUMNS[0].width)}"
-            room -= cell_len(label)
-            label = label if room >= 0 or scenario is None else ""
-            spans += [(f" {key}", f"bold {look.accent}"), (f"{label} ", look.dim)]
-            end += len(key) + cell_len(label) + len(GAP)
-            self._key_areas.append((line, end, scenario))
-        return Content.assemble(*spans)
+        entries = [(one.key, fit(one.name, COLUMNS[0].width), one.name) for one in others]
+        last: list[tuple[str, str, str | None]] = [(shown_key("suite", state.keymap), "all defaults", None)]
+
+        def ends() -> list[int]:
+            return list(accumulate(cell_len(f"{key} {name}{GAP}") for key, name, _ in (*entries, *last)))
+
+        if ends()[-1] > width + 1:
+            last.append(("…", "more", MORE))
+        while entries and ends()[-1] > width + 1:
+            entries.pop()
+        shown = (*entries, *last)
+        self._key_areas = [(line, end, name) for end, (_, _, name) in zip(ends(), shown, strict=True)]
+        return Content.assemble(
+            *(span for key, name, _ in shown for span in ((f" {key}", f"bold {look.accent}"), (f" {name} ", look.dim)))
+        )
 
     def _visible_lines(self, lines: list[Content], height: int) -> list[Content]:
         rows, room = len(lines) - 1, max(height - 1, 1)

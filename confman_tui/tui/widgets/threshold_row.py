@@ -1,4 +1,4 @@
-"""The row of thresholds with their states and current values; shown only if the run has any."""
+"""The row of thresholds with their states and current values."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ class ThresholdRow(FrameLines):
     def build_frame_lines(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         thresholds = frame.state.thresholds
         if not thresholds:
-            return ()
+            return (Content.assemble(("no threshold checked yet", look.dim)),)
         pieces = [(_threshold_text(one), _threshold_style(one, look)) for one in thresholds]
         if cell_len(_GAP.join(text for text, _ in pieces)) > width:
             pieces = _styled_texts_that_fit(thresholds, width, look)
