@@ -166,6 +166,10 @@ def _run(resolved: ResolvedSettings, flags: Flags) -> int:
         write_result(results_only(settings.output_dir, as_json=settings.json))
         return errors.EXIT_OK
     _check_threads_for(settings)
+    if settings.command in (CAPACITY, DRILL) and _shows_live_view(settings):
+        from confman_tui.tui.live_command import run_live_command
+
+        return run_live_command(resolved, make_demo)
     if (
         settings.headless
         or settings.command in (CAPACITY, CLEAN, DRILL, STATUS, SWEEP)
@@ -215,7 +219,7 @@ def _plan_experiment_of_form(dashboard_flags: Flags, texts: Mapping[str, str]) -
 
 def _run_experiment(resolved: ResolvedSettings, flags: Flags) -> int:
     plan, settings = checked_experiment_plan(resolved, flags, os.environ), resolved.settings
-    if not (settings.headless or settings.json) and _terminal_supports_tui():
+    if _shows_live_view(settings):
         from confman_tui.tui.experiment.app import run_live_experiment
 
         return run_live_experiment(plan, make_demo)
@@ -230,7 +234,9 @@ def _check_threads_for(settings: Settings) -> None:
     )
 
 
-def _terminal_supports_tui() -> bool:
+def _shows_live_view(settings: Settings) -> bool:
+    if settings.headless or settings.json:
+        return False
     with contextlib.suppress(errors.UsageError):
         check_terminal_supports_tui(os.environ)
         return all(stream.isatty() for stream in (sys.stdin, sys.stdout, sys.stderr))

@@ -88,6 +88,8 @@ def _handling_signals(session: Session, printer: Printer) -> Iterator[None]:
 
 SessionTask = Callable[[Session], Awaitable[None]]
 """An async function that runs a command on a session. It can detect an exit signal by `Session.user_quit`."""
+TaskRunner = Callable[[Settings, MakeDemo, SessionTask, Printer], int]
+"""Runs a task on a new session, and returns the exit code."""
 
 
 def _run_task(settings: Settings, make_demo: MakeDemo, task: SessionTask, printer: Printer | None = None) -> int:
@@ -96,25 +98,29 @@ def _run_task(settings: Settings, make_demo: MakeDemo, task: SessionTask, printe
 
 async def _run_in_session(settings: Settings, make_demo: MakeDemo, task: SessionTask, printer: Printer) -> int:
     session = session_for(settings, printer, make_demo)
-    reasons = session.exit_reasons
-    began = session.clock()
     with _handling_signals(session, printer):
-        try:
-            await task(session)
-        except StoppedError:
-            pass
-        except errors.ConfmanTuiError as error:
-            if not session.user_quit.is_set():
-                printer.print_line(f"confman-tui: {error}")
-                reasons.add(error.exit_code, str(error), printed=True)
-        finally:
-            await session.close()
-            printer.end_progress_bar()
-            _write_reports(settings, began, session.exit_reasons, printer)
-        if session.user_quit.is_set():
-            reasons.add(errors.EXIT_INTERRUPTED, "interrupted", printed=True)
-        printer.print_exit_reasons(reasons)
-    return reasons.exit_code
+        await run_and_close(session, task, printer)
+        printer.print_exit_reasons(session.exit_reasons)
+    return session.exit_reasons.exit_code
+
+
+async def run_and_close(session: Session, task: SessionTask, printer: Printer) -> None:
+    """Run the task, close the session and write the reports. Expected errors become exit reasons."""
+    settings, reasons, began = session.settings, session.exit_reasons, session.clock()
+    try:
+        await task(session)
+    except StoppedError:
+        pass
+    except errors.ConfmanTuiError as error:
+        if not session.user_quit.is_set():
+            printer.print_line(f"confman-tui: {error}")
+            reasons.add(error.exit_code, str(error), printed=True)
+    finally:
+        await session.close()
+        printer.end_progress_bar()
+        _write_reports(settings, began, reasons, printer)
+    if session.user_quit.is_set():
+        reasons.add(errors.EXIT_INTERRUPTED, "interrupted", printed=True)
 
 
 def _write_reports(settings: Settings, started_at: float, reasons: ExitReasons, printer: Printer) -> None:
@@ -132,12 +138,14 @@ def _write_reports(settings: Settings, started_at: float, reasons: ExitReasons, 
 
 
 def _run_measurement(
-    settings: Settings, make_demo: MakeDemo, measure: Callable[[Session], Awaitable[object]], printer: Printer | None
+    settings: Settings,
+    make_demo: MakeDemo,
+    measure: Callable[[Session], Awaitable[object]],
+    printer: Printer | None,
+    run_task: TaskRunner = _run_task,
 ) -> int:
     output = printer or _measurement_printer(settings)
-    return _run_task(
-        settings, make_demo, lambda session: _measure_and_print(session, settings, measure, output), output
-    )
+    return run_task(settings, make_demo, lambda session: _measure_and_print(session, settings, measure, output), output)
 
 
 async def _measure_and_print(
@@ -182,12 +190,16 @@ def run_sweep(settings: Settings, make_demo: MakeDemo) -> int:
     return _run_measurement(settings, make_demo, run_session_sweep, None)
 
 
-def run_capacity(settings: Settings, make_demo: MakeDemo, printer: Printer | None = None) -> int:
+def run_capacity(
+    settings: Settings, make_demo: MakeDemo, printer: Printer | None = None, run_task: TaskRunner = _run_task
+) -> int:
     wanted = (settings.scenario_names[0], settings.thresholds, settings.step_s)
-    return _run_measurement(settings, make_demo, lambda session: search_capacity(session, *wanted), printer)
+    return _run_measurement(settings, make_demo, lambda session: search_capacity(session, *wanted), printer, run_task)
 
 
-def run_drill(settings: Settings, make_demo: MakeDemo, printer: Printer | None = None) -> int:
+def run_drill(
+    settings: Settings, make_demo: MakeDemo, printer: Printer | None = None, run_task: TaskRunner = _run_task
+) -> int:
     output = printer or _measurement_printer(settings)
 
     async def work(session: Session) -> None:
@@ -206,7 +218,7 @@ def run_drill(settings: Settings, make_demo: MakeDemo, printer: Printer | None =
         )
         output.print_result(result, as_json=settings.json)
 
-    return _run_task(settings, make_demo, work, output)
+    return run_task(settings, make_demo, work, output)
 
 
 def run_experiment(plan: ExperimentPlan, make_demo: MakeDemo, printer: Printer | None = None) -> int:

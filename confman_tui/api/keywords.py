@@ -69,6 +69,8 @@ class _LoadKeywords(_CommonKeywords, total=False):
     report: FlagValue
     verbose: bool | None
     yes: bool | None
+    headless: bool | None
+    theme: FlagValue
 
 
 class _RunAndDrillKeywords(_LoadKeywords, total=False):
@@ -116,8 +118,6 @@ class RunKeywords(_RunAndDrillKeywords, _RunAndCapacityKeywords, total=False):
     duration: FlagValue
     entries: FlagValue
     fresh: bool | None
-    headless: bool | None
-    theme: FlagValue
     faults: FlagValue
     seed: FlagValue
 

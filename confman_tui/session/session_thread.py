@@ -7,7 +7,7 @@ import asyncio
 import contextlib
 import threading
 from collections.abc import Callable, Coroutine, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any, TypeVarTuple
 
@@ -20,7 +20,7 @@ from confman_tui.faults.injector import FaultInjector, FaultPlan
 from confman_tui.faults.power_cut import preview_power_cut
 from confman_tui.session.cluster_access.connection import ClusterConnection, MakeDemo
 from confman_tui.session.cluster_access.data_hashes import compare_and_publish_result
-from confman_tui.session.events import Phase, PhaseChanged, Sink
+from confman_tui.session.events import Event, Phase, PhaseChanged, Sink
 from confman_tui.session.exit_reasons import ExitReasons
 from confman_tui.session.running import changes
 from confman_tui.session.running.activities import Activity, ActivityRunner
@@ -46,10 +46,20 @@ _START_DEMO_ACTIVITY = Activity(
 )
 
 
+@dataclass(frozen=True, slots=True)
+class SessionCommand:
+    """A command that the session runs by the rules of a headless one, and ends with."""
+
+    run_and_close: Callable[[Session], Coroutine[Any, Any, object]]
+    sink: Sink
+    """Gets the events too."""
+
+
 class SessionThread:
     """Implements `confman_tui.session.commands.SessionCommands`, which documents the commands, over a `Session`."""
 
-    def __init__(self, settings: Settings, make_demo: MakeDemo) -> None:
+    def __init__(self, settings: Settings, make_demo: MakeDemo, command: SessionCommand | None = None) -> None:
+        self._command = command
         self._settings = settings
         self._make_demo = make_demo
         self._thread: threading.Thread | None = None
@@ -75,7 +85,12 @@ class SessionThread:
     # -- the life of the thread
 
     def start(self, sink: Sink) -> None:
-        self._sink = sink
+        def to_both(event: Event) -> None:
+            if self._command is not None:
+                self._command.sink(event)
+            sink(event)
+
+        self._sink = to_both
         taking_commands = threading.Event()
 
         def live() -> None:
@@ -94,14 +109,17 @@ class SessionThread:
     async def _main(self, ready_for_commands: threading.Event) -> None:
         self._loop = asyncio.get_running_loop()
         self._quit_event_on_loop = asyncio.Event()
-        session = self._session = session_for(self._settings, self._sink, self._make_demo, interactive=True)
-        activities = self._activities = ActivityRunner(session, session.emit_without_exit_code, _FIND_CLUSTER_ACTIVITY)
+        command, first = self._command, _FIND_CLUSTER_ACTIVITY
+        session = self._session = session_for(self._settings, self._sink, self._make_demo, interactive=command is None)
+        if command is not None:
+            first = Activity(self._settings.command, partial(self._run_command, command))
+        activities = self._activities = ActivityRunner(session, session.emit_without_exit_code, first)
         ready_for_commands.set()
         if self._quit_requested.is_set():
             self._quit_event_on_loop.set()
         try:
             await self._quit_event_on_loop.wait()
-            await activities.shut_down(STOP_WITHIN_S)
+            await activities.shut_down(STOP_WITHIN_S if command is None else None)
             with contextlib.suppress(TimeoutError):
                 await session.close(within_s=CLOSE_WITHIN_S)
         except Exception as error:
@@ -109,6 +127,12 @@ class SessionThread:
         finally:
             session.abandon()
             self._sink(PhaseChanged(Phase.CLOSED, now()))
+
+    async def _run_command(self, command: SessionCommand, session: Session) -> None:
+        try:
+            await command.run_and_close(session)
+        finally:
+            self.quit()
 
     def join(self, timeout_s: float) -> bool:
         if self._thread is None:

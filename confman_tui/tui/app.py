@@ -208,7 +208,7 @@ class ConfmanApp(
     def _open_dialog_for(self, event: Event) -> None:
         if isinstance(event, ConfirmationNeeded):
             self.confirm_seeding(event.volume)
-        elif isinstance(event, DrillEnded):
+        elif isinstance(event, DrillEnded) and not self.state.command:
             self.action_rounds()
         elif isinstance(event, SeriesEnded) or (isinstance(event, SeriesStepEnded) and not event.series.points):
             self.action_series()

@@ -104,6 +104,7 @@ class BaseApp(CrashRecordingApp):
             catalogue.insert(0, replace(self.options.workload, key=self.shown_key("workload")))
         state = initial_state(catalogue)
         state.keymap, state.launches = self.options.keymap, self.options.launches
+        state.command = self.options.command
         state.watch_summary = WatchSummary() if self.options.read_only else None
         state.drill_row.scenario = replace(state.drill_row.scenario, key=self.shown_key("drill"))
         return state

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import sys
+from collections.abc import Callable
 from typing import TYPE_CHECKING
 
 from confman_tui.core import errors, signals
@@ -13,7 +14,7 @@ from confman_tui.session.cluster_access.connection import MakeDemo
 from confman_tui.session.session_thread import SessionThread
 from confman_tui.settings import ResolvedSettings, check_key_bindings, themes
 from confman_tui.settings.options.load import CAPACITY_TRIAL_S
-from confman_tui.settings.setting import DRILL, WATCH
+from confman_tui.settings.setting import CAPACITY, DRILL, WATCH
 from confman_tui.tui.terminal.restoring import terminal_restorer
 
 if TYPE_CHECKING:
@@ -22,6 +23,8 @@ if TYPE_CHECKING:
 
 SESSION_JOIN_TIMEOUT_S = 8.0
 """Longest wait for the session's thread after the TUI has closed; more than the session's own shutdown timeouts."""
+COMMAND_QUIT_TIMEOUT_S = 30.0
+"""Longest wait for a stopped drill or capacity search, which checks and saves what it has."""
 SHORT_JOIN_TIMEOUT_S = 0.1
 """Longest wait for the session if the user quit immediately or the shutdown has already timed out."""
 DEMO_SHUTDOWN_TIMEOUT_S = 0.6
@@ -33,17 +36,26 @@ def run_interactive(
 ) -> int:
     """Run the TUI until the user quits, a signal arrives or the terminal closes, and then the experiment that the user
     has started, if any. Return the exit code."""
+    code, app = run_dashboard(resolved, SessionThread(resolved.settings, make_demo), plan_experiment)
+    if app.next_experiment is None or app.quit_without_waiting or code in (errors.EXIT_INTERRUPTED, errors.EXIT_CRASH):
+        return code
+    from confman_tui.tui.experiment.app import run_live_experiment
+
+    experiment_code = run_live_experiment(app.next_experiment, make_demo)
+    return code or experiment_code
+
+
+def _make_app(resolved: ResolvedSettings, session: SessionThread, plan_experiment: PlanExperiment | None) -> ConfmanApp:
     # Before the app, and on the main thread: importing Locust registers a signal handler.
     prepare_locust()
     from confman_tui.tui.app import ConfmanApp
     from confman_tui.tui.keys.table import binding_ids
-    from confman_tui.tui.run_app import run_and_report
-    from confman_tui.tui.start_options import UiOptions
+    from confman_tui.tui.start_options import QUIT_TIMEOUT_S, UiOptions
 
     check_key_bindings(resolved, binding_ids())
     settings = resolved.settings
-    session = SessionThread(settings, make_demo)
-    app = ConfmanApp(
+    command = settings.command if settings.command in (CAPACITY, DRILL) else ""
+    return ConfmanApp(
         session,
         UiOptions(
             output_dir=settings.output_dir,
@@ -64,8 +76,22 @@ def run_interactive(
             checks_reads=settings.check_reads != "off" if settings.check_reads else settings.command == DRILL,
             read_only=settings.command == WATCH,
             ends_after_s=settings.watch_s,
+            command=command,
+            quit_timeout_s=COMMAND_QUIT_TIMEOUT_S if command else QUIT_TIMEOUT_S,
         ),
     )
+
+
+def run_dashboard(
+    resolved: ResolvedSettings,
+    session: SessionThread,
+    plan_experiment: PlanExperiment | None = None,
+    print_result: Callable[[], None] = lambda: None,
+) -> tuple[int, ConfmanApp]:
+    """Show the session until both have ended, and call ``print_result``. Return the exit code and the closed app."""
+    app = _make_app(resolved, session, plan_experiment)
+    from confman_tui.tui.run_app import run_and_report
+
     restore, tui_closed = terminal_restorer(), False
 
     def before_forced_exit() -> None:
@@ -91,17 +117,13 @@ def run_interactive(
             ended = session.join(SHORT_JOIN_TIMEOUT_S if app.quit_without_waiting else SESSION_JOIN_TIMEOUT_S)
             if not ended:
                 session.abandon(DEMO_SHUTDOWN_TIMEOUT_S)
+    print_result()
     code = _final_exit_code(app, session, session_ended=ended)
     if not ended:
         # without waiting for its thread
         sys.stderr.flush()
         os._exit(code)
-    if app.next_experiment is None or app.quit_without_waiting or code in (errors.EXIT_INTERRUPTED, errors.EXIT_CRASH):
-        return code
-    from confman_tui.tui.experiment.app import run_live_experiment
-
-    experiment_code = run_live_experiment(app.next_experiment, make_demo)
-    return code or experiment_code
+    return code, app
 
 
 def _final_exit_code(app: ConfmanApp, session: SessionThread, *, session_ended: bool) -> int:

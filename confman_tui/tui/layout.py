@@ -124,7 +124,13 @@ def plan_layout(width: int, height: int, contents: Contents) -> LayoutPlan:
     if left < MIN_GRAPH_ROWS or not plan.timeline:
         return plan
     if contents.read_only:
-        return replace(plan, graphs=left, graph_count=min(max(left // WATCH_GRAPH_ROWS, 1), MAX_WATCH_GRAPHS))
+        return replace(
+            plan,
+            graphs=left,
+            graph_count=min(
+                left // (MIN_GRAPH_ROWS if left < 4 * WATCH_GRAPH_ROWS else WATCH_GRAPH_ROWS), MAX_WATCH_GRAPHS
+            ),
+        )
     return replace(plan, graphs=left, graph_count=3 if left >= ROWS_FOR_THIRD_GRAPH else min(left // MIN_GRAPH_ROWS, 2))
 
 

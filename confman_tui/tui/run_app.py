@@ -27,7 +27,9 @@ def run_and_report(app: ConfmanApp) -> None:
         sys.stderr.write(f"confman-tui: internal error in the dashboard: {reason}\n")
         app.state.exit_reasons.add(EXIT_CRASH, reason, printed=True)
         return
-    if not app.state.is_replay and (summary := app.summary()):
+    if app.state.command:
+        app.shutdown_problems.clear()  # the command prints them, and its result
+    elif not app.state.is_replay and (summary := app.summary()):
         try_print(summary)
     if message := app.exit_message():
         try_print(f"confman-tui: {message}")

@@ -13,6 +13,7 @@ from confman_tui.session.experiment.plan import ExperimentPlan
 from confman_tui.settings.options.load import CAPACITY_TRIAL_S
 from confman_tui.settings.scenarios import Scenario
 
+QUIT_TIMEOUT_S = 5.0
 PlanExperiment = Callable[[Mapping[str, str]], ExperimentPlan]
 """Takes the experiment form's texts by field name. Raises UsageError."""
 
@@ -49,5 +50,7 @@ class UiOptions:
     plan_experiment: PlanExperiment | None = None
     ends_after_s: float | None = None
     """The TUI quits by itself after this many seconds; None for no limit."""
-    quit_timeout_s: float = 5.0
+    command: str = ""
+    """The command, such as ``drill``, with whose end the TUI closes; empty if the user starts the runs."""
+    quit_timeout_s: float = QUIT_TIMEOUT_S
     """This long after quitting began, the TUI closes without waiting for the session."""

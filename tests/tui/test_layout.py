@@ -9,8 +9,8 @@ from confman_tui.tui.layout import MIN_HEIGHT, MIN_LOG_ROWS, MIN_WIDTH, CardStyl
 
 
 def contents(most_nodes):
-    flags = dict.fromkeys(("reads_lane", "node_metrics", "thresholds", "last_run", "read_only"), st.booleans())
-    return st.builds(Contents, st.integers(1, most_nodes), st.integers(0, 12), **flags)
+    flags = dict.fromkeys(("reads_lane", "node_metrics", "thresholds", "read_only"), st.booleans())
+    return st.builds(Contents, st.integers(1, most_nodes), **flags)
 
 
 @given(st.integers(20, 300), st.integers(6, 120), contents(9))
@@ -51,20 +51,20 @@ def test_every_node_has_a_card_and_a_lane_on_the_least_screen(nodes):
 
 
 def test_a_small_terminal_has_both_graphs_and_single_lines_for_the_rest():
-    made = plan_layout(80, 24, Contents(3, 1))
+    made = plan_layout(80, 24, Contents(3))
     assert (made.graph_count, made.table, made.running_row, made.last_event) == (2, 0, 2, 1)
 
 
-def test_the_table_takes_rows_only_for_what_ran_and_scrolls_before_the_graphs_get_flat():
-    one, four, many = (plan_layout(120, 40, Contents(3, rows)) for rows in (1, 4, 20))
-    assert (one.card_style, one.side_column) == (CardStyle.FULL, 0)
-    assert [(made.table, made.graphs) for made in (one, four, many)] == [(6, 18), (8, 16), (11, 13)]
+def test_the_table_grows_only_with_rows_that_the_graphs_can_spare():
+    low, high = (plan_layout(120, height, Contents(3)) for height in (40, 46))
+    assert (low.card_style, low.side_column) == (CardStyle.FULL, 0)
+    assert [(made.table, made.graphs) for made in (low, high)] == [(6, 17), (10, 19)]
 
 
 def test_a_wide_terminal_has_a_column_beside_the_graphs():
-    made = plan_layout(200, 50, Contents(3, 2))
+    made = plan_layout(200, 50, Contents(3))
     assert made.side_column
-    assert made.table == 6
+    assert made.table == 10
     assert made.table_and_log_rows == made.timeline + made.graphs + made.elections
 
 

@@ -46,8 +46,9 @@ class MetricsHistory:
         return clone
 
     @property
-    def has_activity(self) -> bool:
-        return bool(self._spans)
+    def has_metrics(self) -> bool:
+        """Whether a node has metrics, which is known one scrape before their first interval."""
+        return bool(self._spans) or any(scrape.health is not None for scrape in self._latest.values())
 
     def latest(self, node: str) -> NodeScrape | None:
         return self._latest.get(node)

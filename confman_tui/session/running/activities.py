@@ -139,8 +139,8 @@ class ActivityRunner:
         self._session.confirmed_bytes = max(self._session.confirmed_bytes, volume.total_bytes)
         self.begin(self._latest_activity)
 
-    async def shut_down(self, within_s: float) -> None:
-        """Interrupt the session, and wait up to ``within_s`` seconds for the current activity before cancelling it."""
+    async def shut_down(self, within_s: float | None) -> None:
+        """Interrupt the session, and wait for the current activity; cancel it after ``within_s`` seconds, if given."""
         self._queued_scenarios, self._replacement = (), None
         self._session.interrupt()
         if self._task is not None:

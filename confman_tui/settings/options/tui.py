@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from functools import partial
 
 from confman_tui.settings import values
-from confman_tui.settings.setting import BENCH_ONLY, EXPORT, REPLAY, WATCH, setting
+from confman_tui.settings.setting import BENCH_ONLY, CAPACITY, DRILL, EXPORT, REPLAY, WATCH, setting
 from confman_tui.settings.themes import THEMES
 
 _option = partial(setting, "dashboard")
@@ -14,10 +14,12 @@ _option = partial(setting, "dashboard")
 
 @dataclass(frozen=True, kw_only=True)
 class TuiOptions:
-    headless: bool = _option("--headless", BENCH_ONLY | {WATCH}, "no dashboard: progress on stderr, summary on stdout")
+    headless: bool = _option(
+        "--headless", BENCH_ONLY | {CAPACITY, DRILL, WATCH}, "no dashboard: progress on stderr, summary on stdout"
+    )
     theme: str | None = _option(
         "--theme NAME",
-        BENCH_ONLY | {REPLAY, EXPORT, WATCH},
+        BENCH_ONLY | {CAPACITY, DRILL, REPLAY, EXPORT, WATCH},
         "colour theme (default: the last one chosen, else textual-dark)",
         values.choice(THEMES),
     )

@@ -121,6 +121,6 @@ class QuitActions(BaseApp):
         reasons = self.state.exit_reasons
         if self.signal_exit_code is not None:
             reasons.add(self.signal_exit_code, "interrupted", printed=True)
-        if not self.state.cluster_found and self.next_experiment is None:
+        if self.state.misses_cluster and self.next_experiment is None:
             reasons.add(EXIT_NO_CLUSTER, "no cluster was found", printed=True)
         self.exit(self.state.exit_code)

@@ -30,7 +30,10 @@ class HealthPlot(TimePlot):
             Series(
                 ("★ " if node == leader else "") + name_of(node, view.names),
                 member_role(place),
-                grid.peaks((at, at + 1, took * 1000) for at, took in history.slowest_polls(node, grid.start, grid.end)),
+                grid.peaks(
+                    (since, until, took * 1000)
+                    for since, until, took in history.slowest_polls(node, grid.start, grid.end)
+                ),
             )
             for place, node in enumerate(history.nodes[:MAX_NODE_LINES])
         ]

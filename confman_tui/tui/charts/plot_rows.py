@@ -28,7 +28,10 @@ class PlotScale:
             # a refusal within microseconds does not stretch the axis
             failed = [value for one in plot.failures for value in one.values if value]
             low = min(values or failed or [1.0])
-            return RowScale.logarithmic(*self._log.fit(low, max([low, *values, *failed]), now), rows)
+            round_low, high = self._log.fit(low, max([low, *values, *failed]), now)
+            steady = RowScale.logarithmic(round_low, high, rows)
+            # an axis that reaches up to a stall has no row to spare
+            return steady if steady.per_row < 1 else RowScale.logarithmic(low, high, rows)
         stacked = zip(*(one.values for one in (*plot.bars, *plot.failures)), strict=True)
         heights = [sum(filter(None, column)) for column in stacked]
         heights += [value for one in plot.lines for value in one.values if value]
@@ -79,7 +82,7 @@ def axis_row(ticks: Sequence[tuple[int, str]], width: int) -> Cells:
         start = column if fits_right else column - len(label)
         if start >= 0 and start + len(label) < free:
             write_text(row, start, f"╵{label}" if fits_right else f"{label}╵", "dim")
-            free = start
+            free = start - (not fits_right)
     return row
 
 

@@ -12,8 +12,8 @@ from confman_tui.core.child_process.inside import STDIN, end_with_program, reser
 from confman_tui.core.child_process.pipes import receive_all, send
 from confman_tui.tui.charts.spec import DrawGraph, GraphDrawn, GraphNotDrawn, GraphSpec
 
-NICE_INCREMENT = 10
-"""Lowers the priority, so that on few cores graphs are delayed instead of requests. At 19, a graph could take 0.5 s."""
+NICE_INCREMENT = 5
+"""Lowers the priority, so that on few cores graphs are delayed instead of requests. At 10, they lag by seconds."""
 
 
 def serve(source: int, sink: int) -> None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import deque
 from copy import copy
 from dataclasses import dataclass, replace
+from itertools import pairwise
 
 from confman_tui.cluster.elections import Fault
 from confman_tui.cluster.metrics.history import MetricsHistory
@@ -168,12 +169,16 @@ class History:
         polls = self._polls.get(node)
         return tuple(worst for _, worst in list(polls.max_by_second)[-60:]) if polls is not None else ()
 
-    def slowest_polls(self, node: str, start: float, end: float) -> list[tuple[float, float]]:
-        """Return (second, slowest poll in seconds) for each second of this period in which the node responded."""
+    def slowest_polls(self, node: str, start: float, end: float) -> list[tuple[float, float, float]]:
+        """Return (start, end, slowest poll in seconds) of this period's seconds in which the node responded. Polls that
+        change nothing reach the TUI only at its redraws, so a second stands for the next one if that has none."""
         polls = self._polls.get(node)
-        if polls is None:
-            return []
-        return [(float(at), worst) for at, worst in polls.max_by_second if worst is not None and start <= at < end]
+        seconds = [*polls.max_by_second, (polls.epoch_second, None)] if polls is not None else []
+        return [
+            (at, min(following, at + 2), worst)
+            for (at, worst), (following, _) in pairwise(seconds)
+            if worst is not None and start - 2 < at < end
+        ]
 
     def samples(self, start: float, end: float) -> list[SecondsBucket]:
         """Return this period's request metrics: per second or, for old ones, per several seconds."""

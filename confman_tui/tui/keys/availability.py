@@ -54,6 +54,8 @@ def why_unavailable(action: str, context: KeyContext) -> str | None:
         return None if action == "quit" else f"Quitting; {shown_key('quit', state.keymap)} quits at once."
     if state.watch_summary is not None and action in LOAD_AND_FAULT_ACTIONS:
         return READ_ONLY_TEXT
+    if state.command and action != "stop" and action in (*LOAD_AND_FAULT_ACTIONS, "experiment", "demo", "retry"):
+        return f"`confman-tui {state.command}` runs nothing else; start without `{state.command}` for that."
     if action in _TIME_ACTIONS and state.is_offline:
         return "No cluster is connected."
     load_actions = ("suite", "workload", "capacity", "drill", "sweep", "overrides", "tier", "leftovers", "put_back")

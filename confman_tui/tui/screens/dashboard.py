@@ -69,7 +69,7 @@ class Dashboard(ScreenUnderDialogs[None]):
         self.last_run = LastRun(id="last-run")
         self._ping = HealthPlot()
         self.throughput, self.latency, self.heartbeats = ThroughputPlot(), LatencyPlot(self._ping), HeartbeatPlot()
-        if not state.is_replay:
+        if not (state.is_replay or state.command):
             self.throughput.placeholders = long_menu(state), short_menu(state, scenario_keys)
         self.latency.percentiles_key = shown_key("percentiles", state.keymap)
         self._stream_plots = stream_plots()
@@ -274,7 +274,7 @@ class Dashboard(ScreenUnderDialogs[None]):
             self._reported_health_plots = tuple(
                 one for one in self._health_plots if one in known or one.metric.is_reported(health)
             )
-        if state.unsupported != self._unsupported and not state.is_replay:
+        if state.unsupported != self._unsupported and not (state.is_replay or state.command):
             self._unsupported = state.unsupported
             keys = self.running_row.scenario_keys = hints.scenario_keys_text(state.keymap, self._unsupported)
             self.throughput.placeholders = long_menu(state), short_menu(state, keys)
@@ -288,7 +288,7 @@ class Dashboard(ScreenUnderDialogs[None]):
         self._contents = Contents(
             nodes=len(history.nodes),
             reads_lane=self.timeline.lanes.expects_reads,
-            node_metrics=any(map(history.metrics.latest, history.nodes)),
+            node_metrics=history.metrics.has_metrics,
             thresholds=self._contents.thresholds or (state.is_replay and bool(state.thresholds)),
             read_only=self._read_only,
             members=members,

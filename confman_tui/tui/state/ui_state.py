@@ -73,6 +73,8 @@ class UiState:
     keymap: Mapping[str, str] = field(default_factory=dict)
     launches: bool = False
     """Whether the cluster is that of ``--launch``."""
+    command: str = ""
+    """The command, such as ``drill``, that the session runs and ends with; empty if the user starts the runs."""
     is_replay: bool = False
     """Whether this is a replay. Keys that affect a cluster are then neither active nor shown."""
     watch_summary: WatchSummary | None = None
@@ -135,7 +137,13 @@ class UiState:
 
     @property
     def exit_code(self) -> int:
-        return self.exit_reasons.exit_code if self.cluster_found else self.exit_reasons.exit_code_with(EXIT_NO_CLUSTER)
+        reasons = self.exit_reasons
+        return reasons.exit_code_with(EXIT_NO_CLUSTER) if self.misses_cluster else reasons.exit_code
+
+    @property
+    def misses_cluster(self) -> bool:
+        """Whether no cluster was found, and no command says why."""
+        return not (self.cluster_found or self.command)
 
     @property
     def is_offline(self) -> bool:

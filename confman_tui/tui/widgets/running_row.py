@@ -37,7 +37,7 @@ class RunningRow(FrameLines):
 
     def build_frame_lines(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         row = running_or_last_row(frame.state)
-        if row is None and frame.state.is_replay:
+        if row is None and (frame.state.is_replay or frame.state.command):
             return (fit_line(width, [Part("no scenario has run yet", look.dim)]),)
         if row is None:
             return self._start_hotkey_lines(frame.state, width, height, look)

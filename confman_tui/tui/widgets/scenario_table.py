@@ -177,7 +177,9 @@ class ScenarioTable(FrameLines, can_focus=True):
             lines.append(self._row_line(frame, row, columns, look, width, at_cursor=index == self.cursor))
         if not frame.state.shown_rows:
             lines = [Content.assemble(("no scenario has run yet", look.dim))]
-        if frame.state.is_replay or len(lines) >= height:  # results matter more than the line of keys
+        if (
+            frame.state.is_replay or frame.state.command or len(lines) >= height
+        ):  # results matter more than the line of keys
             return self._visible_lines(lines, height)
         lines = self._visible_lines(lines, height - 1)
         return [*lines, self._line_of_keys(frame.state, len(lines), width, look)]

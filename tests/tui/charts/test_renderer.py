@@ -50,7 +50,7 @@ async def test_draws_in_a_child_process_of_low_priority(renderer):
     assert any("█" in text for row in rows for text, _ in row)
     assert renderer.pid is not None
     child = psutil.Process(renderer.pid)
-    assert child.nice() >= 10
+    assert child.nice() >= 5
     assert os.getpgid(child.pid) == child.pid
     assert os.getsid(child.pid) == os.getsid(0)
     assert any("plotext" in entry.path for entry in child.memory_maps())

@@ -1,0 +1,55 @@
+"""Runs ``drill`` and ``capacity`` in the dashboard's live views. They do exactly what they do headless, and print the
+same result once the dashboard has closed."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Callable
+from functools import partial
+
+from confman_tui import headless
+from confman_tui.presentation.printed_summary import CommandOutput
+from confman_tui.session.cluster_access.connection import MakeDemo
+from confman_tui.session.event_printer import Printer
+from confman_tui.session.events import Event, HealthChanged, Level, NoticeGiven
+from confman_tui.session.session_thread import SessionCommand, SessionThread
+from confman_tui.settings import ResolvedSettings, Settings
+from confman_tui.settings.setting import DRILL
+from confman_tui.tui.interactive import run_dashboard
+
+
+class DeferredPrinter(Printer):
+    """Keeps a command's warnings, errors and result until the terminal is free."""
+
+    def __init__(self) -> None:
+        super().__init__(sys.stderr)
+        self._bar = None  # the dashboard shows the progress
+        self._waiting: list[Callable[[], None]] = []
+
+    def __call__(self, event: Event) -> None:
+        if isinstance(event, HealthChanged):
+            self.member_names |= {one.endpoint: one.name for one in event.health.members if one.endpoint}
+        elif isinstance(event, NoticeGiven) and event.level is not Level.INFO:
+            super().__call__(event)
+
+    def print_line(self, text: str) -> None:
+        self._waiting.append(partial(super().print_line, text))
+
+    def print_result(self, output: CommandOutput, *, as_json: bool) -> None:
+        self._waiting.append(partial(super().print_result, output, as_json=as_json))
+
+    def flush(self) -> None:
+        while self._waiting:
+            self._waiting.pop(0)()
+
+
+def run_live_command(resolved: ResolvedSettings, make_demo: MakeDemo) -> int:
+    """Run the command until it ends or the user stops it, and return its exit code."""
+    printer = DeferredPrinter()
+
+    def run_task(settings: Settings, make_demo: MakeDemo, task: headless.SessionTask, _: Printer) -> int:
+        command = SessionCommand(partial(headless.run_and_close, task=task, printer=printer), printer)
+        return run_dashboard(resolved, SessionThread(settings, make_demo, command), print_result=printer.flush)[0]
+
+    front_end = headless.run_drill if resolved.settings.command == DRILL else headless.run_capacity
+    return front_end(resolved.settings, make_demo, printer, run_task)
