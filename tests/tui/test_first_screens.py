@@ -49,7 +49,10 @@ async def test_the_time_before_the_cluster_existed_is_no_downtime(tmp_path, star
     async with open_screen(tmp_path, found=False) as board:
         board.clock.now = story.START + 3
         await board.emit(*no_cluster(Phase.OFFLINE))
-        await board.emit(*story.found()[0 if starts_demo else 1 :])
+        await board.emit(
+            *story.found()[0 if starts_demo else 1 :], ClusterChanged(story.view(board.clock.now + 1), 0.0)
+        )
+        board.clock.now += 1
         await board.drawn()
         assert "━" in board.text()
         assert "░" not in board.text()

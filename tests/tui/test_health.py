@@ -1,5 +1,6 @@
 """Health in the dashboard and in `watch`."""
 
+import re
 from dataclasses import replace
 
 import pytest
@@ -44,7 +45,7 @@ async def test_header_cards_and_dialog_show_an_alarm(tmp_path):
         await board.emit(*assessed(board.clock.now, (Alarm("NOSPACE", "1"),)))
         await board.drawn()
         assert "WRITES BLOCKED: NOSPACE" in board.lines()[1]
-        assert "NOSPACE" in board.lines()[3]
+        assert "NOSPACE" in board.lines()[board.app.dashboard.cards.region.y + 1]
         await board.press("m")
         await board.drawn()
         assert "unavailable: NOSPACE alarm on n2 blocks all writes" in board.text()
@@ -66,7 +67,7 @@ async def test_the_members_dialog_asks_for_data_hashes_and_shows_the_result(tmp_
 
 
 @pytest.mark.heavy
-@pytest.mark.parametrize(("size", "pages"), [((80, 24), 4), ((120, 40), 1)])
+@pytest.mark.parametrize(("size", "pages"), [((80, 24), 3), ((120, 40), 2)])
 async def test_a_watch_has_the_member_table_and_four_graphs(tmp_path, size, pages):
     async with open_screen(tmp_path, size, read_only=True) as board:
         await board.emit(*assessed(board.clock.now))
@@ -77,7 +78,9 @@ async def test_a_watch_has_the_member_table_and_four_graphs(tmp_path, size, page
             await board.press("t")
         for expected in ("1 GB / 2 GB (50%)", "commits/s", "0 _", "replication lag", "WAL fsync p99", "database size"):
             assert expected in seen
-        assert "in this period" not in seen
+        titles = re.findall("commits/s|lag per follower|ping|WAL fsync p99|database size", seen)
+        assert titles[:5] == ["commits/s", "lag per follower", "ping", "WAL fsync p99", "database size"]
+        assert seen.count("in this period") <= 1, "only the ping has no data"
 
 
 def test_a_watch_fits_every_screen():

@@ -63,7 +63,7 @@ async def test_a_marked_line_is_on_its_nodes_lane_and_the_logs_follow_the_cursor
         lines = [line(second, f"line {second}.", marked=second == 20) for second in range(50)]
         await screen.emit(sampled(50, *lines))
         await screen.drawn()
-        (lane,) = (row for row in screen.lines() if "•" in row and "log mark" not in row)
+        (lane,) = (row for row in screen.lines() if "▸" in row and "▸ line" not in row)
         assert NODES[1][-4:] in lane
         await screen.press("L")
         assert "line 49." in screen.text()
@@ -75,6 +75,21 @@ async def test_a_marked_line_is_on_its_nodes_lane_and_the_logs_follow_the_cursor
         assert "line 49." not in screen.text()
         await screen.press("escape")
         assert screen.app.dashboard.timeline.cursor_time is None
+
+
+@pytest.mark.parametrize(
+    ("text", "legend"),
+    [
+        ("[10:00:00 INF] Creating snapshot at index 1000", "• snapshot"),
+        ('{"level":"info","msg":"finished scheduled compaction"}', "▾ compaction"),
+        ("Flushed memtable 17 to disk in 3 ms", "▸ flushed memtable to"),
+    ],
+)
+async def test_the_legend_says_what_a_mark_is(tmp_path, text, legend):
+    async with open_screen(tmp_path, (80, 24)) as screen:
+        await screen.emit(sampled(3, line(2.5, text, marked=True)))
+        await screen.drawn()
+        assert legend in screen.text()
 
 
 async def test_a_launch_that_failed_is_not_offered_as_the_demo_cluster(tmp_path):
@@ -95,10 +110,10 @@ async def test_the_logs_need_nodes_of_ours_and_are_text_that_can_be_filtered(tmp
         error = line(2.5, "[bold]disk[/] full", LogLevel.ERROR, marked=True)
         await screen.emit(sampled(3, line(2, "one write", LogLevel.DEBUG), error))
         await screen.press("L")
-        assert "one write" in screen.text()
-        assert "! error   [bold]disk[/] full" in screen.text()
-        await screen.press("l")
         assert "one write" not in screen.text()
+        assert "! error   [bold]disk[/] full" in screen.text()
+        await screen.press("l", "l", "l")
+        assert "one write" in screen.text()
         assert "disk[/] full" in screen.text()
         await screen.press("L")
         assert screen.at_home()

@@ -62,6 +62,7 @@ async def test_each_scenarios_key_starts_it(tmp_path):
         for scenario in CATALOGUE:
             await board.press(scenario.key)
         assert board.asked("run_scenarios") == [("run_scenarios", (scenario.name,)) for scenario in CATALOGUE]
+        await board.press("t")
         assert board.text().count("queued") == len(CATALOGUE)
 
 
@@ -69,6 +70,8 @@ async def test_a_starts_the_suite_in_turn(tmp_path):
     async with open_screen(tmp_path) as board:
         await board.press("a")
         assert board.asked("run_scenarios") == [("run_scenarios", tuple(s.name for s in default_scenarios()))]
+        assert "1–3 of 5" in board.text()
+        await board.press("t")
         assert board.text().count("queued") == 5
 
 
@@ -378,8 +381,8 @@ async def test_a_drill_that_lacks_a_node_says_which(tmp_path):
 @pytest.mark.heavy
 async def test_zoom_and_time_move_the_one_axis(tmp_path):
     async with open_screen(tmp_path) as board:
-        await board.press("plus")
-        assert board.app.window.span == 30.0
+        await board.press("minus", "minus")
+        assert board.app.window.span == 30.0, "from the few seconds that a new session shows"
         await board.press("minus", "minus")
         assert board.app.window.span == 120.0
         assert "last 2 min" in board.text()

@@ -73,7 +73,7 @@ def test_the_graph_has_a_level_for_each_span():
 @pytest.mark.heavy
 async def test_the_chosen_page_stays_when_pages_are_added_or_the_size_changes(tmp_path):
     async with open_screen(tmp_path, (80, 24)) as board:
-        await board.press("t", "t")
+        await board.press("t")
         assert "scenarios · latency in ms" in board.text()
         board.clock.now += 6
         await board.emit(*reports(board.clock.now - 5))

@@ -1,5 +1,6 @@
 """What a person reads: the log, the row of a run that is verified, the held view, the idle screen, colours in force."""
 
+import re
 from dataclasses import replace
 from xml.etree import ElementTree
 
@@ -139,14 +140,14 @@ async def test_a_held_view_shows_how_far_it_is_behind(tmp_path):
 
 @pytest.mark.heavy
 async def test_an_idle_screen_shows_what_can_be_run_and_how_fast_the_nodes_answer(tmp_path):
-    async with open_screen(tmp_path, (120, 46), found=False) as board:
+    async with open_screen(tmp_path, (120, 50), found=False) as board:
         await board.play(screen_story.election_run(T), until=T + 29)
         await board.drawn()
         text = board.text()
         assert "2  write-10u         10 users, writes, 15 s" in text
         assert "e  drill   z  capacity" in text
         assert "health check latency" in text
-        assert "★ :6100  ⠒ :6200  ⠒ :6300" in text
+        assert re.search(r"★ :6100 [\d.]+  ⠒ :6200 [\d.]+  ⠒ :6300 [\d.]+", text)
         await board.play(story for story in screen_story.election_run(T) if story[0] > T + 29)
         await board.drawn()
         assert "health check latency" not in board.text()

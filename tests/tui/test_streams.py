@@ -19,7 +19,6 @@ async def test_the_watch_graph_appears_by_itself_and_t_shows_the_leases(tmp_path
         await board.emit(StreamsSampled(StreamSample(now - 2, now - 1, latencies, 1.5, latencies, alive=3, revoked=7)))
         await board.drawn()
         assert "write-to-event (max, ms) · longest silence 1.50 s" in board.text()
-        if size[1] < 50:
-            await board.press("t")
-            await board.drawn()
+        await board.press("t")
+        await board.drawn()
         assert "7 revoked early, 3 alive" in board.text()

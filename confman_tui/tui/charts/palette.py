@@ -122,7 +122,7 @@ _DARK_AND_LIGHT_FAINT_COLORS = {
     "downtime": ("#3a1a19", "#f3cfd0"),
     "shade": ("#5c2a24", "#e6aab0"),
     "stall": ("#2b2410", "#f6ecc8"),
-    "stall-shade": ("#3a3014", "#eddda0"),
+    "stall-shade": ("#54451a", "#eddda0"),
     "reign": ("#12604a", "#7fdcb9"),
     "rule": ("#343a43", "#c0c4ca"),
 }

@@ -96,21 +96,23 @@ def layers_of(plot: Plot, scale: RowScale, columns: int) -> Iterator[Layer]:
                 totals[column] = value if scale.log else totals[column] + value
                 tops.append((column, scale.height_inside(totals[column])))
         yield Layer("bars", series.role, tops)
+    filled = [max(math.ceil(scale.height(total) - 1 / 16), 1) if total else 0 for total in totals if plot.failures]
+    failures = [(series, list(_failure_cells(series, filled, scale))) for series in plot.failures]
+    # requests that failed at once don't hide the latency of the others
+    yield from (Layer("points", one.role, [at for at in cells if at[1] < 1], one.glyph) for one, cells in failures)
     for series in plot.lines:
         levels = ((column, value) for column, value in enumerate(series.values) if value is not None)
         yield Layer("steps", series.role, [(column, scale.height_inside(value)) for column, value in levels])
-    filled = [max(math.ceil(scale.height(total) - 1 / 16), 1) if total else 0 for total in totals if plot.failures]
-    for series in plot.failures:
-        waits = ((at + 0.5, scale.height_inside(ms)) for at, ms in enumerate(series.values) if ms is not None)
-        yield Layer(
-            "points", series.role, [*(waits if scale.log else _stacked_cells(series, filled, scale))], series.glyph
-        )
+    yield from (Layer("points", one.role, [at for at in cells if at[1] >= 1], one.glyph) for one, cells in failures)
 
 
-def _stacked_cells(series: Series, filled: list[int], scale: RowScale) -> Iterator[Point]:
-    """Yield the cells of a cause's failures above the ``filled`` rows of each column, and add them to ``filled``."""
+def _failure_cells(series: Series, filled: list[int], scale: RowScale) -> Iterator[Point]:
+    """Yield the cells of a cause's failures: on a logarithmic axis at their values, and otherwise above the ``filled``
+    rows of each column, to which they are added."""
     for column, rate in enumerate(series.values):
-        if rate:
+        if scale.log and rate is not None:
+            yield column + 0.5, scale.height_inside(rate)
+        elif rate:
             bottom = min(filled[column], scale.rows - 1)
             filled[column] = min(bottom + max(math.floor(scale.height(rate) + 0.5), 1), scale.rows)
             yield from ((column + 0.5, row + 0.5) for row in range(bottom, filled[column]))

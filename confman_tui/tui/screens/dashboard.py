@@ -36,7 +36,7 @@ from confman_tui.tui.widgets.last_run import LastRun
 from confman_tui.tui.widgets.log_pane import EventLogPane, LastEvent
 from confman_tui.tui.widgets.members_pane import MembersPane
 from confman_tui.tui.widgets.running_row import RunningRow, running_or_last_row
-from confman_tui.tui.widgets.scenario_menu import long_menu, short_menu
+from confman_tui.tui.widgets.scenario_menu import menus
 from confman_tui.tui.widgets.scenario_table import ScenarioTable
 from confman_tui.tui.widgets.threshold_row import ThresholdRow
 
@@ -70,7 +70,7 @@ class Dashboard(ScreenUnderDialogs[None]):
         self._ping = HealthPlot()
         self.throughput, self.latency, self.heartbeats = ThroughputPlot(), LatencyPlot(self._ping), HeartbeatPlot()
         if not (state.is_replay or state.command):
-            self.throughput.placeholders = long_menu(state), short_menu(state, scenario_keys)
+            self.throughput.placeholders = menus(state, scenario_keys)
         self.latency.percentiles_key = shown_key("percentiles", state.keymap)
         self._stream_plots = stream_plots()
         self._usage_plots, self._has_node_usage = usage_plots(), False
@@ -277,7 +277,7 @@ class Dashboard(ScreenUnderDialogs[None]):
         if state.unsupported != self._unsupported and not (state.is_replay or state.command):
             self._unsupported = state.unsupported
             keys = self.running_row.scenario_keys = hints.scenario_keys_text(state.keymap, self._unsupported)
-            self.throughput.placeholders = long_menu(state), short_menu(state, keys)
+            self.throughput.placeholders = menus(state, keys)
         if (streams := frame.history.has_watchers_and_leases) != self._has_watchers_and_leases:
             self._has_watchers_and_leases = streams
             self._chosen_page = None  # show their graph without a key press

@@ -9,6 +9,12 @@ from confman_tui.tui.text import fit
 _NAME_WIDTH, _COLUMNS = 16, 3
 
 
+def menus(state: UiState, scenario_keys: str) -> tuple[str, ...]:
+    """Return the menu's forms, the largest first. ``scenario_keys`` names the hotkeys in a heading."""
+    grid = short_menu(state)
+    return long_menu(state), f"{scenario_keys} start a scenario\n{grid}", grid
+
+
 def long_menu(state: UiState) -> str:
     """Return the menu with a line per scenario (hotkey, name and load), and a last line for other kinds of run."""
     entries = [(row.scenario.key, row.scenario.name, describe_load(row.scenario)) for row in state.supported_rows]
@@ -24,11 +30,11 @@ def other_run_menu_entries(state: UiState) -> list[tuple[str, str]]:
     return [(shown_key(action, state.keymap), name) for action, name in names.items()]
 
 
-def short_menu(state: UiState, scenario_keys: str) -> str:
-    """Return the menu as a grid of hotkeys and names. ``scenario_keys`` names the hotkeys in the heading."""
+def short_menu(state: UiState) -> str:
+    """Return the menu as a grid of hotkeys and names."""
     cells = [f"{row.scenario.key} {fit(row.scenario.name, _NAME_WIDTH):<{_NAME_WIDTH}}" for row in state.supported_rows]
     rows = [" ".join(cells[first : first + _COLUMNS]).rstrip() for first in range(0, len(cells), _COLUMNS)]
-    return f"{scenario_keys} start a scenario\n{_join_padded_to_same_width(rows)}"
+    return _join_padded_to_same_width(rows)
 
 
 def _join_padded_to_same_width(lines: list[str]) -> str:

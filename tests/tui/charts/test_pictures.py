@@ -243,7 +243,9 @@ def test_not_probed_is_neither_success_nor_outage():
     for second in range(10):
         history.apply(events.WritesAcknowledged(((T0 + second, 1),), T0 + second + 0.1))
     lane = lane_texts(history, TimeAxis(T0, T0 + 30, T0 + 30), width=127)[3][7:]
-    assert " " not in lane[:36].strip(), "one acknowledgement a second speaks for the time until the next"
+    assert set(lane[:36].replace(" probe writes only ", "")) == {"◦"}, (
+        "one acknowledgement a second speaks for the time until the next"
+    )
     assert "·" not in lane[:36]
     assert " no writes sent " in lane
     assert set(lane[48:].replace(" no writes sent ", "").strip()) == {"·"}

@@ -4,6 +4,7 @@ from confman_tui.checks.reads.analysis import ReadGuarantee, StaleRead
 from confman_tui.cluster.states import NodeState
 from confman_tui.session.events import ClusterChanged, RegistersRead
 from confman_tui.tui.charts.axis import TimeWindow
+from confman_tui.tui.charts.graphs import PlotView
 from confman_tui.tui.charts.lanes import FRESH_GLYPH, REFUSED_GLYPH, STALE_GLYPH, Grid, Lanes, reads_lane
 from confman_tui.tui.history.history import History
 from confman_tui.tui.history.reads import ReadStore
@@ -58,10 +59,14 @@ def test_reads_have_a_lane_only_where_they_are_checked():
     history.apply(ClusterChanged(view(T0, *[NodeState.FOLLOWER] * 3), 0.0))
     names = dict(zip(NODES, ("a", "b", "c"), strict=True))
 
+    shown = PlotView(TimeWindow(60.0).axis(T0 + 5), GRID, history, names, [None] * GRID.cells, [None] * GRID.cells)
+
     def labels(**more):
-        return [label for label, _, _ in Lanes(**more).rows(TimeWindow(60.0).axis(T0 + 5), GRID, history, names)]
+        return [label for label, _, _ in Lanes(**more).rows(shown)]
 
     assert labels() == ["a", "b", "c", "writes", "term"]
+    assert labels(expects_reads=True) == ["a", "b", "c", "writes", "reads", "term"]
     history.apply(RegistersRead(((T0 + 1, 1, 0, 0),), T0 + 1))
     assert labels() == ["a", "b", "c", "writes", "reads", "term"]
+    assert labels(reads_replace_terms=True) == ["a", "b", "c", "writes", "reads"]
     assert labels(reads=False) == ["a", "b", "c", "writes", "term"]
