@@ -12,7 +12,7 @@ from operator import itemgetter
 
 from confman_tui.cluster.states import STATE_TEXT, ClusterView, NodeState, NodeView
 from confman_tui.history.stream_records import StreamSample
-from confman_tui.presentation.graphs.gaps import GapReason, Slot, gap_reasons
+from confman_tui.presentation.graphs.gaps import GapReason, Slot, gap_reasons, unpolled_periods
 from confman_tui.presentation.graphs.model import Line, Mark
 from confman_tui.presentation.graphs.over_time import wait_lines
 from confman_tui.presentation.graphs.steps import chart_steps, step_length_s
@@ -22,7 +22,6 @@ from confman_tui.results.number import duration, format_number
 from confman_tui.results.seconds_bucket import RequestStep
 from confman_tui.results.timeline.roles import Roles, Track, V
 from confman_tui.results.timeline.run_timeline import Incident, NodeNamer, RunTimeline, outage_text
-from confman_tui.results.timeline.waits import WaitLog
 from confman_tui.storage.files.timeline_rows import Timeline, TimelineRow, merge_rows
 
 _INCIDENT_LOOKBACK_S = 1.0
@@ -112,7 +111,7 @@ def time_chart_data(
         lanes=(
             *_leader_term_and_node_lanes(roles, origin, end, events.node_names),
             *writes,
-            *[Lane("users", stall_spans)] * bool(stalls),
+            *(lane for lane in (Lane("users", stall_spans), _unobserved_lane(events, origin, end)) if lane.spans),
         ),
         downtime_spans=gaps,
         incident_marks=tuple(
@@ -123,21 +122,33 @@ def time_chart_data(
         name_of=events.node_names,
         gap_marks=(
             *(Mark(one.start_s, one.label, "stall", one.end_s, (one.label, "stall")) for one in stall_spans),
-            *_gap_marks(steps, rows, outages, events.waits),
+            *_gap_marks(steps, rows, outages, events),
         ),
         wait_lines=tuple(wait_lines(events.waits, origin, end)),
     )
 
 
+def _unobserved_lane(events: RunTimeline, origin: float, end: float) -> Lane:
+    spans = (
+        Span(one.start - origin, (one.end or end) - origin, "not-observed", "not observed", one.cause.text)
+        for one in events.unobserved(origin, end)
+        if not one.node
+    )
+    return Lane("polls", tuple(spans))
+
+
 def _gap_marks(
-    steps: Sequence[RequestStep], rows: Sequence[TimelineRow], outages: Sequence[Outage], waits: WaitLog
+    steps: Sequence[RequestStep], rows: Sequence[TimelineRow], outages: Sequence[Outage], events: RunTimeline
 ) -> Iterator[Mark]:
     """Yield a band for each stretch of steps without a successful request, unless a downtime or a stall has one."""
     slots = [
         Slot(one.start, one.end, bool(one.reads_ok or one.writes_ok), (one.max_us or 0) / 1e6, one.failed)
         for one in steps
     ]
-    unobserved = [(row.start, row.end) for row in rows if row.seconds > _MAX_ROW_S]
+    if not slots:
+        return
+    waits, unobserved = events.waits, unpolled_periods(events, slots[0].start, slots[-1].end)
+    unobserved += [(row.start, row.end) for row in rows if row.seconds > _MAX_ROW_S]
     if waits.latest_open_request is None:  # without events, it is unknown whether requests were open
         unobserved += [(slot.start, slot.end) for slot in slots if not slot.causes]
     reasons = gap_reasons(slots, waits, ((one.start, one.end) for one in outages), unobserved)

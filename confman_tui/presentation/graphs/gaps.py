@@ -8,7 +8,9 @@ from collections.abc import Collection, Iterable, Sequence
 from enum import StrEnum
 from typing import NamedTuple
 
+from confman_tui.cluster.unobserved import Blindness
 from confman_tui.load.run_model import LOCAL_CAUSES, NOT_THE_CLUSTERS_CAUSES, Cause
+from confman_tui.results.timeline.run_timeline import RunTimeline
 from confman_tui.results.timeline.waits import Period, WaitLog
 
 
@@ -59,6 +61,12 @@ def gap_reasons(
             for index in range(bisect_left(middles, since), bisect_left(middles, until)):
                 reasons[index] = reasons[index] and reason
     return reasons
+
+
+def unpolled_periods(timeline: RunTimeline, start: float, end: float) -> list[Period]:
+    """Return when this program was suspended or stalled, so that what it last saw says nothing."""
+    intervals = timeline.unobserved(start, end)
+    return [(one.start, one.end or end) for one in intervals if one.cause is Blindness.NOT_POLLED]
 
 
 def _reason_by_failures(slot: Slot) -> GapReason:

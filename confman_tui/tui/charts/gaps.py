@@ -6,7 +6,7 @@ import math
 from collections.abc import Iterator, Sequence
 from itertools import groupby
 
-from confman_tui.presentation.graphs.gaps import GapReason, Slot, gap_reasons
+from confman_tui.presentation.graphs.gaps import GapReason, Slot, gap_reasons, unpolled_periods
 from confman_tui.results.timeline.waits import Period, Stall
 from confman_tui.tui.charts.cells import BLANK, Cell, Cells, write_label
 from confman_tui.tui.charts.columns import ColumnValues, Grid, RequestColumn
@@ -26,7 +26,7 @@ MAX_SAMPLE_DELAY_S, MAX_READING_DELAY_S = 3.0, 11.0
 
 
 def downtimes(grid: Grid, history: History, now: float) -> Iterator[Period]:
-    """Yield each write downtime, and each period without a leader in which none was measured."""
+    """Yield each write downtime, and each observed period without a leader in which none was measured."""
     outages = history.timeline.outages(grid.start, grid.end, now)
     yield from ((outage.start, outage.end) for outage in outages)
     roles = history.timeline.roles
@@ -35,11 +35,16 @@ def downtimes(grid: Grid, history: History, now: float) -> Iterator[Period]:
             continue
         # before the first leader, there was no service to interrupt
         if any(earlier for _, _, earlier in roles.leader.between(0.0, start)):
-            yield start, end
+            for blind in history.timeline.unobserved(start, end):
+                if not blind.node:
+                    yield from [(start, blind.start)] * (start < blind.start)
+                    start = blind.end or end
+            yield from [(start, end)] * (start < end)
 
 
 def request_gaps(grid: Grid, requests: Sequence[RequestColumn | None], history: History, now: float) -> ColumnGaps:
     unobserved, known_until = [(-math.inf, history.earliest_time or math.inf)], now
+    unobserved += unpolled_periods(history.timeline, grid.start, now)
     if (reported := history.load_reported_until) is not None:
         if now - reported > MAX_SAMPLE_DELAY_S:
             unobserved.append((reported, now))

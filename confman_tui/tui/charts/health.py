@@ -8,7 +8,7 @@ from itertools import chain, pairwise
 
 from confman_tui.clients.metrics.activity import NodeActivity
 from confman_tui.cluster.health.model import ClusterHealth, Role
-from confman_tui.presentation.graphs.gaps import GapReason
+from confman_tui.presentation.graphs.gaps import GapReason, unpolled_periods
 from confman_tui.tui.charts.columns import ColumnValues, Grid
 from confman_tui.tui.charts.gaps import ColumnGaps, reading_gaps
 from confman_tui.tui.charts.graphs import MAX_NODE_LINES, Plot, PlotView, Series, TimePlot
@@ -132,9 +132,11 @@ class HealthMetricPlot(TimePlot):
     def plot(self, view: PlotView) -> Plot:
         grid, periods = view.grid, dict[str, list[tuple[float, float, float | None]]]()
         known = view.history.health_store.between(grid.start - OLD_ASSESSMENT_INTERVAL_S, min(grid.end, view.axis.now))
+        unpolled = unpolled_periods(view.history.timeline, grid.start, grid.end)
         for before, health in pairwise([*known[:1], *known]):
+            since = max([before.at, *(min(end, health.at) for start, end in unpolled if start < health.at)])
             for name, value in self.metric.values(health).items():
-                periods.setdefault(name, []).append((before.at, health.at, value))
+                periods.setdefault(name, []).append((since, health.at, value))
         series = [
             Series(name, member_role(place) if name else "ok", grid.peaks(found))
             for place, (name, found) in enumerate(periods.items())

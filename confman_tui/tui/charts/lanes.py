@@ -10,11 +10,12 @@ from dataclasses import dataclass, field
 from confman_tui.checks.reads.finding import format_age
 from confman_tui.cluster.polling_mode import PROBE_IDLE_S
 from confman_tui.cluster.states import ALARMING_STATES, NodeState
-from confman_tui.presentation.graphs.gaps import GapReason
+from confman_tui.presentation.graphs.gaps import GapReason, unpolled_periods
 from confman_tui.results.formatting import short_seconds
 from confman_tui.settings.fault_kinds import ALL_FAULTS
 from confman_tui.tui.charts.cells import BAR_GLYPHS, BLANK, Cells
 from confman_tui.tui.charts.columns import Grid
+from confman_tui.tui.charts.gaps import GAP_CELLS
 from confman_tui.tui.charts.graphs import PlotView
 from confman_tui.tui.charts.inside_nodes import lane_marks
 from confman_tui.tui.charts.palette import FAULT_GLYPH, FAULT_UNDONE_GLYPH, LANE_GLYPHS
@@ -150,6 +151,9 @@ def _node_lane(grid: Grid, history: History, node: str, leader: str | None) -> t
             if weight > weights[cell]:
                 weights[cell] = weight
                 cells[cell], roles[cell] = look
+    for period in unpolled_periods(history.timeline, grid.start, grid.end):
+        for cell in grid.cells_of(*period):
+            cells[cell], roles[cell] = GAP_CELLS[GapReason.NOT_OBSERVED]
     for at, glyph, role in _node_marks(grid, history, node):
         cell = min(max(grid.cell_after(at), 0), grid.cells - 1)
         cells[cell], roles[cell] = glyph, role

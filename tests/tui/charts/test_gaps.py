@@ -7,8 +7,11 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from confman_tui.cluster.elections import WriteWindow
+from confman_tui.cluster.states import NodeState
+from confman_tui.cluster.unobserved import Blindness, Unobserved
 from confman_tui.load.run_model import Cause
 from confman_tui.presentation.graphs.gaps import GapReason
+from confman_tui.results.timeline.cluster_events import TimeNotObserved
 from confman_tui.session import events
 from confman_tui.tui.charts.axis import TimeAxis
 from confman_tui.tui.charts.cells import BLANK
@@ -16,7 +19,7 @@ from confman_tui.tui.charts.graphs import LatencyPlot, ThroughputPlot
 from confman_tui.tui.charts.health import HealthPlot
 from confman_tui.tui.charts.lanes import PROBE_GLYPH
 from confman_tui.tui.history.history import History
-from tests.support.chart_history import NODES, T0, Feed
+from tests.support.chart_history import NODES, T0, Feed, view
 from tests.support.stacked import MARGIN, NAMES, plot_of, stack_of, texts
 from tests.support.waiting_users import hanging, samples_of_users
 
@@ -137,6 +140,17 @@ def test_a_graph_of_readings_names_the_time_without_any():
     assert "/" not in row[: MARGIN + 18] + row[MARGIN + 62 :]
 
 
+def test_a_time_without_polls_is_neither_a_leader_nor_downtime():
+    history = History()
+    for at, leader in ((0, NODES[0]), (5, None), (15, NODES[0]), (20, NODES[0])):
+        state = NodeState.LEADER if leader else NodeState.REFUSED
+        history.apply(events.ClusterChanged(view(T0 + at, state, leader=leader, since=T0 + at), 0.0))
+    assert drawn(history, T0 + 20)[0].count("╳") == drawn(history, T0 + 20)[4].count("░") == 50
+    history.apply(TimeNotObserved(Unobserved(T0 + 7, T0 + 15, Blindness.NOT_POLLED)))
+    lines = drawn(history, T0 + 20)
+    assert (lines[0].count("╳"), lines[0].count("/"), lines[4].count("░")) == (10, 40, 10)
+
+
 @pytest.mark.heavy
 @settings(max_examples=40, deadline=None)
 @given(
@@ -152,13 +166,13 @@ def test_a_graph_of_readings_names_the_time_without_any():
     lost=st.sets(st.integers(0, 15), max_size=4),
     downtime=st.none() | st.tuples(st.floats(0, 14), st.floats(0.3, 4)),
     sliced=st.booleans(),
-    view=st.tuples(st.sampled_from([(73, 11), (113, 19), (190, 30)]), st.sampled_from([15.0, 30.0, 300.0])),
+    shape=st.tuples(st.sampled_from([(73, 11), (113, 19), (190, 30)]), st.sampled_from([15.0, 30.0, 300.0])),
 )
-def test_every_empty_column_has_a_reason(server, users, think_s, lost, downtime, sliced, view):
+def test_every_empty_column_has_a_reason(server, users, think_s, lost, downtime, sliced, shape):
     samples = samples_of_users(BEGIN, 16, server, users, think_s)
     kept = [one if sliced else replace(one, slices=()) for at, one in enumerate(samples) if at not in lost]
     more = [events.WindowClosed(WriteWindow(BEGIN + downtime[0], BEGIN + sum(downtime), 0.05))] if downtime else []
-    (columns, height), span = view
+    (columns, height), span = shape
     stack, now = stack_of(ThroughputPlot(), LatencyPlot()), BEGIN + 22
     rows = stack.rows(TimeAxis(now - span, now, now), history_of(kept, *more), NAMES, (columns + MARGIN, height), None)
     _, second = (y for y, line in enumerate(texts(rows)) if line.startswith(("throughput", "latency")))
