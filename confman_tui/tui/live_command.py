@@ -11,7 +11,7 @@ from confman_tui import headless
 from confman_tui.presentation.printed_summary import CommandOutput
 from confman_tui.session.cluster_access.connection import MakeDemo
 from confman_tui.session.event_printer import Printer
-from confman_tui.session.events import Event, HealthChanged, Level, NoticeGiven
+from confman_tui.session.events import Event, Level, NoticeGiven
 from confman_tui.session.session_thread import SessionCommand, SessionThread
 from confman_tui.settings import ResolvedSettings, Settings
 from confman_tui.settings.setting import DRILL
@@ -27,9 +27,7 @@ class DeferredPrinter(Printer):
         self._waiting: list[Callable[[], None]] = []
 
     def __call__(self, event: Event) -> None:
-        if isinstance(event, HealthChanged):
-            self.member_names |= {one.endpoint: one.name for one in event.health.members if one.endpoint}
-        elif isinstance(event, NoticeGiven) and event.level is not Level.INFO:
+        if isinstance(event, NoticeGiven) and event.level is not Level.INFO:
             super().__call__(event)
 
     def print_line(self, text: str) -> None:

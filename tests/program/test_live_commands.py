@@ -48,11 +48,11 @@ def test_a_drill_is_shown_live_and_ends_by_itself(start, tmp_path):
 
 def test_a_drill_that_needs_yes_is_refused_as_it_is_headless(start, tmp_path):
     with ready_cluster(3) as cluster:
-        commands = ["--kill-cmd", "touch killed", "--restart-cmd", "true"]
+        commands = ["--kill-cmd", "touch killed-{port}", "--restart-cmd", "true {port}"]
         screen = start("drill", "--nodes", ",".join(cluster.urls), *commands)
         assert screen.wait_end() == 2
     assert "touch killed" in printed(screen, "--yes")
-    assert not (tmp_path / "killed").exists()
+    assert not list(tmp_path.glob("killed*"))
 
 
 def test_a_capacity_search_opens_its_view_and_a_signal_stops_it(start):

@@ -16,7 +16,7 @@ from confman_tui.tui.charts.axis import format_clock
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.ui_state import UiState
-from confman_tui.tui.text import Part, fit_line
+from confman_tui.tui.text import Part, clean, fit_line
 from confman_tui.tui.verdict import verdict_parts
 from confman_tui.tui.widgets.lines import FrameLines
 

@@ -3,6 +3,7 @@
 from dataclasses import replace
 from itertools import pairwise
 
+import msgspec
 import pytest
 
 from confman_tui.cluster.elections import WriteWindow
@@ -19,6 +20,7 @@ from tests.support import screen_runs
 from tests.support.report_runs import the_election, timeline
 from tests.support.result_samples import NODES, START
 from tests.support.stacked import samples_of
+from tests.support.waiting_users import hanging, samples_of_users
 
 
 @pytest.fixture(scope="module")
@@ -132,6 +134,51 @@ def test_requests_that_a_worker_reported_late_are_drawn_at_their_time(minute):
     ]
     graph = throughput_graph(time_chart_data(Timeline(tuple(rows)), events, (), ()))
     assert all(180 < y < 220 for _, y in graph.lines[0].points)
+
+
+def chart_of(minute, samples, events):
+    rows = [
+        replace(minute.rows[0], start=one.start, end=one.end, ok=one.ok, writes_ok=one.ok, failed=one.failed)
+        for one in samples
+    ]
+    return time_chart_data(Timeline(tuple(rows)), events, (), ())
+
+
+def saved(samples):
+    """The events as a report reads them from a saved run."""
+    events = RunTimeline()
+    for sample in samples:
+        events.sliced_seconds.append(second := msgspec.json.decode(msgspec.json.encode(sample), type=SlicedSecond))
+        events.waits.add(second)
+    return events
+
+
+def test_a_report_names_a_stall_and_draws_how_long_requests_waited(minute):
+    samples = list(samples_of_users(minute.rows[0].at, 16, hanging(4, 5.4)))
+    data = chart_of(minute, samples, saved(samples))
+    (band,) = data.gap_marks
+    assert (band.x, band.end) == pytest.approx((4, 11), abs=0.15)
+    oldest, failed = data.wait_lines
+    assert max(point[1] for point in oldest.points if point) == pytest.approx(7000, abs=10)
+    assert {point[1] for point in failed.points} == {7000}
+    throughput, latency, *_ = time_charts(data)
+    assert all(">10 users stalled, 7.0 s</text>" in chart.svg for chart in (throughput, latency))
+    assert {"oldest open request", "failed: timeout", "stall (shaded)"} <= {word for _, word in latency.legend}
+
+
+@pytest.mark.parametrize(("latency_s", "think_s", "reason"), [(0.005, 1.5, "no load"), (0.8, 0.001, "stall")])
+def test_every_step_of_a_report_without_a_request_has_its_reason(minute, latency_s, think_s, reason):
+    samples = list(samples_of_users(minute.rows[0].at, 8, lambda at: (latency_s, None), 1, think_s))
+    data = chart_of(minute, samples, saved(samples))
+    assert {mark.text for mark in data.gap_marks} == {reason}
+    for step in data.steps:
+        middle = (step.start + step.end) / 2 - data.origin
+        assert any(mark.x < middle < mark.end for mark in data.gap_marks) != bool(step.writes_ok)
+
+
+def test_without_events_the_reason_for_a_gap_is_not_observed(minute):
+    samples = list(samples_of_users(minute.rows[0].at, 8, hanging(2, 3, 3.0, None)))
+    assert [mark.text for mark in chart_of(minute, samples, RunTimeline()).gap_marks] == ["not observed"]
 
 
 def test_no_rows_give_no_chart_data():
