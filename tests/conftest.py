@@ -106,8 +106,8 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
 
 @pytest.fixture(scope="session")
 def demo():
-    """Three nodes that nobody harms."""
-    with ready_cluster(3, (300, 600)) as cluster:
+    """Three nodes that nobody harms. Their leader outlasts a busy machine."""
+    with ready_cluster(3, (1500, 3000), heartbeat_ms=60) as cluster:
         yield cluster
 
 

@@ -38,7 +38,9 @@ def damage(cluster, member, old, new):
     cluster.call(member, "kv/range", key="AA==")
 
 
-def test_a_follower_whose_disk_hangs_is_no_spare_and_stops_a_fault(tmp_path):
+@pytest.mark.parametrize("reads_back", [False, pytest.param(True, marks=pytest.mark.slow)])
+def test_a_follower_whose_disk_hangs_is_no_spare_and_stops_a_fault(tmp_path, reads_back):
+    """The read-back waits a minute for that follower."""
     with etcd_members(steady=True) as cluster:
         leader, stuck = cluster.leader(), cluster.followers()[0]
         with hanging(stuck.process):
@@ -49,6 +51,7 @@ def test_a_follower_whose_disk_hangs_is_no_spare_and_stops_a_fault(tmp_path):
             flags = ["--headless", "--scenario", "write-1u", "--duration", "6s", "--wait", "2s", "--yes"]
             flags += ["--faults", "kill leader @1s for 1s", "--host", leader.url, "--nodes", ",".join(cluster.urls)]
             flags += ["--kill-cmd", f"touch {tmp_path}/killed{{number}}", "--restart-cmd", "true {number}"]
+            flags += [] if reads_back else ["--verify", "off"]
             done = run(flags, tmp_path, timeout_s=3 * DEADLINE_S)
     assert "only 1 of 3 voters would be left" in done.stderr
     assert not list(tmp_path.glob("killed*"))

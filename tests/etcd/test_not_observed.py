@@ -12,7 +12,7 @@ pytestmark = pytest.mark.etcd
 
 
 def test_dropped_tunnels_are_no_time_without_a_leader(tmp_path):
-    with etcd_members() as cluster, tunnels(cluster.urls) as (urls, dropped):
+    with etcd_members(steady=True) as cluster, tunnels(cluster.urls) as (urls, dropped):
         cluster.leader()
         watch = StartedProgram(["watch", "--json", "--poll-timeout", "2s", "--nodes", ",".join(urls)], tmp_path)
         try:

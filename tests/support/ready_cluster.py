@@ -13,8 +13,10 @@ SOON_MS = (150, 300)
 
 
 @contextmanager
-def ready_cluster(nodes: int = 3, election_timeout_ms: tuple[int, int] = SOON_MS) -> Iterator[DemoCluster]:
+def ready_cluster(
+    nodes: int = 3, election_timeout_ms: tuple[int, int] = SOON_MS, heartbeat_ms: int | None = None
+) -> Iterator[DemoCluster]:
     """A running cluster on free ports, all nodes ready."""
-    with DemoCluster(nodes, "auto", election_timeout_ms) as cluster:
+    with DemoCluster(nodes, "auto", election_timeout_ms, heartbeat_ms=heartbeat_ms) as cluster:
         assert cluster.wait_ready(DEADLINE_S)
         yield cluster
