@@ -38,7 +38,7 @@ def started(arguments, home):
 
 
 def wait_for_load(program, cluster):
-    program.wait_said("write-10u")
+    program.wait_said("write-10u started")
     before = cluster.key_count()
     wait_for(lambda: cluster.key_count() > before + 150, program.said)
 
@@ -121,7 +121,7 @@ def test_the_only_given_member_is_replaced_during_a_run(tmp_path):
         old = cluster.followers()[0]
         flags = ["--scenario", "write-10u", "--duration", "25s", "--nodes", old.url, "--discover"]
         with started([*BENCH, *flags, "--report", "html"], tmp_path) as program:
-            program.wait_said("write-10u")
+            program.wait_said("write-10u started")
             new = cluster.add_learner()
             program.wait_said("added as a learner; 3 voters, quorum 2")
             cluster.promote(new)
