@@ -37,7 +37,7 @@ class Observation:
         """When the latest poll was sent to which a member responded."""
         self._missed_since: float | None = None
         """When the first poll was sent that no member has responded to, nor to a later one."""
-        self._blind = False
+        self._blind = self._is_powered_off = False
         self._regained_at = -inf
         self._failed_polls: dict[str, tuple[float, float]] = {}
         """For each failing node, when its first and its latest failed poll were sent."""
@@ -52,7 +52,7 @@ class Observation:
             self._member_responded_at < first + _SAME_MOMENT_S or latest < self._regained_at + _SAME_MOMENT_S
             for first, latest in self._failed_polls.values()
         )
-        return bool(self._outdated_nodes) or (unconfirmed and not self._blind)
+        return bool(self._outdated_nodes) or (unconfirmed and not (self._blind or self._is_powered_off))
 
     def record_poll(self, poll: Poll, view: ClusterView, suspended_s: float = 0.0) -> list[Unobserved]:
         """Return the intervals that this poll begins or ends. ``view`` includes the poll; ``suspended_s`` is how long
@@ -99,6 +99,7 @@ class Observation:
             self._failed_polls.pop(poll.node, None)
         else:
             self._failed_polls[poll.node] = self._failed_polls.get(poll.node, (poll.sent,))[0], poll.sent
+        self._is_powered_off = view.is_powered_off
         was_blind, self._blind = self._blind, view.blindness is not None
         if was_blind and not self._blind:
             self._regained_at = poll.sent

@@ -51,6 +51,13 @@ def test_tunnels_that_drop_are_no_time_without_a_leader(kind):
     assert "never seen without a leader, " in monitoring_headline_text(watch.summary, watch.now)
 
 
+@pytest.mark.parametrize("kind", [PollKind.REFUSED, PollKind.TIMEOUT])
+def test_our_own_power_cut_is_observed_and_is_not_healthy(kind):
+    watch = watch_of(cut_off(steady(end=3.0), 3.0, 8.0, kind), power_cut_at=3.0)
+    assert (gaps(watch), len(losses(watch))) == ([], 1)
+    assert "no_quorum" in {str(finding.kind) for finding in watch.summary.health.latest.findings}
+
+
 def test_an_agent_that_reaches_no_server_is_the_same_case():
     polls = [
         replace(one, proxy=True, role="follower", leader="s1", own_name="agent", term=None) for one in steady()[::3]

@@ -62,11 +62,13 @@ def _on_the_clock(poll: Poll) -> Poll:
     return replace(poll, sent=EPOCH + poll.sent, answered=EPOCH + poll.answered, response=response)
 
 
-def watch_of(polls: list[Poll], until: float | None = None, membership=None) -> ReplayedWatch:
+def watch_of(polls: list[Poll], until: float | None = None, membership=None, power_cut_at=None) -> ReplayedWatch:
     async def play() -> ReplayedWatch:
         watch, nodes = ReplayedWatch(), tuple(sorted({poll.node for poll in polls}))
         options = ObserverOptions(nodes, NO_SECRET, MonitoringIntervals(), membership=membership)
         monitor = Monitor(options, watch._on_event, lambda view: None, lambda: watch.now)
+        if power_cut_at is not None:
+            monitor.view_machine.is_powered_off = lambda: watch.now >= EPOCH + power_cut_at
         injector = FaultInjector(FaultLog(monitor.view), None, FaultInjectionMethods(demo=True))
         IncidentTracker(monitor, injector, watch._on_event, lambda: watch.now)
         for number, poll in enumerate(sorted(polls, key=lambda poll: poll.answered)):
