@@ -31,7 +31,7 @@ class PlotScale:
             round_low, high = self._log.fit(low, max([low, *values, *failed]), now)
             steady = RowScale.logarithmic(round_low, high, rows)
             # an axis that reaches up to a stall has no row to spare
-            return steady if steady.per_row < 1 else RowScale.logarithmic(low, high, rows)
+            return steady if steady.per_row <= 1 / 2 else RowScale.logarithmic(low, high, rows)
         stacked = zip(*(one.values for one in (*plot.bars, *plot.failures)), strict=True)
         heights = [sum(filter(None, column)) for column in stacked]
         heights += [value for one in plot.lines for value in one.values if value]

@@ -10,7 +10,7 @@ from confman_tui.presentation.graphs.model import Axis, milliseconds_label, nice
 from confman_tui.tui.charts.axis import TimeAxis, format_clock
 
 _TICK_INTERVALS_S = (1, 2, 5, 10, 15, 20, 30, 60, 120, 300, 600)
-_ROWS_PER_DECADE = (12, 10, 8, 6, 4, 3, 2, 1, 1 / 2, 1 / 4, 1 / 8, 1 / 16)
+_ROWS_PER_DECADE = (12, 10, 8, 6, 4, 3, 2, 1.5, 1, 1 / 2, 1 / 4, 1 / 8, 1 / 16)
 _MAX_ROWS_PER_TICK = 5
 _MAX_SPARE_FACTOR = 1.25
 """A linear axis may be this much higher than necessary, to get more ticks."""
@@ -89,16 +89,23 @@ class RowScale:
     def logarithmic(cls, low_ms: float, high_ms: float, rows: int) -> RowScale:
         """Return the finest axis that covers the range, with ticks at 1, 10, 100 … or at 1, 3, 10, 30 …."""
 
+        def origin(per_decade: float) -> int:
+            """Return the exponent of a tick. With three rows for two decades, 10 ms and 1 s say more than 1 and 100."""
+            return int(per_decade == 1.5)
+
         def edges(per_decade: float) -> tuple[int, int]:
-            low, high = (math.log10(value) * per_decade for value in (low_ms, high_ms))
+            low, high = ((math.log10(value) - origin(per_decade)) * per_decade for value in (low_ms, high_ms))
             return math.floor(low + 1e-6), math.ceil(high - 1e-6)
 
-        fitting = (one for one in _ROWS_PER_DECADE if edges(one)[1] - edges(one)[0] <= rows)
+        fitting = (
+            one for one in _ROWS_PER_DECADE if (one != 1.5 or rows >= 6) and edges(one)[1] - edges(one)[0] <= rows
+        )
         per_decade = next(fitting, _ROWS_PER_DECADE[-1])
         first, every = edges(per_decade)[0], per_decade // 2 if per_decade >= 4 else max(per_decade, 1)
-        exponents = {row: (first + row) / per_decade for row in range(rows) if (first + row) % every == 0}
+        shift = origin(per_decade)
+        exponents = {row: shift + (first + row) / per_decade for row in range(rows) if (first + row) % every == 0}
         labels = {row: milliseconds_label(10.0 ** (at // 1) * (3 if at % 1 else 1)) for row, at in exponents.items()}
-        return cls(rows, True, first / per_decade, 1 / per_decade, labels)
+        return cls(rows, True, shift + first / per_decade, 1 / per_decade, labels)
 
     def height(self, value: float) -> float:
         """Return how many rows above the lowest edge a value lies."""
