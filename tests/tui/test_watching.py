@@ -18,7 +18,8 @@ async def test_it_says_who_leads_and_why_keys_do_nothing(tmp_path):
                 assert "is read-only" in board.app.why_unavailable(action.id)
         await board.press("1", "k")
         lost = board.clock.now
-        await board.emit(ClusterChanged(screen_story.view(lost, leader=None, since=lost), 0.0))
+        electing = {1: screen_story.NodeState.NOT_READY}
+        await board.emit(ClusterChanged(screen_story.view(lost, leader=None, since=lost, states=electing), 0.0))
         board.clock.now = lost + 2
         await board.drawn()
         assert "NO LEADER for 2" in board.lines()[1]
