@@ -1,4 +1,4 @@
-"""Renews the manual's screenshots: the real program on a pseudo-terminal of 120×40, on the demo cluster.
+"""Renews the manual's screenshots: the real program on a pseudo-terminal of 120×40, on the demo cluster or etcd.
 
 ``python -m tests.readme_pictures [FOLDER [NAME ...]]``, from the repository's folder, takes about three minutes;
 without a folder they go to ``.github``. Look at them before you commit them. Nothing is drawn by hand: keys are
@@ -18,6 +18,7 @@ from tests.support.terminal import TerminalProgram
 from tests.support.waiting import wait_for
 
 DEMO = ["--demo", "--demo-ports", "16100,16200,16300", "--rounds", "3"]
+LAUNCHED_DRILL = ["drill", "--launch", "etcd", "--rounds", "3"]
 PICTURE_KEY = "\x1bOQ"
 """F2, as a terminal sends it."""
 ESCAPE = "\x1b"
@@ -64,6 +65,13 @@ def drill(screen: TerminalProgram, target: Path) -> None:
     time.sleep(1.0)  # else the next key and this one would be read as one
 
 
+def launched_drill(screen: TerminalProgram, target: Path) -> None:
+    """``drill --launch etcd``, some seconds into its last round."""
+    wait_for(lambda: screen.shows("term 4"), screen.said, deadline_s=180.0)
+    time.sleep(7.0)
+    picture(screen, target)
+
+
 def runs_to_compare(home: Path) -> None:
     """Four runs of ten writers, in turn with four more beside three processes that spin."""
     arguments = ["--demo", "--demo-ports", "auto", "--headless", "--scenario", "write-10u", "--duration", "8"]
@@ -97,7 +105,7 @@ def comparison(screen: TerminalProgram, target: Path) -> None:
     time.sleep(1.0)
 
 
-PICTURES = {"dashboard": election, "drill": drill, "compare": comparison}
+PICTURES = {"dashboard": election, "drill": drill, "launch": launched_drill, "compare": comparison}
 
 
 def main() -> None:
@@ -107,7 +115,7 @@ def main() -> None:
         with tempfile.TemporaryDirectory() as home:
             if name == "compare":
                 runs_to_compare(Path(home))
-            screen = TerminalProgram(DEMO, Path(home))
+            screen = TerminalProgram(LAUNCHED_DRILL if name == "launch" else DEMO, Path(home))
             try:
                 PICTURES[name](screen, folder / f"{name}.svg")
                 screen.press("qq")

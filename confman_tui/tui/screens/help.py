@@ -64,6 +64,8 @@ _PANE_KEYS = (
     ("↑ ↓ pgup pgdn", "in the events: choose a line; esc: the newest again"),
     ("← →", "in the timeline: move the cursor; esc hides it"),
     ("░ ┆ │", "through the timeline and its graphs: downtime, a fault, a new leader"),
+    ("▒ · /", "other gaps in the graphs: a stall of the users, no load, not observed"),
+    ("◦", "in the lane of writes: only the probe wrote, and no user"),
     ("esc", "after going back in time: back to live"),
     ("mouse", "keys in the last line, rows and the timeline can be clicked"),
 )
