@@ -261,7 +261,7 @@ def _show_manual(words: Sequence[str]) -> int:
 def _run_saved_runs_command(settings: Settings) -> int:
     command: Callable[[Settings], tuple[str, int]]
     if settings.command == RUNS:
-        from confman_tui.presentation.commands.runs import run_runs as command
+        from confman_tui.presentation.commands.saved_runs import run_runs as command
     elif settings.command == REPORT:
         from confman_tui.presentation.commands.report import run_report as command
     elif settings.command == CHECK:

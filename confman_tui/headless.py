@@ -18,9 +18,9 @@ from confman_tui.core.clock import now
 from confman_tui.core.errors import ExitReason, Reason
 from confman_tui.core.streams import write_result
 from confman_tui.presentation.building.comparisons import experiment_page
-from confman_tui.presentation.building.runs import drill_page, session_pages
+from confman_tui.presentation.building.run_pages import drill_page, session_pages
 from confman_tui.presentation.printed_summary import CommandOutput
-from confman_tui.presentation.renderers.text import render_text
+from confman_tui.presentation.renderers.plain_text import render_text
 from confman_tui.presentation.tables.terminal import terminal_of
 from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.comparison.experiment_text import sample_text

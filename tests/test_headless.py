@@ -74,9 +74,9 @@ def test_on_a_terminal_a_recurring_problem_has_one_line_and_members_have_their_n
     stream, node = Stream(True), "http://127.0.0.1:6100"
     printer = Printer(stream, with_log=False)
     health = ClusterHealth(1.0, (MemberHealth("node-1", node, Role.LEADER, True),))
-    for severity in (Severity.WARNING, Severity.WARNING, Severity.DEGRADED):
+    for severity, again in ((Severity.WARNING, False), (Severity.WARNING, True), (Severity.DEGRADED, False)):
         slow = HealthFinding(Problem.SLOW_FSYNC, severity, "node-1 has a slow disk", "Get another.", "node-1")
-        printer(HealthChanged(health, raised=(slow,)))
+        printer(HealthChanged(health, raised=(slow,), recurring=(slow,) * again))
     printer(ScenarioStarted("write-10u", 1.0, 10, 10.0, 100, 1024))
     printer(FaultCaused(Fault(FaultKind.KILL, node, 1.0, "drill")))
     assert stream.getvalue().count("slow disk") == 2
@@ -94,8 +94,8 @@ def test_lines_about_events_have_a_word_for_their_topic_and_whole_addresses():
     printer(GeneratorLimitReached("read-1u", 1.0, GeneratorBound(3, "no core was free", "")))
     printer(LeftoversFound(("bench-small-000", "bench-small-001")))
     assert stream.getvalue().splitlines() == [
-        f"cluster: {node} lost as leader, term 6 (refused)",
-        f"fault: kill {node} (drill)",
+        "cluster: 127.0.0.1:6100 lost as leader, term 6 (refused)",
+        "fault: kill 127.0.0.1:6100 (drill)",
         "info: hello",
         "warning: read-1u: generator-bound, not the cluster's limit: no core was free",
         "leftovers of an earlier run: 2 namespaces; `confman-tui clean` removes them",

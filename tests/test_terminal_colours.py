@@ -15,7 +15,7 @@ ESCAPE = re.compile(r"\x1b\[[\d;]*m")
 
 
 @pytest.mark.parametrize(
-    ("words", "painted"), [(["runs"], "\x1b[2mrun  "), (["compare", "old..new"], "\x1b[1;31moverall: worse")]
+    ("words", "painted"), [(["runs"], "\x1b[2mrun  "), (["compare", "old..new"], "\x1b[1;31m✗ overall: worse")]
 )
 def test_a_terminal_gets_the_text_of_a_pipe_in_colour(words, painted, tmp_path, capsys, monkeypatch):
     for label, seeds, tail in (("old", range(5), 1.0), ("new", range(10, 15), 1.3)):
@@ -35,7 +35,8 @@ def test_a_terminal_gets_the_text_of_a_pipe_in_colour(words, painted, tmp_path, 
     monkeypatch.setenv("NO_COLOR", "1")
     assert "\x1b" not in piped
     assert painted in coloured
-    assert ESCAPE.sub("", coloured) == printed() == piped
+    assert ESCAPE.sub("", coloured) == printed()
+    assert printed().removeprefix("✗ ") == piped, "only a terminal has the verdict's glyph"
 
 
 def test_status_says_in_plain_words_and_in_red_what_failed():

@@ -199,7 +199,7 @@ demo.pending_writes > demo.raft.pending_writes: Done>CommitCallback
 demo.ports > launch.ports: choose>choose_ports taken>port_taken_error
 demo.prevote > demo.raft.prevote: ASK_AGAIN_S>RETRY_INTERVAL_S
 demo.processes > launch: Node>launch.node_processes.NodeProcess Processes>launch.node_processes.ProcessCluster
-demo.processes.etcd_links > launch.links: EtcdLinks>Links
+demo.processes.etcd_links > launch.relayed_links: EtcdLinks>Links
 demo.processes.etcd_node > launch.node_program
 demo.processes.supervisor > demo.supervisor
 demo.pysyncobj_hacks > demo.raft.pysyncobj_hacks: use>install_storage
@@ -351,7 +351,7 @@ results.comparison.metrics: LEAST>results.metrics.MIN_CHANGE LEAST_OF_TAIL>resul
   STALL>CLIENT_STALL Figures>MetricValues run_sample>latest_run_sample
 results.comparison.model: Verdict>ComparisonVerdict Unit>ComparisonUnit Method>SignificanceTest Metric>ComparedMetric
 results.comparison.table > results.comparison.text: NOT_COMPARABLE>NOT_COMPARABLE_WARNING
-  paragraph>presentation.renderers.text.paragraph
+  paragraph>presentation.renderers.plain_text.paragraph
 results.comparison.words > results.comparison.text: metric_words>metric_label_with_unit figure>format_value
   change_words>change_text interval_words>interval_text side_words>side_text worse_words>worse_metrics_text
   UNIT_WORDS>DISPLAY_UNITS ABOUT>LEGEND summary>summary_line
@@ -383,14 +383,14 @@ results.findings: Ended>AnyResult
 results.formatting: sensible>three_digits short_node>node_display_name wrapped>wrap_for_terminal
   asked>format_target_rate NOTHING>UNKNOWN_TEXT hundredths>two_decimals
 results.graphs > presentation.graphs
-results.graphs.model > presentation.graphs.model: Unit>AxisUnit
+results.graphs.model > presentation.graphs.graph: Unit>AxisUnit
 results.graphs.of_capacity > presentation.graphs.of_series
 results.graphs.of_series > presentation.graphs.of_series: value_label>step_tick_label
 results.graphs.of_streams > presentation.graphs.over_time: StreamView>StreamGraphDefinition WATCHES>WATCH_GRAPH
   LEASES>LEASE_GRAPH
 results.graphs.over_time > presentation.graphs.over_time: MOST_APART_S>MAX_GAP_S Seconds>TimedSample
   points_of>sample_points
-results.graphs.ticks > presentation.graphs.model
+results.graphs.ticks > presentation.graphs.graph
 results.headline > presentation.building.headline: TONES>TONE_BY_STATE
   overall_verdict>results.comparison.text.overall_verdict
 results.late_phantoms: late_words>late_phantoms_text late_reason>late_phantoms_reason
@@ -404,11 +404,11 @@ results.offline > presentation.commands
 results.offline.commands > presentation.commands.check
 results.offline.saved_run > storage.saved_checks
 results.overview > presentation.building
-results.overview.building > presentation.building.runs: Overview>presentation.page.Headline
+results.overview.building > presentation.building.run_pages: Overview>presentation.page.Headline
   scenarios_overview>scenarios_page drill_overview>drill_page series_overview>series_page
-results.overview.layout > presentation.renderers.text
-results.overview.member_names > results.node_names
-results.overview.terminal_summary > presentation.renderers.text
+results.overview.layout > presentation.renderers.plain_text
+results.overview.member_names > results.shown_names
+results.overview.terminal_summary > presentation.renderers.plain_text
 results.overview.warning_lines > presentation.building.remarks: WarningLine>presentation.page.Remark
 results.previous_run > storage.previous_run: KeptRun>PreviousRun
 results.printed_summary > presentation.printed_summary
@@ -457,7 +457,7 @@ results.statistics.two_samples: t_probability>t_central_probability t_tails>t_tw
 results.store > storage.runs
 results.store.circumstances > storage.runs.process_info: Circumstances>RunEnvironment
   circumstances_here>collect_environment packages_of>without_python_and_platform
-results.store.commands > presentation.commands.runs
+results.store.commands > presentation.commands.saved_runs
 results.store.early_results > storage.runs.early_results: take_in>migrate_early_results
 results.store.families > results.related_runs: distinct>without_copies Families>RelatedRuns
 results.store.git > storage.runs.process_info
@@ -474,13 +474,14 @@ results.tables > presentation.tables
 results.tables.drill_table > presentation.tables.drill_table: returns_table>recovery_table
 results.tables.election_words > presentation.tables.election_text: term_words>term_change_text STEPS>CHARTED_PHASES
   step_ends>phase_end_times
-results.tables.evidence > presentation.tables.findings: axis_lines>presentation.renderers.text.evidence_chart_lines
-results.tables.findings > presentation.tables.findings: GLYPHS>STATUS_GLYPHS
-  evidence_chart_lines>presentation.renderers.text.evidence_chart_lines
+results.tables.evidence > presentation.tables.finding_line:
+  axis_lines>presentation.renderers.plain_text.evidence_chart_lines
+results.tables.findings > presentation.tables.finding_line: GLYPHS>STATUS_GLYPHS
+  evidence_chart_lines>presentation.renderers.plain_text.evidence_chart_lines
 results.tables.health_tables > presentation.tables.health_tables: tolerance_text>failure_tolerance_text
   database_text>database_size_text seen_findings_table>findings_history_table findings_table>health_findings_table
-results.tables.markdown > presentation.tables.model: escaped>presentation.renderers.markdown.escape_markdown
-results.tables.model > presentation.tables.model: WIDTH>MAX_TABLE_WIDTH Pair>NameValueRow
+results.tables.markdown > presentation.tables.table: escaped>presentation.renderers.markdown.escape_markdown
+results.tables.model > presentation.tables.table: WIDTH>MAX_TABLE_WIDTH Pair>NameValueRow
   escape_markdown>presentation.renderers.markdown.escape_markdown
 results.tables.operations > presentation.tables.run_tables
 results.tables.peaks > presentation.tables.results_table: peak_lines>peak_throughput_lines

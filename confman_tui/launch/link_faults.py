@@ -7,8 +7,8 @@ from confman_tui.core.link_impairment import Impair
 from confman_tui.faults.control import EndedNode, FaultRefusedError
 from confman_tui.launch.data_folder import DataFolder
 from confman_tui.launch.link_states import RelayPlan
-from confman_tui.launch.links import Links
 from confman_tui.launch.node_processes import NodeProcess, ProcessCluster
+from confman_tui.launch.relayed_links import Links
 
 
 class RelayedCluster(ProcessCluster):

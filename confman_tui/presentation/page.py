@@ -9,10 +9,10 @@ from typing import Literal
 from confman_tui.cluster.elections import Election
 from confman_tui.history.finding import Evidence as Evidence
 from confman_tui.presentation.graphs.chart_data import TimeChartData
-from confman_tui.presentation.graphs.model import Graph
-from confman_tui.presentation.tables.model import NO_TABLE as NO_TABLE
-from confman_tui.presentation.tables.model import Table as Table
-from confman_tui.presentation.tables.model import Tone as Tone
+from confman_tui.presentation.graphs.graph import Graph
+from confman_tui.presentation.tables.table import NO_TABLE as NO_TABLE
+from confman_tui.presentation.tables.table import Table as Table
+from confman_tui.presentation.tables.table import Tone as Tone
 from confman_tui.results.formatting import counted
 from confman_tui.results.formatting import one_line as one_line
 from confman_tui.results.headline_metric import HeadlineMetric

@@ -6,7 +6,7 @@ from collections.abc import Callable, Sequence
 from typing import Any, NamedTuple
 
 from confman_tui.presentation.page import ResultPage
-from confman_tui.presentation.renderers.text import render_text
+from confman_tui.presentation.renderers.plain_text import render_text
 from confman_tui.presentation.tables.terminal import Terminal
 from confman_tui.results.model import ScenarioResult
 

@@ -15,7 +15,7 @@ from confman_tui.core.clock import now
 from confman_tui.core.streams import write_result
 from confman_tui.presentation.printed_summary import CommandOutput
 from confman_tui.presentation.tables.terminal import PLAIN, Tone, terminal_of
-from confman_tui.results.node_names import NO_NAMES, NodeNames, display_names
+from confman_tui.results.shown_names import NO_NAMES, NodeNames, display_names
 from confman_tui.session.event_text import EventLine, Topic, log_line_of
 from confman_tui.session.events import (
     DrillEnded,

@@ -17,13 +17,13 @@ from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.presentation.building.checks import durability_text
 from confman_tui.presentation.building.headline import headline_of
-from confman_tui.presentation.tables.findings import STATUS_GLYPHS as STATUS_GLYPHS
-from confman_tui.presentation.tables.findings import finding_line
+from confman_tui.presentation.tables.finding_line import STATUS_GLYPHS as STATUS_GLYPHS
+from confman_tui.presentation.tables.finding_line import finding_line
 from confman_tui.presentation.tables.result_notes import comparison_line, read_routing_text, slower_failures_note
 from confman_tui.results import formatting
 from confman_tui.results.late_phantoms import late_phantoms_text
 from confman_tui.results.model import RunSeries, ScenarioResult
-from confman_tui.results.node_names import NO_NAMES
+from confman_tui.results.shown_names import NO_NAMES
 from confman_tui.results.statistics.drill_rounds import downtimes
 from confman_tui.results.thresholds.text import pass_fail_count_text, threshold_failure_text
 from confman_tui.results.timeline.run_timeline import (

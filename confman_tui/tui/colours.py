@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from confman_tui.cluster.states import NodeState
-from confman_tui.presentation.tables.model import Tone
+from confman_tui.presentation.tables.table import Tone
 from confman_tui.session.events import Level
 from confman_tui.tui.charts.palette import role_colors, term_color
 

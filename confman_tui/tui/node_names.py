@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 
 from confman_tui.clients.node_names import short_names
-from confman_tui.results.node_names import display_names as display_names
+from confman_tui.results.shown_names import display_names as display_names
 from confman_tui.tui.text import clean
 
 

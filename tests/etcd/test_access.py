@@ -10,6 +10,7 @@ import pytest
 
 from confman_tui.launch.etcd import EtcdCluster
 from tests.support.etcd_members import STEADY_MS
+from tests.support.pages import says_nothing_was_lost
 from tests.support.program import run
 from tests.support.tls_cluster import Authority
 from tests.support.waiting import wait_for
@@ -68,7 +69,7 @@ def test_a_user_with_a_certificate_may_measure_and_others_are_told_what_is_missi
         known = [*trusted, "--cert", str(cluster.certificate)]
         done = run([*known, "--user", "bench"], tmp_path, CONFMAN_BENCH_PASSWORD="secret of bench")
         assert done.returncode == 0, done.stderr
-        assert "0 lost" in done.stdout
+        assert says_nothing_was_lost(done.stdout)
         assert "requests failed" not in done.stdout, "although its token expired"
         assert "secret of" not in done.stdout + done.stderr
         for arguments, password, words in (

@@ -108,10 +108,11 @@ def test_nospace_fails_a_watch_even_after_it_was_disarmed(cluster, tmp_path):
 def test_a_run_that_saw_nospace_does_not_simply_pass(cluster, tmp_path):
     first = cluster.urls[0]
     member = post(first, "maintenance/status")["header"]["member_id"]
-    flags = ["--scenario", "write-1u", "--payload", "16", "--duration", "4", "--nodes", ",".join(cluster.urls)]
+    flags = ["--scenario", "write-1u", "--payload", "16", "--duration", "8", "--nodes", ",".join(cluster.urls)]
     with running(["--headless", *flags], tmp_path) as program:
         program.wait_said(" req/s")
         post(first, "maintenance/alarm", action="ACTIVATE", alarm="NOSPACE", memberID=member)
-        assert findings(program)["alarms"]["status"] == "warning"
+        assert findings(program, 4)["alarms"]["status"] == "warning"
     (row,) = json.loads(program.output.read_text())["scenarios"]
-    assert (row["state"], row["reasons"][0]["word"]) == ("marked", "NOSPACE alarm")
+    assert (row["state"], row["reasons"][0]["word"]) == ("failed", "writes did not resume")
+    assert "NOSPACE alarm" in [reason["word"] for reason in row["reasons"]]

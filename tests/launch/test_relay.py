@@ -14,9 +14,9 @@ import pytest
 
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.launch.link_states import Entrance, RelayPlan
-from confman_tui.launch.links import Links
 from confman_tui.launch.ports import HOST, free_ports
 from confman_tui.launch.relayed_connection import MAX_BUFFERED_BYTES
+from confman_tui.launch.relayed_links import Links
 from tests.support.waiting import DEADLINE_S, wait_for
 
 pytestmark = pytest.mark.heavy

@@ -17,7 +17,7 @@ from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.load.run_model import Cause
 from confman_tui.presentation.building.advice import KINDS
 from confman_tui.presentation.building.comparisons import comparison_page, experiment_page
-from confman_tui.presentation.building.runs import scenarios_page
+from confman_tui.presentation.building.run_pages import scenarios_page
 from confman_tui.presentation.building.saved import saved_page
 from confman_tui.presentation.commands.report_files import page_of_run
 from confman_tui.presentation.commands.results_only import load

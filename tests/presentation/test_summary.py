@@ -13,9 +13,9 @@ from confman_tui.core.errors import EXIT_NO_CLUSTER, EXIT_SAVE_FAILED, EXIT_UNAV
 from confman_tui.history.finding import Evidence, Finding, FindingStatus
 from confman_tui.history.write_verdict import UnreadNode, Verification
 from confman_tui.load.metrics.saturation import GeneratorBound
-from confman_tui.presentation.building.runs import session_pages
+from confman_tui.presentation.building.run_pages import session_pages
 from confman_tui.presentation.printed_summary import MAX_LINES, brief_text
-from confman_tui.presentation.renderers.text import head_lines
+from confman_tui.presentation.renderers.plain_text import head_lines
 from confman_tui.presentation.tables.terminal import PLAIN, Terminal, terminal_of
 from confman_tui.results.model import (
     Change,
@@ -27,7 +27,7 @@ from confman_tui.results.model import (
     ThresholdState,
     Unit,
 )
-from confman_tui.results.node_names import NodeNames
+from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.statistics.repeats import merge_repeats
 from confman_tui.session.saving.run_recorder import INTERRUPTED_EXIT_REASON
 from confman_tui.settings.scenarios import GROUPS

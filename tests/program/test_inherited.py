@@ -4,6 +4,7 @@ import signal
 
 import pytest
 
+from tests.support.pages import says_nothing_was_lost
 from tests.support.program import HEADLESS_DEMO, StartedProgram
 
 pytestmark = pytest.mark.heavy
@@ -31,7 +32,7 @@ def test_ignored_signals_stay_ignored_and_others_variables_decide_nothing(tmp_pa
     program.process.send_signal(signal.SIGHUP)
     program.process.send_signal(signal.SIGINT)
     assert program.wait_end() == 0, program.said()
-    assert "0 lost" in program.output.read_text()
+    assert says_nothing_was_lost(program.output.read_text())
     program.assert_nothing_left()
 
 

@@ -2,6 +2,7 @@
 
 import pytest
 
+from tests.support.pages import says_nothing_was_lost
 from tests.support.program import HEADLESS_DEMO, run
 
 RUN = [*HEADLESS_DEMO, "--scenario", "write-1u", "--duration", "1", "--rate", "20"]
@@ -49,7 +50,7 @@ def run_after(code, folder):
 def test_a_run_is_made_without(tmp_path, what):
     done = run_after(LACKS.get(what, "\n".join(LACKS.values())), tmp_path)
     assert done.returncode == 0, done.stderr
-    assert "0 lost" in done.stdout
+    assert says_nothing_was_lost(done.stdout)
 
 
 @pytest.mark.parametrize("when", ["threading.active_count() > 3", "thread.name == 'load-engine'"])

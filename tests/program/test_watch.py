@@ -64,7 +64,7 @@ async def test_it_ends_by_itself_with_the_verdict_on_its_thresholds(tmp_path):
         arguments = ["watch", "--nodes", ",".join(cluster.urls), "--headless", "--for", "100ms"]
         done = await asyncio.to_thread(run, [*arguments, "--threshold", "elections.count>0"], tmp_path)
     assert done.returncode == 9
-    assert re.match(r"no elections since \d\d:\d\d, never without a leader; \d+ requests sent", done.stdout)
+    assert re.match(r"passed: no elections since \d\d:\d\d, never without a leader\s+\d+ requests sent", done.stdout)
 
 
 def test_a_threshold_about_writes_is_refused(run_here):

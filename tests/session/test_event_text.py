@@ -82,16 +82,15 @@ def line(event, *known):
         (LeftoversFound(("bench-small-000",)), "leftovers of an earlier run: 1 namespace"),
         (
             VerificationEnded("drill", VERIFIED),
-            "drill: durability passed: 0 lost (640 acknowledged, 50 rejected, 690 read back)",
+            "drill: durability passed: 0 lost of 640 acknowledged writes",
         ),
         (
             VerificationEnded("drill", replace(VERIFIED, nodes_read=2, nodes=3)),
-            "drill: durability passed: 0 lost (640 acknowledged, 50 rejected, 690 read back from 2 of 3 nodes)",
+            "drill: durability passed: 0 lost of 640 acknowledged writes, read back from 2 of 3 nodes",
         ),
         (
             VerificationEnded("drill", replace(VERIFIED, nodes_read=3, nodes=3, diverged=2)),
-            "drill: durability failed: 2 acknowledged writes different on a node for good "
-            "(640 acknowledged, 50 rejected, 690 read back from 3 of 3 nodes)",
+            "drill: durability failed: 2 acknowledged writes different on a node for good",
         ),
         (
             LateWritesFound("drill", 1.0, (BrokenKey("n/a", Breach.LATE_PHANTOM), BrokenKey("n/b", Breach.PHANTOM))),
@@ -113,7 +112,8 @@ def test_a_result_states_the_reasons_against_its_figures():
     outcome = result_samples.outcome(requests=100, failures=4, not_started=45)
     bound = GeneratorBound(5, "no core was free", "fewer users")
     ended = line(ScenarioEnded(result_samples.result(outcome=outcome, generator_bound=bound, note="INVALID: lost")))
-    assert ended.text.startswith("write-10u passed with warnings (generator-bound): 88.0 req/s, p99 110 ms, 4 of 100 ")
+    assert ended.text.startswith("write-10u passed with warnings (generator-bound): 88.0 req/s, p99 110 ms, ")
+    assert "4 of 100 requests failed" in ended.text
     assert ended.text.endswith(" · 45 never sent · INVALID: lost")
     assert ended.level is Level.WARNING
 
@@ -172,11 +172,10 @@ def test_a_verification_names_the_nodes_that_it_leaves_out():
     note = "checked without :6300 (not ready for 30 s)"
     verified = replace(VERIFIED, note=note, without=(UnreadNode(NODES[2], "not ready for 30 s"),))
     said = line(VerificationEnded("drill", verified))
-    assert said.text == f"drill: durability warning: 0 lost (640 acknowledged, 50 rejected, 690 read back); {note}"
+    assert said.text == f"drill: durability warning: {note}; 0 lost of 640 acknowledged writes"
     assert said.level is Level.WARNING
     lost = line(VerificationEnded("drill", replace(verified, lost=3)))
-    counts = "640 acknowledged, 50 rejected, 690 read back"
-    assert lost.text == f"drill: durability failed: 3 acknowledged writes lost ({counts}); {note}"
+    assert lost.text == f"drill: durability failed: 3 acknowledged writes lost; {note}"
     assert lost.topic is Topic.PROBLEMS
 
 

@@ -4,7 +4,7 @@ import json
 from pathlib import Path
 
 from confman_tui.presentation.building.comparisons import experiment_page
-from confman_tui.presentation.renderers.text import render_text
+from confman_tui.presentation.renderers.plain_text import render_text
 from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.comparison.experiment_model import Experiment, ExperimentSample, MeasuredLoad, Measurement
 from confman_tui.results.manifest import ManifestMetrics

@@ -7,12 +7,12 @@ from xml.etree import ElementTree
 
 from confman_tui.presentation.building.comparisons import comparison_page
 from confman_tui.presentation.building.headline import headline_of
-from confman_tui.presentation.building.runs import drill_page, scenarios_page, series_page
+from confman_tui.presentation.building.run_pages import drill_page, scenarios_page, series_page
 from confman_tui.presentation.html.rendering import render_html
 from confman_tui.presentation.printed_summary import brief_text
 from confman_tui.presentation.renderers.junit import render_junit
 from confman_tui.presentation.renderers.markdown import render_markdown
-from confman_tui.presentation.renderers.text import render_text
+from confman_tui.presentation.renderers.plain_text import render_text
 from confman_tui.presentation.tables.terminal import PLAIN, Terminal
 from confman_tui.results.model import DrillEnded, RunSeries
 from confman_tui.tui.colours import ThemeStyles
@@ -47,6 +47,10 @@ def comparison_text(comparisons, problems=()):
 
 def unwrapped(text):
     return " ".join(text.split())
+
+
+def says_nothing_was_lost(summary):
+    return re.search(r"\b0 (lost of|of [\d,]+ acknowledged writes lost)", unwrapped(summary)) is not None
 
 
 class ReadBack(NamedTuple):

@@ -8,7 +8,7 @@ from pathlib import Path
 from xml.etree import ElementTree
 
 from confman_tui.presentation.commands.report_files import HTML, JUNIT, MARKDOWN, report_text
-from confman_tui.presentation.commands.runs import run_runs
+from confman_tui.presentation.commands.saved_runs import run_runs
 from confman_tui.results.verdict import label_of
 from confman_tui.settings import resolve
 from confman_tui.storage.runs.run_store import LATEST, RunStore

@@ -1,5 +1,6 @@
 """After a run: the graphs hold it, and one line says what came of it; after the program, the terminal does."""
 
+import re
 from dataclasses import replace
 
 import pytest
@@ -7,6 +8,7 @@ import pytest
 from confman_tui.cluster.elections import Fault, FaultKind
 from confman_tui.core.errors import EXIT_DATA_LOSS
 from confman_tui.history.write_verdict import Breach, BrokenKey, Verification
+from confman_tui.presentation.building.headline import headline_of
 from confman_tui.results.timeline.run_timeline import outages_from_elections
 from confman_tui.session.events import (
     DrillEnded,
@@ -209,9 +211,9 @@ def farewell(tmp_path, capsys, monkeypatch):
 
 def test_leaving_prints_the_summary_table(farewell):
     text = farewell(ran=True)
-    assert text.startswith("✓ passed · 2 scenarios, 1 election\n\n┃ max req/s")
+    assert text.startswith("✓ passed · 2 scenarios, 1 election (killed by you)\n\n┃ throughput")
     assert "┃ of 6,200" in text
-    assert [line.split()[0] for line in text.split("\n\n")[3].splitlines()[:3]] == ["scenario", "read-1u", "write-10u"]
+    assert re.findall(r"(?m)^(#\d \S+)  ", text) == ["#1 read-1u", "#2 write-10u"]
 
 
 def test_leaving_names_the_data_that_could_not_be_removed(farewell):
@@ -229,5 +231,5 @@ def test_at_80_columns_a_warning_leaves_room_for_downtime_and_stall():
     made = screen_story.result("write-10u", 10, START + 46, END)
     outcome = replace(made.outcome, client_stall_s=23.39, stalled_users=10, stopped_early=True)
     made = replace(made, outcome=outcome, elections=(election,), outages=outages_from_elections((election,)))
-    said = fit_line(78, verdict.verdict_parts(made, made.name, ThemeStyles(True)), gap=" · ").plain
+    said = fit_line(78, verdict.verdict_parts(headline_of(made), made.name, ThemeStyles(True)), gap=" · ").plain
     assert said.strip() == "■ write-10u passed (warnings) · 1.62 s write downtime · client stall 23.39 s"

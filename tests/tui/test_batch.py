@@ -37,7 +37,8 @@ def banner(count=5, **first):
 def test_the_banner_has_the_elections_of_earlier_scenarios():
     elections = (screen_story.election(Fault(FaultKind.KILL, screen_story.NODES[0], START + 5), START),)
     text = banner(elections=elections, outages=outages_from_elections(elections))
-    assert text.startswith("✓ all 5 scenarios passed · 1 election · write downtime max ")
+    assert text.startswith("✓ all 5 scenarios passed · ")
+    assert " · 1 election (killed by you) · 1.62 ± 0.05 s write downtime · " in text
 
 
 def test_one_failed_scenario_fails_them_all():

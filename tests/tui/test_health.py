@@ -102,7 +102,7 @@ def test_a_slow_disk_is_not_called_cleared_when_its_member_goes_down(members, cl
         apply(state, events[-1], at)
     assert findings_history_table(record).rows[0][3] == ("cleared" if cleared else "not seen to clear")
     assert "WAL fsync p99 is 40.0 ms" in state.log.lines[0].text
-    assert any(line.text.startswith("Cleared") for line in state.log.lines) == cleared
+    assert not any(line.text.startswith("Cleared") for line in state.log.lines), "a warning is said once"
 
 
 def test_events_from_before_the_member_list_was_read_get_member_names():

@@ -1,5 +1,6 @@
 """Series on the screen: the keys, the dialog of the next runs, the graphs, warm-up and repeats while they run."""
 
+import re
 from dataclasses import replace
 
 import pytest
@@ -239,8 +240,8 @@ async def test_the_details_show_first_seconds_repeats_and_the_kept_run(tmp_path)
         text = board.text()
         assert "first 2.0 s  then" in text
         assert "50.0  88.0" in text
-        assert "5 runs  median  95 % confidence" in text
-        assert "100.0     96.1 … 103.9" in text
+        assert re.search(r"5 runs  median .* 95 % confidence", text)
+        assert re.search(r"100\.0 .* 96\.1 … 103\.9", text)
 
 
 async def test_the_payload_size_stays_in_the_header_beside_changed_settings(tmp_path):

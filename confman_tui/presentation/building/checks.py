@@ -16,8 +16,8 @@ from confman_tui.presentation.building.tiles import acknowledged_text
 from confman_tui.results.findings import AnyResult, findings_of
 from confman_tui.results.formatting import counted
 from confman_tui.results.model import RunSeries, ScenarioResult, downtime_events
-from confman_tui.results.node_names import NodeNames
 from confman_tui.results.number import duration, format_number
+from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.statistics.repeats import merge_reads_verdicts, merge_verifications
 
 

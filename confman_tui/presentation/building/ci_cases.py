@@ -21,7 +21,7 @@ from confman_tui.core.errors import (
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import Verification
 from confman_tui.presentation.building.checks import worded_findings
-from confman_tui.presentation.building.runs import names_of
+from confman_tui.presentation.building.run_pages import names_of
 from confman_tui.presentation.page import TestCase
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, ThresholdResult, ThresholdState
 from confman_tui.results.series_text import step_value_text

@@ -20,7 +20,7 @@ from confman_tui.results.comparison.experiment_answer import UNDECIDED
 from confman_tui.results.comparison.experiment_text import LEGEND
 from confman_tui.results.comparison.model import ComparisonVerdict, RunComparison
 from confman_tui.results.formatting import one_line
-from confman_tui.results.node_names import NO_NAMES
+from confman_tui.results.shown_names import NO_NAMES
 from confman_tui.results.verdict import label_of, short_reason, verdict_from_reasons
 
 _DIFFERENCE_KIND_LABELS = {

@@ -7,10 +7,10 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from confman_tui.core.plural import plural_s
-from confman_tui.presentation.tables.model import Table
+from confman_tui.presentation.tables.table import Table
 from confman_tui.results.formatting import node_display_name, one_line
 from confman_tui.results.monitoring_text import polling_text
-from confman_tui.results.node_names import NodeNames
+from confman_tui.results.shown_names import NodeNames
 from confman_tui.storage.runs.run_data import RunData
 
 _LOOPBACK_HOSTS = {"127.0.0.1", "localhost", "::1"}

@@ -18,7 +18,7 @@ from confman_tui.presentation.page import STATUS_MARKS, Remark, Status
 from confman_tui.presentation.tables import result_notes
 from confman_tui.results.findings import LOCUSTFILE_CHECK
 from confman_tui.results.model import ScenarioResult
-from confman_tui.results.node_names import NO_NAMES, NodeNames
+from confman_tui.results.shown_names import NO_NAMES, NodeNames
 from confman_tui.results.verdict import label_of, short_reason, text_without_drill_prefix
 
 _BRIEF_EVIDENCE_LINES, _BRIEF_TRACEBACK_LINES = 2, 33

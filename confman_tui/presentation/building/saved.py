@@ -10,7 +10,7 @@ from confman_tui.presentation.building import ci_cases
 from confman_tui.presentation.building.conditions import caveats_of, cluster_text, setup_tables
 from confman_tui.presentation.building.headline import badge_of
 from confman_tui.presentation.building.remarks import remark_fields, remarks_of
-from confman_tui.presentation.building.runs import drill_page, events_section, scenarios_page, series_page
+from confman_tui.presentation.building.run_pages import drill_page, events_section, scenarios_page, series_page
 from confman_tui.presentation.graphs.chart_data import time_chart_data
 from confman_tui.presentation.page import Headline, Remark, ResultPage, Section, TestCase
 from confman_tui.presentation.tables.election_text import elections_table
@@ -19,7 +19,7 @@ from confman_tui.results.formatting import clock_time, one_line
 from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
 from confman_tui.results.model import Outage
 from confman_tui.results.monitoring_text import monitoring_headline_text
-from confman_tui.results.node_names import NodeNames, display_names
+from confman_tui.results.shown_names import NodeNames, display_names
 from confman_tui.results.timeline.run_timeline import (
     Incident,
     IncidentKind,

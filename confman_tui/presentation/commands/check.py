@@ -21,7 +21,7 @@ from confman_tui.history.jepsen import MAX_LINE_BYTES, MalformedHistoryError, Pa
 from confman_tui.history.log import OperationLog
 from confman_tui.history.operation import READ_BACK, Kind, Operation
 from confman_tui.presentation.building.remarks import finding_remarks
-from confman_tui.presentation.renderers.text import remark_lines
+from confman_tui.presentation.renderers.plain_text import remark_lines
 from confman_tui.presentation.tables.terminal import MAX_TABLE_WIDTH, PLAIN, StyledLine
 from confman_tui.results.formatting import one_line
 from confman_tui.results.related_runs import PARENT_KINDS

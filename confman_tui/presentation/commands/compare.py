@@ -11,7 +11,7 @@ from pathlib import Path
 from confman_tui.core.errors import EXIT_OK, EXIT_REGRESSION, EXIT_USAGE, ExitReason, UsageError, exit_code_of
 from confman_tui.presentation.building.comparisons import comparison_page
 from confman_tui.presentation.renderers.markdown import render_markdown
-from confman_tui.presentation.renderers.text import render_text
+from confman_tui.presentation.renderers.plain_text import render_text
 from confman_tui.presentation.tables.terminal import terminal_of
 from confman_tui.results.comparison.compare import compare_runs
 from confman_tui.results.comparison.documents import comparisons_document

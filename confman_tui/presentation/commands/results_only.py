@@ -9,8 +9,8 @@ from itertools import groupby
 from pathlib import Path
 from typing import Any
 
-from confman_tui.presentation.building.runs import scenarios_page, series_page
-from confman_tui.presentation.renderers.text import render_text
+from confman_tui.presentation.building.run_pages import scenarios_page, series_page
+from confman_tui.presentation.renderers.plain_text import render_text
 from confman_tui.presentation.tables.terminal import terminal_of
 from confman_tui.results.formatting import one_line
 from confman_tui.results.model import RunSeries, ScenarioResult

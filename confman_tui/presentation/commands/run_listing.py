@@ -14,8 +14,8 @@ from confman_tui.presentation.building.comparisons import experiment_page
 from confman_tui.presentation.building.headline import TONE_BY_STATE
 from confman_tui.presentation.building.saved import saved_page
 from confman_tui.presentation.commands.run_table import RunRow, run_table_lines
-from confman_tui.presentation.renderers.text import render_text
-from confman_tui.presentation.tables.model import Table
+from confman_tui.presentation.renderers.plain_text import render_text
+from confman_tui.presentation.tables.table import Table
 from confman_tui.presentation.tables.terminal import terminal_of
 from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.formatting import count, iso, milliseconds, one_line, rate, seconds

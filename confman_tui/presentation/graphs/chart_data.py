@@ -13,7 +13,7 @@ from operator import itemgetter
 from confman_tui.cluster.states import STATE_TEXT, ClusterView, NodeState, NodeView
 from confman_tui.history.stream_records import StreamSample
 from confman_tui.presentation.graphs.gaps import GapReason, Slot, gap_reasons, unpolled_periods
-from confman_tui.presentation.graphs.model import Line, Mark
+from confman_tui.presentation.graphs.graph import Line, Mark
 from confman_tui.presentation.graphs.over_time import wait_lines
 from confman_tui.presentation.graphs.steps import chart_steps, step_length_s
 from confman_tui.results.formatting import node_display_name, one_line

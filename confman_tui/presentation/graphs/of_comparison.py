@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 
-from confman_tui.presentation.graphs.model import Axis, Graph, Line
+from confman_tui.presentation.graphs.graph import Axis, Graph, Line
 from confman_tui.presentation.graphs.of_latency import histogram_graph, percentile_graph
 from confman_tui.results.comparison.metrics import CLIENT_STALL, OVERALL_LATENCIES
 from confman_tui.results.comparison.model import MetricComparison, RunComparison, Side, SignificanceTest

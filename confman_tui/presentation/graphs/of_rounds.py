@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 from math import ceil, floor
 
-from confman_tui.presentation.graphs.model import Axis, Graph, Line, Mark
+from confman_tui.presentation.graphs.graph import Axis, Graph, Line, Mark
 from confman_tui.results.model import DrillRound
 
 

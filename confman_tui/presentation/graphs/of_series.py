@@ -8,7 +8,7 @@ from contextlib import suppress
 from dataclasses import replace
 from statistics import median
 
-from confman_tui.presentation.graphs.model import Axis, AxisUnit, Graph, Line, Mark, Point
+from confman_tui.presentation.graphs.graph import Axis, AxisUnit, Graph, Line, Mark, Point
 from confman_tui.results.capacity import Capacity, TrialOutcome
 from confman_tui.results.formatting import milliseconds, rate
 from confman_tui.results.model import RunSeries, ScenarioResult, SeriesKind

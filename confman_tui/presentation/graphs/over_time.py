@@ -9,7 +9,7 @@ from typing import Protocol, TypeVar
 
 from confman_tui.history.stream_records import StreamSample
 from confman_tui.load.run_model import CAUSE_TEXT, Cause
-from confman_tui.presentation.graphs.model import Line, Point
+from confman_tui.presentation.graphs.graph import Line, Point
 from confman_tui.results.seconds_bucket import RequestStep
 from confman_tui.results.timeline.waits import WaitLog
 

@@ -12,7 +12,7 @@ from math import inf
 from markupsafe import Markup
 
 from confman_tui.presentation.graphs.chart_data import Lane, Span
-from confman_tui.presentation.graphs.model import Axis, AxisUnit, Graph, Line, Mark, Point
+from confman_tui.presentation.graphs.graph import Axis, AxisUnit, Graph, Line, Mark, Point
 from confman_tui.presentation.html.svg import (
     GRID_COLOUR,
     RED,

@@ -14,7 +14,7 @@ from confman_tui.cluster.states import STATE_TEXT
 from confman_tui.history.finding import Evidence
 from confman_tui.load.run_model import Cause
 from confman_tui.presentation.graphs.chart_data import Lane, Span, TimeChartData
-from confman_tui.presentation.graphs.model import Axis, AxisUnit, Graph, Line, Mark, Point
+from confman_tui.presentation.graphs.graph import Axis, AxisUnit, Graph, Line, Mark, Point
 from confman_tui.presentation.graphs.over_time import (
     LEASE_GRAPH,
     WATCH_GRAPH,

@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from confman_tui.cluster.downtime.usual_gap import MIN_WINDOW_S
 from confman_tui.presentation.tables.election_text import PHASE_NAMES, term_change_text
-from confman_tui.presentation.tables.model import Table, Tone
+from confman_tui.presentation.tables.table import Table, Tone
 from confman_tui.results.formatting import (
     UNKNOWN_TEXT,
     count,
@@ -16,7 +16,7 @@ from confman_tui.results.formatting import (
     two_decimals,
 )
 from confman_tui.results.model import DrillRound
-from confman_tui.results.node_names import NO_NAMES, NodeNames
+from confman_tui.results.shown_names import NO_NAMES, NodeNames
 from confman_tui.results.statistics.drill_rounds import (
     TIMES_SINCE_FAULT,
     distributions,

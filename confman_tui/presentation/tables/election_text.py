@@ -6,11 +6,11 @@ from collections.abc import Sequence
 from math import inf
 
 from confman_tui.cluster.elections import Election, ElectionCause
-from confman_tui.presentation.tables.model import NO_TABLE, Table
+from confman_tui.presentation.tables.table import NO_TABLE, Table
 from confman_tui.results.formatting import UNKNOWN_TEXT, clock_time, node_display_name, two_decimals
 from confman_tui.results.metrics import PHASE_NAMES as PHASE_NAMES
-from confman_tui.results.node_names import NodeNames
 from confman_tui.results.number import duration, format_number
+from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.timeline.run_timeline import NodeNamer, election_cause_text
 
 CHARTED_PHASES = tuple((field, name) for field, name in PHASE_NAMES.items() if field not in ("detected_s", "agree_s"))

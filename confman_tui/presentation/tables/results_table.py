@@ -7,8 +7,8 @@ from collections.abc import Sequence
 from confman_tui.core.plural import plural_s
 from confman_tui.load.metrics.failure_rows import failure_rows
 from confman_tui.presentation.tables import result_notes as notes
-from confman_tui.presentation.tables.model import Table
 from confman_tui.presentation.tables.run_tables import operations_table
+from confman_tui.presentation.tables.table import Table
 from confman_tui.results.formatting import milliseconds, one_line, per_cent, rate, three_digits
 from confman_tui.results.metrics import further_metric_texts
 from confman_tui.results.model import ScenarioResult

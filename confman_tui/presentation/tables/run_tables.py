@@ -9,8 +9,8 @@ from confman_tui.history.write_verdict import Verification
 from confman_tui.load.metrics.failure_rows import failure_rows
 from confman_tui.load.metrics.generator_use import GeneratorUse
 from confman_tui.load.run_model import Cause, NodeOutcome, RunOutcome, SecondSample
-from confman_tui.presentation.tables.model import NO_TABLE, NameValueRow, Table, Tone
 from confman_tui.presentation.tables.result_notes import METRIC_LABELS, READ_TARGET_LABELS, read_outage_text, users_note
+from confman_tui.presentation.tables.table import NO_TABLE, NameValueRow, Table, Tone
 from confman_tui.results.formatting import (
     UNKNOWN_TEXT,
     count,
@@ -25,7 +25,7 @@ from confman_tui.results.formatting import (
 from confman_tui.results.latencies import Latencies
 from confman_tui.results.metrics import further_metric_texts
 from confman_tui.results.model import ScenarioResult, ThresholdResult, ThresholdState
-from confman_tui.results.node_names import NO_NAMES, NodeNames
+from confman_tui.results.shown_names import NO_NAMES, NodeNames
 from confman_tui.results.statistics.repeats import repetitions_of, spread_by_metric
 from confman_tui.results.thresholds.text import THRESHOLD_GLYPHS, threshold_state_text
 from confman_tui.results.timeline.run_timeline import NodeNamer

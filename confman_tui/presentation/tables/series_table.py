@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from confman_tui.presentation.tables.model import Table
 from confman_tui.presentation.tables.run_tables import confidence_margin_text
+from confman_tui.presentation.tables.table import Table
 from confman_tui.results.capacity import Capacity, TrialOutcome
 from confman_tui.results.formatting import milliseconds, rate
 from confman_tui.results.model import RunSeries, SeriesKind

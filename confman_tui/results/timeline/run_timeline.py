@@ -20,8 +20,8 @@ from confman_tui.history.stream_records import StreamSample, append_bounded
 from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.results.formatting import node_display_name
 from confman_tui.results.model import Outage, ScenarioResult, downtime_events
-from confman_tui.results.node_names import NodeNames, display_names
 from confman_tui.results.number import duration, format_number
+from confman_tui.results.shown_names import NodeNames, display_names
 from confman_tui.results.timeline.cluster_events import (
     ClusterChanged,
     ElectionMeasured,

@@ -24,7 +24,7 @@ from confman_tui.load.metrics.generator_use import GeneratorUseTotals
 from confman_tui.load.metrics.saturation import GeneratorBoundDetector, GeneratorSample
 from confman_tui.load.run_model import NOT_THE_CLUSTERS_CAUSES, Cause, RunOutcome, RunPlan, SecondSample
 from confman_tui.results.model import NodeMetrics, RateChange, ScenarioResult, Trend
-from confman_tui.results.node_names import display_names
+from confman_tui.results.shown_names import display_names
 from confman_tui.results.statistics.trend import TrendDetector
 from confman_tui.results.thresholds.grammar import Threshold
 from confman_tui.results.timeline.run_timeline import RunTimeline, fault_text, generator_bound_text, rate_change_text

@@ -5,7 +5,7 @@ from __future__ import annotations
 import sys
 
 from confman_tui.core.errors import EXIT_NO_CLUSTER
-from confman_tui.presentation.building.runs import session_pages
+from confman_tui.presentation.building.run_pages import session_pages
 from confman_tui.presentation.printed_summary import brief_text
 from confman_tui.presentation.tables.terminal import PLAIN, terminal_of
 from confman_tui.results.monitoring_text import monitoring_headline_text

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 
-from confman_tui.presentation.graphs.model import AxisUnit, Graph, Line, Point, milliseconds_label, rate_label
+from confman_tui.presentation.graphs.graph import AxisUnit, Graph, Line, Point, milliseconds_label, rate_label
 from confman_tui.tui.charts.cells import BLANK, Cells, write_text
 from confman_tui.tui.charts.marks import MarkSpec, draw_marks
 from confman_tui.tui.charts.picture import Picture

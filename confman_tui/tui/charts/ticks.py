@@ -6,7 +6,7 @@ import math
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 
-from confman_tui.presentation.graphs.model import Axis, milliseconds_label, nice_step, rate_label
+from confman_tui.presentation.graphs.graph import Axis, milliseconds_label, nice_step, rate_label
 from confman_tui.tui.charts.axis import TimeAxis, format_clock
 
 _TICK_INTERVALS_S = (1, 2, 5, 10, 15, 20, 30, 60, 120, 300, 600)

@@ -15,7 +15,7 @@ from textual.widgets import Static
 from confman_tui.cluster.elections import Election
 from confman_tui.presentation.building.comparisons import comparison_page
 from confman_tui.presentation.graphs.of_comparison import comparison_graphs
-from confman_tui.presentation.tables.model import Table
+from confman_tui.presentation.tables.table import Table
 from confman_tui.storage.runs.loader import OpenedRun
 from confman_tui.storage.runs.run_store import StoredRun
 from confman_tui.tui.charts.renderer_client import ChartRenderer

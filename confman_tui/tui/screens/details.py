@@ -11,10 +11,10 @@ from textual.containers import Container
 from textual.widgets import Static
 
 from confman_tui.load.metrics.generator_use import GeneratorUseTotals
-from confman_tui.presentation.building.runs import scenarios_page
+from confman_tui.presentation.building.run_pages import scenarios_page
 from confman_tui.presentation.page import ResultPage
 from confman_tui.presentation.tables import run_tables as tables
-from confman_tui.presentation.tables.model import Table
+from confman_tui.presentation.tables.table import Table
 from confman_tui.results.formatting import count, format_target_rate, milliseconds
 from confman_tui.results.timeline.run_timeline import generator_bound_text
 from confman_tui.tui.charts.renderer_client import ChartRenderer

@@ -11,9 +11,9 @@ from textual.content import Content
 from textual.events import Resize
 from textual.widgets import Static
 
-from confman_tui.presentation.graphs.model import Graph
+from confman_tui.presentation.graphs.graph import Graph
 from confman_tui.presentation.page import Remark, ResultPage, Section, Table, Tone
-from confman_tui.presentation.renderers import text
+from confman_tui.presentation.renderers import plain_text as text
 from confman_tui.presentation.tables.terminal import StyledLine
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.colours import ThemeStyles

@@ -11,10 +11,10 @@ from textual.binding import Binding, BindingType
 from textual.containers import Container
 from textual.widgets import Static
 
-from confman_tui.presentation.building.runs import drill_page
+from confman_tui.presentation.building.run_pages import drill_page
 from confman_tui.presentation.graphs.of_rounds import round_graphs
 from confman_tui.presentation.tables.drill_table import recovery_table, rounds_table
-from confman_tui.results.node_names import NodeNames
+from confman_tui.results.shown_names import NodeNames
 from confman_tui.tui.charts.renderer_client import ChartRenderer
 from confman_tui.tui.election_card import bars_on_common_scale
 from confman_tui.tui.screens.dialog import Box

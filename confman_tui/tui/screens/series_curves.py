@@ -10,7 +10,7 @@ from textual.containers import Container
 from textual.content import Content
 from textual.widgets import Static
 
-from confman_tui.presentation.building.runs import series_page
+from confman_tui.presentation.building.run_pages import series_page
 from confman_tui.results.formatting import milliseconds
 from confman_tui.session.events import Phase
 from confman_tui.tui.charts.renderer_client import ChartRenderer

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 
 from confman_tui.cluster.elections import Election, Fault
 from confman_tui.cluster.states import FactKind
-from confman_tui.results.node_names import NodeNames
+from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.timeline import run_timeline
 from confman_tui.session import event_text
 from confman_tui.session.event_text import EventLine

@@ -14,7 +14,7 @@ from confman_tui.cluster.watch_summary import WatchSummary
 from confman_tui.core.errors import EXIT_NO_CLUSTER
 from confman_tui.load.metrics.saturation import GeneratorBound, GeneratorSample
 from confman_tui.load.run_model import SecondSample
-from confman_tui.presentation.building.runs import EndedRun
+from confman_tui.presentation.building.run_pages import EndedRun
 from confman_tui.results.model import DrillEnded, DrillRound, RunSeries, ScenarioResult, ThresholdResult
 from confman_tui.session.events import (
     ConfigurationChanged,

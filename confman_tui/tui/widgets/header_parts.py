@@ -52,6 +52,8 @@ _PROGRESS_UNITS = {
     Phase.WAITING: "s",
 }
 
+_UNREACHABLE = "unreachable from here"
+
 
 def writes_badge(frame: Frame, look: ThemeStyles) -> Part:
     """Return the coloured label that says whether writes succeed, stall or are down, or that nothing writes."""
@@ -101,6 +103,8 @@ def leader_badge(summary: WatchSummary, frame: Frame, look: ThemeStyles) -> Part
         return Part(" ○ polling the nodes ", look.badge(look.dim), 0)
     if view.majority_refuses:
         return Part(" ▲ leader unknown: polls are refused ", look.badge(look.warn), 0, " ▲ polls refused ", 4)
+    if view.leader is None and view.blindness is not None and not view.member_lacks_leader:
+        return Part(f" ▲ leader unknown: {_UNREACHABLE} ", look.badge(look.warn), 0, " ▲ leader unknown ", 4)
     if view.leader is None:
         seconds = numbers.short_seconds(summary.current_leaderless_s(frame.now))
         text = f" ✕ NO LEADER for {seconds} ({no_leader_reason(view, state)}) "
@@ -132,6 +136,8 @@ def leader_status(state: UiState, look: ThemeStyles) -> Part:
         term = f", term {view.term}" if view.term is not None else ""
         name = name_of(view.leader, state.names)
         return Part(f"★ {name} leads{term}", look.strong, 1, f"★ {name}", 4)
+    if view.blindness is not None and not view.member_lacks_leader:
+        return Part(f"leader unknown: {_UNREACHABLE}", look.warn, 1, "leader unknown", 4)
     reason = no_leader_reason(view, state)
     return Part(f"no leader ({reason})", f"bold {look.alarm}", 1, "no leader", 4)
 

@@ -13,7 +13,7 @@ from rich.style import Style
 from confman_tui.cluster.elections import WriteWindow
 from confman_tui.cluster.states import NodeState
 from confman_tui.load.run_model import Cause
-from confman_tui.presentation.graphs.model import (
+from confman_tui.presentation.graphs.graph import (
     Axis,
     log_ceil,
     log_floor,

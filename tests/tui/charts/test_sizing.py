@@ -7,7 +7,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from confman_tui.presentation.graphs.model import Axis, Graph, Line
+from confman_tui.presentation.graphs.graph import Axis, Graph, Line
 from confman_tui.presentation.graphs.of_latency import histogram_graph, percentile_graph
 from confman_tui.presentation.graphs.of_rounds import round_graphs
 from confman_tui.presentation.graphs.of_series import series_graphs

@@ -11,7 +11,7 @@ from textual.widget import Widget
 from textual.widgets import Static
 
 from confman_tui.cluster.states import ClusterView, NodeState, NodeView
-from confman_tui.presentation.graphs.model import Axis, Graph, Line
+from confman_tui.presentation.graphs.graph import Axis, Graph, Line
 from confman_tui.session import events
 from confman_tui.tui.base_app import STYLESHEET_DIR
 from confman_tui.tui.charts.axis import TimeWindow, format_clock

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import ClassVar
 
-from confman_tui.presentation.graphs import model
+from confman_tui.presentation.graphs import graph as model
 from confman_tui.presentation.graphs.of_latency import histogram_graph
 from confman_tui.results.latencies import Latencies
 from confman_tui.tui.charts.picture import Picture

@@ -11,7 +11,7 @@ from confman_tui.history.write_verdict import Verification
 from confman_tui.presentation.commands.check import export_history, run_check
 from confman_tui.presentation.commands.compare import run_compare
 from confman_tui.presentation.commands.report import run_report
-from confman_tui.presentation.commands.runs import run_runs
+from confman_tui.presentation.commands.saved_runs import run_runs
 from confman_tui.results.manifest import ManifestMetrics, scenario_run_metrics
 from confman_tui.results.statistics.repeats import merge_repeats
 from confman_tui.results.thresholds.evaluation import check_value

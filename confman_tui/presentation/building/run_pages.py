@@ -22,8 +22,8 @@ from confman_tui.presentation.tables.series_table import metrics_by_step_table
 from confman_tui.results.findings import AnyResult
 from confman_tui.results.formatting import one_line
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, SeriesKind, ThresholdResult
-from confman_tui.results.node_names import NodeNames
 from confman_tui.results.series_text import insignificant_change_lines, step_value_text
+from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.statistics.repeats import merge_verifications
 from confman_tui.results.timeline.run_timeline import Incident, IncidentKind, incidents_of
 from confman_tui.results.verdict import Verdict, capacity_reasons, stopped_series_reasons, trial_reasons, verdict_of

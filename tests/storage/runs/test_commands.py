@@ -12,7 +12,7 @@ import pytest
 
 from confman_tui.core.errors import UsageError
 from confman_tui.presentation.commands.run_listing import run_state_text
-from confman_tui.presentation.commands.runs import run_runs
+from confman_tui.presentation.commands.saved_runs import run_runs
 from confman_tui.results.manifest import SCHEMA_VERSION, ClusterInfo
 from confman_tui.settings import resolve
 from confman_tui.settings.command_line import parse

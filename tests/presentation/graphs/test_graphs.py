@@ -7,7 +7,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from confman_tui.core.percentiles import histogram_percentiles
-from confman_tui.presentation.graphs.model import Axis
+from confman_tui.presentation.graphs.graph import Axis
 from confman_tui.presentation.graphs.of_latency import PERCENTILES, histogram_graph, percentile_graph
 from confman_tui.presentation.graphs.of_series import series_graphs, step_tick_label
 from confman_tui.results.latencies import Latencies

@@ -77,7 +77,7 @@ _KEYS = {
     "generator_bound": "seconds reason advice since",
     "outages": "start seconds uncertainty_s fault cause lasting reason",
     "unobserved": "start end seconds cause node asleep_s",
-    "outages.fault": "kind node at by amount command peer",
+    "outages.fault": "kind node at by amount command peer power_cut",
     "generator": (
         "engine_cpu engine_wait worker_cpu_max worker_wait_max program_cpu machine_cpu hub_lag_ms "
         "conductor_lag_ms screen_lag_ms in_flight oldest_in_flight_s worker_cpu node_cpu"

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from confman_tui.presentation.commands.report_files import write_report
-from confman_tui.presentation.graphs.model import Axis
+from confman_tui.presentation.graphs.graph import Axis
 from confman_tui.presentation.html.drawing import draw_lanes
 from confman_tui.storage.runs.run_store import RunStore
 from tests.support.chromium import chromium, program
