@@ -331,6 +331,7 @@ observer.reports: ReportedWrites>ProbeWriteReporter CALM_REPORT_WITHIN_S>QUIET_R
 observer.scraper: CALM_S>SLOW_INTERVAL_S ALERT_S>FAST_INTERVAL_S WITHOUT_METRICS_S>NO_METRICS_INTERVAL_S
 observer.stream_messages: MODULE>STREAM_PROCESS_MODULE
 presentation.building.tiles: SummaryTile>presentation.page.Tile
+presentation.graphs.time_charts: evidence_chart>presentation.html.evidence.evidence_chart
 results.account > results.timeline.run_timeline: Account>RunTimeline led_at>elected_at Kind>IncidentKind
   Happening>Incident account_of>incidents_of member_happenings>membership_incidents happenings>cluster_incidents
   fault_words>fault_text cause_words>election_cause_text election_words>election_text stuck_words>stalled_writes_text
@@ -423,7 +424,8 @@ results.reports.commands > presentation.commands.report: STDOUT>STDOUT_PATH
 results.reports.comparison > presentation.building.comparisons: ComparisonReport>presentation.page.ResultPage
   comparison_report>comparison_page
 results.reports.drawing > presentation.html.drawing: Picture>SvgChart picture>draw_graph lanes>draw_lanes
-results.reports.evidence_picture > presentation.html.time_charts: evidence_picture>evidence_chart
+results.reports.evidence_picture > presentation.graphs.time_charts:
+  evidence_picture>presentation.html.evidence.evidence_chart
 results.reports.experiment > presentation.building.comparisons
 results.reports.html > presentation.html.rendering: html>render_html Page>RunSection
 results.reports.junit > presentation.renderers.junit: junit>render_junit
@@ -435,8 +437,8 @@ results.reports.story > presentation.graphs.chart_data: Story>TimeChartData stor
   MOST_ROWS_DRAWN>MAX_ROWS_DRAWN
 results.reports.svg > presentation.html.svg: QUIET>GRID_COLOUR number>format_coordinate clock>format_elapsed
   path>path_data
-results.reports.time_charts > presentation.html.time_charts
-results.reports.time_pictures > presentation.html.time_charts: over_time>time_charts MOST_DRAWN>MAX_ELECTIONS_DRAWN
+results.reports.time_charts > presentation.graphs.time_charts
+results.reports.time_pictures > presentation.graphs.time_charts: over_time>time_charts MOST_DRAWN>MAX_ELECTIONS_DRAWN
   throughput>throughput_graph waterfall>election_waterfall
 results.reports.writing > presentation.commands.report_files: reports_of_this_program>write_reports_for_own_runs
   STEP_SUMMARY>STEP_SUMMARY_VARIABLE save>save_report_text append_summary>append_github_summary

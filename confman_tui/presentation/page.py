@@ -8,8 +8,7 @@ from typing import Literal
 
 from confman_tui.cluster.elections import Election
 from confman_tui.history.finding import Evidence as Evidence
-from confman_tui.presentation.graphs.chart_data import TimeChartData
-from confman_tui.presentation.graphs.graph import Graph
+from confman_tui.presentation.graphs.graph import Graph, Swimlanes, TimeGraphs
 from confman_tui.presentation.tables.table import NO_TABLE as NO_TABLE
 from confman_tui.presentation.tables.table import Table as Table
 from confman_tui.presentation.tables.table import Tone as Tone
@@ -192,7 +191,8 @@ class ResultPage:
     """The start time, cluster and tier."""
     file_problems: tuple[str, ...] = ()
     """What is missing from the page, because the run's files are damaged or incomplete."""
-    time_charts: TimeChartData | None = None
+    time_graphs: TimeGraphs | None = None
+    election_steps: Swimlanes | None = None
     test_cases: tuple[TestCase, ...] = ()
     properties: tuple[tuple[str, str], ...] = ()
     """(name, value) for a CI server, spelled as in JSON."""
@@ -229,7 +229,8 @@ class ResultPage:
         if self.events.table.rows:
             return replace(self, events=shorter(self.events))
         cut = next((one for one in self.sections if one.may_be_cut and len(one.table.rows) > 1), None)
-        return cut and replace(self, sections=tuple(shorter(one) if one is cut else one for one in self.sections))
+        sections = tuple(shorter(one) if one is cut else one for one in self.sections)
+        return None if cut is None else replace(self, sections=sections)
 
 
 def _with_brief_evidence(remark: Remark, details_in: str) -> Remark:

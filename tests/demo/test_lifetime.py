@@ -100,8 +100,8 @@ def test_foreground_says_how_to_use_it_and_ends_in_order(tmp_path, number):
     assert "confman_dev_abc123" in text
     assert "--nodes http://127.0.0.1:" in text
     nodes, removers = (
-        [child for child in psutil.Process(program.pid).children() if f"confman_tui.demo.{module}" in child.cmdline()]
-        for module in ("node", "processes.remover")
+        [child for child in psutil.Process(program.pid).children() if f"confman_tui.{module}" in child.cmdline()]
+        for module in ("demo.node", "launch.remover")
     )
     assert len(nodes) == len(removers) == 1
     program.send_signal(number)
@@ -305,7 +305,7 @@ def test_faults_from_many_threads_and_a_stop_among_them():
 @pytest.mark.heavy
 def test_nodes_run_the_copy_of_the_package_that_started_them(tmp_path):
     """From a checkout that is not installed, in its own folder."""
-    shutil.copytree(Path(data_folder.__file__).parents[2], tmp_path / "confman_tui")
+    shutil.copytree(Path(data_folder.__file__).parents[1], tmp_path / "confman_tui")
     node = tmp_path / "confman_tui" / "demo" / "node.py"
     node.write_text(
         node.read_text().replace("def main() -> None:\n", "def main() -> None:\n    raise SystemExit('copy')\n")

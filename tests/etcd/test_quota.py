@@ -7,6 +7,7 @@ import pytest
 
 from confman_tui.launch.etcd import EtcdCluster
 from tests.support.etcd_members import STEADY_MS
+from tests.support.pages import says_nothing_was_lost, unwrapped
 from tests.support.program import run
 from tests.support.waiting import DEADLINE_S
 
@@ -42,5 +43,6 @@ def test_what_would_not_fit_is_refused(nodes, tmp_path):
 def test_a_run_without_pauses_is_stopped_in_time(nodes, tmp_path):
     done = run(["--headless", "--scenario", "write-stress-10u", "--duration", "1h", *nodes], tmp_path)
     assert done.returncode == 0, done.stderr
-    for words in ("about to use up the cluster's quota", "JSON gateway", "0 lost"):
-        assert words in done.stdout
+    for words in ("about to use up the cluster's quota", "JSON gateway"):
+        assert words in unwrapped(done.stdout)
+    assert says_nothing_was_lost(done.stdout)

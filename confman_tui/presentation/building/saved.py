@@ -10,8 +10,15 @@ from confman_tui.presentation.building import ci_cases
 from confman_tui.presentation.building.conditions import caveats_of, cluster_text, setup_tables
 from confman_tui.presentation.building.headline import badge_of
 from confman_tui.presentation.building.remarks import remark_fields, remarks_of
-from confman_tui.presentation.building.run_pages import drill_page, events_section, scenarios_page, series_page
+from confman_tui.presentation.building.run_pages import (
+    drill_page,
+    events_section,
+    names_of,
+    scenarios_page,
+    series_page,
+)
 from confman_tui.presentation.graphs.chart_data import time_chart_data
+from confman_tui.presentation.graphs.time_charts import election_waterfall, time_charts
 from confman_tui.presentation.page import Headline, Remark, ResultPage, Section, TestCase
 from confman_tui.presentation.tables.election_text import elections_table
 from confman_tui.presentation.tables.health_tables import findings_history_table, health_headline, members_table
@@ -56,6 +63,7 @@ def saved_page(data: RunData) -> ResultPage:
         happened = events_section([(f"{one.at - origin:.2f} s", one) for one in incidents], events.node_names)
         page = replace(page, elections=tuple(events.elections), events=happened)
         sections.insert(0, Section(elections_table(events.elections, events.node_names), place="wide"))
+    names = names_of(data.series.results if data.series is not None else filter(None, [result]))
     started = result.outcome.started if result is not None else data.started
     about = (
         "" if started is None else clock_time(started, "%Y-%m-%d %H:%M"),
@@ -75,7 +83,8 @@ def saved_page(data: RunData) -> ResultPage:
         label=one_line(data.label, 120),
         about=tuple(filter(None, about)),
         file_problems=tuple(problems),
-        time_charts=charts,
+        time_graphs=time_charts(charts) if charts is not None else None,
+        election_steps=election_waterfall(page.elections, names if names.by_url else events.node_names),
         test_cases=tuple(cases),
         properties=_properties(data),
     )

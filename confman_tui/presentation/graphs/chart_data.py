@@ -13,7 +13,9 @@ from operator import itemgetter
 from confman_tui.cluster.states import STATE_TEXT, ClusterView, NodeState, NodeView
 from confman_tui.history.stream_records import StreamSample
 from confman_tui.presentation.graphs.gaps import GapReason, Slot, gap_reasons, unpolled_periods
+from confman_tui.presentation.graphs.graph import Lane as Lane
 from confman_tui.presentation.graphs.graph import Line, Mark
+from confman_tui.presentation.graphs.graph import Span as Span
 from confman_tui.presentation.graphs.over_time import wait_lines
 from confman_tui.presentation.graphs.steps import chart_steps, step_length_s
 from confman_tui.results.formatting import node_display_name, one_line
@@ -31,26 +33,6 @@ _MAX_ROW_S = 2.0
 """A row lasts until the next, so a longer one means that the program stood still, or that rows are missing."""
 MAX_ROWS_DRAWN = 900
 """The maximum number of samples drawn, about one per pixel. In longer runs, several seconds are merged."""
-
-
-@dataclass(frozen=True, slots=True)
-class Span:
-    """A time interval drawn as a coloured bar in a swimlane."""
-
-    start_s: float
-    end_s: float
-    kind: str
-    """The CSS class that selects the colour: ``node-1``, ``state-leader``, ``no-leader``, ``no-writes``."""
-    label: str
-    tooltip: str
-
-
-@dataclass(frozen=True, slots=True)
-class Lane:
-    """One swimlane: a named row of time intervals, such as the states of one node."""
-
-    name: str
-    spans: tuple[Span, ...]
 
 
 @dataclass(frozen=True, slots=True)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Literal
@@ -120,6 +120,50 @@ class Graph:
         return tuple((line.role, line.name) for line in self.lines if line.name)
 
 
+@dataclass(frozen=True, slots=True)
+class Span:
+    """A time interval drawn as a coloured bar in a swimlane."""
+
+    start_s: float
+    end_s: float
+    kind: str
+    """The CSS class that selects the colour: ``node-1``, ``state-leader``, ``no-leader``, ``no-writes``."""
+    label: str
+    tooltip: str
+
+
+@dataclass(frozen=True, slots=True)
+class Lane:
+    """One swimlane: a named row of time intervals, such as the states of one node."""
+
+    name: str
+    spans: tuple[Span, ...]
+
+
+@dataclass(frozen=True, slots=True)
+class Swimlanes:
+    """Lanes below the event labels ``flags``, each (time, text, colour key). ``legend`` names the kinds of spans."""
+
+    title: str
+    caption: str
+    rows: Sequence[Lane]
+    x: Axis
+    legend: Mapping[str, str]
+    flags: Sequence[tuple[float, str, str]] = ()
+    marks: Sequence[Mark] = ()
+
+
+@dataclass(frozen=True, slots=True)
+class TimeGraphs:
+    """A run's graphs and lanes on one time axis, and the values of their tooltips by field."""
+
+    graphs: Sequence[tuple[Graph, int]]
+    """Each with its height in a report."""
+    fault_flags: Sequence[tuple[float, str, str]]
+    lanes: Swimlanes
+    tooltips: Mapping[str, object]
+
+
 def nice_step(span: float, max_ticks: int) -> float:
     """Return the smallest 1, 2 or 5 times a power of ten that cuts ``span`` into at most ``max_ticks`` parts."""
     if span <= 0 or max_ticks < 1:
@@ -162,3 +206,13 @@ def rate_label(value: float) -> str:
 
 def milliseconds_label(value: float) -> str:
     return f"{value / 1000:g}s" if value >= 1000 else f"{value:g}"
+
+
+def format_elapsed(seconds: float) -> str:
+    """Format a time within a run as ``12 s``, ``2:05`` or ``1:02:05``."""
+    sign, seconds = ("−", -seconds) if seconds < 0 else ("", seconds)
+    if seconds < 60:
+        return f"{sign}{round(seconds, 2):g} s"
+    minutes, rest = divmod(round(seconds), 60)
+    hours, minutes = divmod(minutes, 60)
+    return f"{sign}{hours}:{minutes:02d}:{rest:02d}" if hours else f"{sign}{minutes}:{rest:02d}"

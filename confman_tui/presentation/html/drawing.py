@@ -11,8 +11,7 @@ from math import inf
 
 from markupsafe import Markup
 
-from confman_tui.presentation.graphs.chart_data import Lane, Span
-from confman_tui.presentation.graphs.graph import Axis, AxisUnit, Graph, Line, Mark, Point
+from confman_tui.presentation.graphs.graph import Axis, AxisUnit, Graph, Lane, Line, Mark, Point, Span, Swimlanes
 from confman_tui.presentation.html.svg import (
     GRID_COLOUR,
     RED,
@@ -22,7 +21,7 @@ from confman_tui.presentation.html.svg import (
     path_data,
     tag,
 )
-from confman_tui.results.formatting import one_line
+from confman_tui.presentation.page import one_line
 
 WIDTH = 1000
 """The width of the plot area in SVG user units."""
@@ -183,6 +182,10 @@ def _draw_line(line: Line, graph: Graph, height: float) -> Iterator[Markup]:
         yield tag("path", d=d, stroke=tint, stroke_width=3.2, stroke_linecap="round")
     for tip, point in zip(tips, filter(None, points), strict=False):
         yield tag("circle", tip, fill=tint, cx=point[0], cy=point[1], r=4)
+
+
+def draw_swimlanes(lanes: Swimlanes, left: float = LEFT) -> SvgChart:
+    return draw_lanes(lanes.title, lanes.caption, lanes.rows, lanes.x, lanes.legend, lanes.flags, lanes.marks, left)
 
 
 def draw_lanes(

@@ -16,12 +16,9 @@ import jinja2
 from markupsafe import Markup
 
 from confman_tui import __version__
-from confman_tui.load.run_model import CAUSE_TEXT
-from confman_tui.presentation.graphs.chart_data import TimeChartData
-from confman_tui.presentation.html.drawing import LEFT, WIDTH, SvgChart, draw_graph
-from confman_tui.presentation.html.time_charts import election_waterfall, evidence_chart, time_charts
+from confman_tui.presentation.html.drawing import LEFT, WIDTH, SvgChart, draw_graph, draw_swimlanes
+from confman_tui.presentation.html.evidence import evidence_chart
 from confman_tui.presentation.page import ResultPage
-from confman_tui.results.formatting import clock_time, node_display_name
 
 _ASSET_FOLDER = "page"
 
@@ -57,7 +54,7 @@ def render_html(pages: Sequence[ResultPage]) -> str:
             draw=lambda graph: draw_graph(graph, 230 if graph.y.log or graph.y.unit else 140),
             draw_evidence=evidence_chart,
             version=__version__,
-            made=clock_time(time.time(), "%Y-%m-%d %H:%M"),
+            made=time.strftime("%Y-%m-%d %H:%M"),
         )
     )
     # the macros leave empty lines, but the page must begin with its doctype
@@ -91,44 +88,18 @@ def _read_asset(name: str) -> str:
 
 
 def _drawn(page: ResultPage, anchor: str) -> RunSection:
-    chart = page.time_charts
-    return RunSection(
-        anchor=anchor,
-        result=page,
-        time=tuple(time_charts(chart)) if chart is not None else (),
-        data=_script_safe_json(_hover_data(chart)) if chart is not None else Markup("null"),
-        waterfall=election_waterfall(page.elections, chart.name_of if chart else node_display_name),
-    )
+    charts, shown = list[SvgChart](), page.time_graphs
+    if shown is not None:
+        # the top graph names the fault lines of all
+        charts = [
+            draw_graph(graph, height, () if at else shown.fault_flags)
+            for at, (graph, height) in enumerate(shown.graphs)
+        ]
+        charts.append(draw_swimlanes(shown.lanes))
+    waterfall = draw_swimlanes(page.election_steps, left=230) if page.election_steps else None
+    return RunSection(anchor, page, tuple(charts), _script_safe_json(shown and shown.tooltips), waterfall)
 
 
 def _script_safe_json(value: Any) -> Markup:
     """Encode JSON for a script element, without any ``<`` that could end it."""
     return jinja2.utils.htmlsafe_json_dumps(value, separators=(",", ":"))
-
-
-def _hover_data(chart: TimeChartData) -> dict[str, Any]:
-    """Return the tooltip data as one list per field, so that field names are not repeated for each sample."""
-    rows = chart.rows
-    leaders = list(dict.fromkeys(row.leader for row in rows if row.leader is not None))
-    milliseconds = {
-        name: [None if us is None else round(us / 1000, 3) for row in rows for us in (getattr(row, field),)]
-        for name, field in (("p50", "p50_us"), ("p95", "p95_us"), ("p99", "p99_us"), ("max", "max_us"))
-    }
-    failed = [
-        ", ".join(f"{count:,} {CAUSE_TEXT[cause]}" for cause, count in row.failed.items()) if row.failed else 0
-        for row in rows
-    ]
-    marks = {index: row.marks for index, row in enumerate(rows) if row.marks}
-    return {
-        "length": round(chart.length_s, 3),
-        "t": [round(row.at - chart.origin, 3) for row in rows],
-        "s": [round(row.seconds, 3) for row in rows],
-        "clock": [clock_time(row.at) for row in rows],
-        "ok": [row.ok for row in rows],
-        "failed": failed,
-        **milliseconds,
-        "leaders": [chart.name_of(leader) for leader in leaders],
-        "leader": [None if row.leader is None else leaders.index(row.leader) for row in rows],
-        "term": [row.term for row in rows],
-        "marks": marks,
-    }

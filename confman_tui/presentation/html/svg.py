@@ -7,6 +7,8 @@ from collections.abc import Iterable
 
 from markupsafe import Markup, escape
 
+from confman_tui.presentation.graphs.graph import format_elapsed as format_elapsed
+
 GRID_COLOUR = "#7f8a9938"
 RED, GREY = "#d2463c", "#7b8694"
 _ROLE_NAMES_BY_COLOUR = {
@@ -78,13 +80,3 @@ def path_data(points: Iterable[tuple[float, float] | None]) -> str:
             parts.append(f"L{x} {y}" if before else f"M{x} {y}h0")
         before = point
     return "".join(parts)
-
-
-def format_elapsed(seconds: float) -> str:
-    """Format a time within a run as ``12 s``, ``2:05`` or ``1:02:05``."""
-    sign, seconds = ("−", -seconds) if seconds < 0 else ("", seconds)
-    if seconds < 60:
-        return f"{sign}{format_coordinate(seconds)} s"
-    minutes, rest = divmod(round(seconds), 60)
-    hours, minutes = divmod(minutes, 60)
-    return f"{sign}{hours}:{minutes:02d}:{rest:02d}" if hours else f"{sign}{minutes}:{rest:02d}"

@@ -10,7 +10,8 @@ from confman_tui.cluster.elections import WriteWindow
 from confman_tui.cluster.states import ClusterView, NodeState, NodeView
 from confman_tui.presentation.building.saved import saved_page
 from confman_tui.presentation.graphs.chart_data import MAX_ROWS_DRAWN, time_chart_data
-from confman_tui.presentation.html.time_charts import throughput_graph, time_charts
+from confman_tui.presentation.graphs.time_charts import throughput_graph, time_charts
+from confman_tui.presentation.html.drawing import draw_graph
 from confman_tui.results.timeline.cluster_events import ClusterChanged, ElectionMeasured, SlicedSecond, WindowClosed
 from confman_tui.results.timeline.run_timeline import RunTimeline
 from confman_tui.storage.files.timeline_rows import Timeline, read_timeline
@@ -30,11 +31,10 @@ def minute(tmp_path_factory):
     return read_timeline(path)
 
 
-def lanes(story):
+def lanes(rows):
     assert story is not None
     return {
-        lane.name: [(span.label, round(span.start_s, 2), round(span.end_s, 2)) for span in lane.spans]
-        for lane in story.lanes
+        lane.name: [(span.label, round(span.start_s, 2), round(span.end_s, 2)) for span in lane.spans] for lane in rows
     }
 
 
@@ -161,7 +161,7 @@ def test_a_report_names_a_stall_and_draws_how_long_requests_waited(minute):
     oldest, failed = data.wait_lines
     assert max(point[1] for point in oldest.points if point) == pytest.approx(7000, abs=10)
     assert {point[1] for point in failed.points} == {7000}
-    throughput, latency, *_ = time_charts(data)
+    throughput, latency, *_ = (draw_graph(*one) for one in time_charts(data).graphs)
     assert all(">10 users stalled, 7.0 s</text>" in chart.svg for chart in (throughput, latency))
     assert {"oldest open request", "failed: timeout", "stall (shaded)"} <= {word for _, word in latency.legend}
 
@@ -187,15 +187,19 @@ def test_no_rows_give_no_chart_data():
 
 def test_a_watch_has_lanes_and_no_graphs():
     story = time_chart_data(Timeline(), recorded(), (), ())
-    assert lanes(story)["leader"] == [("127.0.0.1:6100", 0, 20.32), ("", 20.32, 22.61), ("127.0.0.1:6200", 22.61, 22.7)]
-    assert [picture.title for picture in time_charts(story)] == ["Cluster"]
+    assert lanes(story.lanes)["leader"] == [
+        ("127.0.0.1:6100", 0, 20.32),
+        ("", 20.32, 22.61),
+        ("127.0.0.1:6200", 22.61, 22.7),
+    ]
+    assert (time_charts(story).graphs, time_charts(story).lanes.title) == ([], "Cluster")
 
 
 def test_a_watch_names_members_and_their_trouble_lasts_to_its_end(tmp_path):
     screen_runs.keep_watch(tmp_path)
     store = RunStore(tmp_path)
     report = saved_page(load_run_data(store.find("latest")))
-    found = lanes(report.time_charts)
+    found = lanes(report.time_graphs.lanes.rows)
     assert found["leader"] == [("n1", 0.0, 30.0)]
     assert found["n3"] == [("follower", 0.0, 10.0), ("down", 10.0, 30.0)]
     (findings,) = [one.table for one in report.sections if one.table.title == "Health findings"]

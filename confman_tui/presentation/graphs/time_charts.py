@@ -1,20 +1,26 @@
-"""Draws a run's time charts (throughput, latency, failures, cluster lanes), election waterfall and check evidence."""
+"""Builds a report's graphs over time (throughput, latency, failures, cluster lanes), and its elections step by step."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from dataclasses import replace
 from itertools import accumulate
-from math import floor, log10
-
-from markupsafe import Markup
+from typing import Any
 
 from confman_tui.cluster.elections import Election
 from confman_tui.cluster.states import STATE_TEXT
-from confman_tui.history.finding import Evidence
-from confman_tui.load.run_model import Cause
+from confman_tui.load.run_model import CAUSE_TEXT, Cause
 from confman_tui.presentation.graphs.chart_data import Lane, Span, TimeChartData
-from confman_tui.presentation.graphs.graph import Axis, AxisUnit, Graph, Line, Mark, Point
+from confman_tui.presentation.graphs.graph import (
+    Axis,
+    AxisUnit,
+    Graph,
+    Line,
+    Mark,
+    Point,
+    Swimlanes,
+    TimeGraphs,
+    format_elapsed,
+)
 from confman_tui.presentation.graphs.over_time import (
     LEASE_GRAPH,
     WATCH_GRAPH,
@@ -23,10 +29,8 @@ from confman_tui.presentation.graphs.over_time import (
     latency_lines,
     sample_points,
 )
-from confman_tui.presentation.html.drawing import SvgChart, draw_graph, draw_lanes
-from confman_tui.presentation.html.svg import format_elapsed
 from confman_tui.presentation.tables.election_text import CHARTED_PHASES, phase_end_times, short_cause, term_change_text
-from confman_tui.results.formatting import node_display_name, one_line
+from confman_tui.results.formatting import clock_time, node_display_name, one_line
 from confman_tui.results.seconds_bucket import RequestStep
 from confman_tui.results.timeline.run_timeline import IncidentKind, NodeNamer
 
@@ -36,19 +40,16 @@ _TICK_INTERVALS_S = (
 )
 MAX_ELECTIONS_DRAWN = 40
 _DOWNTIME_LEGEND = {"no-writes": "write downtime"}
-_MAX_AXIS_TICKS = 5
-_MIN_BAR_WIDTH_FRACTION = 0.004
 
 
-def time_charts(data: TimeChartData) -> list[SvgChart]:
+def time_charts(data: TimeChartData) -> TimeGraphs:
     graphs = (
         [(throughput_graph(data), 170), (_latency_graph(data), 190), (_failures_graph(data), 90)] if data.rows else []
     )
     graphs += [(_watch_or_lease_graph(data, view), 170) for view in (WATCH_GRAPH, LEASE_GRAPH)]
     faults = [(flag.x, flag.text, flag.role) for flag in data.incident_marks if flag.role == IncidentKind.FAULT]
-    # the top graph names the fault lines of all
-    shown = [draw_graph(graph, height, () if at else faults) for at, (graph, height) in enumerate(graphs) if graph]
-    return [*shown, _cluster_swimlanes(data)]
+    shown = [(graph, height) for graph, height in graphs if graph]
+    return TimeGraphs(shown, faults, _cluster_swimlanes(data), _hover_data(data))
 
 
 def _time_axis(length_s: float) -> Axis:
@@ -134,7 +135,7 @@ def _point_span_text(data: TimeChartData, aggregation: str) -> str:
     return f" Each step is {aggregation} {data.seconds_per_step:g} s."
 
 
-def _cluster_swimlanes(data: TimeChartData) -> SvgChart:
+def _cluster_swimlanes(data: TimeChartData) -> Swimlanes:
     about = "The leader, its term, and each node's state."
     legend = {**{f"state-{state}": text for state, text in STATE_TEXT.items()}, "no-leader": "no leader known"}
     flags = [
@@ -143,12 +144,12 @@ def _cluster_swimlanes(data: TimeChartData) -> SvgChart:
         if flag.role in (IncidentKind.FAULT, IncidentKind.LOAD)
     ]
     x, shades = _time_axis(data.length_s), _event_marks(data)
-    return draw_lanes(
+    return Swimlanes(
         "Cluster", about, data.lanes, x, {**legend, **_DOWNTIME_LEGEND, "stall": "client stall"}, flags, shades
     )
 
 
-def election_waterfall(elections: Sequence[Election], name_of: NodeNamer = node_display_name) -> SvgChart | None:
+def election_waterfall(elections: Sequence[Election], name_of: NodeNamer = node_display_name) -> Swimlanes | None:
     """Draw the phases and write downtime of the longest elections on one scale; None without elections."""
     drawn = [election for election in elections if _election_phase_spans(election)]
     if not drawn:
@@ -160,7 +161,7 @@ def election_waterfall(elections: Sequence[Election], name_of: NodeNamer = node_
     about += f" The {len(shown)} longest of {len(drawn)}." if len(drawn) > len(shown) else ""
     axis = Axis.up_to(max(span.end_s for lane in rows for span in lane.spans) * 1.1, 8)
     legend = {**{f"step-{index}": text for index, (_, text) in enumerate(CHARTED_PHASES)}, **_DOWNTIME_LEGEND}
-    return draw_lanes("Elections, step by step", about, rows, axis, legend, left=230)
+    return Swimlanes("Elections, step by step", about, rows, axis, legend)
 
 
 def _election_phase_spans(election: Election) -> list[Span]:
@@ -183,21 +184,29 @@ def _phase_and_downtime_lanes(election: Election, name_of: NodeNamer) -> tuple[L
     return Lane(names[0], tuple(_election_phase_spans(election))), Lane(names[1], tuple(spans))
 
 
-def evidence_chart(check: str, evidence: Evidence) -> SvgChart:
-    title = f"Evidence: {one_line(check)}"
-    about = " ".join(one_line(note, 600) for note in evidence.notes)
-    if not evidence.bars:
-        return SvgChart(title, about, (), Markup())
-    (first, last), zero = evidence.time_range, evidence.axis_origin
-    length = max(last - first, 0.001)
-    rows = []
-    for bar in evidence.bars:
-        label, end = one_line(bar.label, 28), max(bar.end, bar.start + length * _MIN_BAR_WIDTH_FRACTION)
-        span = Span(bar.start - zero, end - zero, "fault" if bar.violation else "ok", "", label)
-        rows.append(Lane(f"{one_line(bar.lane, 24)}: {label}", (span,)))
-    axis = Axis(first - zero, first - zero + length * 1.02)
-    digits = max(0, -floor(log10(length / _MAX_AXIS_TICKS)))
-    ticks = [at for at, _ in axis.ticks(_MAX_AXIS_TICKS)]
-    named = [(at, f"{at:.{digits}f} s" if evidence.unit == "s" else evidence.time_text(at + zero)) for at in ticks]
-    axis = replace(axis, fixed_ticks=tuple(named))
-    return draw_lanes(title, about, rows, axis, {"fault": "violation", "ok": "context"}, left=300)
+def _hover_data(chart: TimeChartData) -> dict[str, Any]:
+    """Return the tooltip data as one list per field, so that field names are not repeated for each sample."""
+    rows = chart.rows
+    leaders = list(dict.fromkeys(row.leader for row in rows if row.leader is not None))
+    milliseconds = {
+        name: [None if us is None else round(us / 1000, 3) for row in rows for us in (getattr(row, field),)]
+        for name, field in (("p50", "p50_us"), ("p95", "p95_us"), ("p99", "p99_us"), ("max", "max_us"))
+    }
+    failed = [
+        ", ".join(f"{count:,} {CAUSE_TEXT[cause]}" for cause, count in row.failed.items()) if row.failed else 0
+        for row in rows
+    ]
+    marks = {index: row.marks for index, row in enumerate(rows) if row.marks}
+    return {
+        "length": round(chart.length_s, 3),
+        "t": [round(row.at - chart.origin, 3) for row in rows],
+        "s": [round(row.seconds, 3) for row in rows],
+        "clock": [clock_time(row.at) for row in rows],
+        "ok": [row.ok for row in rows],
+        "failed": failed,
+        **milliseconds,
+        "leaders": [chart.name_of(leader) for leader in leaders],
+        "leader": [None if row.leader is None else leaders.index(row.leader) for row in rows],
+        "term": [row.term for row in rows],
+        "marks": marks,
+    }
