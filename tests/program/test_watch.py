@@ -54,7 +54,7 @@ async def test_an_election_is_told_and_only_polls_are_sent(tmp_path):
     events = [event for _, event in EventsReader(kept / "events.ndjson.gz")]
     assert [one.election.new_leader for one in events if isinstance(one, ElectionMeasured)][-1] == second.url
     report = run(["report", "latest", "--format", "markdown"], tmp_path).stdout
-    assert "failed (threshold failed): 1 election since" in report
+    assert "failed (threshold failed)** · 1 election since" in report
     assert f"| {second.url.removeprefix('http://')} | 3 → 4 |" in report
 
 
@@ -64,7 +64,8 @@ async def test_it_ends_by_itself_with_the_verdict_on_its_thresholds(tmp_path):
         arguments = ["watch", "--nodes", ",".join(cluster.urls), "--headless", "--for", "100ms"]
         done = await asyncio.to_thread(run, [*arguments, "--threshold", "elections.count>0"], tmp_path)
     assert done.returncode == 9
-    assert re.match(r"passed: no elections since \d\d:\d\d, never without a leader\s+\d+ requests sent", done.stdout)
+    assert re.match(r"failed \(threshold failed\): no elections since \d\d:\d\d, never without a leader", done.stdout)
+    assert re.search(r"\d+ requests sent", done.stdout)
 
 
 def test_a_threshold_about_writes_is_refused(run_here):

@@ -72,7 +72,7 @@ async def test_minutes_after_a_run_the_graphs_hold_it_with_its_verdict(size, tmp
 async def test_the_verdict_comes_first_and_what_can_be_done_next_is_offered(tmp_path):
     async with open_screen(tmp_path, found=False) as board:
         await after(board, 60.0)
-        said = "✓ write-10u passed · 205.9 req/s · p99 120 ms · 12 failed · 1 election · 1.62 s write downtime · 0 lost"
+        said = "✓ write-10u passed · 205.9 req/s · p99 120 ms · 1 election · 1.62 s write downtime · 12 failed · 0 lost"
         assert board.lines()[2].strip().startswith(said), "below the header"
         assert "h runs, report, compare" in board.lines()[-1]
 
@@ -169,9 +169,10 @@ async def test_a_drills_verdict_is_its_own(tmp_path):
             PhaseChanged(Phase.IDLE, END),
         )
         await board.press("escape")
-        assert "✓ drill passed · 0 of 0 rounds checked · 0 of 10 acknowledged writes lost" in board.text()
+        assert "✓ drill passed · 0 of 0 rounds checked · write downtime not measured" in board.text()
         await board.pilot.resize_terminal(200, 50)
         await board.drawn()
+        assert "0 of 10 acknowledged writes lost" in board.lines()[2]
         assert "■ drill" in board.text(), "the histogram of a large screen holds it too"
 
 

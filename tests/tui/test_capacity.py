@@ -5,6 +5,7 @@ from dataclasses import replace
 import pytest
 from textual.widgets import Input
 
+from confman_tui.presentation.building.headline import headline_of
 from confman_tui.presentation.building.saved import saved_page
 from confman_tui.results.capacity import Capacity, Trial, TrialOutcome
 from confman_tui.results.model import RunSeries, SeriesKind, SeriesPoint
@@ -66,11 +67,11 @@ async def test_z_starts_a_search_whose_curve_grows(tmp_path):
 
 
 def test_its_report_begins_with_the_rate():
-    first = saved_page(RunData("search", series=search([100, 100, 200], None))).facts[0]
-    assert (first.name, first.value, first.unit, first.about) == ("Capacity", "100", "writes/s", "at p99 < 50 ms")
+    first = saved_page(RunData("search", series=search([100, 100, 200], None))).head.tiles[0]
+    assert (first.title, first.value, first.detail_lines) == ("Capacity", "100 writes/s", ("at p99 < 50 ms",))
 
 
 def test_a_narrow_line_keeps_the_rate_and_drops_what_follows_it():
     ended = search([100, 100, 200], None)
-    said = fit_line(58, verdict.verdict_parts(ended, "capacity", ThemeStyles(True)), gap=" · ").plain
+    said = fit_line(58, verdict.verdict_parts(headline_of(ended), "capacity", ThemeStyles(True)), gap=" · ").plain
     assert said.strip() == "✓ capacity passed · sustains 100 writes/s at p99 < 50 ms"

@@ -57,6 +57,7 @@ _ADVICE = {
     "not observed": "run it again from a machine that stays awake and connected",
     "writes did not resume": _RUN_STATUS,
     "keys removed": "use another tier than other runs on this cluster",
+    "no results": "wait for the run, or run it again",
     "failed": "`confman-tui runs show ID` says why",
     "not comparable": "run both sides with the same settings",
     "verdict": _RUN_STATUS,

@@ -12,7 +12,7 @@ from operator import itemgetter
 
 from confman_tui.cluster.states import STATE_TEXT, ClusterView, NodeState, NodeView
 from confman_tui.history.stream_records import StreamSample
-from confman_tui.presentation.graphs.gaps import GapReason, Slot, gap_reasons, unpolled_periods
+from confman_tui.presentation.graphs.gap_reasons import GapReason, Slot, gap_reasons, unpolled_periods
 from confman_tui.presentation.graphs.graph import Lane as Lane
 from confman_tui.presentation.graphs.graph import Line, Mark
 from confman_tui.presentation.graphs.graph import Span as Span

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field, replace
 from functools import reduce
 from typing import Any
 
-from confman_tui.core.errors import ExitReason, Reason
+from confman_tui.core.errors import EXIT_INCONCLUSIVE, ExitReason, Reason
 from confman_tui.results.formatting import one_line
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
@@ -106,9 +106,12 @@ def _problems_of(run: OpenedRun) -> Iterator[str]:
 
 
 def saved_verdict(manifest: Manifest) -> Verdict:
-    """Return the verdict for a run without a result: a watch's own, and otherwise that the run was aborted."""
-    if manifest.kind != "watch" or not (manifest.complete or is_in_progress(manifest)):
+    """Return the verdict for a run without a result: a watch's own, and otherwise why there is none."""
+    if not (manifest.complete or is_in_progress(manifest)):
         return ABORTED
+    if manifest.kind != "watch":
+        why = "its files can't be read" if manifest.complete else "it is still in progress"
+        return Verdict((ExitReason(EXIT_INCONCLUSIVE, f"the run has no results: {why}", Reason("no results")),))
     code = manifest.figures.exit_code or 0
     labels = tuple(ExitReason(code, label_of(word), Reason(word)) for word in manifest.figures.reasons)
     return Verdict(manifest.watch_reasons or labels)  # earlier versions saved only the labels

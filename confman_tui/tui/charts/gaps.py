@@ -6,7 +6,7 @@ import math
 from collections.abc import Iterator, Sequence
 from itertools import groupby
 
-from confman_tui.presentation.graphs.gaps import GapReason, Slot, gap_reasons, unpolled_periods
+from confman_tui.presentation.graphs.gap_reasons import GapReason, Slot, gap_reasons, unpolled_periods
 from confman_tui.results.timeline.waits import Period, Stall
 from confman_tui.tui.charts.cells import BLANK, Cell, Cells, write_label
 from confman_tui.tui.charts.columns import ColumnValues, Grid, RequestColumn

@@ -8,7 +8,7 @@ from itertools import chain, pairwise
 
 from confman_tui.clients.metrics.activity import NodeActivity
 from confman_tui.cluster.health.model import ClusterHealth, Role
-from confman_tui.presentation.graphs.gaps import GapReason, unpolled_periods
+from confman_tui.presentation.graphs.gap_reasons import GapReason, unpolled_periods
 from confman_tui.tui.charts.columns import ColumnValues, Grid
 from confman_tui.tui.charts.gaps import ColumnGaps, reading_gaps
 from confman_tui.tui.charts.graphs import MAX_NODE_LINES, Plot, PlotView, Series, TimePlot

@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from confman_tui.checks.reads.finding import format_age
 from confman_tui.cluster.polling_mode import PROBE_IDLE_S
 from confman_tui.cluster.states import ALARMING_STATES, NodeState
-from confman_tui.presentation.graphs.gaps import GapReason, unpolled_periods
+from confman_tui.presentation.graphs.gap_reasons import GapReason, unpolled_periods
 from confman_tui.results.formatting import short_seconds
 from confman_tui.settings.fault_kinds import ALL_FAULTS
 from confman_tui.tui.charts.cells import BAR_GLYPHS, BLANK, Cells

@@ -9,7 +9,7 @@ from itertools import accumulate, pairwise
 
 from msgspec import structs
 
-from confman_tui.presentation.graphs.gaps import GapReason
+from confman_tui.presentation.graphs.gap_reasons import GapReason
 from confman_tui.settings.fault_kinds import ALL_FAULTS
 from confman_tui.tui.charts.axis import TimeAxis
 from confman_tui.tui.charts.cells import BLANK, Cells, text_cells, write_text

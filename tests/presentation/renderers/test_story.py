@@ -2,6 +2,7 @@
 
 from dataclasses import replace
 from itertools import pairwise
+from types import SimpleNamespace
 
 import msgspec
 import pytest
@@ -31,10 +32,11 @@ def minute(tmp_path_factory):
     return read_timeline(path)
 
 
-def lanes(rows):
+def lanes(story):
     assert story is not None
     return {
-        lane.name: [(span.label, round(span.start_s, 2), round(span.end_s, 2)) for span in lane.spans] for lane in rows
+        lane.name: [(span.label, round(span.start_s, 2), round(span.end_s, 2)) for span in lane.spans]
+        for lane in story.lanes
     }
 
 
@@ -187,7 +189,7 @@ def test_no_rows_give_no_chart_data():
 
 def test_a_watch_has_lanes_and_no_graphs():
     story = time_chart_data(Timeline(), recorded(), (), ())
-    assert lanes(story.lanes)["leader"] == [
+    assert lanes(story)["leader"] == [
         ("127.0.0.1:6100", 0, 20.32),
         ("", 20.32, 22.61),
         ("127.0.0.1:6200", 22.61, 22.7),
@@ -199,7 +201,7 @@ def test_a_watch_names_members_and_their_trouble_lasts_to_its_end(tmp_path):
     screen_runs.keep_watch(tmp_path)
     store = RunStore(tmp_path)
     report = saved_page(load_run_data(store.find("latest")))
-    found = lanes(report.time_graphs.lanes.rows)
+    found = lanes(SimpleNamespace(lanes=report.time_graphs.lanes.rows))
     assert found["leader"] == [("n1", 0.0, 30.0)]
     assert found["n3"] == [("follower", 0.0, 10.0), ("down", 10.0, 30.0)]
     (findings,) = [one.table for one in report.sections if one.table.title == "Health findings"]

@@ -10,7 +10,7 @@ from confman_tui.cluster.elections import WriteWindow
 from confman_tui.cluster.states import NodeState
 from confman_tui.cluster.unobserved import Blindness, Unobserved
 from confman_tui.load.run_model import Cause
-from confman_tui.presentation.graphs.gaps import GapReason
+from confman_tui.presentation.graphs.gap_reasons import GapReason
 from confman_tui.results.timeline.cluster_events import TimeNotObserved
 from confman_tui.session import events
 from confman_tui.tui.charts.axis import TimeAxis

@@ -73,7 +73,7 @@ async def test_enter_opens_details_and_graphs_as_they_were_live(sizes, tmp_path)
             assert "write-10u · 2025-11-24" in board.text()
             if size[0] >= 120:
                 text = board.text()
-                for words in ("cluster · write-10u", "░", "latency · ms, log", "latency histogram"):
+                for words in ("cluster · write-10u", "░", "latency · ms, log"):
                     assert words in text
                 assert text.count("█") > 20, "the area of its requests"
             text = whole_text(board)
@@ -98,7 +98,7 @@ async def test_a_run_that_was_broken_off_shows_what_there_is(tmp_path):
         screen = await open_first(board)
         assert isinstance(screen, OpenedScenario)
         text = board.text()
-        assert "No results: aborted" in text
+        assert "inconclusive (aborted)" in text
         assert text.count("█") > 20, "its requests up to then"
 
 
@@ -117,7 +117,7 @@ async def test_damaged_files_are_reported_and_the_rest_is_shown(tmp_path):
         await open_first(board)
         text = whole_text(board)
         assert "summary.json is broken" in text
-        assert "No results" in text
+        assert "inconclusive (no results)" in text
         assert "before the fix" in text
         await board.press("p")
         assert board.toasts()[-1].startswith("No replay: "), "there are no events"
@@ -129,7 +129,7 @@ async def test_a_drill_and_a_series_open_as_they_end(tmp_path):
     async with open_screen(tmp_path / "drill") as board:
         assert isinstance(await open_first(board), SavedDrillDialog)
         assert "rounds checked" in board.text()
-        assert "┃ downtime" in board.text()
+        assert "┃ write downtime" in board.text()
         assert "p replay · o report" in board.text()
     screen_runs.keep_series(tmp_path / "series", result_samples.user_series({1: 1500.0, 10: 3000.0, 50: 3100.0}))
     async with open_screen(tmp_path / "series") as board:

@@ -10,7 +10,7 @@ from textual.binding import Binding, BindingType
 from textual.message import Message
 
 from confman_tui.cluster.states import STATE_TEXT, NodeState
-from confman_tui.presentation.graphs.gaps import GapReason
+from confman_tui.presentation.graphs.gap_reasons import GapReason
 from confman_tui.results.timeline.run_timeline import outage_cause
 from confman_tui.settings.fault_kinds import ALL_FAULTS
 from confman_tui.tui.charts.axis import TimeAxis, TimeWindow, format_clock
