@@ -29,4 +29,4 @@ def test_a_round_reports_the_stall_that_outlasts_its_election(tmp_path):
     assert row["client_stall_s"] >= 7, "a follower holds a write for a dead leader for 7 s"
     assert row["stalled_users"] > 0
     assert document["client_stall_s"] == row["client_stall_s"]
-    assert f"client stall {row['client_stall_s']:.2f} s" in next(tmp_path.rglob("*.md")).read_text()
+    assert f"| Client stall | ⚠️ **{row['client_stall_s']:.2f} s** |" in next(tmp_path.rglob("*.md")).read_text()

@@ -15,7 +15,7 @@ pytestmark = pytest.mark.heavy
 
 async def test_a_rolling_restart_is_in_the_drill_dialog(tmp_path):
     async with open_screen(tmp_path) as board:
-        await board.press("e", "end")
+        await board.press("e", "end", "up")
         assert "restarts one member" in board.text()
         assert "1 to 1000" not in board.text()
         await board.press("enter")

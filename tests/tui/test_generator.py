@@ -130,7 +130,7 @@ async def test_the_details_say_why_and_the_means(tmp_path):
         await board.pilot.pause()
         words = " ".join(board.text().split())
         for part in (
-            "not the cluster's limit", "at its limit for 5 s", "cpu load thread, % 95 97",
+            "generator-bound for 5 s, not the cluster's limit", "cpu load thread, % 95 97",
             "event-loop lag, dashboard, ms 1.50 12.2",
             "longest in flight, s 0.50 1.25", "cpu worker-1, % 50 75", "cpu :6100, % 25 50", "--workers 1 or more",
         ):  # fmt: skip
