@@ -107,17 +107,20 @@ async def _run_in_session(settings: Settings, make_demo: MakeDemo, task: Session
 async def run_and_close(session: Session, task: SessionTask, printer: Printer) -> None:
     """Run the task, close the session and write the reports. Expected errors become exit reasons."""
     settings, reasons, began = session.settings, session.exit_reasons, session.clock()
+    failure = ""
     try:
         await task(session)
     except StoppedError:
         pass
     except errors.ConfmanTuiError as error:
         if not session.user_quit.is_set():
-            printer.print_line(f"confman-tui: {error}")
+            failure = f"confman-tui: {error}"
             reasons.add(error.exit_code, str(error), printed=True)
     finally:
         await session.close()
         printer.end_progress_bar()
+        if failure:  # after the cluster's last events, which come until the session is closed
+            printer.print_line(failure)
         _write_reports(settings, began, reasons, printer)
     if session.user_quit.is_set():
         reasons.add(errors.EXIT_INTERRUPTED, "interrupted", printed=True)

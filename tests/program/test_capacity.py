@@ -64,8 +64,8 @@ def test_a_lost_write_ends_the_search(tmp_path):
     def lose_one(trio, number, namespace, key, *_):
         if writes.takes(namespace, key):
             keys.append((namespace, key))
-            if writes.count == 10:
-                trio.lose(*keys[5], 0, 1, 2)
+            if writes.count == 48:  # after the warm-up, which creates 16 keys and overwrites them 20 times
+                trio.lose(*keys[43], 0, 1, 2)
 
     with LyingCluster(lose_one) as cluster:
         done = on(cluster, tmp_path, "capacity --step 1 --rate 20 --max-rate 40 --threshold write.p(99)<1s")

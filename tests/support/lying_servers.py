@@ -95,7 +95,7 @@ class WritesOfTheRun:
 
     def takes(self, namespace: str, key: str) -> bool:
         """Whether this one is of the run; to be called with each."""
-        if not namespace.startswith("bench-small-") or (namespace, key) in self._seeds:
+        if not namespace.removeprefix("bench-small-").isdigit() or (namespace, key) in self._seeds:
             return False
         if len(self._seeds) < SEEDED:
             self._seeds.add((namespace, key))

@@ -147,7 +147,8 @@ async def test_the_details_show_both_while_it_runs_and_afterwards(tmp_path):
         board.app.show_details("write-10u")
         await board.pilot.pause()
         assert re.search(r"p99 +120 +12\.3 ", board.text()), "from when it was due, and from when it was sent"
-        text = board.text()
+        await board.press("c")
+        text = board.app.clipboard
         for expected in ("500/s, 550/s at the end", "1250.0 ms", "0.45 ms median, max 95.3"):
             assert expected in text
 

@@ -164,7 +164,7 @@ async def test_the_graphs_open_at_the_end_and_again_with_g(tmp_path):
         await board.drawn()
         text = board.text()
         assert "knee at 10 users: 3,000 req/s, p99 9.00 ms; 50 users bring 3 % more" in text
-        assert "small-read-10u_users.csv" in text
+        assert "files in results/" in text
         assert "knee 10" in text, "on the graph"
         await board.press("escape")
         assert board.at_home()

@@ -139,5 +139,4 @@ async def test_the_details_show_thresholds_during_and_after_the_run(tmp_path):
         board.app.show_details("write-10u")
         await board.pilot.pause()
         text = " ".join(board.text().split())
-        assert "✖ lost.count==0 unknown" in text
-        assert "(no writes" in text
+        assert "✗ threshold lost.count==0 is unknown: no writes" in text
