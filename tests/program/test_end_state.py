@@ -32,7 +32,7 @@ def test_a_member_that_crashes_under_the_load(tmp_path):
         arguments = ["--nodes", ",".join(cluster.urls), "--scenario", "read-1u", "--rate", "20"]
         summary = summary_after(lambda: os.kill(pid, signal.SIGKILL), arguments, tmp_path)
     assert summary.startswith("passed with warnings (node down)"), summary
-    assert f"end state warning: {node} is down" in summary
+    assert f"end state warning: :{node.rpartition(':')[2]} is down" in summary
 
 
 def test_a_leader_that_stops_accepting_writes(tmp_path):
