@@ -7,7 +7,7 @@ import threading
 import psutil
 import pytest
 
-from confman_tui.presentation.building.saved import saved_page
+from confman_tui.presentation.graphs.chart_data import time_chart_data
 from confman_tui.results.timeline.run_timeline import IncidentKind, incidents_of, outage_text
 from confman_tui.storage.runs.run_data import load_run_data
 from confman_tui.storage.runs.run_store import RunStore
@@ -58,7 +58,7 @@ def test_each_outage_has_its_own_cause_and_time_in_all_views(tmp_path):
     outages, faults = data.result.outages, [one for one in incidents_of(data.result) if one.kind is IncidentKind.FAULT]
     assert [one.fault.kind for one in outages if one.fault is not None] == ["kill", "pause"]
     report = (tmp_path / "results" / "runs" / held.id / "report.md").read_text()
-    story = saved_page(data).time_chart_data
+    story = time_chart_data(data.timeline, data.run_timeline, outages, ())
     assert story is not None
     for outage, fault, gap in zip(outages, (faults[0], faults[2]), story.downtime_spans, strict=True):
         assert abs(outage.start - fault.at) <= outage.uncertainty_s + 0.05
