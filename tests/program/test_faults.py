@@ -8,6 +8,7 @@ import psutil
 import pytest
 
 from confman_tui.presentation.graphs.chart_data import time_chart_data
+from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.timeline.run_timeline import IncidentKind, incidents_of, outage_text
 from confman_tui.storage.runs.run_data import load_run_data
 from confman_tui.storage.runs.run_store import RunStore
@@ -55,7 +56,11 @@ def test_each_outage_has_its_own_cause_and_time_in_all_views(tmp_path):
     [held] = RunStore(tmp_path / "results").runs()
     data = load_run_data(RunStore(tmp_path / "results").find(held.id))
     assert data.result is not None
-    outages, faults = data.result.outages, [one for one in incidents_of(data.result) if one.kind is IncidentKind.FAULT]
+    names = NodeNames(data.result.node_names)
+    outages, faults = (
+        data.result.outages,
+        [one for one in incidents_of(data.result, names) if one.kind is IncidentKind.FAULT],
+    )
     assert [one.fault.kind for one in outages if one.fault is not None] == ["kill", "pause"]
     report = (tmp_path / "results" / "runs" / held.id / "report.md").read_text()
     story = time_chart_data(data.timeline, data.run_timeline, outages, ())

@@ -170,7 +170,9 @@ def test_any_damage_is_either_refused_or_harmless(tmp_path, data):
     else:
         said = str(path)
         table = in_pipe(loaded)
-        assert all(line.isprintable() and len(line) <= 100 for line in table.splitlines()), table
+        assert all(line.isprintable() for line in table.splitlines()), table
+        # a path is never wrapped, so that it can be copied
+        assert all(len(line) <= 100 for line in table.splitlines() if not line.startswith("files in ")), table
         json.dumps(json_document(result_samples.CLUSTER, "small", [loaded]), allow_nan=False)
     assert str(path) in said
 
