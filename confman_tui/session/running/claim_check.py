@@ -17,6 +17,8 @@ async def check_claim(session: Session, run: ScenarioRun, history: RunHistory, *
     """Add a finding to the run if its claim disappeared, and return whether somebody removed its keys. Before the
     cluster is accused of anything, ``look_now``."""
     removals = await session.cluster.dataset.claim_removals(history.started, look_now=look_now)
+    if session.cluster.demo is not None:  # this program started the cluster, so only a new claim shows another user
+        removals = [one for one in removals if one.taken_by]
     found = (
         claim_finding(str(one.taken_by or ""), during_outage=_overlaps_outage(one, run, history)) for one in removals
     )
