@@ -55,7 +55,7 @@ async def test_an_election_is_told_and_only_polls_are_sent(tmp_path):
     assert [one.election.new_leader for one in events if isinstance(one, ElectionMeasured)][-1] == second.url
     report = run(["report", "latest", "--format", "markdown"], tmp_path).stdout
     assert "failed (threshold failed)** · 1 election since" in report
-    assert f"| {second.url.removeprefix('http://')} | 3 → 4 |" in report
+    assert f"| :{second.url.rpartition(':')[2]} | 3 → 4 |" in report
 
 
 @pytest.mark.heavy
