@@ -10,12 +10,12 @@ from functools import partial
 from typing import TYPE_CHECKING, Literal
 
 from confman_tui.core import errors
-from confman_tui.core.local_limits import check_can_start_threads, exit_reason_of
+from confman_tui.core.machine.local_limits import check_can_start_threads, exit_reason_of
 from confman_tui.core.paths import config_file, ensure_home
 from confman_tui.core.streams import check_terminal_supports_tui, open_missing_streams, try_print, write_result
 from confman_tui.settings import ResolvedSettings, Settings, check_key_bindings, resolve, themes
 from confman_tui.settings.command_line import parse
-from confman_tui.settings.fault_injection import FaultInjectionMethods
+from confman_tui.settings.faults.injection import FaultInjectionMethods
 from confman_tui.settings.options.cluster import AUTO
 from confman_tui.settings.resolution import Flags
 from confman_tui.settings.setting import (

@@ -20,7 +20,7 @@ from confman_tui.core import errors, signals
 from confman_tui.core.child_process import inside, pipes
 from confman_tui.core.child_process.start import EXCLUDED_ENV_PREFIXES
 from confman_tui.core.environment import SECRET_VARIABLES, clean_environment, use_user_environment
-from confman_tui.core.local_limits import exit_reason_of
+from confman_tui.core.machine.local_limits import exit_reason_of
 from confman_tui.core.paths import ensure_home
 
 _CALLER_CHECK_MS = 500

@@ -22,7 +22,7 @@ from confman_tui.session.cluster_access.identify import nodes_of
 from confman_tui.session.exit_reasons import ExitReasons
 from confman_tui.settings import Settings, resolve
 from confman_tui.settings.command_line import parse
-from confman_tui.settings.fault_injection import can_relay
+from confman_tui.settings.faults.injection import can_relay
 from confman_tui.settings.options import SETTINGS
 from confman_tui.settings.resolution import Flags
 from confman_tui.settings.setting import AB, BENCH, CAPACITY, DEMO, DRILL, STATUS

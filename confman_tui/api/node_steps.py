@@ -19,7 +19,7 @@ from confman_tui.session.cluster_access.connection import ClusterConnection, Mak
 from confman_tui.session.monitors.fault_tracker import COMMAND_LIMIT_S
 from confman_tui.session.watch.watching import WatchSession
 from confman_tui.settings import Settings
-from confman_tui.settings.fault_kinds import UNDONE_BY
+from confman_tui.settings.faults.kinds import UNDONE_BY
 from confman_tui.settings.setting import STATUS
 
 _T = TypeVar("_T")

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from confman_tui.core.errors import EXIT_OK
-from confman_tui.core.file_systems import FileSystem
+from confman_tui.core.machine.file_systems import FileSystem
 from confman_tui.history.finding import Finding, FindingStatus
 
 CHECK = "data in memory"

@@ -6,7 +6,7 @@ from dataclasses import replace
 
 from confman_tui.checks.reads.evidence import violation_evidence
 from confman_tui.core.errors import EXIT_NOT_LINEARIZABLE
-from confman_tui.core.plural import plural_s
+from confman_tui.core.text.plural import plural_s
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.jepsen import ParsedHistory
 from confman_tui.history.linearizability import MAX_STEPS, Search

@@ -33,7 +33,7 @@ from confman_tui.clients.poll_kind import PollKind
 from confman_tui.clients.responses import NodeResponse, error_of, unknown_system_error
 from confman_tui.clients.throttle import WhenThrottled
 from confman_tui.core.errors import ClusterError
-from confman_tui.core.local_limits import LocalLimit, local_limit_of
+from confman_tui.core.machine.local_limits import LocalLimit, local_limit_of
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.plugin import Response
 from confman_tui.settings.tiers import SHARED_NAMESPACES, TIERS, namespaces_of, owner_namespace, workload_namespaces
@@ -57,7 +57,7 @@ from confman_tui.systems.interface import (
     System,
 )
 from confman_tui.systems.members import MAX_MEMBERS, ListsMembers, MemberList
-from confman_tui.systems.plugin_system import PluginSystem, member_list
+from confman_tui.systems.plugins.adapter import PluginSystem, member_list
 from confman_tui.systems.plugins.guard import PluginCallError
 from confman_tui.systems.refusals import StatusRefusedError, read_status
 from confman_tui.systems.signs import signs_of

@@ -9,7 +9,7 @@ import httpx
 
 from confman_tui.clients.poll_kind import PollKind
 from confman_tui.clients.tls import describe_tls_failure, requires_client_certificate
-from confman_tui.core.local_limits import error_chain, local_limit_of
+from confman_tui.core.machine.local_limits import error_chain, local_limit_of
 
 PROXY_ERROR_STATUSES = (502, 503, 504)
 """Statuses of a proxy that can't reach the node behind it."""

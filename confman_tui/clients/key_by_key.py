@@ -17,7 +17,7 @@ from confman_tui.clients.responses import NodeResponse
 from confman_tui.history.operation import Operation
 from confman_tui.settings.values import MAX_PAYLOAD
 from confman_tui.systems.interface import Entry, Namespace, Request
-from confman_tui.systems.plugin_system import PluginSystem
+from confman_tui.systems.plugins.adapter import PluginSystem
 from confman_tui.systems.plugins.guard import PluginCallError
 
 

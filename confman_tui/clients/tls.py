@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Final
 from weakref import WeakKeyDictionary
 
 from confman_tui.core.errors import UsageError
-from confman_tui.core.text_encoding import decode_text
+from confman_tui.core.text.encoding import decode_text
 
 if TYPE_CHECKING:
     from confman_tui.settings import Settings

@@ -8,8 +8,8 @@ from enum import StrEnum
 
 from confman_tui.cluster.fault_command import FaultCommand as FaultCommand
 from confman_tui.cluster.unobserved import Blindness
-from confman_tui.settings.fault_kinds import POWER_CUT
-from confman_tui.settings.fault_kinds import FaultKind as FaultKind
+from confman_tui.settings.faults.kinds import POWER_CUT
+from confman_tui.settings.faults.kinds import FaultKind as FaultKind
 
 BY_USER = "you"
 """The value of `Fault.by` (who caused the fault) for faults injected with a key press."""

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from confman_tui.cluster.membership import Member, Membership
 from confman_tui.cluster.states import Fact, FactKind
-from confman_tui.core.plural import plural_s
+from confman_tui.core.text.plural import plural_s
 
 
 def membership_changes(

@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from heapq import merge
 
-from confman_tui.core.log_lines import LogLevel
+from confman_tui.core.text.log_lines import LogLevel
 
 _LINE_OVERHEAD_CHARS = 32
 """What a line takes besides its text, so that empty lines count too."""

@@ -1,1 +1,1 @@
-"""Basics for all packages: clock, errors and exit codes, paths, streams, event loop, child processes."""
+"""Basics for all packages: clock, errors, paths, streams, event loop, child processes, the machine, and text."""

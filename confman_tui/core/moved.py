@@ -154,18 +154,27 @@ core.child_process.inside: keep_output_for_messages>reserve_stdout_for_messages
 core.child_process.pipes: line_of>encode_message MessageCutter>MessageDecoder CHUNK>READ_CHUNK_BYTES
   incoming>receive_all
 core.child_process.start: environment>child_environment LEFT_OUT>EXCLUDED_ENV_PREFIXES KILLED_WITHIN_S>KILL_TIMEOUT_S
+core.cores > core.machine.cores
+core.disk > core.machine.disk
 core.errors: EXIT_UNEXPLAINED_READ>EXIT_NOT_LINEARIZABLE EXIT_UNJUDGED>EXIT_INCONCLUSIVE EXIT_LEFT>EXIT_DATA_LEFT_BEHIND
   EXIT_LOST>EXIT_DATA_LOSS EXIT_WORKERS>EXIT_WORKER_FAILED EXIT_WORSE>EXIT_REGRESSION EXIT_UNWRITTEN>EXIT_SAVE_FAILED
-core.lacking > core.local_limits: Lack>LocalLimit lacking>local_limit_of chain>error_chain
+core.file_systems > core.machine.file_systems
+core.glyphs > core.text.glyphs
+core.lacking > core.machine.local_limits: Lack>LocalLimit lacking>local_limit_of chain>error_chain
   check_threads>check_can_start_threads reason_of>exit_reason_of
+core.local_limits > core.machine.local_limits
+core.log_lines > core.text.log_lines
 core.paths: settle_home>ensure_home needed_folder>writable_folder_or_fallback APP>APP_NAME
 core.percentiles: is_greatest>percentile_is_max nearest_ranks>histogram_percentiles
-core.saved_text > core.text_encoding: decoded>decode_text
+core.plural > core.text.plural
+core.processes > core.machine.processes
+core.saved_text > core.text.encoding: decoded>decode_text
 core.signals: heeded>unignored_exit_signals stand>install_exit_handlers handled>handle_exit_signals
   end_soon>schedule_forced_exit end>exit_program ENDING>EXIT_SIGNALS LEAVES_WITHIN_S>FORCED_EXIT_DELAY_S
-core.signs > core.glyphs: in_ascii>to_ascii ASCII>ASCII_TABLE CONSOLE>CONSOLE_TABLE
+core.signs > core.text.glyphs: in_ascii>to_ascii ASCII>ASCII_TABLE CONSOLE>CONSOLE_TABLE
 core.streams: write_what_can_not_be_encoded>install_encoding_fallbacks check_can_show>check_terminal_supports_tui
   IN_ASCII>ASCII_ERROR_HANDLER CONSOLE>CONSOLE_ENCODING
+core.text_encoding > core.text.encoding
 demo.allocator > demo.raft.heap_trimmer: TRIM_EVERY_S>MIN_TRIM_INTERVAL_S
 demo.answers > demo.server.responses: Answer>AsgiResponse Listing>StreamedList problem>problem_details
   invalid>validation_failed ok>json_response empty>empty_response metrics>metrics_response
@@ -174,7 +183,7 @@ demo.api > demo.server.api: application>Api ENTRY_NOT_REPLICATED>ENTRY_NOT_REPLI
 demo.body > demo.server.body: Shape>BodySchema Errors>ErrorsByField ENTRY>ENTRY_SCHEMA NAMESPACE>NAMESPACE_SCHEMA
   JSON_TYPE>JSON_CONTENT_TYPE read>parse_fields
 demo.datafolder > launch.data_folder: sweep>remove_abandoned_folders remove_unused>remove_folder_if_unused
-demo.disk > core.disk: open_plain>open_regular_file read_plain>read_regular_file
+demo.disk > core.machine.disk: open_plain>open_regular_file read_plain>read_regular_file
 demo.dotnet > demo.server.dotnet: written_time>format_time stored_time>format_time_ms location>redirect_location
 demo.ending > launch.node_processes: why_ended>exit_reason word_for>short_exit_reason way_on>recovery_advice
   LOG>LOG_FILE
@@ -199,7 +208,7 @@ demo.pending_writes > demo.raft.pending_writes: Done>CommitCallback
 demo.ports > launch.ports: choose>choose_ports taken>port_taken_error
 demo.prevote > demo.raft.prevote: ASK_AGAIN_S>RETRY_INTERVAL_S
 demo.processes > launch: Node>launch.node_processes.NodeProcess Processes>launch.node_processes.ProcessCluster
-demo.processes.etcd_links > launch.relayed_links: EtcdLinks>Links
+demo.processes.etcd_links > launch.links.relayed_links: EtcdLinks>Links
 demo.processes.etcd_node > launch.node_program
 demo.processes.supervisor > demo.supervisor
 demo.pysyncobj_hacks > demo.raft.pysyncobj_hacks: use>install_storage
@@ -217,7 +226,7 @@ demo.snapshot > demo.storage.snapshot: slices>row_slices PART_BYTES>TRANSFER_CHU
 demo.snapshot_file > demo.storage.snapshot_file: Writer>SnapshotWriter Reader>SnapshotReader Head>SnapshotHeader
 demo.storage: Storage>demo.storage.startup.Storage open_storage>demo.storage.startup.open_storage
   align_journal>demo.storage.startup.align_journal SNAPSHOT>demo.storage.startup.SNAPSHOT_FILE
-demo.storage.disk > core.disk
+demo.storage.disk > core.machine.disk
 demo.store > demo.storage.store: Namespace>StoredNamespace Entry>StoredEntry
 demo.terms > demo.raft.log_matching: newer>newer_term_response hopeless_candidate>step_down_message
 demo.upgrade > demo.storage.upgrade
@@ -247,7 +256,13 @@ history.log: MOST_SAVED>MAX_SAVED_OPERATIONS
 history.register: history_of>register_history GARBAGE>INVALID_VALUE apply>apply_to_register
 history.spill > history.log: Spilled>SpilledBlock
 history.stream_records: announcement>client_count_marker is_announcement>is_client_count_marker
-launch.relay: socket_name>launch.etcd.socket_name MAX_BUFFERED_BYTES>launch.relayed_connection.MAX_BUFFERED_BYTES
+launch.link_faults > launch.links.link_faults
+launch.link_states > launch.links.link_states
+launch.relay > launch.links.relay: socket_name>launch.etcd.socket_name
+  MAX_BUFFERED_BYTES>launch.links.relayed_connection.MAX_BUFFERED_BYTES
+launch.relayed_connection > launch.links.relayed_connection
+launch.relayed_links > launch.links.relayed_links
+launch.socks > launch.links.socks
 load.calls > load.operations.mix: Asked>PreparedRequest call_makers>request_factories mixed>weighted_mix
   NextCall>RequestFactory
 load.cas_calls > load.operations.cas_requests: CasCalls>CasRequests
@@ -599,21 +614,25 @@ session.workers: invitation>join_command_text open_bind>public_bind_warning REPO
 settings: Resolved>ResolvedSettings check_keys>check_key_bindings Verify>VerifyMode
 settings.client_variables > settings.sources.client_variables: variables_set>present_variable_names
 settings.command_line: Parsed>ParsedCommandLine
-settings.fault_injection: can_relay_etcd>can_relay
-settings.fault_kinds: drill_kind>fault_kind_of_drill amount_words>format_amount done_words>format_fault DONE>PAST_TENSE
-  HURTING>ALL_FAULTS USUAL_DELAY_S>DEFAULT_DELAY_S USUAL_LOSS>DEFAULT_LOSS_SHARE
-settings.fault_means > settings.fault_injection: Target>CommandTarget COMMANDED>FAULT_CMD_KINDS UNDOING>REQUIRED_UNDO
+settings.demo_timing > settings.local_cluster.demo_timing
+settings.fault_injection > settings.faults.injection: can_relay_etcd>can_relay
+settings.fault_kinds > settings.faults.kinds: drill_kind>fault_kind_of_drill amount_words>format_amount
+  done_words>format_fault DONE>PAST_TENSE HURTING>ALL_FAULTS USUAL_DELAY_S>DEFAULT_DELAY_S USUAL_LOSS>DEFAULT_LOSS_SHARE
+settings.fault_means > settings.faults.injection: Target>CommandTarget COMMANDED>FAULT_CMD_KINDS UNDOING>REQUIRED_UNDO
   FaultMeans>FaultInjectionMethods FLAGS>COMMAND_FLAGS node_command>parse_node_command fault_command>parse_fault_command
-settings.fault_schedule: written>format_schedule NODE>NODE_TARGET_PREFIX MOST_STEPS>MAX_STEPS
-  random_schedule>settings.random_faults.random_schedule LONGEST_DELAY_S>MAX_DELAY_S EXAMPLE>EXAMPLE_SCHEDULE
-  from_setting>parse_faults_option draw>tui.charts.drawing.draw
+settings.fault_schedule > settings.faults.schedule: written>format_schedule NODE>NODE_TARGET_PREFIX MOST_STEPS>MAX_STEPS
+  random_schedule>settings.faults.random_schedule.random_schedule LONGEST_DELAY_S>MAX_DELAY_S EXAMPLE>EXAMPLE_SCHEDULE
+  from_setting>parse_faults_option draw>tui.charts.rendering.drawing.draw
 settings.help: BY_COMMAND>HELP_OVERRIDES
+settings.launch_file > settings.local_cluster.launch_file
+settings.launch_settings > settings.local_cluster.launch_settings
 settings.options: Verify>VerifyMode
 settings.options.load: TRIAL_S>CAPACITY_TRIAL_S
 settings.options.screen > settings.options.tui: ScreenOptions>TuiOptions
 settings.options.watching > settings.options.monitoring
 settings.origins > settings.sources.origins: Draft>SettingsDraft
 settings.payload_kinds: KIND_WORDS>PAYLOAD_KIND_LABELS
+settings.random_faults > settings.faults.random_schedule
 settings.resolution: Resolved>ResolvedSettings check_keys>check_key_bindings
 settings.scenarios: custom>scenario_from_workload ran_as>name_with_users SWEPT>SWEEP_SCENARIOS
   STREAM_PER_USER>WATCHER_OR_LEASE_PER_USER WORKLOAD_KEY>WORKLOAD_HOTKEY names>builtin_names suite>default_scenarios
@@ -621,6 +640,7 @@ settings.scenarios: custom>scenario_from_workload ran_as>name_with_users SWEPT>S
 settings.setting: WORDS>ARGUMENT_USAGE MAKES_LOAD>LOAD_COMMANDS WATCHES>LOAD_OR_WATCH POLLS>POLLING_COMMANDS
   READS_RUNS>SAVED_RUN_COMMANDS MONITORING>MONITORING_COMMANDS
 settings.settings_file > settings.sources.settings_file
+settings.shell_words > settings.local_cluster.shell_words
 settings.sources: origins_of>settings.sources.precedence.origins_of Flags>settings.sources.precedence.Flags
 settings.themes: chosen_last>last_chosen_theme remember>save_chosen_theme
 settings.tiers: namesakes>case_collisions tier_and_rest>split_tier_prefix BEGINNING>NAMESPACE_PREFIX
@@ -644,8 +664,17 @@ settings.volume: largest>peak_volume MOST_BYTES>MAX_UNCONFIRMED_BYTES Volume>See
 settings.worker_token: of_this_program>generate_token LEAST_BYTES>MIN_BYTES VARIABLE>TOKEN_VARIABLE
 settings.workload: MAX_LISTED_VALUE>MAX_LISTED_VALUE_BYTES MIN_UNIQUE_VALUE>MIN_UNIQUE_VALUE_BYTES
 settings.workload_file: FIELDS>PARSER_BY_FIELD
-systems.plugin_system: failure_text>systems.plugins.guard.failure_text request_of>systems.plugins.guard.request_of
+systems.confman > systems.builtin.confman
+systems.confman_metrics > systems.builtin.confman_metrics
+systems.consul > systems.builtin.consul
+systems.consul_health > systems.builtin.consul_health
+systems.etcd > systems.builtin.etcd
+systems.etcd_health > systems.builtin.etcd_health
+systems.etcd_messages > systems.builtin.etcd_messages
+systems.plugin_system > systems.plugins.adapter: failure_text>systems.plugins.guard.failure_text
+  request_of>systems.plugins.guard.request_of
 systems.replicas > systems.interface
+systems.vault > systems.builtin.vault
 tui.actions.leaving > tui.actions.quitting: LeavingActions>QuitActions
 tui.actions.view: picture_with_blanks>preserve_svg_spaces SCROLL>SCROLL_WINDOW_FRACTION
 tui.app: dispatched>actions_by_command STEADY_S>MAX_STEADY_REDRAW_GAP_S Dispatched>ActionsByCommand
@@ -653,7 +682,7 @@ tui.base_app: LEAST_GAP_S>MIN_REDRAW_GAP_S TOGETHER_S>GRAPH_WAIT_S STYLES>STYLES
 tui.charts.axis: run_axis>whole_run_axis span_words>format_span clock_words>format_clock
   WHOLE_UP_TO_S>MAX_FIXED_AXIS_RUN_S GROWTH>AXIS_GROWTH_FACTOR SPANS>ZOOM_SPANS_S MARGIN>MARGIN_FRACTION
   OVERTIME_S>AXIS_GRACE_PERIOD_S
-tui.charts.drawing: to_rows>ansi_to_rows
+tui.charts.drawing > tui.charts.rendering.drawing: to_rows>ansi_to_rows
 tui.charts.graphs: time_ticks>tui.charts.ticks.time_ticks
 tui.charts.grid > tui.charts.lanes: stretches>adjacent_ranges
 tui.charts.heartbeats > tui.charts.health
@@ -662,12 +691,12 @@ tui.charts.latency_classes > tui.state.latency_buckets: LatencyClasses>LatencyBu
 tui.charts.marks: keep_apart>resolve_label_overlaps
 tui.charts.palette: MENDED_GLYPH>FAULT_UNDONE_GLYPH
 tui.charts.reads_lane > tui.charts.lanes
-tui.charts.renderer: NICE>NICE_INCREMENT
-tui.charts.renderer_client: MODULE>RENDERER_MODULE Answer>OnDrawn RESTART_S>MIN_RESTART_GAP_S
-  PATIENCE_S>RESPONSE_TIMEOUT_S
+tui.charts.renderer > tui.charts.rendering.renderer: NICE>NICE_INCREMENT
+tui.charts.renderer_client > tui.charts.rendering.renderer_client: MODULE>RENDERER_MODULE Answer>OnDrawn
+  RESTART_S>MIN_RESTART_GAP_S PATIENCE_S>RESPONSE_TIMEOUT_S
 tui.charts.sizing: spec_of>picture_of LEFT>Y_AXIS_WIDTH LABELS_FROM>MIN_WIDTH_FOR_LINE_LABELS
 tui.charts.spark > tui.widgets.cards
-tui.charts.spec: Mark>tui.charts.marks.MarkSpec MarkSpec>tui.charts.marks.MarkSpec
+tui.charts.spec > tui.charts.rendering.spec: Mark>tui.charts.marks.MarkSpec MarkSpec>tui.charts.marks.MarkSpec
 tui.charts.strips: Picture>StripCache
 tui.charts.ticks: linear_top>linear_top_and_step
 tui.charts.vitals > tui.charts.health: Vital>HealthMetric VITALS>HEALTH_METRICS VitalPlot>HealthMetricPlot
@@ -678,28 +707,29 @@ tui.election_card: Step>CardStep steps_of>observed_steps awaited>awaited_step se
   MOST_BAR>MAX_BAR_WIDTH cause>cause_label bar>steps_bar card>card_lines outcome>outcome_text
 tui.escape_codes > tui.terminal.escape_codes
 tui.frame > tui.state.frame: ReplayMark>ReplayPosition
-tui.history.health > tui.history.samples: RECENT>MAX_RECENT_ASSESSMENTS OLDER>MAX_OLD_ASSESSMENTS
+tui.history > tui.time_series
+tui.history.health > tui.time_series.samples: RECENT>MAX_RECENT_ASSESSMENTS OLDER>MAX_OLD_ASSESSMENTS
   OLDER_EVERY_S>OLD_ASSESSMENT_INTERVAL_S
-tui.history.history: HEALTH_S>POLL_HISTORY_S
-tui.history.moments > tui.history.history
-tui.history.reads: ReadsSeen>ReadCounts MOST_STALE>MAX_STALE_READS
+tui.history.history > tui.time_series.store: HEALTH_S>POLL_HISTORY_S
+tui.history.moments > tui.time_series.store
+tui.history.reads > tui.time_series.reads: ReadsSeen>ReadCounts MOST_STALE>MAX_STALE_READS
 tui.interactive: JOIN_S>SESSION_JOIN_TIMEOUT_S HASTY_JOIN_S>SHORT_JOIN_TIMEOUT_S ABANDON_S>DEMO_SHUTDOWN_TIMEOUT_S
-tui.kept_runs > tui.run_history
-tui.kept_runs.asks > tui.run_history.prompts: removal>delete_confirmation MOST>MAX_LABEL_LENGTH
-tui.kept_runs.comparison > tui.run_history.comparison: MOST_BARS>MAX_ELECTIONS_PER_SIDE
-tui.kept_runs.course > tui.run_history.reading: Course>GraphData course>load_graph_data
-tui.kept_runs.history_screen > tui.run_history.history_screen: Host>HistoryCallbacks Done>T
-tui.kept_runs.keys > tui.run_history.keys: RUNS>RUN_HISTORY_KEYS hints>key_bar_hints
-tui.kept_runs.listing > tui.run_history.listing: Mood>RunMarker verdict_mood>verdict_marker Column>RunColumn
+tui.kept_runs > tui.saved_runs
+tui.kept_runs.asks > tui.saved_runs.prompts: removal>delete_confirmation MOST>MAX_LABEL_LENGTH
+tui.kept_runs.comparison > tui.saved_runs.comparison: MOST_BARS>MAX_ELECTIONS_PER_SIDE
+tui.kept_runs.course > tui.saved_runs.reading: Course>GraphData course>load_graph_data
+tui.kept_runs.history_screen > tui.saved_runs.history_screen: Host>HistoryCallbacks Done>T
+tui.kept_runs.keys > tui.saved_runs.keys: RUNS>RUN_HISTORY_KEYS hints>key_bar_hints
+tui.kept_runs.listing > tui.saved_runs.listing: Mood>RunMarker verdict_mood>verdict_marker Column>RunColumn
   Order>SortOrder found>filter_rows about>details_line MARK_WIDTH>MARKER_COLUMN_WIDTH BY_TITLE>COLUMNS_BY_TITLE
-tui.kept_runs.opened > tui.run_history.run_dialogs: Doing>SavedRunActions state_of>initial_ui_state
+tui.kept_runs.opened > tui.saved_runs.run_dialogs: Doing>SavedRunActions state_of>initial_ui_state
   MOST_CARDS>tui.screens.details.MAX_ELECTION_CARDS OpenedDialog>SavedRunDialog OpenedDrill>SavedDrillDialog
   OpenedSeries>SavedSeriesDialog OpenedWatch>SavedWatchDialog title_of>dialog_title row_of>scenario_row_of
-tui.kept_runs.reading > tui.run_history.reading: Listing>SavedRunList listing>list_runs opened>load_run
+tui.kept_runs.reading > tui.saved_runs.reading: Listing>SavedRunList listing>list_runs opened>load_run
   compared>load_comparison report>save_report
 tui.kept_runs.replaying > tui.actions.history: FILE>storage.runs.run_folder.EVENT_LOG_NAME command>replay_command
   replay>run_replay_process
-tui.kept_runs.run_table > tui.run_history.run_table: mood_style>marker_style CHUNK>CHUNK_ROWS MARK>MARKED_GLYPH
+tui.kept_runs.run_table > tui.saved_runs.run_table: mood_style>marker_style CHUNK>CHUNK_ROWS MARK>MARKED_GLYPH
 tui.keys.availability: Circumstances>KeyContext why_not>why_unavailable why_no_reading>why_history_unavailable
   LEAST_NODES>MIN_DRILL_VOTERS NOT_ALLOWED>FAULTS_NOT_ALLOWED_TEXT CHANGING>LOAD_AND_FAULT_ACTIONS
   fault_kinds>applicable_faults
@@ -723,6 +753,7 @@ tui.replay.keys: STEP_S>SEEK_STEP_S REPLAY>REPLAY_KEYS
 tui.replay.run: the_run>requested_run options_of>replay_options
 tui.rows > tui.state.rows: LATEST_S>LIVE_HISTOGRAM_WINDOW_S DRILL>DRILL_SCENARIO
 tui.run_fit > tui.state.window_fitter: RunFit>WindowFitter
+tui.run_history > tui.saved_runs
 tui.run_screen > tui.run_app: finish>run_and_report decide>report_exit_code
 tui.scenario_menu > tui.widgets.scenario_menu: other_runs>other_run_menu_entries
 tui.screens.asks > tui.screens.forms: AskDialog>FormDialog
@@ -737,7 +768,7 @@ tui.screens.sheet > tui.screens.result_dialog: Sheet>ResultDialog said>text_bloc
   BESIDE_WIDTH>SIDE_BY_SIDE_WIDTH overview_block>head_block
 tui.screens.tier > tui.screens.choice
 tui.state: UiState>tui.state.ui_state.UiState initial>tui.state.ui_state.initial_state
-  BUSY>tui.state.ui_state.BUSY_PHASES DOWN_BY_US>settings.fault_kinds.ALL_FAULTS
+  BUSY>tui.state.ui_state.BUSY_PHASES DOWN_BY_US>settings.faults.kinds.ALL_FAULTS
 tui.status > tui.widgets.header_parts: writes>writes_badge led>leader_badge stranger_words>unlisted_leader_text
   watch>polling_interval replay>replay_badge SCREEN_LAG_LIMIT_S>TUI_LAG_LIMIT_S FRESH_S>MAX_ACK_AGE_S
   elections>election_counts generator>generator_status cluster>cluster_summary leadership>leader_status

@@ -12,8 +12,8 @@ import sys
 from collections.abc import Mapping
 from typing import Any, TextIO, cast
 
-from confman_tui.core import glyphs
 from confman_tui.core.errors import UsageError
+from confman_tui.core.text import glyphs
 
 ASCII_ERROR_HANDLER = "confman-tui-ascii"
 CONSOLE_ENCODING = "utf_8_console"

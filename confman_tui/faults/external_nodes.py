@@ -23,13 +23,13 @@ from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.guard import Guard, Task, Undo, UndoFailed
 from confman_tui.faults.local_process import ListeningProcess, accepts_connections, find_listener, redact_secrets
 from confman_tui.faults.shutdown import track_shutdown
-from confman_tui.settings.fault_injection import (
+from confman_tui.settings.faults.injection import (
     REQUIRED_UNDO,
     CommandTarget,
     FaultInjectionMethods,
     has_peer_placeholder,
 )
-from confman_tui.settings.fault_kinds import FaultKind
+from confman_tui.settings.faults.kinds import FaultKind
 
 LINK_FAULTS_DEMO_ONLY_TEXT = "isolating nodes and impairing their links is possible on local clusters only"
 PROCESS_LOOKUP_VALID_S = 3.0

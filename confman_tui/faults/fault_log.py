@@ -11,7 +11,7 @@ from confman_tui.cluster.elections import Fault
 from confman_tui.cluster.health.tracker import HealthTracker
 from confman_tui.cluster.states import NO_RESPONSE_STATES, ClusterView, NodeState, Poll
 from confman_tui.faults.lifecycle import FaultCycle, FaultTimeLimits, FaultTransition
-from confman_tui.settings.fault_kinds import (
+from confman_tui.settings.faults.kinds import (
     UNDONE_BY,
     FaultKind,
 )

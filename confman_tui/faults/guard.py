@@ -17,7 +17,7 @@ from confman_tui.core.child_process.start import ChildProcess, start
 from confman_tui.core.environment import SECRET_VARIABLES
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.local_process import redact_secrets
-from confman_tui.settings.fault_kinds import FaultKind
+from confman_tui.settings.faults.kinds import FaultKind
 
 GUARD_MODULE = "confman_tui.faults.guard_process"
 EXIT_TIMEOUT_S = 30.0

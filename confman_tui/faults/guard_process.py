@@ -21,7 +21,7 @@ import psutil
 from confman_tui.core.child_process.inside import STDIN, STDOUT
 from confman_tui.core.child_process.pipes import receive_all, send
 from confman_tui.faults.guard import Begin, Done, Task, Undo, UndoFailed
-from confman_tui.settings.fault_kinds import FaultKind
+from confman_tui.settings.faults.kinds import FaultKind
 
 COMMAND_TIMEOUT_S = 30.0
 COMMAND_TIMEOUT_AT_EXIT_S = 5.0

@@ -14,8 +14,8 @@ from confman_tui.faults.control import DemoControl, FaultRefusedError, NodeContr
 from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.lifecycle import FaultCycle
 from confman_tui.faults.quorum import quorum_risk
-from confman_tui.settings.fault_injection import FaultInjectionMethods
-from confman_tui.settings.fault_kinds import (
+from confman_tui.settings.faults.injection import FaultInjectionMethods
+from confman_tui.settings.faults.kinds import (
     PAST_TENSE,
     UNDONE_BY,
     format_fault,

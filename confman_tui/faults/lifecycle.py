@@ -14,7 +14,7 @@ from enum import Enum, auto
 from confman_tui.cluster.caught_up import why_behind
 from confman_tui.cluster.elections import DowntimeReason, Fault
 from confman_tui.cluster.states import NO_RESPONSE_STATES, REFUSAL_STATES, ClusterView, NodeState, NodeView
-from confman_tui.settings.fault_kinds import FaultKind
+from confman_tui.settings.faults.kinds import FaultKind
 
 EFFECT_WITHIN_S = 5.0
 """How long after its command has finished a fault may take to become visible in polls."""

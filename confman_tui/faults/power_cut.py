@@ -6,8 +6,8 @@ from confman_tui.cluster.elections import Fault
 from confman_tui.faults.control import DemoControl, FaultRefusedError
 from confman_tui.faults.injector import FaultInjector, FaultPlan
 from confman_tui.faults.lifecycle import FaultCycle
-from confman_tui.settings.fault_kinds import PAST_TENSE, POWER_CUT_IS_LOCAL_TEXT, UNDONE_BY, FaultKind
-from confman_tui.settings.fault_schedule import ALL
+from confman_tui.settings.faults.kinds import PAST_TENSE, POWER_CUT_IS_LOCAL_TEXT, UNDONE_BY, FaultKind
+from confman_tui.settings.faults.schedule import ALL
 
 
 def preview_power_cut(injector: FaultInjector, kind: FaultKind) -> FaultPlan:

@@ -13,7 +13,7 @@ from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.states import NO_RESPONSE_STATES
 from confman_tui.core.quorum import quorum_of
 from confman_tui.faults.fault_log import FaultLog
-from confman_tui.settings.fault_kinds import PAST_TENSE, FaultKind
+from confman_tui.settings.faults.kinds import PAST_TENSE, FaultKind
 from confman_tui.systems.interface import line
 
 

@@ -17,7 +17,7 @@ from confman_tui.cluster.states import ClusterView, Poll, PollKind
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.write_outcome import WriteOutcome
-from confman_tui.settings.fault_kinds import ALL_FAULTS
+from confman_tui.settings.faults.kinds import ALL_FAULTS
 
 STEPS_LIMIT_S = 60.0
 """A recovery's steps (responding, following the leader, catching up) that take longer than this stay unknown."""

@@ -9,7 +9,7 @@ from confman_tui.cluster.elections import DowntimeKind, Election
 from confman_tui.core.errors import EXIT_UNAVAILABLE, Reason
 from confman_tui.faults.lifecycle import FaultCycle
 from confman_tui.history.finding import Finding, FindingStatus
-from confman_tui.settings.fault_kinds import PAST_TENSE, FaultKind
+from confman_tui.settings.faults.kinds import PAST_TENSE, FaultKind
 
 FAULTS_CHECK_NAME = "faults"
 NOT_INJECTED_LABEL = "fault not injected"

@@ -14,14 +14,14 @@ from typing import Protocol
 
 import msgspec
 
-from confman_tui.core import disk
 from confman_tui.core.child_process.start import ChildProcess, start
-from confman_tui.core.disk import DamagedError
 from confman_tui.core.errors import UsageError
-from confman_tui.core.file_systems import folders_for_temporary_data
+from confman_tui.core.machine import disk
+from confman_tui.core.machine.disk import DamagedError
+from confman_tui.core.machine.file_systems import folders_for_temporary_data
+from confman_tui.core.machine.processes import exists
 from confman_tui.core.paths import ensure_folder
-from confman_tui.core.plural import plural_s
-from confman_tui.core.processes import exists
+from confman_tui.core.text.plural import plural_s
 
 _TEMP_FOLDER_PREFIX = "confman-demo-"
 _OWNER_PID_PATTERN = re.compile(rf"{_TEMP_FOLDER_PREFIX}(\d+)-")

@@ -19,8 +19,8 @@ from confman_tui.launch import process_tree
 from confman_tui.launch.commands import CommandRunner
 from confman_tui.launch.data_folder import DataFolder
 from confman_tui.launch.hooks import Hooks
-from confman_tui.launch.link_faults import RelayedCluster
-from confman_tui.launch.link_states import RelayPlan
+from confman_tui.launch.links.link_faults import RelayedCluster
+from confman_tui.launch.links.link_states import RelayPlan
 from confman_tui.launch.node_ports import NodePorts
 from confman_tui.launch.node_processes import NodeProcess
 from confman_tui.launch.program_check import likely_mistake

@@ -8,9 +8,9 @@ import signal
 from collections.abc import Callable
 from pathlib import Path
 
-from confman_tui.core import disk
-from confman_tui.core.disk import DamagedError
-from confman_tui.core.log_lines import (
+from confman_tui.core.machine import disk
+from confman_tui.core.machine.disk import DamagedError
+from confman_tui.core.text.log_lines import (
     LOG_FILE,
     LogLevel,
     is_exception,

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from confman_tui.launch.link_states import Entrance, RelayPlan
+from confman_tui.launch.links.link_states import Entrance, RelayPlan
 from confman_tui.launch.ports import HOST, free_ports
 from confman_tui.systems.launch import LaunchSpec
 from confman_tui.systems.placeholders import PROXY, RELAY_PREFIX, relay_placeholders

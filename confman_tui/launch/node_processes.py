@@ -18,11 +18,11 @@ import psutil
 
 from confman_tui.clients.addresses import MAX_NODES
 from confman_tui.cluster.fault_command import FaultCommand
-from confman_tui.core import disk
 from confman_tui.core.child_process.start import ChildProcess
-from confman_tui.core.disk import DamagedError
 from confman_tui.core.errors import ClusterError, UsageError
-from confman_tui.core.log_lines import LOG_FILE
+from confman_tui.core.machine import disk
+from confman_tui.core.machine.disk import DamagedError
+from confman_tui.core.text.log_lines import LOG_FILE
 from confman_tui.faults.control import EndedNode, FaultRefusedError
 from confman_tui.faults.shutdown import track_shutdown
 from confman_tui.launch import ports as ports_of

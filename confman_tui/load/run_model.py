@@ -10,7 +10,7 @@ from enum import StrEnum
 from pathlib import Path
 
 from confman_tui.clients.tls import DEFAULT_TLS_OPTIONS, TlsOptions
-from confman_tui.core.local_limits import LocalLimit
+from confman_tui.core.machine.local_limits import LocalLimit
 from confman_tui.core.percentiles import AllPercentiles, MedianAndTail, Percentiles
 from confman_tui.core.secret import Secret
 from confman_tui.settings.options.run_parameters import RunParameters

@@ -9,7 +9,7 @@ from contextlib import suppress
 from pathlib import Path
 
 from confman_tui.cluster.node_logs import LogLine
-from confman_tui.core.log_lines import LogLevel, is_exception, is_stack_frame, level_of, printable, time_of
+from confman_tui.core.text.log_lines import LogLevel, is_exception, is_stack_frame, level_of, printable, time_of
 
 MAX_LINE_CHARS = 2000
 MAX_READ_BYTES = 1024 * 1024

@@ -17,7 +17,7 @@ from confman_tui.cluster.node_logs import BoundedLog, LogLine
 from confman_tui.cluster.node_usage import NodeUsage
 from confman_tui.core.child_process.inside import STDIN, end_with_program, reserve_stdout_for_messages
 from confman_tui.core.child_process.pipes import receive, send
-from confman_tui.core.log_lines import LOG_FILE
+from confman_tui.core.text.log_lines import LOG_FILE
 from confman_tui.observer.log_tail import LogTail
 
 PERIOD_S = 1.0

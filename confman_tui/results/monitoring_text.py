@@ -6,7 +6,7 @@ from datetime import datetime
 
 from confman_tui.cluster.health.model import Problem
 from confman_tui.cluster.watch_summary import WatchSummary
-from confman_tui.core.plural import plural_s
+from confman_tui.core.text.plural import plural_s
 from confman_tui.results.formatting import seconds
 
 MAX_AGE_FOR_WEEKDAY_NAME_S = 6 * 86_400.0

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from itertools import pairwise
 
-from confman_tui.core.plural import plural_s
+from confman_tui.core.text.plural import plural_s
 from confman_tui.results.formatting import milliseconds, rate
 from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
 from confman_tui.results.model import Measure, RunSeries, SeriesKind

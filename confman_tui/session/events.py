@@ -30,7 +30,7 @@ from confman_tui.results.timeline.cluster_events import StreamsSampled as Stream
 from confman_tui.results.timeline.cluster_events import TimeNotObserved as TimeNotObserved
 from confman_tui.results.timeline.cluster_events import WindowClosed as WindowClosed
 from confman_tui.results.timeline.cluster_events import WritesAcknowledged as WritesAcknowledged
-from confman_tui.settings.fault_kinds import FaultKind
+from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.settings.options.run_parameters import NextRuns
 from confman_tui.settings.scenarios import ReadRouting
 from confman_tui.settings.volume import SeedVolume

@@ -30,7 +30,7 @@ from confman_tui.session.running.series import run_sweep
 from confman_tui.session.session import STOP_WITHIN_S, Session
 from confman_tui.session.watch.watching import session_for
 from confman_tui.settings import Settings
-from confman_tui.settings.fault_schedule import ALL
+from confman_tui.settings.faults.schedule import ALL
 from confman_tui.settings.options.run_parameters import NextRuns
 from confman_tui.settings.volume import SeedVolume
 

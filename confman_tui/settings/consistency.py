@@ -7,8 +7,7 @@ from collections.abc import Iterable
 
 from confman_tui.core.errors import UsageError
 from confman_tui.settings import scenarios, values
-from confman_tui.settings.demo_timing import resolve_demo_timing
-from confman_tui.settings.fault_injection import (
+from confman_tui.settings.faults.injection import (
     COMMAND_FLAGS,
     LINK_COMMAND_KINDS,
     REQUIRED_UNDO,
@@ -17,9 +16,10 @@ from confman_tui.settings.fault_injection import (
     check_link_command,
     has_peer_placeholder,
 )
-from confman_tui.settings.fault_kinds import ROLLING_RESTART, FaultKind, fault_kind_of_drill
-from confman_tui.settings.fault_schedule import has_link_faults, parse
-from confman_tui.settings.launch_settings import resolve_launch
+from confman_tui.settings.faults.kinds import ROLLING_RESTART, FaultKind, fault_kind_of_drill
+from confman_tui.settings.faults.schedule import has_link_faults, parse
+from confman_tui.settings.local_cluster.demo_timing import resolve_demo_timing
+from confman_tui.settings.local_cluster.launch_settings import resolve_launch
 from confman_tui.settings.locustfiles import locustfile_scenarios
 from confman_tui.settings.options import BY_NAME, EXPORT_FORMATS, REPORT_FORMATS
 from confman_tui.settings.options.cluster import AUTO

@@ -1,14 +1,14 @@
-"""The supported Raft systems, one module each: a `confman_tui.plugin.Plugin` or a full `interface.System`."""
+"""The Raft systems: their interface, the built-in ones, and the adapter for plug-ins."""
 
 from typing import Final
 
+from confman_tui.systems.builtin.confman import Confman
+from confman_tui.systems.builtin.consul import Consul
+from confman_tui.systems.builtin.etcd import Etcd
+from confman_tui.systems.builtin.vault import Vault
 from confman_tui.systems.cas import Swaps
-from confman_tui.systems.confman import Confman
-from confman_tui.systems.consul import Consul
-from confman_tui.systems.etcd import Etcd
 from confman_tui.systems.interface import Access, System
 from confman_tui.systems.registry import Systems, from_plugin
-from confman_tui.systems.vault import Vault
 
 CONFMAN: Final[System] = Confman()
 ETCD: Final[System] = Etcd()

@@ -15,7 +15,7 @@ from urllib.parse import parse_qsl, quote, unquote, urlencode
 from confman_tui.core.errors import UsageError
 from confman_tui.plugin import Plugin, PluginError
 from confman_tui.systems.interface import System
-from confman_tui.systems.plugin_system import PluginSystem
+from confman_tui.systems.plugins.adapter import PluginSystem
 from confman_tui.systems.plugins.guard import failure_text
 
 GROUP: Final = "confman_tui.systems"

@@ -18,8 +18,7 @@ from confman_tui.session.commands import SessionCommands
 from confman_tui.session.events import Level, NoticeGiven
 from confman_tui.settings.scenarios import CATALOGUE
 from confman_tui.tui.charts.axis import TimeWindow
-from confman_tui.tui.charts.renderer_client import ChartRenderer
-from confman_tui.tui.history.history import History
+from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.keys.availability import KeyContext
 from confman_tui.tui.keys.hints import KeyHint, available_key_hints
 from confman_tui.tui.keys.keymap import check_keymap
@@ -33,6 +32,7 @@ from confman_tui.tui.state.ui_state import UiState, initial_state
 from confman_tui.tui.terminal import capabilities
 from confman_tui.tui.text import clean
 from confman_tui.tui.textual_hacks import CrashRecordingApp, write_only_changes
+from confman_tui.tui.time_series.store import History
 
 MIN_REDRAW_GAP_S = 0.05
 GRAPH_WAIT_S = 0.1

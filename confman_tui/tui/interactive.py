@@ -8,7 +8,7 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING
 
 from confman_tui.core import errors, signals
-from confman_tui.core.local_limits import exit_reason_of
+from confman_tui.core.machine.local_limits import exit_reason_of
 from confman_tui.load.locust_support.locust_setup import prepare_locust
 from confman_tui.session.cluster_access.connection import MakeDemo
 from confman_tui.session.session_thread import SessionThread

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from datetime import datetime
 
-from confman_tui.core.plural import plural_s
+from confman_tui.core.text.plural import plural_s
 from confman_tui.results.formatting import UNKNOWN_TEXT as UNKNOWN_TEXT
 from confman_tui.results.formatting import count as count
 from confman_tui.results.formatting import format_target_rate as format_target_rate

@@ -15,11 +15,11 @@ from rich.style import Style
 
 from confman_tui.session.events import SampleRecorded
 from confman_tui.tui.charts.axis import TimeWindow
-from confman_tui.tui.charts.drawing import draw
 from confman_tui.tui.charts.graphs import LatencyPlot, ThroughputPlot
-from confman_tui.tui.charts.spec import GraphSpec, Rows
+from confman_tui.tui.charts.rendering.drawing import draw
+from confman_tui.tui.charts.rendering.spec import GraphSpec, Rows
 from confman_tui.tui.charts.strips import StripCache, row_of
-from confman_tui.tui.history.history import History
+from confman_tui.tui.time_series.store import History
 from tests.support.chart_history import NODES, T0, Feed
 from tests.support.stacked import NAMES, samples_of, stack_of
 

@@ -14,10 +14,10 @@ from pathlib import Path
 
 from confman_tui.launch.etcd import EtcdCluster
 from confman_tui.launch.launched import LaunchedCluster
-from confman_tui.launch.link_states import Entrance, RelayPlan
+from confman_tui.launch.links.link_states import Entrance, RelayPlan
+from confman_tui.launch.links.relayed_links import Links
 from confman_tui.launch.ports import HOST, free_ports
-from confman_tui.launch.relayed_links import Links
-from confman_tui.settings.launch_file import load_launch
+from confman_tui.settings.local_cluster.launch_file import load_launch
 from tests.support.launches import MANUAL_FILES
 from tests.support.program import run
 

@@ -34,9 +34,9 @@ from confman_tui.session.events import (
 )
 from confman_tui.settings.scenarios import CATALOGUE
 from confman_tui.storage.runs.run_folder import RunFolder
-from confman_tui.tui.history.history import History
 from confman_tui.tui.state import updates
 from confman_tui.tui.state.ui_state import initial_state
+from confman_tui.tui.time_series.store import History
 from tests.benchmarks.memory import peak_mb
 from tests.support import result_samples, screen_story
 from tests.support.screen_story import NODES, START

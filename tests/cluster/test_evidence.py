@@ -12,7 +12,7 @@ from confman_tui.cluster.view import ViewMachine
 from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.quorum import quorum_risk
 from confman_tui.presentation.tables.health_tables import health_headline
-from confman_tui.systems.etcd_health import LIMITS
+from confman_tui.systems.builtin.etcd_health import LIMITS
 from confman_tui.systems.vitals import Vitals
 from tests.support.health import URLS, view_of
 

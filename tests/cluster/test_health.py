@@ -13,7 +13,7 @@ from confman_tui.cluster.health.tracker import HealthTracker
 from confman_tui.cluster.metrics.endpoint import MetricsEndpoint
 from confman_tui.cluster.watch_summary import WatchSummary
 from confman_tui.presentation.tables.health_tables import health_headline
-from confman_tui.systems.etcd_health import LIMITS, vitals_of
+from confman_tui.systems.builtin.etcd_health import LIMITS, vitals_of
 from confman_tui.systems.vitals import Vitals
 from tests.support.health import URLS, poll_of, view_of
 

@@ -9,7 +9,7 @@ from confman_tui.cluster.health.model import Problem, Role
 from confman_tui.cluster.health.reports import CommitCounter
 from confman_tui.cluster.health.tracker import HealthTracker
 from confman_tui.cluster.states import MemberCheck, Poll, PollKind
-from confman_tui.systems.etcd_health import LIMITS
+from confman_tui.systems.builtin.etcd_health import LIMITS
 from confman_tui.systems.vitals import Vitals
 from tests.support.health import URLS, poll_of, view_of
 

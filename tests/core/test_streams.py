@@ -10,14 +10,14 @@ from pathlib import Path
 
 import pytest
 
-from confman_tui.core import glyphs as signs
 from confman_tui.core.errors import UsageError
 from confman_tui.core.streams import check_terminal_supports_tui
+from confman_tui.core.text import glyphs as signs
 from confman_tui.results.thresholds.text import THRESHOLD_GLYPHS
 from confman_tui.tui.charts.lanes import FRESH_GLYPH, REFUSED_GLYPH, STALE_GLYPH
 from confman_tui.tui.charts.palette import CAUSE_GLYPHS, FAULT_GLYPH, FAULT_UNDONE_GLYPH, LANE_GLYPHS, STATE_GLYPHS
 from confman_tui.tui.election_card import STEPS
-from confman_tui.tui.run_history.listing import RunMarker
+from confman_tui.tui.saved_runs.listing import RunMarker
 from tests.support.program import environment
 
 TABLES = """
@@ -69,7 +69,7 @@ def test_distinct_glyphs_get_distinct_substitutes(table):
 
 
 def test_each_glyph_has_a_substitute():
-    files = set(Path(signs.__file__).parents[1].rglob("*.py")) - {Path(signs.__file__)}
+    files = set(Path(signs.__file__).parents[2].rglob("*.py")) - {Path(signs.__file__)}
     texts = "".join(file.read_text(encoding="utf-8") for file in files)
     strange = {sign for sign in texts if not sign.isascii() and not unicodedata.category(sign).startswith("M")}
     assert {sign for sign in strange if signs.to_ascii(sign) == "?"} <= set("❌✅"), "those are for Markdown only"

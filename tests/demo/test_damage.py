@@ -17,7 +17,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from pysyncobj.config import SERIALIZER_STATE
 
-from confman_tui.core.disk import DamagedError
+from confman_tui.core.machine.disk import DamagedError
 from confman_tui.demo.storage import journal_file, log_entries, meta
 from confman_tui.demo.storage.journal import NodeJournal
 from confman_tui.demo.storage.journal_file import FILE_HEADER_BYTES, MAGIC, encode_mark, encode_record

@@ -5,7 +5,7 @@ from contextlib import asynccontextmanager
 import pytest
 from pysyncobj.node import Node
 
-from confman_tui.core import disk
+from confman_tui.core.machine import disk
 from confman_tui.demo.node_contract import NodeOptions
 from confman_tui.demo.raft.node import RaftNode
 from confman_tui.demo.raft.values import WriteResult

@@ -10,7 +10,7 @@ from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, precondition, rule
 from pysyncobj.config import SERIALIZER_STATE
 
-from confman_tui.core.disk import DamagedError
+from confman_tui.core.machine.disk import DamagedError
 from confman_tui.demo.storage.journal import NodeJournal, RaftEntry
 from confman_tui.demo.storage.journal_file import encode_record
 from confman_tui.demo.storage.snapshot import SLICE_CHARACTERS, SLICE_ROWS, LastEntries, Snapshots, row_slices

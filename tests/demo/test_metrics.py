@@ -10,7 +10,7 @@ from confman_tui.demo.raft.heartbeats import HeartbeatRounds
 from confman_tui.demo.raft.metrics import RaftMetrics
 from confman_tui.demo.supervisor import DemoCluster
 from confman_tui.systems import CONFMAN
-from confman_tui.systems import confman_metrics as names
+from confman_tui.systems.builtin import confman_metrics as names
 from tests.support.demo_client import Answer, ask, wait_agreed
 from tests.support.node_metrics import FOLDER
 from tests.support.waiting import wait_for

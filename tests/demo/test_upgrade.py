@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from confman_tui.core import disk
 from confman_tui.core.errors import UsageError
+from confman_tui.core.machine import disk
 from confman_tui.demo.storage import upgrade
 from confman_tui.demo.storage.startup import open_storage
 from confman_tui.demo.storage.store import Store

@@ -5,7 +5,7 @@ from confman_tui.faults.confirmation import preview_drill
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.session.running.fault_plan import check_faults
 from confman_tui.settings import resolve
-from confman_tui.settings.fault_injection import FAULT_CMD_KINDS, FaultInjectionMethods
+from confman_tui.settings.faults.injection import FAULT_CMD_KINDS, FaultInjectionMethods
 from tests.support.simulation import NODES, SimulatedHost
 
 

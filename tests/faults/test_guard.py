@@ -19,7 +19,7 @@ from confman_tui.faults.external_nodes import ExternalNodes
 from confman_tui.faults.guard import Done, Guard, Task, Undo
 from confman_tui.faults.guard_process import GuardProcess
 from confman_tui.faults.local_process import ListeningProcess, find_listener
-from confman_tui.settings.fault_kinds import FaultKind
+from confman_tui.settings.faults.kinds import FaultKind
 from tests.support.port_listener import answering_pid, listener
 from tests.support.waiting import DEADLINE_S, wait_for
 

@@ -17,8 +17,8 @@ from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.injector import FaultInjector
 from confman_tui.faults.quorum import quorum_risk_without
 from confman_tui.faults.report import faults_finding, left_down_text
-from confman_tui.settings.fault_injection import FaultInjectionMethods
-from confman_tui.settings.fault_kinds import ROLLING_RESTART
+from confman_tui.settings.faults.injection import FaultInjectionMethods
+from confman_tui.settings.faults.kinds import ROLLING_RESTART
 from tests.support import health
 from tests.support.recording_nodes import NODES, A, B, C, Nodes, view_of
 from tests.support.result_samples import election

@@ -13,9 +13,9 @@ from confman_tui.faults import external_nodes, local_process
 from confman_tui.faults.control import FaultRefusedError, NodeControl
 from confman_tui.faults.external_nodes import PROCESS_LOOKUP_VALID_S, ExternalNodes
 from confman_tui.faults.local_process import ListeningProcess, find_listener, format_command
-from confman_tui.settings.fault_injection import FAULT_CMD_KINDS as COMMANDED_KINDS
-from confman_tui.settings.fault_injection import FaultInjectionMethods
-from confman_tui.settings.fault_kinds import FaultKind
+from confman_tui.settings.faults.injection import FAULT_CMD_KINDS as COMMANDED_KINDS
+from confman_tui.settings.faults.injection import FaultInjectionMethods
+from confman_tui.settings.faults.kinds import FaultKind
 from tests.support.odd_servers import free_port
 from tests.support.port_listener import SOURCE, answering_pid, listener, restart_command
 from tests.support.waiting import DEADLINE_S, wait_for
@@ -384,7 +384,7 @@ NODE = "http://10.0.0.7:2379"
 COMMANDED = """
 import sys, time
 from confman_tui.faults.external_nodes import ExternalNodes
-from confman_tui.settings.fault_injection import FaultKind, FaultMeans
+from confman_tui.settings.faults.injection import FaultKind, FaultMeans
 commands = {FaultKind.PAUSE: sys.argv[1] + " pause {port}", FaultKind.RESUME: sys.argv[1] + " resume {port}"}
 ExternalNodes((sys.argv[2],), FaultMeans(commands=commands)).pause(sys.argv[2])
 print("asked", flush=True)

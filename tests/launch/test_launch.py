@@ -14,7 +14,7 @@ from confman_tui.faults.control import FaultRefusedError
 from confman_tui.launch.etcd import EtcdCluster
 from confman_tui.launch.launched import LaunchedCluster
 from confman_tui.launch.node_exit import exit_reason
-from confman_tui.settings.launch_file import load_launch
+from confman_tui.settings.local_cluster.launch_file import load_launch
 from tests.support.launches import CRASH_CAUSE, CRASH_LOG, confman_build, write_program
 from tests.support.program import environment, runs
 from tests.support.waiting import DEADLINE_S, wait_for
@@ -185,7 +185,7 @@ def test_faults_and_the_end_reach_all_processes_of_a_node(tmp_path):
 PROGRAM = """
 import signal, sys
 from confman_tui.launch.launched import LaunchedCluster
-from confman_tui.settings.launch_file import load_launch
+from confman_tui.settings.local_cluster.launch_file import load_launch
 cluster = LaunchedCluster(load_launch(sys.argv[1]))
 cluster.start()
 cluster.wait_ready(60)

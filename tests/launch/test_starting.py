@@ -12,7 +12,7 @@ from confman_tui.core.errors import ClusterError, UsageError
 from confman_tui.launch import ports, process_tree
 from confman_tui.launch.launched import LaunchedCluster
 from confman_tui.launch.node_exit import last_error
-from confman_tui.settings.launch_file import load_launch
+from confman_tui.settings.local_cluster.launch_file import load_launch
 from tests.support.launches import write_program
 from tests.support.waiting import DEADLINE_S, wait_for
 

@@ -7,7 +7,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from confman_tui.core.local_limits import LocalLimit
+from confman_tui.core.machine.local_limits import LocalLimit
 from confman_tui.load.metrics.generator_use import GeneratorUseTotals
 from confman_tui.load.metrics.saturation import (
     CPU_LIMIT,

@@ -8,7 +8,7 @@ import pytest
 
 from confman_tui.cluster.states import Poll, PollKind
 from confman_tui.observer.member_checks import MemberChecker
-from confman_tui.systems import consul_health, etcd_health
+from confman_tui.systems.builtin import consul_health, etcd_health
 from tests.support.health import URLS, view_of
 
 

@@ -9,7 +9,7 @@ from hypothesis import strategies as st
 
 from confman_tui.cluster.node_logs import BoundedLog, LogLine
 from confman_tui.cluster.node_usage import NodeResources, NodeUsage, UsageTotals
-from confman_tui.core.log_lines import LogLevel
+from confman_tui.core.text.log_lines import LogLevel
 from confman_tui.observer import log_tail
 from confman_tui.observer.log_tail import LogTail
 from confman_tui.observer.node_reader import allocated_bytes

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from confman_tui.checks.data_location import data_location_finding
-from confman_tui.core.file_systems import FileSystem, file_system_of
+from confman_tui.core.machine.file_systems import FileSystem, file_system_of
 from tests.support.program import run
 
 RAM = Path("/dev/shm")

@@ -12,7 +12,7 @@ from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.timeline.run_timeline import IncidentKind, incidents_of, outage_text
 from confman_tui.storage.runs.run_data import load_run_data
 from confman_tui.storage.runs.run_store import RunStore
-from confman_tui.tui.run_history.reading import load_graph_data
+from confman_tui.tui.saved_runs.reading import load_graph_data
 from tests.support.program import HEADLESS_DEMO, StartedProgram, run
 from tests.support.ready_cluster import ready_cluster
 from tests.support.waiting import wait_for

@@ -12,8 +12,8 @@ from confman_tui.load.engine import Engine
 from confman_tui.load.workers.plan import WorkerPlan
 from confman_tui.observer.client import Observer
 from confman_tui.observer.messages import ObserverOptions
-from confman_tui.tui.charts.renderer_client import ChartRenderer
-from confman_tui.tui.charts.spec import Rows
+from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
+from confman_tui.tui.charts.rendering.spec import Rows
 from tests.support.graph_spec import spec
 from tests.support.keys import ADMIN
 from tests.support.ready_cluster import ready_cluster

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from confman_tui.cli import main
-from confman_tui.settings.launch_file import load_launch
+from confman_tui.settings.local_cluster.launch_file import load_launch
 
 STORED = Path(__file__).parent.parent / "data" / "stored"
 

@@ -25,7 +25,7 @@ def home(tmp_path):
 NODE, POLLING, RENDERER = (
     "confman_tui.demo.node",
     "confman_tui.observer.process",
-    "confman_tui.tui.charts.renderer",
+    "confman_tui.tui.charts.rendering.renderer",
 )
 
 

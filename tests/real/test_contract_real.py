@@ -4,7 +4,7 @@ import pytest
 
 from confman_tui.clients.metrics.exposition import parse
 from confman_tui.systems import CONFMAN
-from confman_tui.systems import confman_metrics as names
+from confman_tui.systems.builtin import confman_metrics as names
 from tests.support.demo_client import ask
 from tests.support.real_cluster import NODES
 from tests.support.recorded import load, replayed

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from confman_tui.tui.charts.spec import GraphSpec, Layer
+from confman_tui.tui.charts.rendering.spec import GraphSpec, Layer
 
 
 def spec(width: int = 60, height: int = 12) -> GraphSpec:

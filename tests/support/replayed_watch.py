@@ -19,7 +19,7 @@ from confman_tui.session.events import FactObserved
 from confman_tui.session.monitors.cluster_monitor import Monitor
 from confman_tui.session.monitors.incidents import IncidentTracker
 from confman_tui.session.watch.watching import health_reasons
-from confman_tui.settings.fault_injection import FaultInjectionMethods
+from confman_tui.settings.faults.injection import FaultInjectionMethods
 
 EPOCH = 1000.0
 """Added to the times of the polls, because the program's clock is never 0."""

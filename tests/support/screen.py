@@ -13,7 +13,7 @@ from textual.pilot import Pilot
 from confman_tui.session.events import Event
 from confman_tui.tui.app import ConfmanApp
 from confman_tui.tui.base_app import Panes
-from confman_tui.tui.charts.drawing import draw
+from confman_tui.tui.charts.rendering.drawing import draw
 from confman_tui.tui.lag import LagMeter
 from confman_tui.tui.mailbox import EventsArrived
 from confman_tui.tui.start_options import UiOptions

@@ -29,7 +29,7 @@ from confman_tui.storage.files.series_files import save_series
 from confman_tui.storage.files.summary import save_result
 from confman_tui.storage.runs.manifest_file import write_manifest
 from confman_tui.storage.runs.run_folder import RunFolder, id_for
-from confman_tui.systems.etcd_health import LIMITS
+from confman_tui.systems.builtin.etcd_health import LIMITS
 from tests.support import result_samples, screen_story
 from tests.support.health import view_of
 

@@ -36,7 +36,7 @@ from confman_tui.session.events import (
     WindowClosed,
     WritesAcknowledged,
 )
-from confman_tui.settings.fault_kinds import ALL_FAULTS
+from confman_tui.settings.faults.kinds import ALL_FAULTS
 
 START = 1_764_000_000.0
 """2025-11-24 16:00:00 UTC."""

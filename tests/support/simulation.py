@@ -25,8 +25,8 @@ from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.history.write_verdict import Verification
 from confman_tui.session.events import DrillRound, Event
 from confman_tui.session.monitors.fault_tracker import FaultTracker
-from confman_tui.settings.fault_injection import FaultInjectionMethods
-from confman_tui.settings.fault_kinds import UNDONE_BY
+from confman_tui.settings.faults.injection import FaultInjectionMethods
+from confman_tui.settings.faults.kinds import UNDONE_BY
 from tests.support.operations import register_read, register_write
 
 NODES = tuple(f"http://127.0.0.1:{port}" for port in (6100, 6200, 6300))

@@ -11,10 +11,10 @@ from confman_tui.load.run_model import Cause, SecondSample
 from confman_tui.load.targets import TargetBoard
 from confman_tui.load.transport.failures import RequestFailure
 from confman_tui.tui.charts.columns import Grid, RequestColumns
-from confman_tui.tui.charts.drawing import draw
 from confman_tui.tui.charts.gaps import request_gaps
 from confman_tui.tui.charts.graphs import PlotView
 from confman_tui.tui.charts.lanes import Lanes
+from confman_tui.tui.charts.rendering.drawing import draw
 from confman_tui.tui.charts.stack import TimeStack
 from tests.support.chart_history import NODES
 from tests.support.load_runs import plan

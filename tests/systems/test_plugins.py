@@ -8,7 +8,7 @@ from confman_tui.plugin import Member
 from confman_tui.settings import resolve
 from confman_tui.systems import SYSTEMS, supports
 from confman_tui.systems.interface import Meaning, StatusError
-from confman_tui.systems.plugin_system import member_list
+from confman_tui.systems.plugins.adapter import member_list
 from confman_tui.systems.registry import file_reference, reference
 from tests.support.plugins import EXAMPLE, MINIMAL
 
@@ -69,7 +69,7 @@ def test_entry_points_are_loaded_only_when_they_are_named(tmp_path, monkeypatch)
 
 
 def test_a_file_may_implement_the_system_protocol(tmp_path):
-    system = load(tmp_path, "from confman_tui.systems.consul import Consul\nclass Mine(Consul): ...")
+    system = load(tmp_path, "from confman_tui.systems.builtin.consul import Consul\nclass Mine(Consul): ...")
     assert supports(system, "list")
 
 

@@ -11,7 +11,7 @@ from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.presentation.tables.health_tables import findings_history_table
 from confman_tui.session.events import ClusterChanged, Event, FactObserved
 from confman_tui.session.monitors.health_monitor import HealthMonitor
-from confman_tui.systems.etcd_health import LIMITS
+from confman_tui.systems.builtin.etcd_health import LIMITS
 from confman_tui.systems.vitals import Alarm, Vitals
 from confman_tui.tui.layout import Contents, plan_layout
 from confman_tui.tui.state.ui_state import initial_state

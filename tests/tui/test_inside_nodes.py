@@ -4,7 +4,7 @@ import pytest
 
 from confman_tui.cluster.node_logs import LogLine
 from confman_tui.cluster.node_usage import NodeUsage
-from confman_tui.core.log_lines import LogLevel
+from confman_tui.core.text.log_lines import LogLevel
 from confman_tui.session.events import NodesSampled, Phase, PhaseChanged
 from confman_tui.tui.charts.axis import TimeAxis
 from confman_tui.tui.charts.inside_nodes import lane_marks, usage_plots

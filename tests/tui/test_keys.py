@@ -24,7 +24,7 @@ from confman_tui.session.events import (
     ScenarioEnded,
     ScenarioStarted,
 )
-from confman_tui.settings.fault_kinds import ALL_FAULTS
+from confman_tui.settings.faults.kinds import ALL_FAULTS
 from confman_tui.settings.options.run_parameters import NextRuns
 from confman_tui.settings.scenarios import CATALOGUE, default_scenarios
 from confman_tui.tui.app import ConfmanApp

@@ -8,7 +8,7 @@ from confman_tui.clients.metrics.activity import Durations, NodeActivity, NodeSc
 from confman_tui.session.events import ClusterChanged, MetricsScraped
 from confman_tui.tui.charts.axis import TimeWindow
 from confman_tui.tui.charts.health import HeartbeatPlot
-from confman_tui.tui.history.history import History
+from confman_tui.tui.time_series.store import History
 from tests.support.screen import open_screen
 from tests.support.screen_story import NODES, START, view
 from tests.support.stacked import plot_of

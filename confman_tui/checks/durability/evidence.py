@@ -8,7 +8,7 @@ from confman_tui.checks.run_history import RunHistory, without_scheme
 from confman_tui.history.finding import Bar, Evidence
 from confman_tui.history.operation import Operation
 from confman_tui.history.write_verdict import Breach
-from confman_tui.settings.fault_kinds import ALL_FAULTS
+from confman_tui.settings.faults.kinds import ALL_FAULTS
 
 _PERIOD_GAP_S = 2.0
 """Violations further apart than this belong to different periods."""

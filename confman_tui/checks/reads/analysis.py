@@ -32,7 +32,7 @@ from confman_tui.history.register import (
     register_history,
 )
 from confman_tui.history.write_outcome import WriteOutcome
-from confman_tui.settings.fault_kinds import ALL_FAULTS
+from confman_tui.settings.faults.kinds import ALL_FAULTS
 
 MIN_READS = 20
 """With fewer successful reads, a register's check is inconclusive."""

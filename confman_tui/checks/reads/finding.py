@@ -10,7 +10,7 @@ from confman_tui.checks.reads.evidence import violation_evidence
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.clients.node_names import short_names
 from confman_tui.core.errors import EXIT_NOT_LINEARIZABLE
-from confman_tui.core.plural import plural_s
+from confman_tui.core.text.plural import plural_s
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.systems.interface import Facts

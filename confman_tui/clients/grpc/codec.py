@@ -11,7 +11,7 @@ from google.protobuf import descriptor_pb2, descriptor_pool, message_factory
 from google.protobuf.message import DecodeError
 
 from confman_tui.clients.grpc.errors import MalformedError
-from confman_tui.systems.etcd_messages import ENUMS, MESSAGES
+from confman_tui.systems.builtin.etcd_messages import ENUMS, MESSAGES
 
 _Convert = Callable[[Any], Any]
 _Field = descriptor_pb2.FieldDescriptorProto

@@ -8,7 +8,7 @@ from typing import Final
 from confman_tui.clients.grpc.codec import CODECS, complete_fields_size, to_json
 from confman_tui.clients.grpc.errors import MalformedError
 from confman_tui.clients.grpc.framing import MESSAGE_PREFIX, Channel, GrpcStatus, request_headers
-from confman_tui.systems.etcd_messages import METADATA, METHODS, PACKAGE
+from confman_tui.systems.builtin.etcd_messages import METADATA, METHODS, PACKAGE
 
 _HTTP_STATUS: Final = {
     1: 499,

@@ -9,7 +9,7 @@ from itertools import pairwise
 from confman_tui.cluster.election_analysis.cause import GONE_AFTER_SILENCE_S, ElectionEvidence
 from confman_tui.cluster.elections import Election, Fault
 from confman_tui.cluster.states import Poll, PollKind
-from confman_tui.settings.fault_kinds import FaultKind
+from confman_tui.settings.faults.kinds import FaultKind
 
 MAX_TRANSFER_S = 0.7
 """A leader change faster than this is a leadership transfer: on etcd and Consul, an election timeout takes longer, even

@@ -28,7 +28,7 @@ from typing import IO, cast
 import confman_tui
 from confman_tui.core.child_process import pipes
 from confman_tui.core.environment import SECRET_VARIABLES
-from confman_tui.core.local_limits import LocalLimit
+from confman_tui.core.machine.local_limits import LocalLimit
 
 EXCLUDED_ENV_PREFIXES = ("CONFMAN", "LOCUST_")
 """Variables that children don't inherit: CONFMAN… includes the API key, and LOCUST_… would reconfigure a worker."""

@@ -11,7 +11,7 @@ from pysyncobj.node import Node
 from confman_tui.demo.raft.log_matching import Message
 from confman_tui.demo.raft.metrics import RaftMetrics
 from confman_tui.demo.raft.pysyncobj_hacks import clock
-from confman_tui.systems import confman_metrics as names
+from confman_tui.systems.builtin import confman_metrics as names
 
 MAX_PENDING_ROUNDS: Final = 200
 ROUND_FIELD: Final = "heartbeat_round"

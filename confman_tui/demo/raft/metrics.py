@@ -8,7 +8,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from itertools import accumulate
 from typing import Final
 
-from confman_tui.systems import confman_metrics as names
+from confman_tui.systems.builtin import confman_metrics as names
 
 _SERVER_SCOPE: Final = "DotNext.Net.Cluster.Consensus.Raft.Server"
 _CLIENT_SCOPE: Final = "DotNext.Net.Cluster.Consensus.Raft.Client"

@@ -35,7 +35,7 @@ from confman_tui.demo.raft.values import LogGapError, RaftStatus, WriteResult
 from confman_tui.demo.storage.journal import JOURNAL_FILE
 from confman_tui.demo.storage.startup import SNAPSHOT_FILE, open_storage
 from confman_tui.demo.storage.store import Store
-from confman_tui.systems import confman_metrics as names
+from confman_tui.systems.builtin import confman_metrics as names
 
 log = logging.getLogger(__name__)
 

@@ -20,7 +20,7 @@ from pysyncobj.version import VERSION
 from confman_tui.demo.storage import log_entries
 from confman_tui.demo.storage.journal import NodeJournal
 from confman_tui.demo.storage.snapshot import Snapshots
-from confman_tui.systems import confman_metrics as names
+from confman_tui.systems.builtin import confman_metrics as names
 
 # PySyncObj replaces this function with one that only works on Windows. Unnecessary once it does so only there.
 socket.inet_ntop = _socket.inet_ntop

@@ -15,7 +15,7 @@ from confman_tui.demo.server import body, dotnet, responses
 from confman_tui.demo.server.resource import AsgiRequest, Resource
 from confman_tui.demo.server.responses import AsgiResponse, StreamedList
 from confman_tui.demo.storage.store import Store, StoredEntry, StoredNamespace
-from confman_tui.systems.confman_metrics import PATH as METRICS_PATH
+from confman_tui.systems.builtin.confman_metrics import PATH as METRICS_PATH
 
 ENTRY_NOT_REPLICATED_TEXT = "Replication failed"
 NAMESPACE_NOT_REPLICATED_TEXT = "The namespace change could not be replicated to the cluster"

@@ -11,7 +11,7 @@ from typing import Any
 from starlette.types import Receive, Scope, Send
 
 from confman_tui.demo.server import dotnet
-from confman_tui.systems import confman_metrics as names
+from confman_tui.systems.builtin import confman_metrics as names
 
 _JSON_HEADER = (b"content-type", b"application/json; charset=utf-8")
 _PROBLEM_JSON_HEADER = (b"content-type", b"application/problem+json; charset=utf-8")

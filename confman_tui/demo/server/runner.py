@@ -22,7 +22,7 @@ from uvicorn.server import Server
 from confman_tui.core import event_loop
 from confman_tui.core.child_process.inside import EXIT_ORPHANED, STDIN
 from confman_tui.core.child_process.pipes import MessagePipe
-from confman_tui.core.disk import DamagedError
+from confman_tui.core.machine.disk import DamagedError
 from confman_tui.demo.node_contract import (
     EXIT_DAMAGED,
     EXIT_DISK,

@@ -13,8 +13,8 @@ from typing import Any
 
 import msgspec
 
-from confman_tui.core import disk
-from confman_tui.core.disk import DamagedError
+from confman_tui.core.machine import disk
+from confman_tui.core.machine.disk import DamagedError
 from confman_tui.demo.storage import journal_file, log_entries, meta
 from confman_tui.demo.storage.journal import JOURNAL_FILE, META_FILE
 from confman_tui.demo.storage.journal_file import RaftEntry

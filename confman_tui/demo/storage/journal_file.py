@@ -23,8 +23,8 @@ import zlib
 from pathlib import Path
 from typing import NamedTuple
 
-from confman_tui.core import disk
-from confman_tui.core.disk import DamagedError
+from confman_tui.core.machine import disk
+from confman_tui.core.machine.disk import DamagedError
 from confman_tui.demo.storage import log_entries
 
 RaftEntry = tuple[bytes, int, int]

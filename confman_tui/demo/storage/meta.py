@@ -8,8 +8,8 @@ from typing import Annotated
 
 import msgspec
 
-from confman_tui.core import disk
-from confman_tui.core.disk import DamagedError
+from confman_tui.core.machine import disk
+from confman_tui.core.machine.disk import DamagedError
 
 _MAX_FILE_BYTES = 64 * 1024
 

@@ -19,8 +19,8 @@ from typing import Any, BinaryIO, NamedTuple
 
 from pysyncobj.config import SERIALIZER_STATE
 
-from confman_tui.core import disk
-from confman_tui.core.disk import DamagedError
+from confman_tui.core.machine import disk
+from confman_tui.core.machine.disk import DamagedError
 from confman_tui.demo.storage.journal_file import RaftEntry
 from confman_tui.demo.storage.snapshot_file import SnapshotHeader, SnapshotReader, SnapshotWriter
 from confman_tui.demo.storage.store import Store, StoredEntry

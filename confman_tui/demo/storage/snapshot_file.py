@@ -12,8 +12,8 @@ from typing import Annotated, Any, BinaryIO
 
 import msgspec
 
-from confman_tui.core import disk
-from confman_tui.core.disk import DamagedError
+from confman_tui.core.machine import disk
+from confman_tui.core.machine.disk import DamagedError
 from confman_tui.demo.storage import log_entries
 from confman_tui.demo.storage.journal_file import RaftEntry
 

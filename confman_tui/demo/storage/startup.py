@@ -7,7 +7,7 @@ from __future__ import annotations
 from pathlib import Path
 from typing import NamedTuple
 
-from confman_tui.core.disk import DamagedError
+from confman_tui.core.machine.disk import DamagedError
 from confman_tui.demo.storage.journal import JOURNAL_FILE, META_FILE, NodeJournal
 from confman_tui.demo.storage.snapshot import LastEntries, Snapshots
 from confman_tui.demo.storage.store import Store

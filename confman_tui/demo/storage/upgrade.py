@@ -7,7 +7,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from pathlib import Path
 
-from confman_tui.core import disk
+from confman_tui.core.machine import disk
 
 _NEW_FILE_SUFFIX = ".upgraded"
 

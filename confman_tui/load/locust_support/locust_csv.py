@@ -12,7 +12,7 @@ from typing import Any
 
 from locust.stats import PERCENTILES_TO_REPORT, StatsCSVFileWriter
 
-from confman_tui.core.processes import exists
+from confman_tui.core.machine.processes import exists
 from confman_tui.load.locust_support import locust_hacks
 
 SUFFIXES = ("_stats.csv", "_stats_history.csv", "_failures.csv", "_exceptions.csv")

@@ -20,7 +20,7 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from functools import partial
 
-from confman_tui.core.local_limits import LocalLimit
+from confman_tui.core.machine.local_limits import LocalLimit
 from confman_tui.load.run_model import LOCAL_CAUSES, RunPlan, SecondSample
 
 CPU_LIMIT = 0.90

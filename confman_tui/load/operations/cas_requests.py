@@ -17,7 +17,7 @@ from confman_tui.settings.workload import MAX_WARMUP_KEYS, OperationKind
 from confman_tui.systems import SYSTEMS
 from confman_tui.systems.cas import MALFORMED, Swaps, Versioned
 from confman_tui.systems.interface import Meaning, Outcome, Read, Request
-from confman_tui.systems.plugin_system import PluginSystem
+from confman_tui.systems.plugins.adapter import PluginSystem
 from confman_tui.systems.plugins.keys import PluginRead
 from confman_tui.workloads.keyspace import KeySpace, key_chooser
 

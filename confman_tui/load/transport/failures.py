@@ -13,7 +13,7 @@ from geventhttpclient.response import HTTPConnectionClosed, HTTPParseError
 
 from confman_tui.clients.grpc.errors import GrpcError, MalformedError, NotProcessedError, TooLargeError
 from confman_tui.clients.redirects import format_location
-from confman_tui.core.local_limits import LocalLimit, local_limit_of
+from confman_tui.core.machine.local_limits import LocalLimit, local_limit_of
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load.run_model import CAUSE_TEXT, LOCAL_CAUSES, NOT_THE_CLUSTERS_CAUSES, Cause
 from confman_tui.load.transport.http_client import ResponseTooLarge

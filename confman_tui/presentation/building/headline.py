@@ -21,7 +21,7 @@ from confman_tui.results.series_text import series_headline_metrics
 from confman_tui.results.statistics.drill_rounds import drill_headline_metrics
 from confman_tui.results.statistics.repeats import merge_verifications
 from confman_tui.results.verdict import State, Verdict, label_of, verdict_from_reasons, verdict_of
-from confman_tui.settings.fault_kinds import PAST_TENSE
+from confman_tui.settings.faults.kinds import PAST_TENSE
 
 TONE_BY_STATE: dict[State, Tone] = {**dict.fromkeys(State, "warn"), State.PASSED: "good", State.FAILED: "bad"}
 STOPPED_GLYPH = "■"

@@ -6,7 +6,7 @@ import sys
 from collections.abc import Callable, Sequence
 
 from confman_tui.core.errors import EXIT_OK, UsageError
-from confman_tui.core.plural import plural_s
+from confman_tui.core.text.plural import plural_s
 from confman_tui.presentation.commands.run_listing import list_runs, run_details_json, run_details_text, steps_list_text
 from confman_tui.results.formatting import one_line
 from confman_tui.settings import Settings

@@ -14,7 +14,7 @@ from confman_tui.cluster.health.model import (
     Severity,
 )
 from confman_tui.cluster.health.record import HealthRecord
-from confman_tui.core.plural import plural_s
+from confman_tui.core.text.plural import plural_s
 from confman_tui.presentation.tables.table import Table, Tone
 from confman_tui.results.formatting import UNKNOWN_TEXT, clock_time, node_display_name, short_seconds, three_digits
 from confman_tui.settings.values import format_size

@@ -6,8 +6,8 @@ from collections.abc import Sequence
 from datetime import datetime
 
 from confman_tui.checks.reads.availability import Basis, NodeAvailability
-from confman_tui.core.plural import plural_s
 from confman_tui.core.protocol_names import ETCD_PROTOCOLS, protocol_line
+from confman_tui.core.text.plural import plural_s
 from confman_tui.load.run_model import CAUSE_TEXT, Cause, NodeOutcome
 from confman_tui.results.formatting import (
     counted,

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from confman_tui.core.plural import plural_s
+from confman_tui.core.text.plural import plural_s
 from confman_tui.load.metrics.failure_rows import failure_rows
 from confman_tui.presentation.tables import result_notes as notes
 from confman_tui.presentation.tables.run_tables import operations_table

@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Protocol
 
 from confman_tui.core.errors import SkippedFileError, UsageError
-from confman_tui.core.plural import plural_s
+from confman_tui.core.text.plural import plural_s
 from confman_tui.results.client_findings import client_findings
 from confman_tui.results.comparison.comparability import blocking_differences, cluster_differences, minor_differences
 from confman_tui.results.comparison.disturbances import had_unplanned_incident, interventions

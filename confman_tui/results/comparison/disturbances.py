@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from confman_tui.results.model import ScenarioResult
-from confman_tui.settings.fault_kinds import FaultKind
+from confman_tui.settings.faults.kinds import FaultKind
 
 _UNDOING_KINDS = (FaultKind.RESTART, FaultKind.RESUME, FaultKind.HEAL)
 

@@ -14,7 +14,7 @@ from confman_tui.cluster.elections import Election, ElectionCause, Fault, WriteW
 from confman_tui.cluster.states import Fact
 from confman_tui.cluster.unobserved import Unobserved
 from confman_tui.cluster.watch_summary import WatchSummary
-from confman_tui.core.plural import plural_s
+from confman_tui.core.text.plural import plural_s
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.stream_records import StreamSample, append_bounded
 from confman_tui.load.metrics.saturation import GeneratorBound
@@ -37,7 +37,7 @@ from confman_tui.results.timeline.cluster_events import (
 )
 from confman_tui.results.timeline.roles import MAX_RECORDS, Roles
 from confman_tui.results.timeline.waits import WaitLog
-from confman_tui.settings.fault_kinds import ALL_FAULTS, format_fault
+from confman_tui.settings.faults.kinds import ALL_FAULTS, format_fault
 
 NodeNamer = Callable[[str | None], str]
 """Maps a node's base URL (None for an unknown node) to its display name."""

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from heapq import nlargest
 from typing import NamedTuple
 
-from confman_tui.core.plural import plural_s
+from confman_tui.core.text.plural import plural_s
 from confman_tui.load.metrics.stalls import STALL_THRESHOLD_S
 from confman_tui.load.run_model import SLICES_PER_S, Cause, SecondSample
 from confman_tui.results.timeline.cluster_events import SlicedSecond

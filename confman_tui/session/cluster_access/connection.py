@@ -21,7 +21,7 @@ from confman_tui.cluster.states import ClusterView, NodeState
 from confman_tui.core import paths
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import EXIT_UNAVAILABLE, ClusterError, UsageError
-from confman_tui.core.file_systems import FileSystem, file_system_of
+from confman_tui.core.machine.file_systems import FileSystem, file_system_of
 from confman_tui.core.secret import Secret
 from confman_tui.faults.control import DemoControl
 from confman_tui.faults.external_nodes import ExternalNodes
@@ -43,8 +43,8 @@ from confman_tui.session.monitors.incidents import IncidentTracker
 from confman_tui.session.monitors.node_monitor import NodeMonitor
 from confman_tui.session.monitors.read_check import ReadCheck, request_rates_for_registers
 from confman_tui.settings import Settings
-from confman_tui.settings.fault_injection import FaultInjectionMethods
-from confman_tui.settings.fault_kinds import ALL_FAULTS, FaultKind
+from confman_tui.settings.faults.injection import FaultInjectionMethods
+from confman_tui.settings.faults.kinds import ALL_FAULTS, FaultKind
 from confman_tui.settings.setting import MONITORING_COMMANDS
 from confman_tui.settings.workload import Workload
 from confman_tui.systems import CONFMAN, SYSTEMS

@@ -15,7 +15,7 @@ from confman_tui.settings.setting import CLEAN, MONITORING_COMMANDS
 from confman_tui.settings.tiers import PROBE_NAMESPACE
 from confman_tui.systems import SYSTEMS
 from confman_tui.systems.interface import System
-from confman_tui.systems.plugin_system import PluginSystem
+from confman_tui.systems.plugins.adapter import PluginSystem
 from confman_tui.systems.plugins.guard import PluginCallError
 from confman_tui.systems.registry import LEADER_ONLY, reference
 

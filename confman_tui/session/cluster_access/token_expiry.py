@@ -12,7 +12,7 @@ from confman_tui.core.errors import ClusterError
 from confman_tui.load.run_model import RunPlan
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.systems.interface import ExpiresTokens, Meaning
-from confman_tui.systems.plugin_system import PluginSystem
+from confman_tui.systems.plugins.adapter import PluginSystem
 from confman_tui.systems.plugins.guard import PluginCallError
 
 _OVERHEAD_S = 30.0

@@ -7,7 +7,7 @@ import re
 from collections.abc import Callable, Iterable
 from pathlib import Path
 
-from confman_tui.core.log_lines import LOG_FILE, printable
+from confman_tui.core.text.log_lines import LOG_FILE, printable
 
 _MAX_LOG_BYTES = 4 * 1024 * 1024
 """Servers log their configuration when they start."""

@@ -13,7 +13,7 @@ from confman_tui.results.statistics.paired_test import MIN_PAIRS
 from confman_tui.session.experiment.build_files import FileDigests
 from confman_tui.session.experiment.fingerprint import SideIdentity, differences_between, fingerprints_of, shown_value
 from confman_tui.settings import ResolvedSettings, Settings, resolve
-from confman_tui.settings.fault_kinds import ROLLING_RESTART
+from confman_tui.settings.faults.kinds import ROLLING_RESTART
 from confman_tui.settings.options import BY_NAME
 from confman_tui.settings.options.experiment import CLUSTER_FLAGS, DEFAULT_SCENARIO, SAMPLE_FLAGS, VARIABLE_FLAGS
 from confman_tui.settings.resolution import Flags

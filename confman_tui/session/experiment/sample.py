@@ -9,7 +9,7 @@ from pathlib import Path
 from confman_tui.clients.leader_requests import StoppedError
 from confman_tui.core import errors
 from confman_tui.core.errors import ConfmanTuiError, ExitReason, Reason
-from confman_tui.core.file_systems import file_system_of
+from confman_tui.core.machine.file_systems import file_system_of
 from confman_tui.faults.control import DemoControl, EndedNode
 from confman_tui.results.comparison.disturbances import had_unplanned_incident
 from confman_tui.results.comparison.experiment_model import Experiment, Measurement

@@ -19,7 +19,7 @@ from confman_tui.faults.power_cut import cut_power
 from confman_tui.faults.recovery_timer import RecoveryTimer
 from confman_tui.session.events import FaultCaused, Level, NoticeGiven, Sink
 from confman_tui.session.monitors.cluster_monitor import Monitor
-from confman_tui.settings.fault_kinds import ALL_FAULTS, UNDONE_BY
+from confman_tui.settings.faults.kinds import ALL_FAULTS, UNDONE_BY
 
 COMMAND_LIMIT_S = 60.0
 """The max time to wait for a fault or undo command to finish and take effect."""

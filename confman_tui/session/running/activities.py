@@ -12,7 +12,7 @@ from confman_tui.clients.leader_requests import StoppedError
 from confman_tui.cluster.elections import BY_USER, FaultKind
 from confman_tui.core.clock import now
 from confman_tui.core.errors import EXIT_USAGE, ClusterError, ConfmanTuiError, UsageError
-from confman_tui.core.local_limits import exit_reason_of
+from confman_tui.core.machine.local_limits import exit_reason_of
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.session.events import (
     ConfirmationNeeded,
@@ -26,7 +26,7 @@ from confman_tui.session.events import (
 )
 from confman_tui.session.running.series import run_scenarios_in_turn
 from confman_tui.session.session import Session
-from confman_tui.settings.fault_schedule import ALL
+from confman_tui.settings.faults.schedule import ALL
 from confman_tui.settings.volume import SeedVolume, UnconfirmedVolumeError
 
 

@@ -39,7 +39,7 @@ from confman_tui.session.running.drill_rules import (
     nodes_down,
     why_not_steady,
 )
-from confman_tui.settings.fault_kinds import UNDONE_BY
+from confman_tui.settings.faults.kinds import UNDONE_BY
 from confman_tui.settings.scenarios import DRILL_NAME
 
 _ONLY_REFUSED_S = 12.0

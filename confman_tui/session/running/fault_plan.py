@@ -11,8 +11,9 @@ from confman_tui.faults.confirmation import confirmation_required_error, schedul
 from confman_tui.faults.local_process import redact_secrets
 from confman_tui.session.cluster_access.identify import nodes_of
 from confman_tui.settings import Settings
-from confman_tui.settings.fault_injection import CommandTarget, FaultInjectionMethods
-from confman_tui.settings.fault_schedule import (
+from confman_tui.settings.faults.injection import CommandTarget, FaultInjectionMethods
+from confman_tui.settings.faults.random_schedule import random_schedule
+from confman_tui.settings.faults.schedule import (
     RandomFaults,
     Schedule,
     ScheduleError,
@@ -20,7 +21,6 @@ from confman_tui.settings.fault_schedule import (
     format_schedule,
     parse,
 )
-from confman_tui.settings.random_faults import random_schedule
 from confman_tui.settings.setting import DRILL
 from confman_tui.systems.members import MAX_MEMBERS
 

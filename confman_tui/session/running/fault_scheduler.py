@@ -24,8 +24,8 @@ from confman_tui.session.monitors.fault_tracker import COMMAND_LIMIT_S, FaultTra
 from confman_tui.session.saving.run_faults import BY_SCHEDULE, RunFaults
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
-from confman_tui.settings.fault_kinds import UNDONE_BY
-from confman_tui.settings.fault_schedule import ALL, FOLLOWER, LEADER, MAJORITY, FaultStep
+from confman_tui.settings.faults.kinds import UNDONE_BY
+from confman_tui.settings.faults.schedule import ALL, FOLLOWER, LEADER, MAJORITY, FaultStep
 
 FAST_POLLING_LEAD_S = 1.0
 """Fast polling starts this many seconds before a fault, so that the fault itself is not delayed."""

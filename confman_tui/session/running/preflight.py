@@ -20,8 +20,8 @@ from confman_tui.session.running.locustfiles import reject_unsupported_locustfil
 from confman_tui.session.running.runs import max_write_rate, planned_writes, schedule_of
 from confman_tui.session.session import Session
 from confman_tui.settings import volume
-from confman_tui.settings.fault_kinds import ALL_FAULTS, FaultKind
-from confman_tui.settings.fault_schedule import ALL, MAJORITY, FaultStep, Schedule
+from confman_tui.settings.faults.kinds import ALL_FAULTS, FaultKind
+from confman_tui.settings.faults.schedule import ALL, MAJORITY, FaultStep, Schedule
 from confman_tui.settings.payload_kinds import PayloadKind
 from confman_tui.settings.scenarios import DRILL_NAME
 from confman_tui.settings.workload import OperationKind

@@ -32,7 +32,7 @@ from confman_tui.session.running.warmup import after_separate_warmup, recount_ke
 from confman_tui.session.saving.run_recorder import MAX_STOP_DELAY_S, ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.settings import Settings
-from confman_tui.settings.fault_schedule import Schedule
+from confman_tui.settings.faults.schedule import Schedule
 from confman_tui.settings.scenarios import DRILL_NAME, ReadRouting, Routing, Scenario, Target, name_with_users
 from confman_tui.settings.workload import WRITE_KINDS, OperationKind
 from confman_tui.storage.previous_run import PreviousRun

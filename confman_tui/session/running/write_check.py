@@ -24,7 +24,7 @@ from confman_tui.session.events import Phase, VerificationEnded
 from confman_tui.session.running.claim_check import check_claim
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
-from confman_tui.settings.fault_kinds import ALL_FAULTS
+from confman_tui.settings.faults.kinds import ALL_FAULTS
 from confman_tui.systems.interface import Facts
 
 

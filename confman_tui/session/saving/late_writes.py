@@ -10,7 +10,7 @@ from typing import Protocol
 from confman_tui.checks.durability.late_phantoms import LatePhantomResult, RefusedWrites
 from confman_tui.core.clock import Clock
 from confman_tui.core.event_loop import sleep_or_until_set
-from confman_tui.core.plural import plural_s
+from confman_tui.core.text.plural import plural_s
 from confman_tui.history.log import OperationLog
 from confman_tui.history.write_verdict import BrokenKey
 from confman_tui.results.late_phantoms import drill_with_phantoms, result_with_phantoms, series_with_phantoms

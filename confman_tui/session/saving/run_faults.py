@@ -12,8 +12,8 @@ from confman_tui.faults.lifecycle import FaultCycle
 from confman_tui.faults.report import failed_to_recover, faults_finding, left_down_label, left_down_text
 from confman_tui.history.finding import Finding
 from confman_tui.results.model import CommandRun, RunFault
-from confman_tui.settings.fault_kinds import FaultKind
-from confman_tui.settings.fault_schedule import FaultStep, Schedule
+from confman_tui.settings.faults.kinds import FaultKind
+from confman_tui.settings.faults.schedule import FaultStep, Schedule
 
 BY_SCHEDULE = "schedule"
 """The value of `Fault.by` (who caused the fault) for faults from ``--faults``."""

@@ -13,9 +13,9 @@ from confman_tui.clients.metrics.activity import NodeActivity
 from confman_tui.cluster.polling_mode import MonitoringLoad
 from confman_tui.cluster.states import ClusterView
 from confman_tui.core.clock import Clock
-from confman_tui.core.cores import usable_cores
 from confman_tui.core.errors import EXIT_INTERRUPTED, EXIT_SAVE_FAILED, ExitReason, Reason
 from confman_tui.core.event_loop import threadsafe
+from confman_tui.core.machine.cores import usable_cores
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.engine import Engine
@@ -50,7 +50,7 @@ from confman_tui.session.saving.run_faults import RunFaults
 from confman_tui.session.saving.run_files import RunFiles
 from confman_tui.session.saving.run_nodes import RunNodes, written_bytes_of
 from confman_tui.settings import Settings
-from confman_tui.settings.fault_schedule import Schedule, format_schedule
+from confman_tui.settings.faults.schedule import Schedule, format_schedule
 from confman_tui.settings.scenarios import Target, name_with_users
 from confman_tui.settings.values import MAX_RATE, MIN_RATE
 from confman_tui.settings.workload import OperationKind

@@ -30,7 +30,7 @@ from confman_tui.session.event_log.recording import Recording, StateEvents
 from confman_tui.session.events import Event, Level, Phase, PhaseChanged, ScenarioEnded
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.settings import Settings
-from confman_tui.settings.fault_schedule import format_schedule
+from confman_tui.settings.faults.schedule import format_schedule
 from confman_tui.settings.options.run_parameters import SAVED_PARAMETERS
 from confman_tui.settings.scenarios import DRILL_NAME, Routing, Target, name_with_users
 from confman_tui.settings.setting import WATCH

@@ -6,16 +6,17 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Any
 
-from confman_tui.settings import fault_injection, fault_schedule, values
-from confman_tui.settings.fault_kinds import ALL_FAULTS, POWER_CUT, ROLLING_RESTART, FaultKind
+from confman_tui.settings import values
+from confman_tui.settings.faults import injection, schedule
+from confman_tui.settings.faults.kinds import ALL_FAULTS, POWER_CUT, ROLLING_RESTART, FaultKind
 from confman_tui.settings.setting import BENCH_ONLY, BENCH_OR_DRILL, setting
 
 _option = partial(setting, "faults")
 
 
 def _command_option(fault: str, help: str) -> Any:
-    is_for_links = fault in fault_injection.LINK_COMMAND_KINDS
-    parse = fault_injection.parse_link_command if is_for_links else fault_injection.parse_node_command
+    is_for_links = fault in injection.LINK_COMMAND_KINDS
+    parse = injection.parse_link_command if is_for_links else injection.parse_node_command
     return _option(f"--{fault}-cmd CMD", BENCH_OR_DRILL, help, parse, repr=False)
 
 
@@ -33,7 +34,7 @@ class FaultOptions:
         "command that injects faults on remote nodes, such as 'ssh {host} sudo systemctl kill -s {signal} etcd'. "
         "{signal}: KILL, TERM, STOP or CONT; {fault}: kill, stop, restart, pause, resume, isolate or heal; the node: "
         "{host}, {port}, {number} from 1, {index} from 0, {member} (its configured name), {name} (on etcd its ID)",
-        fault_injection.parse_fault_command,
+        injection.parse_fault_command,
         repr=False,
     )
     kill_cmd: str | None = _command_option(
@@ -55,7 +56,7 @@ class FaultOptions:
         BENCH_OR_DRILL,
         "command that cuts the link between a node and one peer: {peer_host}, {peer_port}, {peer_number}, "
         "{peer_index}, {peer_member} or {peer_name}; needs --heal-cmd, which may use them too",
-        fault_injection.parse_partition_command,
+        injection.parse_partition_command,
         repr=False,
     )
     heal_cmd: str | None = _command_option(
@@ -67,7 +68,7 @@ class FaultOptions:
         "fault schedule for each run: 'kill leader @10s for 8s; pause follower @20s for 5s; revive all @30s', @FILE "
         "or random:N[+links][+power-cut]. Faults: kill, stop, pause, isolate, partition … from …, slow … by TIME and, "
         "on Confman's demo cluster, mute, deafen, lose N% to …. Targets: leader, follower, majority, node:N, all",
-        fault_schedule.parse_faults_option,
+        schedule.parse_faults_option,
         flag_only=True,
     )
     """The schedule's normalised text; None: no faults."""

@@ -9,7 +9,7 @@ from pathlib import Path
 
 from confman_tui.core.errors import UsageError
 from confman_tui.settings import values
-from confman_tui.settings.fault_injection import COMMAND_FLAGS as FAULT_COMMANDS
+from confman_tui.settings.faults.injection import COMMAND_FLAGS as FAULT_COMMANDS
 from confman_tui.settings.options import BY_NAME, SETTINGS
 from confman_tui.settings.sources import client_variables
 from confman_tui.settings.sources.origins import Origin, Rank

@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from confman_tui.core.errors import UsageError
-from confman_tui.core.text_encoding import decode_text
+from confman_tui.core.text.encoding import decode_text
 from confman_tui.settings import values
 from confman_tui.settings.options import SETTINGS
 from confman_tui.settings.setting import Setting

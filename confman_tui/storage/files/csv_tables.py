@@ -10,7 +10,7 @@ import re
 from collections.abc import Collection, Iterator, Sequence
 from itertools import islice
 
-from confman_tui.core.text_encoding import decode_text
+from confman_tui.core.text.encoding import decode_text
 from confman_tui.results.formatting import one_line
 
 _SEPARATORS = ",;\t|"

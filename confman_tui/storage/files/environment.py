@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Any
 
 from confman_tui import __version__
-from confman_tui.core.cores import usable_cores
+from confman_tui.core.machine.cores import usable_cores
 from confman_tui.settings import Settings
 
 _PACKAGES = ("locust", "geventhttpclient", "gevent", "textual", "httpx")

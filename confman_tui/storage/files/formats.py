@@ -13,7 +13,7 @@ from typing import Any, TypeVar
 import msgspec
 
 from confman_tui.core.errors import ExitReason, Reason
-from confman_tui.core.text_encoding import decode_text
+from confman_tui.core.text.encoding import decode_text
 from confman_tui.results.formatting import round_floats
 from confman_tui.results.formatting import to_json as to_json
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, SeriesPoint

@@ -15,7 +15,7 @@ from typing import TextIO
 
 from confman_tui.core.errors import ResultsError as ResultsError
 from confman_tui.core.errors import SkippedFileError as SkippedFileError
-from confman_tui.core.processes import exists
+from confman_tui.core.machine.processes import exists
 
 _SCRATCH_PREFIX = ".confman-tui-"
 _PARTIAL_SUFFIX = ".part"

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from confman_tui.core.processes import started_at
+from confman_tui.core.machine.processes import started_at
 from confman_tui.results.manifest import Machine
 from confman_tui.storage.files.environment import machine, software_versions
 

@@ -14,7 +14,7 @@ from typing import Any
 import msgspec
 
 from confman_tui.core.errors import EXIT_OK, UsageError
-from confman_tui.core.processes import started_at
+from confman_tui.core.machine.processes import started_at
 from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.comparison.experiment_model import Experiment
 from confman_tui.results.formatting import one_line

@@ -8,8 +8,8 @@ from functools import partial
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.injector import FaultPlan
-from confman_tui.settings.fault_kinds import POWER_CUT, ROLLING_RESTART
-from confman_tui.settings.fault_schedule import ALL
+from confman_tui.settings.faults.kinds import POWER_CUT, ROLLING_RESTART
+from confman_tui.settings.faults.schedule import ALL
 from confman_tui.tui.base_app import BaseApp
 from confman_tui.tui.keys.availability import applicable_faults, followers
 from confman_tui.tui.node_names import name_of

@@ -26,7 +26,7 @@ class HistoryActions(BaseApp):
         if self.screen is not self.dashboard:
             return
         # imported here, so that the program's start does not wait for it
-        from confman_tui.tui.run_history.history_screen import HistoryCallbacks, HistoryScreen
+        from confman_tui.tui.saved_runs.history_screen import HistoryCallbacks, HistoryScreen
 
         self.clear_notifications()  # toasts would cover its first rows
         host = HistoryCallbacks(self.toast, lambda: why_history_unavailable(self.state), self._start_replay)

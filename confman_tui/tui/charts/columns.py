@@ -10,7 +10,7 @@ from confman_tui.load.run_model import Cause
 from confman_tui.results.model import Outage
 from confman_tui.results.seconds_bucket import RequestStep
 from confman_tui.tui.charts.axis import TimeAxis
-from confman_tui.tui.history.history import WARMUP, History
+from confman_tui.tui.time_series.store import WARMUP, History
 
 ColumnValues = Sequence[float | None]
 """A value for each column of a `Grid`; None where nothing was measured."""

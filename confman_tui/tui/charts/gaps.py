@@ -11,7 +11,7 @@ from confman_tui.results.timeline.waits import Period, Stall
 from confman_tui.tui.charts.cells import BLANK, Cell, Cells, write_label
 from confman_tui.tui.charts.columns import ColumnValues, Grid, RequestColumn
 from confman_tui.tui.charts.marks import DOWNTIME_GLYPH, STALL_GLYPH, shade
-from confman_tui.tui.history.history import History
+from confman_tui.tui.time_series.store import History
 
 ColumnGaps = Sequence[GapReason | None]
 """Why each column of a `Grid` is empty; None where it has a value, or its value is yet to come."""

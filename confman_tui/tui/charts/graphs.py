@@ -19,8 +19,8 @@ from confman_tui.tui.charts.axis import TimeAxis
 from confman_tui.tui.charts.columns import ColumnValues, Grid, RequestColumn, failure_rates
 from confman_tui.tui.charts.gaps import ColumnGaps, reading_gaps
 from confman_tui.tui.charts.palette import CAUSE_GLYPHS, CAUSE_ROLES, member_role
-from confman_tui.tui.history.history import History
 from confman_tui.tui.node_names import name_of
+from confman_tui.tui.time_series.store import History
 
 MAX_NODE_LINES = 5
 """The maximum number of nodes in one graph; more lines would be unreadable."""

@@ -13,8 +13,8 @@ from confman_tui.tui.charts.columns import ColumnValues, Grid
 from confman_tui.tui.charts.gaps import ColumnGaps, reading_gaps
 from confman_tui.tui.charts.graphs import MAX_NODE_LINES, Plot, PlotView, Series, TimePlot
 from confman_tui.tui.charts.palette import member_role
-from confman_tui.tui.history.samples import OLD_ASSESSMENT_INTERVAL_S
 from confman_tui.tui.node_names import name_of
+from confman_tui.tui.time_series.samples import OLD_ASSESSMENT_INTERVAL_S
 
 _MIN_MS = 5.0
 """The upper bound of the metrics' smallest histogram bucket; shorter durations are drawn at this height."""

@@ -8,7 +8,7 @@ from functools import lru_cache
 
 from confman_tui.cluster.node_logs import LogLine
 from confman_tui.cluster.node_usage import NodeUsage
-from confman_tui.core.log_lines import LogLevel, message_of
+from confman_tui.core.text.log_lines import LogLevel, message_of
 from confman_tui.settings.values import MB
 from confman_tui.tui.charts.graphs import MAX_NODE_LINES, Plot, PlotView, Series, TimePlot
 from confman_tui.tui.charts.palette import member_role

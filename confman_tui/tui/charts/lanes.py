@@ -12,7 +12,7 @@ from confman_tui.cluster.polling_mode import PROBE_IDLE_S
 from confman_tui.cluster.states import ALARMING_STATES, NodeState
 from confman_tui.presentation.graphs.gap_reasons import GapReason, unpolled_periods
 from confman_tui.results.formatting import short_seconds
-from confman_tui.settings.fault_kinds import ALL_FAULTS
+from confman_tui.settings.faults.kinds import ALL_FAULTS
 from confman_tui.tui.charts.cells import BAR_GLYPHS, BLANK, Cells
 from confman_tui.tui.charts.columns import Grid
 from confman_tui.tui.charts.gaps import GAP_CELLS
@@ -20,8 +20,8 @@ from confman_tui.tui.charts.graphs import PlotView
 from confman_tui.tui.charts.inside_nodes import lane_marks
 from confman_tui.tui.charts.palette import FAULT_GLYPH, FAULT_UNDONE_GLYPH, LANE_GLYPHS
 from confman_tui.tui.charts.ticks import LinearScale
-from confman_tui.tui.history.history import History
-from confman_tui.tui.history.reads import ReadStore
+from confman_tui.tui.time_series.reads import ReadStore
+from confman_tui.tui.time_series.store import History
 
 NO_WRITES_SENT_GLYPH = "·"
 NO_WRITES_SENT_TEXT = "\u00a0no\u00a0writes\u00a0sent\u00a0"

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from itertools import repeat
 
 from confman_tui.tui.charts.cells import BLANK, Cells
-from confman_tui.tui.charts.spec import GraphSpec, Rows
+from confman_tui.tui.charts.rendering.spec import GraphSpec, Rows
 
 
 @dataclass(frozen=True, slots=True)

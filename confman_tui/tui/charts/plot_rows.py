@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 
 from confman_tui.tui.charts.cells import BLANK, RULE, Cells, text_cells, write_text
 from confman_tui.tui.charts.graphs import Plot, Series
-from confman_tui.tui.charts.spec import Layer, Point
+from confman_tui.tui.charts.rendering.spec import Layer, Point
 from confman_tui.tui.charts.ticks import LinearScale, LogScale, RowScale
 from confman_tui.tui.text import clean
 

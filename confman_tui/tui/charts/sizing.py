@@ -9,7 +9,7 @@ from confman_tui.tui.charts.cells import BLANK, Cells, write_text
 from confman_tui.tui.charts.marks import MarkSpec, draw_marks
 from confman_tui.tui.charts.picture import Picture
 from confman_tui.tui.charts.plot_rows import LINE_GLYPH, axis_row, one_cell_each, tick_rows
-from confman_tui.tui.charts.spec import GraphSpec, Layer
+from confman_tui.tui.charts.rendering.spec import GraphSpec, Layer
 from confman_tui.tui.charts.ticks import RowScale
 
 Y_AXIS_WIDTH = 6

@@ -10,7 +10,7 @@ from itertools import accumulate, pairwise
 from msgspec import structs
 
 from confman_tui.presentation.graphs.gap_reasons import GapReason
-from confman_tui.settings.fault_kinds import ALL_FAULTS
+from confman_tui.settings.faults.kinds import ALL_FAULTS
 from confman_tui.tui.charts.axis import TimeAxis
 from confman_tui.tui.charts.cells import BLANK, Cells, text_cells, write_text
 from confman_tui.tui.charts.columns import Grid, RequestColumns
@@ -28,9 +28,9 @@ from confman_tui.tui.charts.lanes import Lanes, fit_label, label_width
 from confman_tui.tui.charts.marks import CURSOR_LINE, FAULT_LINE, LEADER_LINE, draw_vertical_line, shade
 from confman_tui.tui.charts.picture import Picture
 from confman_tui.tui.charts.plot_rows import PlotScale, axis_row, layers_of, placeholder_rows, tick_rows, title_row
-from confman_tui.tui.charts.spec import GraphSpec, Layer
+from confman_tui.tui.charts.rendering.spec import GraphSpec, Layer
 from confman_tui.tui.charts.ticks import time_ticks
-from confman_tui.tui.history.history import History
+from confman_tui.tui.time_series.store import History
 
 MIN_GRAPH_ROWS = 3
 """The rows of the flattest graph, including its title."""

@@ -24,7 +24,7 @@ from confman_tui.session.experiment.plan import ExperimentPlan, time_text
 from confman_tui.session.experiment.runner import ExperimentProgress, ExperimentRunner
 from confman_tui.settings.setting import AB, PROGRAM
 from confman_tui.tui.base_app import STYLESHEET_DIR
-from confman_tui.tui.charts.renderer_client import ChartRenderer
+from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.experiment.dialog import ExperimentDialog, ShownExperiment
 from confman_tui.tui.terminal import capabilities
 from confman_tui.tui.terminal.restoring import terminal_restorer

@@ -16,7 +16,7 @@ from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.comparison.metrics import METRICS
 from confman_tui.results.comparison.model import RunComparison
 from confman_tui.results.comparison.paired import earlier_comparisons
-from confman_tui.tui.charts.renderer_client import ChartRenderer
+from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.experiment.strips import narrowing_intervals, sample_dots
 from confman_tui.tui.screens.dialog import Box
 from confman_tui.tui.screens.result_dialog import ResultDialog, head_block, remarks_block

@@ -8,7 +8,7 @@ from confman_tui.cluster.elections import FaultKind
 from confman_tui.cluster.states import HEALTHY_STATES, NO_RESPONSE_STATES, STATE_TEXT, ClusterView, NodeState
 from confman_tui.session.commands import READ_ONLY_TEXT
 from confman_tui.session.events import Phase
-from confman_tui.settings.fault_kinds import ALL_FAULTS
+from confman_tui.settings.faults.kinds import ALL_FAULTS
 from confman_tui.tui.keys.table import ACTIONS, RUN_ACTION_PREFIX, shown_key
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.state.rows import Row

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.session.events import Phase
-from confman_tui.settings.fault_kinds import UNDONE_BY
+from confman_tui.settings.faults.kinds import UNDONE_BY
 from confman_tui.tui.keys.availability import KeyContext, why_unavailable
 from confman_tui.tui.keys.table import ACTIONS, DASHBOARD_KEYS, RUN_ACTION_PREFIX, Action, KeyTable, shown_key
 from confman_tui.tui.node_names import name_of

@@ -12,11 +12,11 @@ from confman_tui.session.event_log.replay import RecordedEvents
 from confman_tui.session.events import ElectionAdvanced, ElectionMeasured, Event, FaultCaused
 from confman_tui.tui.charts.axis import TimeWindow
 from confman_tui.tui.election_card import election_summary_text as election_text
-from confman_tui.tui.history.history import History
 from confman_tui.tui.state import updates
 from confman_tui.tui.state.event_log import fault_text
 from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.state.window_fitter import WindowFitter
+from confman_tui.tui.time_series.store import History
 
 MIN_EVENTS_APART = 1_500
 """The minimum number of events between keyframes; applying them takes some 30 ms."""

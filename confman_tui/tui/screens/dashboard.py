@@ -15,7 +15,7 @@ from confman_tui.tui.charts.axis import TimeAxis, TimeWindow
 from confman_tui.tui.charts.graphs import LatencyPlot, ThroughputPlot, TimePlot, stream_plots
 from confman_tui.tui.charts.health import HEALTH_METRICS, HealthMetricPlot, HealthPlot, HeartbeatPlot
 from confman_tui.tui.charts.inside_nodes import usage_plots
-from confman_tui.tui.charts.renderer_client import ChartRenderer
+from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.keys import hints
 from confman_tui.tui.keys.hints import KeyHint
 from confman_tui.tui.keys.table import shown_key

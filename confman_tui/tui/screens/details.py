@@ -17,7 +17,7 @@ from confman_tui.presentation.tables import run_tables as tables
 from confman_tui.presentation.tables.table import Table
 from confman_tui.results.formatting import count, format_target_rate, milliseconds
 from confman_tui.results.timeline.run_timeline import generator_bound_text
-from confman_tui.tui.charts.renderer_client import ChartRenderer
+from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.election_card import card_lines
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.screens.dialog import Box

@@ -9,7 +9,7 @@ from textual.widgets import Static
 
 from confman_tui.history.finding import Finding
 from confman_tui.presentation.building.remarks import finding_remarks
-from confman_tui.tui.charts.renderer_client import ChartRenderer
+from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.screens.dialog import Box
 from confman_tui.tui.screens.result_dialog import Block, ResultDialog, remarks_block, text_block
 

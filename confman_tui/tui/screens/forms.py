@@ -17,7 +17,7 @@ from confman_tui.results.thresholds.objective import DEFAULT_LATENCY_THRESHOLD, 
 from confman_tui.session.events import ConfigurationChanged
 from confman_tui.session.experiment.plan import ExperimentPlan
 from confman_tui.settings import Settings, from_fields
-from confman_tui.settings.fault_kinds import POWER_CUT, ROLLING_RESTART
+from confman_tui.settings.faults.kinds import POWER_CUT, ROLLING_RESTART
 from confman_tui.settings.options.experiment import DEFAULT_PAIRS, DEFAULT_SCENARIO
 from confman_tui.settings.options.run_parameters import EDITABLE_PARAMETERS
 from confman_tui.settings.scenarios import Scenario

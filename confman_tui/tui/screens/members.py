@@ -15,7 +15,7 @@ from confman_tui.presentation.tables.health_tables import (
     health_headline,
     members_table,
 )
-from confman_tui.tui.charts.renderer_client import ChartRenderer
+from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.screens.dialog import Box
 from confman_tui.tui.screens.result_dialog import ResultDialog, text_block
 from confman_tui.tui.state.ui_state import UiState

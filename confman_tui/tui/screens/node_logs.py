@@ -11,7 +11,7 @@ from textual.binding import Binding, BindingType
 from textual.content import Content
 
 from confman_tui.cluster.node_logs import LogLine
-from confman_tui.core.log_lines import LogLevel, message_of
+from confman_tui.core.text.log_lines import LogLevel, message_of
 from confman_tui.tui import numbers
 from confman_tui.tui.charts.inside_nodes import mark_glyph
 from confman_tui.tui.colours import ThemeStyles

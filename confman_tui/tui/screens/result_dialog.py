@@ -15,7 +15,7 @@ from confman_tui.presentation.graphs.graph import Graph
 from confman_tui.presentation.page import Remark, ResultPage, Section, Table, Tone
 from confman_tui.presentation.renderers import plain_text as text
 from confman_tui.presentation.tables.terminal import StyledLine
-from confman_tui.tui.charts.renderer_client import ChartRenderer
+from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.screens.dialog import Box, Dialog
 from confman_tui.tui.widgets.graphs.graph import ResultGraph

@@ -15,7 +15,7 @@ from confman_tui.presentation.building.run_pages import drill_page
 from confman_tui.presentation.graphs.of_rounds import round_graphs
 from confman_tui.presentation.tables.drill_table import recovery_table, rounds_table
 from confman_tui.results.shown_names import NodeNames
-from confman_tui.tui.charts.renderer_client import ChartRenderer
+from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.election_card import bars_on_common_scale
 from confman_tui.tui.screens.dialog import Box
 from confman_tui.tui.screens.result_dialog import ResultDialog, caveats_block, head_block, sections_in, text_block

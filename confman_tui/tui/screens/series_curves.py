@@ -13,7 +13,7 @@ from textual.widgets import Static
 from confman_tui.presentation.building.run_pages import series_page
 from confman_tui.results.formatting import milliseconds
 from confman_tui.session.events import Phase
-from confman_tui.tui.charts.renderer_client import ChartRenderer
+from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.keys.table import shown_key
 from confman_tui.tui.screens.dialog import Box
 from confman_tui.tui.screens.result_dialog import ResultDialog, caveats_block, head_block, text_block

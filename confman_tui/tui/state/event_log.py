@@ -25,7 +25,7 @@ from confman_tui.session.events import (
     RunDeferred,
     WindowClosed,
 )
-from confman_tui.settings.fault_kinds import ALL_FAULTS
+from confman_tui.settings.faults.kinds import ALL_FAULTS
 from confman_tui.tui import numbers
 from confman_tui.tui.election_card import election_duration_s
 from confman_tui.tui.election_card import election_summary_text as election_text

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from confman_tui.tui.history.history import History
 from confman_tui.tui.state.ui_state import UiState
+from confman_tui.tui.time_series.store import History
 
 
 @dataclass(frozen=True, slots=True)

@@ -6,7 +6,7 @@ import os
 import subprocess
 from collections.abc import MutableMapping
 
-from confman_tui.core.glyphs import LIMITED_TERMINALS
+from confman_tui.core.text.glyphs import LIMITED_TERMINALS
 
 _TMUX_COPY_COMMANDS = (("tmux", "load-buffer", "-w", "-"), ("tmux", "load-buffer", "-"))
 """Tried in order: ``-w`` also sets the outer terminal's clipboard, but needs tmux 3.2."""

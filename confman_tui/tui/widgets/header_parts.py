@@ -5,7 +5,7 @@ from __future__ import annotations
 from confman_tui.clients.node_names import short_names
 from confman_tui.cluster.states import ALARMING_STATES, STATE_TEXT, UNREACHABLE_STATES, ClusterView, NodeState
 from confman_tui.cluster.watch_summary import WatchSummary
-from confman_tui.core.plural import plural_s
+from confman_tui.core.text.plural import plural_s
 from confman_tui.load.metrics.saturation import CPU_LIMIT, GeneratorLimit, exceeded_limit
 from confman_tui.load.run_model import REFUSAL_CAUSES, SecondSample
 from confman_tui.presentation.tables.result_notes import read_routing_text

@@ -17,7 +17,7 @@ from typing import Final
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.http_failures import printable_line
 from confman_tui.clients.leader_requests import LeaderRequests
-from confman_tui.core.processes import started_at
+from confman_tui.core.machine.processes import started_at
 from confman_tui.settings.tiers import owner_namespace
 from confman_tui.systems.interface import Entry
 

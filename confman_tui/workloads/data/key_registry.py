@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any
 
 from confman_tui.core.errors import UsageError
-from confman_tui.core.text_encoding import decode_text
+from confman_tui.core.text.encoding import decode_text
 
 Key = tuple[str, str]
 """(namespace, key name)"""

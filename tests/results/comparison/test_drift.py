@@ -11,7 +11,7 @@ from confman_tui.results.comparison.drift import compare_samples, independent_sa
 from confman_tui.results.comparison.metrics import METRICS, THROUGHPUT, Sample, compare_metrics
 from confman_tui.results.comparison.model import NotComparableError
 from confman_tui.results.model import RateChange, RunFault
-from confman_tui.settings.fault_kinds import FaultKind
+from confman_tui.settings.faults.kinds import FaultKind
 from tests.support.compared_runs import figures_of, keep
 from tests.support.experiments import DRIFT
 from tests.support.pages import comparison_text

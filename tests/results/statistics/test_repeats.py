@@ -18,7 +18,7 @@ from confman_tui.results.statistics.trend import first_seconds_differ
 from confman_tui.results.thresholds.evaluation import check_value
 from confman_tui.results.thresholds.grammar import parse
 from confman_tui.results.verdict import verdict_of
-from confman_tui.settings.fault_kinds import FaultKind
+from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.storage.files.scenario_json import scenario_document
 from confman_tui.storage.files.summary import read_summary, save_result
 from confman_tui.storage.previous_run import PreviousRun

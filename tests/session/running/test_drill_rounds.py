@@ -13,7 +13,7 @@ from confman_tui.results.verdict import verdict_of
 from confman_tui.session.events import DrillRound
 from confman_tui.session.running.drill_rounds import run_rounds
 from confman_tui.session.running.drill_rules import DrillPlan, drill_verdict
-from confman_tui.settings.fault_injection import FaultInjectionMethods
+from confman_tui.settings.faults.injection import FaultInjectionMethods
 from tests.support.operations import register_read
 from tests.support.simulation import NODES, Command, SimulatedHost
 

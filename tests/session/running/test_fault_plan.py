@@ -9,7 +9,7 @@ import pytest
 from confman_tui.core.errors import UsageError
 from confman_tui.session.running.fault_plan import check_faults, faults_of_run, schedule_text
 from confman_tui.settings import resolve
-from confman_tui.settings.fault_schedule import format_schedule
+from confman_tui.settings.faults.schedule import format_schedule
 
 Given = dict[str, str | bool | Sequence[str]]
 HEADLESS: Given = {"headless": True, "demo": True, "scenario": ("write-10u",)}

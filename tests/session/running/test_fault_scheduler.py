@@ -11,8 +11,8 @@ from confman_tui.history.finding import FindingStatus
 from confman_tui.session.events import FaultCaused
 from confman_tui.session.running.fault_scheduler import FaultScheduler
 from confman_tui.session.saving.run_faults import RunFaults
-from confman_tui.settings.fault_injection import FAULT_CMD_KINDS, FaultInjectionMethods
-from confman_tui.settings.fault_schedule import parse
+from confman_tui.settings.faults.injection import FAULT_CMD_KINDS, FaultInjectionMethods
+from confman_tui.settings.faults.schedule import parse
 from tests.support.simulation import NODES, Command, SimulatedHost
 
 A, B, C = NODES

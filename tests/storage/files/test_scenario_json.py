@@ -26,7 +26,7 @@ from confman_tui.results.model import (
     ThresholdState,
     Unit,
 )
-from confman_tui.settings.fault_kinds import FaultKind
+from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.settings.scenarios import ReadRouting
 from confman_tui.storage.files.scenario_json import result_from, scenario_document
 from confman_tui.storage.files.summary import read_summary, save_result

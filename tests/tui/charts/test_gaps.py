@@ -18,7 +18,7 @@ from confman_tui.tui.charts.cells import BLANK
 from confman_tui.tui.charts.graphs import LatencyPlot, ThroughputPlot
 from confman_tui.tui.charts.health import HealthPlot
 from confman_tui.tui.charts.lanes import PROBE_GLYPH
-from confman_tui.tui.history.history import History
+from confman_tui.tui.time_series.store import History
 from tests.support.chart_history import NODES, T0, Feed, view
 from tests.support.stacked import MARGIN, NAMES, plot_of, stack_of, texts
 from tests.support.waiting_users import hanging, samples_of_users

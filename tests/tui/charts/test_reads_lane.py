@@ -6,8 +6,8 @@ from confman_tui.session.events import ClusterChanged, RegistersRead
 from confman_tui.tui.charts.axis import TimeWindow
 from confman_tui.tui.charts.graphs import PlotView
 from confman_tui.tui.charts.lanes import FRESH_GLYPH, REFUSED_GLYPH, STALE_GLYPH, Grid, Lanes, reads_lane
-from confman_tui.tui.history.history import History
-from confman_tui.tui.history.reads import ReadStore
+from confman_tui.tui.time_series.reads import ReadStore
+from confman_tui.tui.time_series.store import History
 from tests.support.chart_history import NODES, T0, view
 
 GRID = Grid(T0, 1.0, 20)

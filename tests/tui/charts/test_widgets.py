@@ -15,10 +15,10 @@ from confman_tui.presentation.graphs.graph import Axis, Graph, Line
 from confman_tui.session import events
 from confman_tui.tui.base_app import STYLESHEET_DIR
 from confman_tui.tui.charts.axis import TimeWindow, format_clock
-from confman_tui.tui.charts.drawing import draw
 from confman_tui.tui.charts.graphs import LatencyPlot, ThroughputPlot
-from confman_tui.tui.charts.renderer_client import ChartRenderer
-from confman_tui.tui.history.history import History
+from confman_tui.tui.charts.rendering.drawing import draw
+from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
+from confman_tui.tui.time_series.store import History
 from confman_tui.tui.widgets.graphs import base
 from confman_tui.tui.widgets.graphs.base import ChartWidget
 from confman_tui.tui.widgets.graphs.graph import ResultGraph

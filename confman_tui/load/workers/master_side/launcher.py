@@ -15,7 +15,7 @@ import gevent
 
 from confman_tui.core import paths
 from confman_tui.core.child_process.start import ChildProcess, start
-from confman_tui.core.processes import exists
+from confman_tui.core.machine.processes import exists
 from confman_tui.core.secret import Secret
 from confman_tui.load.workers.clock_offset import clock_anchor
 from confman_tui.load.workers.plan import WorkerConfig, WorkerError

@@ -17,8 +17,8 @@ from textual.style import Style as VisualStyle
 from confman_tui.tui.charts.cells import write_text
 from confman_tui.tui.charts.palette import faint_colors, role_colors
 from confman_tui.tui.charts.picture import Picture
-from confman_tui.tui.charts.renderer_client import ChartRenderer
-from confman_tui.tui.charts.spec import GraphSpec, Rows
+from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
+from confman_tui.tui.charts.rendering.spec import GraphSpec, Rows
 from confman_tui.tui.charts.strips import Row, StripCache, row_of
 from confman_tui.tui.textual_hacks import DirectCellsWidget
 

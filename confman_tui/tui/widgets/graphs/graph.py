@@ -9,9 +9,9 @@ from confman_tui.presentation.graphs.of_latency import histogram_graph
 from confman_tui.results.latencies import Latencies
 from confman_tui.tui.charts.picture import Picture
 from confman_tui.tui.charts.plot_rows import placeholder_rows
-from confman_tui.tui.charts.renderer_client import ChartRenderer
+from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
+from confman_tui.tui.charts.rendering.spec import GraphSpec
 from confman_tui.tui.charts.sizing import legend_of, picture_of
-from confman_tui.tui.charts.spec import GraphSpec
 from confman_tui.tui.state.latency_buckets import sum_buckets
 from confman_tui.tui.state.rows import LIVE_HISTOGRAM_WINDOW_S
 from confman_tui.tui.state.ui_state import UiState

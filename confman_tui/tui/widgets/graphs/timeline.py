@@ -12,7 +12,7 @@ from textual.message import Message
 from confman_tui.cluster.states import STATE_TEXT, NodeState
 from confman_tui.presentation.graphs.gap_reasons import GapReason
 from confman_tui.results.timeline.run_timeline import outage_cause
-from confman_tui.settings.fault_kinds import ALL_FAULTS
+from confman_tui.settings.faults.kinds import ALL_FAULTS
 from confman_tui.tui.charts.axis import TimeAxis, TimeWindow, format_clock
 from confman_tui.tui.charts.columns import Grid
 from confman_tui.tui.charts.gaps import GAP_CELLS
@@ -21,12 +21,12 @@ from confman_tui.tui.charts.inside_nodes import mark_look
 from confman_tui.tui.charts.lanes import PROBE_GLYPH, PROBE_TEXT, STALE_GLYPH, Lanes, label_width
 from confman_tui.tui.charts.marks import DOWNTIME_GLYPH, LEADER_LINE, STALL_GLYPH
 from confman_tui.tui.charts.palette import FAULT_GLYPH, FAULT_UNDONE_GLYPH, LANE_GLYPHS, STATE_GLYPHS
-from confman_tui.tui.charts.renderer_client import ChartRenderer
+from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.charts.stack import TimeStack
-from confman_tui.tui.history.history import History, Moment
 from confman_tui.tui.node_names import display_names, name_of
 from confman_tui.tui.numbers import short_seconds
 from confman_tui.tui.text import clean
+from confman_tui.tui.time_series.store import History, Moment
 from confman_tui.tui.widgets.graphs.base import ChartWidget, TitlePart
 
 _LEGEND_MIN_SHARE = 0.01

@@ -1,0 +1,1 @@
+"""What this machine provides: cores, disks, file systems and processes, and its resource limits."""

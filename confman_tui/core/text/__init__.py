@@ -1,0 +1,1 @@
+"""Helpers for text: file encodings, terminal glyphs, plurals and the lines of server logs."""

@@ -1,0 +1,1 @@
+"""The kinds of faults, the ways of injecting them, and their schedules."""

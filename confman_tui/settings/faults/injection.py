@@ -1,0 +1,215 @@
+"""How faults can be injected: by the demo cluster, local signals or the user's commands. A command is split into words
+once and run without a shell, so a placeholder's value never becomes a word, flag or command of its own."""
+
+from __future__ import annotations
+
+import re
+import shlex
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Any, Final
+
+from confman_tui.settings.faults.kinds import (
+    POWER_CUT,
+    POWER_CUT_IS_LOCAL_TEXT,
+    ROLLING_RESTART,
+    UNDONE_BY,
+    FaultKind,
+    fault_kind_of_drill,
+)
+from confman_tui.settings.values import text
+from confman_tui.systems import ETCD
+from confman_tui.systems.placeholders import supports_relay
+
+SIGNALS: Final = {kind: kind.traits.signal for kind in FaultKind if kind.traits.signal}
+"""The value of ``{signal}`` for each kind."""
+FAULT_CMD_KINDS: Final = tuple(map(FaultKind, ("kill", "restart", "pause", "resume", "isolate", "heal", "stop")))
+"""The kinds of faults that ``--fault-cmd`` can inject or undo. A partition needs a command of its own."""
+_KINDS_WITH_CMD_FLAG: Final = (*FAULT_CMD_KINDS, FaultKind.PARTITION)
+COMMAND_FLAGS: Final = ("fault-cmd", *(f"{kind}-cmd" for kind in _KINDS_WITH_CMD_FLAG))
+LINK_COMMAND_KINDS: Final = (FaultKind.ISOLATE, FaultKind.PARTITION, FaultKind.HEAL)
+"""The kinds whose commands also work with ``--launch``."""
+REQUIRED_UNDO: Final = {kind: UNDONE_BY[kind] for kind in (FaultKind.PAUSE, FaultKind.PARTITION, FaultKind.ISOLATE)}
+"""Maps each kind of fault that would stay in effect after the program exits to the kind that undoes it."""
+_NODE_PLACEHOLDERS: Final = ("host", "port", "number", "index", "name", "member")
+_PEER_PLACEHOLDERS: Final = tuple(f"peer_{name}" for name in _NODE_PLACEHOLDERS)
+_PLACEHOLDER: Final = re.compile(rf"(?<!\$)\{{({'|'.join((*_NODE_PLACEHOLDERS, *_PEER_PLACEHOLDERS))}|signal|fault)\}}")
+_ANY_PLACEHOLDER: Final = re.compile(r"(?a)(?<!\$)\{(\w+)\}")
+_SAFE_NAME: Final = re.compile(r"(?a)[A-Za-z0-9][A-Za-z0-9._-]{0,252}")
+
+
+def parse_node_command(value: str) -> str:
+    """Validate a command for one node. Raise ValueError if it is malformed or has no node placeholder."""
+    return _parse_command(value, _NODE_PLACEHOLDERS)
+
+
+def parse_link_command(value: str) -> str:
+    """Validate a command that may name its node by a launch's placeholder; `check_link_command` does the rest."""
+    return _parse_command(value, (*_NODE_PLACEHOLDERS, *_ANY_PLACEHOLDER.findall(value)))
+
+
+def check_link_command(kind: FaultKind, command: str, launch_placeholders: Sequence[str]) -> None:
+    """Raise ValueError unless the command says which nodes are meant."""
+    names = (*_NODE_PLACEHOLDERS, *launch_placeholders)
+    _parse_command(command, names)
+    if kind is FaultKind.PARTITION and not any(f"{{peer_{name}}}" in command for name in names):
+        raise ValueError(f"must also say which node is the other end: {', '.join(f'{{peer_{n}}}' for n in names)}")
+
+
+def _parse_command(value: str, placeholders: Sequence[str]) -> str:
+    command = text(value)
+    try:
+        shlex.split(command)
+    except ValueError:
+        raise ValueError("has a quote that is never closed") from None
+    if not set(_ANY_PLACEHOLDER.findall(command)).intersection(placeholders):
+        which = ", ".join(f"{{{name}}}" for name in placeholders)
+        raise ValueError(f"must say which node is meant: {which}, such as 'systemctl restart node@{{port}}'")
+    return command
+
+
+def parse_fault_command(value: str) -> str:
+    """Validate ``--fault-cmd``: a node command that also has ``{signal}`` or ``{fault}``. Raises ValueError."""
+    command = parse_node_command(value)
+    if not {"signal", "fault"}.intersection(_PLACEHOLDER.findall(command)):
+        raise ValueError(
+            "must say what is done: {signal} stands for KILL, TERM, STOP or CONT, {fault} for kill, restart and so on"
+        )
+    return command
+
+
+def parse_partition_command(value: str) -> str:
+    command = parse_link_command(value)
+    if not has_peer_placeholder(command):
+        check_link_command(FaultKind.PARTITION, command, ())
+    return command
+
+
+def has_peer_placeholder(command: str) -> bool:
+    return any(name.startswith("peer_") for name in _ANY_PLACEHOLDER.findall(command))
+
+
+def can_relay(values: Mapping[str, Any]) -> bool:
+    """Return whether the local cluster of the settings' ``values`` can send its peer traffic through the relay."""
+    spec = values.get("launch_spec")
+    return values.get("system") == ETCD.facts.name if spec is None else supports_relay(spec)
+
+
+@dataclass(frozen=True, slots=True)
+class CommandTarget:
+    """The node that a fault command is run for, with the values of the placeholders."""
+
+    host: str
+    """The node's host as written in ``--nodes``."""
+    port: int
+    number: int
+    """The node's position in ``--nodes``, from 1."""
+    name: str
+    """What the node calls itself; on etcd, its numeric ID."""
+    member: str = ""
+    """The node's name in the cluster's member list; empty if that is not known."""
+    launch_values: Mapping[str, str] = field(default_factory=dict)
+    """A launched node's folder and named ports."""
+
+
+@dataclass(frozen=True, slots=True)
+class FaultInjectionMethods:
+    demo: bool = False
+    """Whether it is the demo cluster or a launched one, on which this program injects faults itself."""
+    signals: bool = False
+    """Whether processes of this machine may be killed and paused."""
+    commands: Mapping[FaultKind, str] = field(default_factory=dict)
+    relays_messages: bool = True
+    """Whether this program carries the demo cluster's Raft messages itself, and so can drop single ones."""
+    has_relay: bool = True
+    """False for launched nodes that connect to each other directly, so that a link fault needs a command."""
+
+    @classmethod
+    def from_settings(cls, values: Mapping[str, Any], *, demo: bool | None = None) -> FaultInjectionMethods:
+        """Build from the settings' values by field name. ``demo``, if given, overrides that setting."""
+        if values["demo"] if demo is None else demo:
+            if values.get("launch_spec") is None:
+                return cls(demo=True, relays_messages=not can_relay(values))
+            links = {kind: own for kind in LINK_COMMAND_KINDS if (own := values[f"{kind}_cmd"]) is not None}
+            return cls(True, commands=links, relays_messages=False, has_relay=can_relay(values) and not links)
+        commands: dict[FaultKind, str] = {}
+        if (common := values["fault_cmd"]) is not None:
+            commands = dict.fromkeys(SIGNALS if "signal" in _PLACEHOLDER.findall(common) else FAULT_CMD_KINDS, common)
+        commands |= {kind: own for kind in _KINDS_WITH_CMD_FLAG if (own := values[f"{kind}_cmd"]) is not None}
+        return cls(False, values["allow_faults"], commands)
+
+    @property
+    def injects_by_command(self) -> bool:
+        """Whether commands inject faults, rather than only restarting nodes that a signal has killed."""
+        return bool(self.commands.keys() - {FaultKind.RESTART})
+
+    @property
+    def names_nodes_by_position(self) -> bool:
+        """Whether a command names a node by its position in ``--nodes``, which a discovered node lacks."""
+        return any(
+            place.endswith(("number", "index"))
+            for line in self.commands.values()
+            for place in _PLACEHOLDER.findall(line)
+        )
+
+    def why_unsupported(self, kind: FaultKind) -> str:
+        """Return a clause that says why this fault can't be injected; empty if it can."""
+        if not self.has_relay and kind not in self.commands and (kind.affects_links or kind is FaultKind.HEAL):
+            if self.commands:
+                return f"{kind} has no command, and the relay is not used beside fault commands"
+            by_command = f", or give --{kind}-cmd and --heal-cmd" if kind in LINK_COMMAND_KINDS[:2] else ""
+            return f"{kind} needs a relay: use {{relay:NAME}} or {{proxy}} in the launch file{by_command}"
+        if not self.relays_messages and kind.drops_messages:
+            return (
+                f"{kind} drops single Raft messages, which the relay can't do in a byte stream "
+                "(use isolate, partition or slow)"
+            )
+        if self.demo or kind in self.commands or (self.signals and kind in SIGNALS):
+            return ""
+        if kind.affects_links or kind is FaultKind.HEAL:
+            cut = kind if kind is FaultKind.PARTITION else FaultKind.ISOLATE
+            own = f" or with --{cut}-cmd and --heal-cmd" if kind in _KINDS_WITH_CMD_FLAG else ""
+            return f"Raft links can be touched on local clusters only (--demo, --launch){own}"
+        if kind is FaultKind.RESTART:
+            return "no --restart-cmd says how to start a node again"
+        if self.injects_by_command:
+            return f"no --{kind}-cmd says how to {kind} a node"
+        return "a cluster that is not the demo's needs --allow-faults (for nodes on this machine) or --fault-cmd"
+
+    def why_drill_unsupported(self, fault: str) -> str:
+        """Return a clause that says why a drill with this value of ``--fault`` can't run; empty if it can."""
+        if fault == POWER_CUT and not self.demo:
+            return POWER_CUT_IS_LOCAL_TEXT
+        return self.why_unsupported(fault_kind_of_drill(fault)) or (
+            self.why_unsupported(FaultKind.RESTART) if fault == ROLLING_RESTART else ""
+        )
+
+    def template(self, kind: FaultKind) -> tuple[str, ...]:
+        """Return the command line for any node: only ``{signal}`` and ``{fault}`` are filled in."""
+        return self._fill_placeholders(kind, {})
+
+    def _fill_placeholders(self, kind: FaultKind, values: Mapping[str, str]) -> tuple[str, ...]:
+        values = {"signal": SIGNALS.get(kind, ""), "fault": str(kind), **values}
+        words = shlex.split(self.commands[kind])
+        return tuple(_ANY_PLACEHOLDER.sub(lambda place: values.get(place[1], place[0]), word) for word in words)
+
+    def command_line(
+        self, kind: FaultKind, target: CommandTarget, peer: CommandTarget | None = None
+    ) -> tuple[str, ...]:
+        """Return the command for a node; ``peer`` is the other end of a partition. Raise ValueError if a needed name is
+        unknown or unsafe. The error's text is meant to follow the node's name."""
+        peers = {} if peer is None else self._placeholder_values(kind, peer, "peer_")
+        return self._fill_placeholders(kind, self._placeholder_values(kind, target, "") | peers)
+
+    def _placeholder_values(self, kind: FaultKind, target: CommandTarget, prefix: str) -> dict[str, str]:
+        positions = {"host": target.host, "port": str(target.port)}
+        positions |= {"number": str(target.number), "index": str(target.number - 1)}
+        found = _PLACEHOLDER.findall(self.commands[kind])
+        used = [name for name in _NODE_PLACEHOLDERS if prefix + name in found]
+        if "member" in used and not target.member:
+            raise ValueError("has no known member name, so {member} can't be used: take {host} or {number}")
+        names = {"name": target.name, "member": target.member}
+        # Names are the server's text, and a command may pass them on to a shell elsewhere, as ssh does.
+        if any(place in used and not _SAFE_NAME.fullmatch(name) for place, name in names.items()):
+            raise ValueError("has a name with characters other than letters, digits, dots, hyphens and underscores")
+        return {prefix + name: value for name, value in {**target.launch_values, **positions, **names}.items()}

@@ -1,0 +1,1 @@
+"""The systems that come with the program: Confman, etcd, Consul and Vault."""

@@ -1,0 +1,86 @@
+"""The dialog that compares two runs: a verdict per metric, then latency graphs and elections on common scales."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+from functools import partial
+from typing import ClassVar
+
+from textual.app import ComposeResult
+from textual.binding import Binding, BindingType
+from textual.containers import Container
+from textual.widgets import Static
+
+from confman_tui.cluster.elections import Election
+from confman_tui.presentation.building.comparisons import comparison_page
+from confman_tui.presentation.graphs.of_comparison import comparison_graphs
+from confman_tui.presentation.tables.table import Table
+from confman_tui.storage.runs.loader import OpenedRun
+from confman_tui.storage.runs.run_store import StoredRun
+from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
+from confman_tui.tui.election_card import bars_on_common_scale, cause_label
+from confman_tui.tui.node_names import address_names
+from confman_tui.tui.saved_runs.reading import ComparedRuns
+from confman_tui.tui.screens.dialog import Box
+from confman_tui.tui.screens.result_dialog import ResultDialog, head_block
+
+MAX_ELECTIONS_PER_SIDE = 6
+
+
+class ComparisonDialog(ResultDialog):
+    BINDINGS: ClassVar[list[BindingType]] = [Binding("o", "report", "Report", show=False)]
+
+    def __init__(
+        self, runs: ComparedRuns, renderer: ChartRenderer, write_report: Callable[[tuple[StoredRun, ...]], None]
+    ) -> None:
+        super().__init__(renderer)
+        self._runs = runs
+        self._report = write_report
+        problems = tuple(problem for run in (*runs.old, *runs.new) for problem in run.problems)
+        self._page = replace(comparison_page([runs.comparison]), file_problems=problems)
+        self._graphs = comparison_graphs(runs.comparison, 40)
+
+    @property
+    def border_keys(self) -> str:
+        """The keyboard hints shown in the dialog's border."""
+        return "o report · ↑ ↓ scroll · c copy · esc close"
+
+    def compose(self) -> ComposeResult:
+        with Box(self._runs.comparison.name, self.border_keys, wide=True, id="comparison-text"):
+            yield Static(id="verdict", markup=False)
+            yield Container(id="graphs")
+            yield Static(id="rest", markup=False)
+
+    def action_report(self) -> None:
+        self._report(self._runs.chosen)
+
+    def update_content(self) -> None:
+        runs, (differed, metrics, *others) = self._runs, self._page.sections
+        self.write("verdict", head_block(self._page), metrics)
+        self.draw(self._graphs)
+        elections = {"old": _elections_of(runs.old), "new": _elections_of(runs.new)}
+        shown = [
+            (f"{word}: {cause_label(*one)}", one[0])
+            for word, found in elections.items()
+            for one in found[:MAX_ELECTIONS_PER_SIDE]
+        ]
+        more = [
+            f"{word}: {len(found) - MAX_ELECTIONS_PER_SIDE} more: in the report"
+            for word, found in elections.items()
+            if len(found) > MAX_ELECTIONS_PER_SIDE
+        ]
+        self.write("rest", partial(bars_on_common_scale, shown), Table("", (), (), more), differed, *others)
+
+
+def _elections_of(runs: Sequence[OpenedRun]) -> list[tuple[Election, dict[str, str]]]:
+    """Return each election of the runs, with its cluster's node display names keyed by endpoint."""
+    found = []
+    for run in runs:
+        names = dict(run.result.node_names if run.result else {}) or address_names(run.stored.manifest.cluster.nodes)
+        if run.drill is not None:
+            some = [one.election for one in run.drill.rounds if one.judged and one.election is not None]
+        else:
+            some = [one for one in run.result.elections if not one.stalled] if run.result is not None else []
+        found += [(election, names) for election in some]
+    return found

@@ -1,0 +1,143 @@
+"""Loads, compares and reports on saved runs. These functions block on files, so call them on a worker thread."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+from pathlib import Path
+from threading import Event as Stop
+
+from confman_tui.results.comparison.compare import compare_runs
+from confman_tui.results.comparison.model import RunComparison
+from confman_tui.results.latencies import Latencies
+from confman_tui.results.model import ScenarioResult
+from confman_tui.session.event_log.event_reader import EventsReader
+from confman_tui.session.events import SampleRecorded, ScenarioEnded, ScenarioStarted
+from confman_tui.storage.files.output_folder import ResultsError
+from confman_tui.storage.runs.loader import OpenedRun, open_run
+from confman_tui.storage.runs.run_folder import EVENT_LOG_NAME
+from confman_tui.storage.runs.run_store import RunStore, StoredRun, is_in_progress
+from confman_tui.tui.saved_runs.listing import RunRow
+from confman_tui.tui.time_series.store import History
+
+
+@dataclass(frozen=True, slots=True)
+class SavedRunList:
+    """The table rows of all saved runs, and warnings about files that could not be read."""
+
+    rows: tuple[RunRow, ...]
+    problems: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True, slots=True)
+class ComparedRuns:
+    """The comparison of old and new runs (each with its repeats), and the data of its graphs."""
+
+    comparison: RunComparison
+    old: tuple[OpenedRun, ...]
+    new: tuple[OpenedRun, ...]
+    chosen: tuple[StoredRun, StoredRun]
+    """The two runs that the user selected, without their repeats."""
+
+
+def list_runs(store: RunStore) -> SavedRunList:
+    """Return all saved runs. Raises `ResultsError` if their folder can't be read."""
+    if not store.output_dir.exists():
+        return SavedRunList(())  # no run was saved yet
+    manifests = store.runs()
+    rows = [RunRow(one.id, one, in_progress=not one.complete and is_in_progress(one)) for one in manifests]
+    rows += [RunRow(id, None, problem) for id, problem in store.damaged.items()]
+    return SavedRunList(
+        tuple(rows), tuple(problem for problem in store.problems if problem not in store.damaged.values())
+    )
+
+
+def load_run(stored: StoredRun) -> OpenedRun:
+    """Load a run's results. Unreadable files are listed as problems, and the rest is returned."""
+    run = open_run(stored)
+    outcome = run.result.outcome if run.result else None
+    # decoded here, which also caches it for the graph
+    if outcome and outcome.max_us and outcome.histogram and not Latencies.decode(outcome.histogram, "bar").buckets:
+        run.problems += ("the histogram of its latencies is damaged, and left out",)
+    return run
+
+
+def load_comparison(store: RunStore, old: StoredRun, new: StoredRun) -> ComparedRuns:
+    """Compare two runs and their repeats (same label or ``--repeat``), even if their settings differ. Raises
+    `UsageError` for a drill against a scenario, the same run twice or no results; `ResultsError` for damaged files."""
+    before, after = _with_repeats(store, old, new), _with_repeats(store, new, old)
+    comparison = compare_runs(before, after, anyway=True)
+    earlier, later = (tuple(load_run(run) for run in side) for side in (before, after))
+    return ComparedRuns(comparison, earlier, later, (old, new))
+
+
+def _with_repeats(store: RunStore, run: StoredRun, other: StoredRun) -> tuple[StoredRun, ...]:
+    """Return ``run`` and the runs of its label or ``--repeat`` group, unless ``other`` is in that group too."""
+    mine, theirs = run.manifest, other.manifest
+    if mine.label and mine.label != theirs.label:
+        alike = (mine.kind, mine.scenario, mine.tier)
+        same = [
+            one
+            for one in reversed(store.runs_with_label(mine.label))
+            if (one.manifest.kind, one.manifest.scenario, one.manifest.tier) == alike and one.manifest.complete
+        ]
+    elif mine.group and mine.group != theirs.group:
+        same = list(store.repeats(run))
+    else:
+        same = []
+    return tuple(same) if any(one.id == run.id for one in same) else (run,)
+
+
+def save_report(store: RunStore, runs: Sequence[StoredRun], comparison: RunComparison | None = None) -> Path:
+    """Write a report of the runs, or of their comparison, and return its path. May raise `ResultsError`."""
+    # imported here, so that only reports wait for it
+    from confman_tui.presentation.commands.report_files import HTML, render_comparison, save_report_text, write_report
+
+    if comparison is not None:
+        return save_report_text(render_comparison([comparison]), store, runs, HTML, None)
+    return write_report(store, runs, HTML)
+
+
+@dataclass(frozen=True, slots=True)
+class GraphData:
+    history: History = field(default_factory=History)
+    span: tuple[float, float] | None = None
+    """The run's (start, end) in epoch seconds, including the warm-up; None if unknown."""
+    problem: str = ""
+    """A sentence that says why data is missing; empty if the data is complete."""
+
+
+def load_graph_data(stored: StoredRun, result: ScenarioResult | None, stop: Stop) -> GraphData:
+    """Read the run's events, until ``stop`` is set. Call this on a thread: 100,000 events take seconds."""
+    try:
+        reader = EventsReader(stored.path(EVENT_LOG_NAME))
+        history, span = _build_history(reader, stop)
+    except ResultsError as error:
+        return GraphData(problem=f"no graphs: {error}")
+    manifest = stored.manifest
+    if manifest.kind == "watch" and (view := history.timeline.watched.view) is not None:
+        span = (history.earliest_time or manifest.started, max(manifest.ended or 0.0, view.at))
+        history.timeline.extend_to(span[1])
+    if result is not None:
+        start = result.outcome.started - result.warmup_s
+        span = (min(start, span[0]), result.outcome.ended) if span is not None else (start, result.outcome.ended)
+    return GraphData(history, span, reader.skipped_parts_warning)
+
+
+def _build_history(reader: EventsReader, stop: Stop) -> tuple[History, tuple[float, float] | None]:
+    """Replay the events into a `History`; also return the run's (start, end) in epoch seconds, or None if unknown."""
+    history = History()
+    start: float | None = None
+    end: float | None = None
+    for _, event in reader:
+        if stop.is_set():
+            break
+        history.apply(event)
+        match event:
+            case ScenarioStarted(at=at):
+                start = start or at
+            case SampleRecorded(sample=sample):
+                start, end = start or sample.start, sample.end
+            case ScenarioEnded(result=result):
+                end = result.outcome.ended
+    return history, None if start is None or end is None or end <= start else (start, end)

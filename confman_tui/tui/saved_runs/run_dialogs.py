@@ -1,0 +1,241 @@
+"""The dialogs that show one saved run: a scenario, a ``confman-tui watch`` session, a drill or a series."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass, replace
+from datetime import datetime
+from itertools import compress
+from threading import Event as Stop
+from typing import ClassVar
+
+from textual.app import ComposeResult
+from textual.binding import Binding, BindingType
+from textual.content import Content
+from textual.events import Resize
+from textual.widgets import Static
+
+from confman_tui.presentation.building.saved import saved_page
+from confman_tui.presentation.commands import run_listing as listing
+from confman_tui.results.comparison.experiment import ExperimentResult
+from confman_tui.results.comparison.experiment_model import Experiment
+from confman_tui.results.manifest import Manifest
+from confman_tui.results.timeline.run_timeline import RunTimeline
+from confman_tui.settings.scenarios import CATALOGUE
+from confman_tui.storage.runs.loader import OpenedRun
+from confman_tui.storage.runs.run_data import RunData, saved_verdict
+from confman_tui.storage.runs.run_store import StoredRun
+from confman_tui.tui.charts.axis import TimeWindow
+from confman_tui.tui.charts.graphs import LatencyPlot, ThroughputPlot, stream_plots
+from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
+from confman_tui.tui.experiment.dialog import ExperimentDialog, ShownExperiment
+from confman_tui.tui.node_names import address_names, display_names
+from confman_tui.tui.on_thread import on_thread
+from confman_tui.tui.saved_runs.reading import GraphData, load_graph_data
+from confman_tui.tui.screens.details import DetailsDialog
+from confman_tui.tui.screens.dialog import Box, Dialog
+from confman_tui.tui.screens.result_dialog import Block
+from confman_tui.tui.screens.rounds import RoundsDialog
+from confman_tui.tui.screens.series_curves import SeriesDialog
+from confman_tui.tui.state.rows import DRILL_SCENARIO, Row
+from confman_tui.tui.state.ui_state import UiState, initial_state
+from confman_tui.tui.text import clean
+from confman_tui.tui.widgets.graphs.timeline import ClusterTimeline
+
+GRAPH_ROWS, LOW_GRAPH_ROWS = 8, 5
+"""The rows of each graph, and in a low terminal."""
+_AXIS_AND_BORDER_ROWS = 3
+
+
+@dataclass(frozen=True, slots=True)
+class SavedRunActions:
+    write_report: Callable[[tuple[StoredRun, ...]], None]
+    start_replay: Callable[[StoredRun], None]
+
+
+class SavedRunDialog(Dialog[None]):
+    """Mixin that adds the report and replay keys. List it as the last base, since Textual styles by the first base."""
+
+    BINDINGS: ClassVar[list[BindingType]] = [
+        Binding("o", "report", "Report", show=False),
+        Binding("p", "replay", "Replay", show=False),
+    ]
+    saved_run: OpenedRun
+    run_actions: SavedRunActions
+
+    @property
+    def border_keys(self) -> str:
+        """The key hints shown in the dialog's border."""
+        return "p replay · o report · ↑ ↓ · c copy · esc close"
+
+    def action_report(self) -> None:
+        self.run_actions.write_report((self.saved_run.stored,))
+
+    def action_replay(self) -> None:
+        self.run_actions.start_replay(self.saved_run.stored)
+
+
+class OpenedScenario(DetailsDialog, SavedRunDialog):
+    """The dialog of a saved scenario: its timeline, graphs and metrics."""
+
+    BINDINGS: ClassVar[list[BindingType]] = [
+        Binding("plus,equals_sign", "zoom(True)", "Zoom in", show=False),
+        Binding("minus", "zoom(False)", "Zoom out", show=False),
+    ]
+
+    def __init__(self, run: OpenedRun, renderer: ChartRenderer, actions: SavedRunActions) -> None:
+        manifest = run.stored.manifest
+        super().__init__(scenario_row_of(run), address_names(manifest.cluster.nodes), renderer)
+        self.saved_run, self.run_actions = run, actions
+        self._window = TimeWindow()
+        self.graph_data: GraphData | None = None
+        self._stop = Stop()
+        self._timeline = ClusterTimeline(
+            self._window, renderer, show_writes=manifest.kind != "watch", id="kept-timeline"
+        )
+        self._timeline.display = False
+
+    def compose_above_metrics(self) -> ComposeResult:
+        yield Static(id="kept-head", markup=False)
+        yield self._timeline
+
+    def on_mount(self) -> None:
+        # (Textual also calls the handlers of the base classes)
+        self.query_one(Box).border_title = Content(dialog_title(self.saved_run.stored.manifest))
+        self._show_problems()
+        self.run_worker(self._load_graphs(), group="course", exclusive=True, exit_on_error=False)
+
+    def on_resize(self, event: Resize) -> None:
+        self.call_after_refresh(self._draw_graphs)
+
+    def on_unmount(self) -> None:
+        self._stop.set()
+
+    def on_cluster_timeline_view_changed(self) -> None:
+        self._draw_graphs()
+
+    def action_zoom(self, zoom_in: bool) -> None:
+        if self._window.zoom_in() if zoom_in else self._window.zoom_out():
+            self._draw_graphs()
+
+    def content_version(self) -> object:
+        """Return a value that changes when the graph data has loaded, so that the dialog is filled again."""
+        return self.graph_data is None
+
+    def update_content(self) -> None:
+        if self.saved_run.result is not None:
+            super().update_content()
+            return
+        manifest = self.saved_run.stored.manifest
+        events = self.graph_data.history.timeline if self.graph_data is not None else RunTimeline()
+        data = RunData(
+            manifest.id, manifest.kind, run_timeline=events, ended=manifest.ended, saved_verdict=saved_verdict(manifest)
+        )
+        page = saved_page(data)
+        self.show_page(replace(page, sections=tuple(replace(one, brief=one.table) for one in page.sections)))
+
+    def last_blocks(self) -> list[Block]:
+        return [listing.run_details_table(self.saved_run.stored)]
+
+    async def _load_graphs(self) -> None:
+        found = await on_thread(
+            lambda: load_graph_data(self.saved_run.stored, self.saved_run.result, self._stop), "saved run"
+        )
+        self.graph_data = found
+        if (health := found.history.health_store.latest) is not None:
+            self._names = display_names(found.history.nodes, health)
+        if found.span is not None:
+            self._window.fit(self.saved_run.stored.manifest.scenario, *found.span)
+        self._show_problems()
+        self._draw_graphs()
+
+    def _show_problems(self) -> None:
+        problems = list(self.saved_run.problems)
+        if self.graph_data is not None and self.graph_data.problem:
+            problems.append(self.graph_data.problem)
+        head = self.query_one("#kept-head", Static)
+        head.display = bool(problems)
+        head.update(Content("\n").join(Content.assemble((f"▲ {clean(one, 400)}", self.look.warn)) for one in problems))
+
+    def _draw_graphs(self) -> None:
+        found = self.graph_data
+        if found is None or found.span is None:
+            return
+        history, timeline = found.history, self._timeline
+        if not timeline.plots and timeline.lanes.writes:
+            timeline.plots = (
+                ThroughputPlot(),
+                LatencyPlot(),
+                *compress(stream_plots(), history.has_watchers_and_leases),
+            )
+        graph_rows = LOW_GRAPH_ROWS if self.has_class("low") else GRAPH_ROWS
+        timeline.styles.height = (
+            timeline.lanes.count(history) + len(timeline.plots) * graph_rows + _AXIS_AND_BORDER_ROWS
+        )
+        timeline.display = True
+        timeline.show(self._window.axis(found.span[1]), history)
+
+
+class SavedWatchDialog(OpenedScenario):
+    """The dialog of a saved ``confman-tui watch`` session: its timeline, its elections, and the members' health."""
+
+
+class SavedDrillDialog(RoundsDialog, SavedRunDialog):
+    def __init__(self, run: OpenedRun, renderer: ChartRenderer, actions: SavedRunActions) -> None:
+        super().__init__(initial_ui_state(run), renderer)
+        self.saved_run, self.run_actions = run, actions
+
+
+class SavedSeriesDialog(SeriesDialog, SavedRunDialog):
+    def __init__(self, run: OpenedRun, renderer: ChartRenderer, actions: SavedRunActions) -> None:
+        super().__init__(initial_ui_state(run), renderer)
+        self.saved_run, self.run_actions = run, actions
+
+
+class SavedExperimentDialog(ExperimentDialog, SavedRunDialog):
+    def __init__(
+        self, run: OpenedRun, experiment: Experiment, renderer: ChartRenderer, actions: SavedRunActions
+    ) -> None:
+        super().__init__(ShownExperiment.of(ExperimentResult(experiment)), dialog_title(run.stored.manifest), renderer)
+        self.saved_run, self.run_actions = run, actions
+
+    @property
+    def border_keys(self) -> str:
+        return "← → metric · o report · ↑ ↓ · c copy · esc close"
+
+
+def dialog_for(run: OpenedRun, renderer: ChartRenderer, actions: SavedRunActions) -> SavedRunDialog:
+    if run.experiment is not None:
+        return SavedExperimentDialog(run, run.experiment, renderer, actions)
+    if run.drill is not None:
+        return SavedDrillDialog(run, renderer, actions)
+    if run.series is not None:
+        return SavedSeriesDialog(run, renderer, actions)
+    return (SavedWatchDialog if run.stored.manifest.kind == "watch" else OpenedScenario)(run, renderer, actions)
+
+
+def dialog_title(run: Manifest) -> str:
+    when = f"{datetime.fromtimestamp(run.started):%Y-%m-%d %H:%M:%S}"
+    label = f" · {run.label}" if run.label else ""
+    return clean(f"{run.scenario or run.kind} · {when}{label}", 100)
+
+
+def initial_ui_state(run: OpenedRun) -> UiState:
+    state = initial_state(CATALOGUE)
+    state.names = address_names(run.stored.manifest.cluster.nodes)
+    state.series, state.drill_ended = run.series, run.drill
+    state.drill_rounds = run.drill.rounds if run.drill is not None else ()
+    if run.drill is not None and run.result is not None:
+        state.drill_row.end(run.result)
+    return state
+
+
+def scenario_row_of(run: OpenedRun) -> Row:
+    """Build the row that the dashboard's results table would show for a saved run."""
+    manifest = run.stored.manifest
+    known = next((one for one in CATALOGUE if one.name == manifest.of_scenario), DRILL_SCENARIO)
+    row = Row(replace(known, name=clean(manifest.scenario or manifest.kind, 60)))
+    if run.result is not None:
+        row.end(run.result)
+        row.rate = run.result.rate
+    return row

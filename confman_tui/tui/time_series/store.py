@@ -1,0 +1,206 @@
+"""Records the session's events for the charts, merging old ones. Times are epoch seconds (steady clock)."""
+
+from __future__ import annotations
+
+from collections import deque
+from copy import copy
+from dataclasses import dataclass, replace
+from itertools import pairwise
+
+from confman_tui.cluster.elections import Fault
+from confman_tui.cluster.metrics.history import MetricsHistory
+from confman_tui.cluster.states import NO_RESPONSE_STATES, ClusterView, NodeState
+from confman_tui.results.model import Outage
+from confman_tui.results.seconds_bucket import SecondsBucket
+from confman_tui.results.timeline.roles import MAX_RECORDS, Track
+from confman_tui.results.timeline.run_timeline import RunTimeline
+from confman_tui.session import events
+from confman_tui.tui.time_series.acks import AckStore
+from confman_tui.tui.time_series.nodes import NodeStore
+from confman_tui.tui.time_series.reads import ReadStore
+from confman_tui.tui.time_series.samples import HealthStore, SampleStore
+
+POLL_HISTORY_S = 600
+WARMUP = "warm-up"
+"""The name under which a warm-up period is recorded in place of its scenario's name."""
+_LOAD_PHASES = (events.Phase.RUNNING, events.Phase.DRILL, events.Phase.STOPPING)
+
+
+@dataclass(frozen=True, slots=True)
+class ScenarioSpan:
+    name: str
+    start: float
+    end: float | None
+
+
+@dataclass(frozen=True, slots=True)
+class Moment:
+    """The state of cluster and load at one moment, for the timeline's cursor."""
+
+    at: float
+    leader: str | None
+    term: int | None
+    states: dict[str, NodeState]
+    acks_per_s: float
+    """Acknowledged writes in the second around the moment."""
+    outage: Outage | None
+    faults: tuple[Fault, ...]
+    """The faults within half a second of the moment."""
+
+
+@dataclass(slots=True)
+class _PollLatencies:
+    """One node's slowest poll per second, in seconds. The other fields describe the second still being recorded."""
+
+    max_by_second: deque[tuple[int, float | None]]
+    epoch_second: int = 0
+    max_latency_s: float | None = None
+    had_no_response: bool = False
+
+
+class History:
+    def __init__(self) -> None:
+        self.nodes: tuple[str, ...] = ()
+        self.earliest_time: float | None = None
+        self.timeline = RunTimeline()
+        self.load_reported_until: float | None = None
+        """While a load runs, the end of its latest sample or else its start; None at other times."""
+        self._samples = SampleStore()
+        self._acks = AckStore()
+        self.reads = ReadStore()
+        self.metrics = MetricsHistory()
+        self.has_watchers_and_leases = (False, False)
+        """Whether the latest run has watchers, and whether it has leases."""
+        self.health_store = HealthStore()
+        self.inside_nodes = NodeStore()
+        self._polls: dict[str, _PollLatencies] = {}
+        self._scenarios: deque[ScenarioSpan] = deque(maxlen=MAX_RECORDS)
+
+    def apply(self, event: events.Event) -> None:
+        self.timeline.add_event(event)
+        match event:
+            case events.PhaseChanged(phase=events.Phase.STARTING):
+                # new nodes are starting, perhaps on the same ports: what was seen so far is not their past
+                vars(self).update(vars(History()), nodes=self.nodes)
+            case events.PhaseChanged(phase) if phase not in _LOAD_PHASES:
+                self.load_reported_until = None
+            case events.ConfigurationChanged() if event.nodes:
+                self.nodes = event.nodes
+            case events.ClusterChanged(view):
+                self._record_view(view)
+            case events.HealthChanged(health):
+                self.health_store.add(health)
+            case events.FactObserved(fact):
+                self._update_earliest_time(fact.at)
+            case events.SampleRecorded(scenario, sample):
+                self._update_earliest_time(sample.start)
+                self._samples.add(SecondsBucket.from_sample(sample, WARMUP if sample.warmup else scenario))
+                self.timeline.waits.add(sample)
+                self.load_reported_until = self.load_reported_until and sample.end
+            case events.WritesAcknowledged(counts):
+                for start, count in counts:
+                    self._acks.add(start, count)
+                    self._update_earliest_time(start)
+            case events.RegistersRead():
+                self.reads.add(event)
+            case events.MetricsScraped(scrape):
+                self.metrics.add(scrape)
+            case events.NodesSampled():
+                self.inside_nodes.add(event)
+            case events.StreamsSampled(second):
+                self.has_watchers_and_leases = (second.silence_s is not None, second.alive is not None)
+            case events.ScenarioStarted():
+                self.has_watchers_and_leases = (False, False)
+                self.load_reported_until = event.at
+                self.timeline.waits.begin_run()
+                self._record_scenario_start(event)
+            case events.ScenarioEnded():
+                self.load_reported_until = None
+                self._record_scenario_end(event)
+
+    def copy(self) -> History:
+        clone = copy(self)
+        for name in ("timeline", "_samples", "_acks", "reads", "metrics", "health_store", "inside_nodes", "_scenarios"):
+            setattr(clone, name, getattr(self, name).copy())
+        clone._polls = {
+            node: replace(polls, max_by_second=polls.max_by_second.copy()) for node, polls in self._polls.items()
+        }
+        return clone
+
+    def _update_earliest_time(self, at: float) -> None:
+        if self.earliest_time is None or at < self.earliest_time:
+            self.earliest_time = at
+
+    def _record_view(self, view: ClusterView) -> None:
+        self._update_earliest_time(view.at)
+        if set(self.nodes) != {node.node for node in view.nodes}:
+            self.nodes = tuple(node.node for node in view.nodes)
+        for node in view.nodes:
+            if node.state is not NodeState.UNKNOWN:
+                latency_s = None if node.state in NO_RESPONSE_STATES else node.latency_s
+                self._record_poll_latency(node.node, view.at, latency_s)
+
+    def _record_poll_latency(self, node: str, at: float, latency_s: float | None) -> None:
+        polls = self._polls.setdefault(node, _PollLatencies(deque(maxlen=POLL_HISTORY_S), epoch_second=int(at)))
+        if int(at) > polls.epoch_second:
+            polls.max_by_second.append((polls.epoch_second, None if polls.had_no_response else polls.max_latency_s))
+            polls.epoch_second, polls.max_latency_s, polls.had_no_response = int(at), None, False
+        if latency_s is None:
+            polls.had_no_response = True
+        else:
+            polls.max_latency_s = latency_s if polls.max_latency_s is None else max(polls.max_latency_s, latency_s)
+
+    def _record_scenario_start(self, event: events.ScenarioStarted) -> None:
+        begins = event.at + event.warmup_s
+        if event.warmup_s:
+            self._scenarios.append(ScenarioSpan(WARMUP, event.at, begins))
+        self._scenarios.append(ScenarioSpan(event.name, begins, None))
+
+    def _record_scenario_end(self, event: events.ScenarioEnded) -> None:
+        if self._scenarios and self._scenarios[-1].end is None:
+            span = self._scenarios.pop()
+            ended = event.result.outcome.ended
+            # it was stopped during its warm-up, so it never began
+            if ended > span.start:
+                self._scenarios.append(ScenarioSpan(span.name, span.start, ended))
+
+    def last_minute_polls(self, node: str) -> tuple[float | None, ...]:
+        """Return the slowest poll, in seconds, of each of the last 60 seconds; None where a poll got no response."""
+        polls = self._polls.get(node)
+        return tuple(worst for _, worst in list(polls.max_by_second)[-60:]) if polls is not None else ()
+
+    def slowest_polls(self, node: str, start: float, end: float) -> list[tuple[float, float, float]]:
+        """Return (start, end, slowest poll in seconds) of this period's seconds in which the node responded. Polls that
+        change nothing reach the TUI only at its redraws, so a second stands for the next one if that has none."""
+        polls = self._polls.get(node)
+        seconds = [*polls.max_by_second, (polls.epoch_second, None)] if polls is not None else []
+        return [
+            (at, min(following, at + 2), worst)
+            for (at, worst), (following, _) in pairwise(seconds)
+            if worst is not None and start - 2 < at < end
+        ]
+
+    def samples(self, start: float, end: float) -> list[SecondsBucket]:
+        """Return this period's request metrics: per second or, for old ones, per several seconds."""
+        return self._samples.between(start, end)
+
+    def acks_per_cell(self, start: float, width: float, cells: int) -> list[float]:
+        """Return the acknowledged writes in each of ``cells`` intervals of ``width`` seconds from ``start``."""
+        return self._acks.per_cell(start, width, cells)
+
+    def scenarios(self, start: float, end: float) -> tuple[ScenarioSpan, ...]:
+        return tuple(span for span in self._scenarios if span.start < end and (span.end is None or span.end > start))
+
+    def moment_at(self, at: float, now: float) -> Moment:
+        roles = self.timeline.roles
+        # Between two polls, the last one still applies.
+        known = roles.known_until is not None and at <= roles.known_until + 1.0
+        return Moment(
+            at=at,
+            leader=roles.leader.at(at) if known else None,
+            term=roles.term.at(at) if known else None,
+            states={node: was[0] for node in self.nodes if known and (was := roles.nodes.get(node, Track()).at(at))},
+            acks_per_s=sum(self._acks.per_cell(at - 0.5, 0.5, 2)),
+            outage=next((one for one in self.timeline.outages(at, at + 1e-3, now) if one.start <= at), None),
+            faults=self.timeline.faults_between(at - 0.5, at + 0.5),
+        )

@@ -1,0 +1,125 @@
+"""Kept runs as rows: what each says, what fits, how they are sorted and found."""
+
+from itertools import pairwise
+
+import pytest
+from rich.cells import cell_len
+
+from confman_tui.results.manifest import Manifest, ManifestMetrics
+from confman_tui.tui.saved_runs.listing import (
+    COLUMNS,
+    MARKER_COLUMN_WIDTH,
+    RunMarker,
+    RunRow,
+    SortOrder,
+    columns_for,
+    details_line,
+    filter_rows,
+)
+from tests.support.screen_runs import START, manifest
+
+
+def row(number=0, **changes):
+    made = manifest(started=START + 60 * number, **changes)
+    return RunRow(made.id, made)
+
+
+GOOD = ManifestMetrics(
+    requests=1500, failed=3, rps=100.0, p99_us=24_800, elections=1, longest_without_writes_s=1.62, lost=0, verdict="ok"
+)
+DAMAGED = RunRow("2025-11-24T16.00.00-write-1u-small", None, "/x/run.json is broken, so the run is left out")
+
+
+@pytest.mark.parametrize(
+    ("made", "mood", "words"),
+    [
+        (row(figures=GOOD), RunMarker.PASSED, "passed"),
+        (row(figures=ManifestMetrics(lost=2, verdict="2 lost")), RunMarker.FAILED, "2 lost"),
+        (row(figures=ManifestMetrics(verdict="no success")), RunMarker.FAILED, "no success"),
+        (row(figures=ManifestMetrics(verdict="generator-bound")), RunMarker.WARNING, "generator-bound"),
+        (row(figures=ManifestMetrics(verdict="stopped early"), stopped_early=True), RunMarker.STOPPED, "stopped early"),
+        (row(complete=False), RunMarker.INCOMPLETE, "aborted"),
+        (RunRow("x", manifest(complete=False), in_progress=True), RunMarker.INCOMPLETE, "in progress"),
+        (row(schema_version=99), RunMarker.NEWER_VERSION, "newer version"),
+        (DAMAGED, RunMarker.DAMAGED, "damaged"),
+    ],
+)
+def test_how_a_run_ended_is_a_glyph_and_words(made, mood, words):
+    assert (made.marker, made.verdict) == (mood, words)
+
+
+@pytest.mark.parametrize("width", [40, 56, 76, 116, 196])
+def test_the_columns_fit_and_the_widest_screen_has_all(width):
+    chosen = columns_for(width)
+    assert MARKER_COLUMN_WIDTH + sum(cells + 1 for _, cells in chosen) <= width
+    assert next(column.title for column, _ in chosen) == "when"
+    assert len(chosen) == len(COLUMNS) or width < 116
+    for shown in (row(figures=GOOD, label="before the fix of the log's flush"), DAMAGED):
+        assert all(cell_len(column.cell_text(shown, cells)) <= cells for column, cells in chosen)
+
+
+def test_the_smallest_screen_still_says_when_what_and_how_fast():
+    titles = [column.title for column, _ in columns_for(56)]
+    assert titles[:4] == ["when", "scenario", "req/s", "p99 ms"]
+
+
+def test_each_column_sorts_and_what_is_not_known_comes_last():
+    fast = row(0, figures=ManifestMetrics(rps=200.0, p99_us=9_000), label="b")
+    slow = row(1, figures=ManifestMetrics(rps=100.0, p99_us=30_000), label="a")
+    none = row(2, complete=False)
+    rows = [fast, slow, none, DAMAGED]
+    assert SortOrder().sorted(rows) == [none, slow, fast, DAMAGED], "newest first"
+    assert SortOrder().toggled_by("req/s").sorted(rows) == [fast, slow, none, DAMAGED]
+    assert SortOrder().toggled_by("req/s").toggled_by("req/s").sorted(rows) == [slow, fast, none, DAMAGED]
+    assert SortOrder().toggled_by("label").sorted(rows)[:2] == [slow, fast]
+    for column in COLUMNS:
+        for reverse in (True, False):
+            order = SortOrder(column.title, reverse)
+            known = [
+                column.sort_key(one) for one in order.sorted(rows) if column.sort_key(one) not in (float("-inf"), "")
+            ]
+            pairs = list(pairwise(known))
+            assert all((one >= other) if reverse else (one <= other) for one, other in pairs)  # type: ignore[operator]
+            assert order.description
+
+
+def test_a_filter_finds_each_of_its_words_anywhere():
+    rows = [row(0, label="before the fix"), row(1, label="after the fix", tier="large"), DAMAGED]
+    assert filter_rows(rows, "") == rows
+    assert filter_rows(rows, "FIX write") == rows[:2]
+    assert filter_rows(rows, "fix large") == [rows[1]]
+    assert filter_rows(rows, "damaged") == [DAMAGED]
+    assert filter_rows(rows, "0123456") == rows[:2]
+    assert filter_rows(rows, "nothing of it") == []
+
+
+def test_the_line_below_adds_to_the_columns():
+    said = details_line(row(label="before the fix", figures=GOOD, rate=200.0))
+    for words in (
+        "-write-10u-small",
+        "before the fix",
+        "1 election",
+        "1.62 s write downtime",
+        "10 users",
+        "tier small",
+        "at 200/s",
+        "15.0 s",
+        "main 0123456",
+    ):
+        assert words in said
+    assert details_line(DAMAGED) == DAMAGED.read_error
+    assert "newer version" in details_line(row(schema_version=99))
+
+
+def test_untrusted_text_is_cleaned():
+    hostile = RunRow("x", manifest(label="[red]\x1b[31m\u202e", scenario="a\nb"))
+    for column, cells in columns_for(196):
+        text = column.cell_text(hostile, cells)
+        assert text.isprintable()
+    assert "\x1b" not in details_line(hostile)
+
+
+def test_a_step_is_listed_under_its_series():
+    step: Manifest = manifest(kind="step", parent="2025-11-24T16.00.00-read-10u_users-small")
+    name = next(column for column in COLUMNS if column.title == "scenario")
+    assert name.cell_text(RunRow(step.id, step), 20) == "· write-10u"
