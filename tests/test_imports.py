@@ -5,6 +5,7 @@ import ast
 import re
 import subprocess
 import sys
+from collections import Counter
 from pathlib import Path
 
 from confman_tui.systems import SYSTEMS
@@ -64,6 +65,13 @@ def test_no_file_name_stands_in_three_rooms():
         if path.parent != PACKAGE and path.name != "__init__.py":
             rooms.setdefault(path.name, set()).add(path.relative_to(PACKAGE).parts[0])
     assert {name: found for name, found in rooms.items() if len(found) > 2} == {}
+
+
+def test_no_class_name_is_defined_twice():
+    """The exception decodes a part of the saved event of that name, and is found by it."""
+    trees = (ast.parse(path.read_text(encoding="utf-8")) for path in PACKAGE.rglob("*.py"))
+    names = Counter(node.name for tree in trees for node in tree.body if isinstance(node, ast.ClassDef))
+    assert [name for name, count in names.items() if count > 1] == ["SampleRecorded"]
 
 
 def test_what_belongs_to_a_system_stands_in_its_module():

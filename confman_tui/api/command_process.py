@@ -65,9 +65,9 @@ def main() -> None:
     ensure_home()
     requests: queue.SimpleQueue[CommandRequest | None] = queue.SimpleQueue()
     threading.Thread(target=_read_requests, args=(requests, sink), daemon=True).start()
-    from confman_tui.api.command_runner import CommandRunner  # slow to import
+    from confman_tui.api.command_runner import HeadlessCommands  # slow to import
 
-    runner = CommandRunner()
+    runner = HeadlessCommands()
 
     def end(number: int, frame: object) -> None:
         signals.install_exit_handlers()

@@ -48,7 +48,7 @@ depend on the shell that runs it."""
 _DEMO_READY_TIMEOUT_S = 60.0
 
 
-class CommandRunner:
+class HeadlessCommands:
     """Remembers the flags of ``demo`` or ``connect``, and keeps a demo cluster running between commands."""
 
     def __init__(self) -> None:

@@ -47,11 +47,11 @@ from confman_tui.systems.interface import (
     Account,
     Entry,
     ForwardsReads,
+    HttpRequest,
     Listing,
     Meaning,
     Namespace,
     Refusal,
-    Request,
     Status,
     StatusError,
     System,
@@ -182,7 +182,7 @@ class ClusterClient:
         response = await self._send_namespace_change(node, self.system.delete(namespace))
         return response.outcome.meaning is not Meaning.MISSING
 
-    async def _send_namespace_change(self, node: str, request: Request) -> NodeResponse:
+    async def _send_namespace_change(self, node: str, request: HttpRequest) -> NodeResponse:
         response = await self.invoke(node, request)
         if response.outcome.meaning in (Meaning.DONE, Meaning.MISSING):
             return response
@@ -261,11 +261,11 @@ class ClusterClient:
         """Return how many keys with values of this size fit into one write request."""
         return max(1, min(BATCH_ENTRIES, BATCH_BYTES // value_bytes)) if self.system.batch(()) else 1
 
-    def _prepare_put(self, namespace: str, key: str, value: str) -> tuple[Request, Callable[[bytes], bool]]:
+    def _prepare_put(self, namespace: str, key: str, value: str) -> tuple[HttpRequest, Callable[[bytes], bool]]:
         """Return a write request, and a function that checks whether a response body confirms the write."""
         writer = self.system.writer(namespace, key)
         path, body, proof = writer("", self.system.encoded(value.encode()))
-        return Request(writer.method, path, body, writer.headers), lambda response: writer.is_done(response, proof)
+        return HttpRequest(writer.method, path, body, writer.headers), lambda response: writer.is_done(response, proof)
 
     async def delete_entry(self, node: str, namespace: str, key: str) -> bool:
         """Delete a key; return False if the system reports that the key did not exist."""
@@ -339,7 +339,7 @@ class ClusterClient:
             with suppress(ClusterError):
                 found = (await self.status(node)).vitals or found
             with suppress(ClusterError, ExpositionError):
-                response = await self._request(node, Request("GET", metrics.path), limit=bounds.MAX_METRICS_BYTES)
+                response = await self._request(node, HttpRequest("GET", metrics.path), limit=bounds.MAX_METRICS_BYTES)
                 quota, used = (gauge(response.body, series) for series in metrics.space)
                 found = replace(found, quota_bytes=quota or found.quota_bytes, db_in_use_bytes=used)
         return found
@@ -365,7 +365,7 @@ class ClusterClient:
         return replace(last, outcome=policy.outcome_of_all_attempts(last.outcome))
 
     async def _attempt_put(
-        self, policy: RequestPolicy, request: Request, is_done: Callable[[bytes], bool], timeout_s: float
+        self, policy: RequestPolicy, request: HttpRequest, is_done: Callable[[bytes], bool], timeout_s: float
     ) -> WriteAttempt:
         node = policy.node
         try:
@@ -392,7 +392,7 @@ class ClusterClient:
     # Sending requests
 
     async def invoke(
-        self, node: str, request: Request, limit: int | None = None, *, bulk: bool = False
+        self, node: str, request: HttpRequest, limit: int | None = None, *, bulk: bool = False
     ) -> NodeResponse:
         """Send any request and return the response, whatever its status. ``limit`` is the largest allowed response in
         bytes. A ``bulk`` request does not count towards the ``concurrency`` limit."""
@@ -424,7 +424,7 @@ class ClusterClient:
             return result
 
     async def stream_lines(
-        self, node: str, request: Request, max_line_bytes: int = bounds.MAX_BUFFERED_BYTES
+        self, node: str, request: HttpRequest, max_line_bytes: int = bounds.MAX_BUFFERED_BYTES
     ) -> AsyncGenerator[bytes]:
         """Send a request and yield the lines of its response as they arrive, as for a watch."""
         try:
@@ -437,7 +437,7 @@ class ClusterClient:
             raise self._transport_error(node, error) from None
 
     async def _request(
-        self, node: str, request: Request, *, missing_ok: bool = False, limit: int | None = None, bulk: bool = False
+        self, node: str, request: HttpRequest, *, missing_ok: bool = False, limit: int | None = None, bulk: bool = False
     ) -> NodeResponse:
         response = await self.invoke(node, request, limit, bulk=bulk)
         if response.outcome.meaning is Meaning.DONE or (missing_ok and response.outcome.meaning is Meaning.MISSING):
@@ -446,7 +446,7 @@ class ClusterClient:
 
     @asynccontextmanager
     async def _stream(
-        self, node: str, request: Request, max_bytes: int
+        self, node: str, request: HttpRequest, max_bytes: int
     ) -> AsyncGenerator[tuple[OpenResponse, AsyncGenerator[bytes, None] | None], None]:
         """Yield (response, iterator over its body's blocks or None if not found), holding one ``concurrency`` slot."""
         try:

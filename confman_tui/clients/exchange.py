@@ -23,7 +23,7 @@ from confman_tui.clients.throttle import Throttle, WhenThrottled, retry_after_s
 from confman_tui.clients.tls import plain_context
 from confman_tui.core.clock import now
 from confman_tui.settings.values import format_size
-from confman_tui.systems.interface import GRPC, Access, Meaning, Outcome, Refusal, Request
+from confman_tui.systems.interface import GRPC, Access, HttpRequest, Meaning, Refusal, ResponseOutcome
 from confman_tui.systems.refusals import outcome_of
 
 BLOCK_BYTES: Final = 16 * bounds.KB
@@ -39,7 +39,7 @@ class OpenResponse:
     redirected: bool
     body: bytes | None = None
     """The body if it was already read, which is the case unless the status is 200."""
-    outcome: Outcome | None = None
+    outcome: ResponseOutcome | None = None
     """Set only if a login failed: the login's outcome. ``response`` and ``body`` then belong to that login."""
 
 
@@ -105,7 +105,7 @@ class RequestSender:
         await self._light_transport.aclose()
 
     async def send(
-        self, node: str, request: Request, limit: int, *, bulk: bool = False, once: RequestPolicy | None = None
+        self, node: str, request: HttpRequest, limit: int, *, bulk: bool = False, once: RequestPolicy | None = None
     ) -> NodeResponse:
         """Send a request and read the whole response, of at most ``limit`` bytes. A ``bulk`` request is exempt from the
         concurrency limit, so the caller must apply its own. If its ``limit`` is small, it also bypasses httpx's
@@ -149,7 +149,7 @@ class RequestSender:
         return not throttle.is_hopeless(sent_at)
 
     async def _exchange(
-        self, call: RequestPolicy, request: Request, limit: int, *, bulk: bool
+        self, call: RequestPolicy, request: HttpRequest, limit: int, *, bulk: bool
     ) -> tuple[OpenResponse, NodeResponse]:
         sent = len(request.body or b"")
         turn = nullcontext() if bulk else self._concurrency_limit
@@ -161,7 +161,7 @@ class RequestSender:
 
     @asynccontextmanager
     async def stream(
-        self, node: str, request: Request, limit: int
+        self, node: str, request: HttpRequest, limit: int
     ) -> AsyncGenerator[tuple[OpenResponse, AsyncGenerator[bytes]]]:
         """Open a response and an iterator over its body's blocks, counting as one concurrent request. If the status is
         not 200, read the body with `read_error_response` instead."""
@@ -173,7 +173,7 @@ class RequestSender:
             finally:
                 await opened.response.aclose()
 
-    async def _open_in_turn(self, node: str, request: Request) -> OpenResponse:
+    async def _open_in_turn(self, node: str, request: HttpRequest) -> OpenResponse:
         while True:
             await self._wait_for_turn(node)
             sent_at = now()
@@ -185,7 +185,7 @@ class RequestSender:
 
     @asynccontextmanager
     async def stream_lines(
-        self, node: str, request: Request, limit: int
+        self, node: str, request: HttpRequest, limit: int
     ) -> AsyncGenerator[tuple[OpenResponse, AsyncGenerator[bytes]]]:
         """Open an endless response and an iterator over its lines, each of at most ``limit`` bytes. It uses a new
         connection without a read deadline."""
@@ -208,7 +208,7 @@ class RequestSender:
         return NodeResponse(opened.node, status, body, opened.redirected, outcome)
 
     async def _open(
-        self, call: RequestPolicy, request: Request, limit: int, transport: httpx.AsyncBaseTransport | None = None
+        self, call: RequestPolicy, request: HttpRequest, limit: int, transport: httpx.AsyncBaseTransport | None = None
     ) -> OpenResponse:
         """Send a request, and resend it after a redirect or a login. ``limit``: max bytes of a non-200 body."""
         while True:
@@ -240,7 +240,11 @@ class RequestSender:
         return self.credentials.headers
 
     async def _send(
-        self, node: str, request: Request, auth_headers: Mapping[str, str], transport: httpx.AsyncBaseTransport | None
+        self,
+        node: str,
+        request: HttpRequest,
+        auth_headers: Mapping[str, str],
+        transport: httpx.AsyncBaseTransport | None,
     ) -> httpx.Response:
         headers = {**auth_headers, **request.headers}
         built = self._http.build_request(request.method, node + request.path, content=request.body, headers=headers)

@@ -16,7 +16,7 @@ from confman_tui.clients.light_transport import MAX_BODY_BYTES
 from confman_tui.clients.responses import NodeResponse
 from confman_tui.history.operation import Operation
 from confman_tui.settings.values import MAX_PAYLOAD
-from confman_tui.systems.interface import Entry, Namespace, Request
+from confman_tui.systems.interface import Entry, HttpRequest, Namespace
 from confman_tui.systems.plugins.adapter import PluginSystem
 from confman_tui.systems.plugins.guard import PluginCallError
 
@@ -116,7 +116,7 @@ class KeyByKeyClient(ClusterClient):
         """Do nothing: there is no namespace apart from its keys."""
         return False
 
-    async def _request(self, node: str, request: Request, **keywords: Any) -> NodeResponse:
+    async def _request(self, node: str, request: HttpRequest, **keywords: Any) -> NodeResponse:
         # There is a small request for each key, and callers limit how many are in flight.
         small = (keywords.get("limit") or 0) <= MAX_BODY_BYTES
         return await super()._request(node, request, **{**keywords, "bulk": small})

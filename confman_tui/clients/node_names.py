@@ -22,7 +22,7 @@ def full_name(node: str) -> str:
     return node.split("://", 1)[-1]
 
 
-class NodeNames:
+class NodeAliases:
     """Maps the names that nodes use for each other (container names, tunnelled ports, IDs) to configured nodes. Polls
     fill the table, and redirects read it, so that no request or API key goes to an address that the user did not name.
     A name resolves to the node that reported it as its own, else to the node with that address, else (a guess) to the

@@ -23,7 +23,7 @@ from confman_tui.core.clock import now
 from confman_tui.core.secret import Secret
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.systems import SYSTEMS
-from confman_tui.systems.interface import Access, Meaning, Outcome, Request
+from confman_tui.systems.interface import Access, HttpRequest, Meaning, ResponseOutcome
 from confman_tui.systems.plugins.guard import PluginCallError
 from confman_tui.systems.refusals import outcome_of
 
@@ -52,13 +52,13 @@ class LoginRefusal(NamedTuple):
 
     status: int
     body: bytes
-    outcome: Outcome
+    outcome: ResponseOutcome
 
 
 class Login(NamedTuple):
     """A login request to send after ``delay_s`` and without a token: some etcd versions reject an expired token."""
 
-    request: Request
+    request: HttpRequest
     delay_s: float
 
 
@@ -110,14 +110,16 @@ class Credentials:
         try:
             self.account = replace(self.account, token=self.system.token(body))
         except PluginCallError as error:
-            return self.back_off(502, b"", Outcome(Meaning.PLUGIN_ERROR, True, str(error)))
+            return self.back_off(502, b"", ResponseOutcome(Meaning.PLUGIN_ERROR, True, str(error)))
         except ValueError:
             # without the body, which may hold a secret in an unexpected form
-            return self.back_off(502, b"", Outcome(Meaning.REJECTED, True, "the response to a login has no token"))
+            return self.back_off(
+                502, b"", ResponseOutcome(Meaning.REJECTED, True, "the response to a login has no token")
+            )
         self.headers = self._headers_with(self.account.token)
         return None
 
-    def back_off(self, status: int, body: bytes, outcome: Outcome) -> LoginRefusal:
+    def back_off(self, status: int, body: bytes, outcome: ResponseOutcome) -> LoginRefusal:
         """Record a failed login, and postpone the next one."""
         at = self._clock()
         self._refusal = LoginRefusal(status, body, outcome._replace(not_done=True))

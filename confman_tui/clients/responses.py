@@ -19,7 +19,7 @@ from confman_tui.clients.errors import (
 from confman_tui.clients.http_failures import PROXY_ERROR_STATUSES, printable_line
 from confman_tui.clients.redirects import FOLLOWED_STATUSES, format_location
 from confman_tui.core.errors import ClusterError
-from confman_tui.systems.interface import Meaning, Outcome, Refusal, System
+from confman_tui.systems.interface import Meaning, Refusal, ResponseOutcome, System
 from confman_tui.systems.plugins.guard import PluginCallError
 
 _ERRORS: dict[Meaning, tuple[type[ClusterError], str]] = {
@@ -42,7 +42,7 @@ class NodeResponse:
     body: bytes
     redirected: bool
     """Whether a redirect was followed to get this response."""
-    outcome: Outcome
+    outcome: ResponseOutcome
     sent: bool = True
     """False if the request was held back because the node throttles: this repeats its latest response."""
 

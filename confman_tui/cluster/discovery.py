@@ -9,7 +9,7 @@ from itertools import combinations
 
 from confman_tui.clients.addresses import host_of, is_loopback, normalise, port_of
 from confman_tui.clients.client import ClusterClient
-from confman_tui.cluster.membership import Member, Membership
+from confman_tui.cluster.membership import Membership, RaftMember
 from confman_tui.core.errors import ClusterError, UsageError
 from confman_tui.systems.interface import Status
 from confman_tui.systems.members import ListsMembers, MemberList
@@ -72,7 +72,7 @@ async def read_membership(
     return _membership_from_reports(reports)
 
 
-def discoverable(membership: Membership) -> dict[str, Member]:
+def discoverable(membership: Membership) -> dict[str, RaftMember]:
     """Return the members that have no endpoint yet, keyed by their first advertised URL that is safe to use."""
     found = {}
     for member in membership.unlisted:
@@ -82,7 +82,7 @@ def discoverable(membership: Membership) -> dict[str, Member]:
     return found
 
 
-def _guess_urls_on_same_port(membership: Membership) -> dict[str, Member]:
+def _guess_urls_on_same_port(membership: Membership) -> dict[str, RaftMember]:
     """Guess the URLs of Consul servers, which advertise only a Raft address but usually share an HTTP port."""
     first = membership.endpoints[0]
     urls = {

@@ -15,7 +15,7 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping
 from dataclasses import replace
 
-from confman_tui.clients.node_names import NodeNames, full_name
+from confman_tui.clients.node_names import NodeAliases, full_name
 from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.node_record import NodeRecord
 from confman_tui.cluster.states import FAILED_POLL_STATES, NodeState, NodeView, Poll, PollKind
@@ -40,7 +40,7 @@ class LeaderTracker:
 
     def __init__(self, membership: Membership) -> None:
         self.nodes: dict[str, NodeRecord] = {}
-        self.node_names = NodeNames(membership.endpoints)
+        self.node_names = NodeAliases(membership.endpoints)
         self._leader_id: str | None = None
         """The ID by which the nodes report the leader. Unlike its label, it does not depend on having an endpoint."""
         self.set_membership(membership)

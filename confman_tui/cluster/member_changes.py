@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from confman_tui.cluster.membership import Member, Membership
+from confman_tui.cluster.membership import Membership, RaftMember
 from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.core.text.plural import plural_s
 
@@ -23,7 +23,7 @@ def membership_changes(
     )
 
 
-def _differences(before: Membership, after: Membership) -> Iterator[tuple[FactKind, Member | None, str]]:
+def _differences(before: Membership, after: Membership) -> Iterator[tuple[FactKind, RaftMember | None, str]]:
     """Yield (kind, affected member, description) for each change."""
     if set(before.identity).isdisjoint(after.identity):
         yield FactKind.CLUSTER_REPLACED, None, "the endpoints now belong to a different cluster, restored or recreated"

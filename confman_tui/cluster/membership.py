@@ -8,8 +8,8 @@ from dataclasses import dataclass, replace
 from confman_tui.clients.addresses import normalise
 from confman_tui.clients.node_names import full_name
 from confman_tui.core.quorum import quorum_of
-from confman_tui.systems.members import Member as Member
 from confman_tui.systems.members import MemberCount, MemberList
+from confman_tui.systems.members import RaftMember as RaftMember
 
 
 @dataclass(frozen=True, slots=True)
@@ -22,7 +22,7 @@ class Membership:
 
     endpoints: tuple[str, ...]
     """The only base URLs that may get requests: the given ones in their order, then the discovered ones."""
-    members: tuple[Member, ...]
+    members: tuple[RaftMember, ...]
     """Members with an endpoint come first, in the order of `endpoints`."""
     cluster_id: str = ""
     """etcd's cluster ID in hexadecimal; empty on other systems."""
@@ -46,7 +46,7 @@ class Membership:
     @classmethod
     def assumed(cls, endpoints: Sequence[str], unreadable: str = "") -> Membership:
         """Return a membership in which each endpoint is taken to be a voter."""
-        members = tuple(Member(url, full_name(url), url, client_urls=(url,), endpoint=url) for url in endpoints)
+        members = tuple(RaftMember(url, full_name(url), url, client_urls=(url,), endpoint=url) for url in endpoints)
         return cls(tuple(endpoints), members, unreadable=unreadable)
 
     def updated(
@@ -75,7 +75,7 @@ class Membership:
             balancers=self.balancers,
         )
 
-    def _with_endpoints(self, node_list: MemberList, raft_ids: Mapping[str, str]) -> list[Member]:
+    def _with_endpoints(self, node_list: MemberList, raft_ids: Mapping[str, str]) -> list[RaftMember]:
         """Return the listed members: first those that match an endpoint, with it, then the others."""
         unlisted = {member.raft_id: replace(member, endpoint=None) for member in node_list.members}
         matched = {url: unlisted.pop(raft_ids[url]) for url in self.endpoints if raft_ids.get(url) in unlisted}
@@ -90,7 +90,7 @@ class Membership:
         """Return the membership with each endpoint as a possible voter, and a placeholder for each further member."""
         listed = Membership.assumed([url for url in self.endpoints if url not in self.proxies]).members
         names = (f"member-{number + 1}" for number in range(len(listed), count.members))
-        members = (*listed, *(Member(name, name, name) for name in names))
+        members = (*listed, *(RaftMember(name, name, name) for name in names))
         return replace(self, members=members, reported=False, unreadable="", counted=count)
 
     @property
@@ -104,7 +104,7 @@ class Membership:
         return MemberList(self.members, self.cluster_id).identity if self.reported else ()
 
     @property
-    def voters(self) -> tuple[Member, ...]:
+    def voters(self) -> tuple[RaftMember, ...]:
         """The members that may vote: all of them do, except for as many as `unidentified_non_voters`."""
         return tuple(member for member in self.members if member.voter)
 
@@ -122,7 +122,7 @@ class Membership:
         return quorum_of(self.voter_count)
 
     @property
-    def unlisted(self) -> tuple[Member, ...]:
+    def unlisted(self) -> tuple[RaftMember, ...]:
         """The members without an endpoint, which can't be observed."""
         return tuple(member for member in self.members if member.endpoint is None)
 
@@ -138,8 +138,8 @@ class Membership:
         names = [member.name for member in self.members]
         return {one.id: one.name + (f"-{one.id[:6]}" if names.count(one.name) > 1 else "") for one in self.members}
 
-    def member(self, label: str | None) -> Member | None:
-        """Return the member with this `Member.label` (its endpoint, if it has one), or None."""
+    def member(self, label: str | None) -> RaftMember | None:
+        """Return the member with this `RaftMember.label` (its endpoint, if it has one), or None."""
         return next((member for member in self.members if member.label == label), None)
 
     def is_member(self, name: str) -> bool:
@@ -155,7 +155,7 @@ class Membership:
         return endpoint not in (*self.proxies, *self.removed) and any(member.voter for member in self.unlisted)
 
     def votes(self, endpoints: Iterable[str]) -> int:
-        """Count the `voters` among these endpoints or `Member.label` values."""
+        """Count the `voters` among these endpoints or `RaftMember.label` values."""
         labels = set(endpoints)
         return sum(member.label in labels for member in self.voters)
 

@@ -15,7 +15,7 @@ _MARKED_RANK, _ERROR_RANK = 3, 4
 
 
 @dataclass(frozen=True, slots=True)
-class LogLine:
+class NodeLogLine:
     at: float
     """Seconds since the epoch on the program's clock: the line's own time if it states one, else when it was read."""
     node: str
@@ -41,9 +41,9 @@ class BoundedLog:
         self.dropped = 0
         self.added = 0
         self._free_chars = max_chars
-        self._by_rank: list[deque[tuple[int, LogLine]]] = [deque() for _ in range(_ERROR_RANK + 1)]
+        self._by_rank: list[deque[tuple[int, NodeLogLine]]] = [deque() for _ in range(_ERROR_RANK + 1)]
 
-    def extend(self, lines: Iterable[LogLine]) -> None:
+    def extend(self, lines: Iterable[NodeLogLine]) -> None:
         for line in lines:
             self._by_rank[line.rank].append((self.added, line))
             self.added += 1
@@ -53,7 +53,7 @@ class BoundedLog:
                 self._free_chars += len(held.popleft()[1].text) + _LINE_OVERHEAD_CHARS
                 self.dropped += 1
 
-    def lines(self, min_rank: int = 0) -> list[LogLine]:
+    def lines(self, min_rank: int = 0) -> list[NodeLogLine]:
         """Return the lines in order of time; those of the same time in the order in which they were added."""
         return sorted((line for _, line in merge(*self._by_rank[min_rank:])), key=lambda line: line.at)
 
@@ -63,7 +63,7 @@ class BoundedLog:
         return other
 
 
-def most_important(lines: Iterable[LogLine], max_chars: int) -> tuple[LogLine, ...]:
+def most_important(lines: Iterable[NodeLogLine], max_chars: int) -> tuple[NodeLogLine, ...]:
     """Return the lines that a `BoundedLog` of this size keeps."""
     log = BoundedLog(max_chars)
     log.extend(lines)

@@ -31,8 +31,8 @@ from confman_tui.settings.values import format_size
 from confman_tui.systems import CONFMAN
 from confman_tui.systems.interface import (
     HTTP,
+    HttpRequest,
     Meaning,
-    Request,
     Status,
     StatusError,
     StatusReader,
@@ -152,7 +152,7 @@ class _NodePoller:
         self._auth_headers = headers
         self._requests: dict[tuple[str, bytes | None], httpx.Request] = {}
 
-    async def _send(self, template: Request) -> tuple[int, bytes]:
+    async def _send(self, template: HttpRequest) -> tuple[int, bytes]:
         if (request := self._requests.get(template[1:3])) is None:
             headers = {**self._auth_headers, **template.headers, "Connection": "keep-alive"}
             request = httpx.Request(template.method, self._node + template.path, content=template.body, headers=headers)

@@ -68,6 +68,7 @@ class _OldMembersLoader(SourceFileLoader):
 # A row is "old.module > new.module: OldName>NewName old_name>other.module.new_name"; indented lines continue it.
 _TABLE = """
 __main__: FOR_OTHERS>core.environment.FOREIGN_PREFIXES ONE_LINE>core.environment.SINGLE_LINE_PREFIXES
+api.command_runner: CommandRunner>HeadlessCommands
 checks.counters: count_in>parse_count
 checks.durability.finding: broken_words>violations_text
 checks.durability.late > checks.durability.late_phantoms: LateReading>LatePhantomResult LateWrites>RefusedWrites
@@ -107,7 +108,7 @@ clients.leader_requests: PATIENCE_S>STALL_TIMEOUT_S LeaderOf>LeaderGetter Progre
 clients.light_transport: MOST_BYTES>MAX_BODY_BYTES FRAME_BYTES>MAX_FRAMING_BYTES
 clients.metrics.exposition: MOST_LINES>MAX_LINES LINE_CHARACTERS>MAX_LINE_CHARS LARGEST>MAX_COUNT
 clients.metrics.health: WINDOW_S>FSYNC_WINDOW_S
-clients.node_names: MOST_OTHERS>MAX_ALIASES
+clients.node_names: MOST_OTHERS>MAX_ALIASES NodeNames>NodeAliases
 clients.policy: Step>NextAction Refusal>LoginRefusal Call>RequestPolicy
 clients.protocols > clients.discovery.protocols: Served>EtcdProtocolSupport
 clients.redirects: cleaned>format_location FOLLOWED>FOLLOWED_STATUSES OTHERS>UNSAFE_STATUSES NO_OTHERS>NO_ALIASES
@@ -137,6 +138,7 @@ cluster.leadership: ELECTED_S>MAX_ELECTION_TO_SERVING_S ClusterRecord>LeaderTrac
 cluster.light_transport > clients.light_transport
 cluster.member_changes: changes>membership_changes
 cluster.metrics.history: KEPT>MAX_SPANS_PER_NODE Strain>SlowdownCauses
+cluster.node_logs: LogLine>NodeLogLine
 cluster.observer > observer
 cluster.open_election > cluster.election_analysis.open_election: Step>ElectionStep
 cluster.polling: parse_answer>parse_response HANDSHAKES>MAX_HANDSHAKE_ROUND_TRIPS IDENTIFY_EVERY_S>MIN_LOGIN_INTERVAL_S
@@ -165,7 +167,7 @@ core.lacking > core.machine.local_limits: Lack>LocalLimit lacking>local_limit_of
 core.local_limits > core.machine.local_limits
 core.log_lines > core.text.log_lines
 core.paths: settle_home>ensure_home needed_folder>writable_folder_or_fallback APP>APP_NAME
-core.percentiles: is_greatest>percentile_is_max nearest_ranks>histogram_percentiles
+core.percentiles: is_greatest>percentile_is_max nearest_ranks>histogram_percentiles Percentiles>ShownPercentiles
 core.plural > core.text.plural
 core.processes > core.machine.processes
 core.saved_text > core.text.encoding: decoded>decode_text
@@ -208,7 +210,7 @@ demo.pending_writes > demo.raft.pending_writes: Done>CommitCallback
 demo.ports > launch.ports: choose>choose_ports taken>port_taken_error
 demo.prevote > demo.raft.prevote: ASK_AGAIN_S>RETRY_INTERVAL_S
 demo.processes > launch: Node>launch.node_processes.NodeProcess Processes>launch.node_processes.ProcessCluster
-demo.processes.etcd_links > launch.links.relayed_links: EtcdLinks>Links
+demo.processes.etcd_links > launch.links.relayed_links: EtcdLinks>RelayedLinks Links>RelayedLinks
 demo.processes.etcd_node > launch.node_program
 demo.processes.supervisor > demo.supervisor
 demo.pysyncobj_hacks > demo.raft.pysyncobj_hacks: use>install_storage
@@ -230,6 +232,7 @@ demo.storage.disk > core.machine.disk
 demo.store > demo.storage.store: Namespace>StoredNamespace Entry>StoredEntry
 demo.terms > demo.raft.log_matching: newer>newer_term_response hopeless_candidate>step_down_message
 demo.upgrade > demo.storage.upgrade
+docs.search: Section>ManualSection
 faults.control: LINKS_ARE_OTHERS>faults.external_nodes.LINK_FAULTS_DEMO_ONLY_TEXT
 faults.fault_log: early_return>external_undo
 faults.guard: StillStands>UndoFailed SECRETS>SECRET_VARIABLES MODULE>GUARD_MODULE ENDS_WITHIN_S>EXIT_TIMEOUT_S
@@ -285,6 +288,7 @@ load.locust_csv > load.locust_support.locust_csv
 load.locust_hacks > load.locust_support.locust_hacks: sockets>replaced_sockets
 load.locust_logs > load.locust_support.locust_setup
 load.locust_setup > load.locust_support.locust_setup: prepare>prepare_locust
+load.locustfiles.protocol: Remark>RemarkReport
 load.open_files: allow>raise_open_file_limit RESERVE>RESERVED_FILES
 load.payloads > load.operations.reads_and_writes: maker_of>payload_factory Make>PayloadFactory
 load.recorder > load.metrics.recorder
@@ -346,6 +350,7 @@ observer.reports: ReportedWrites>ProbeWriteReporter CALM_REPORT_WITHIN_S>QUIET_R
 observer.scraper: CALM_S>SLOW_INTERVAL_S ALERT_S>FAST_INTERVAL_S WITHOUT_METRICS_S>NO_METRICS_INTERVAL_S
 observer.stream_messages: MODULE>STREAM_PROCESS_MODULE
 presentation.building.tiles: SummaryTile>presentation.page.Tile
+presentation.commands.run_table: RunRow>RunCells
 presentation.graphs.time_charts: evidence_chart>presentation.html.evidence.evidence_chart
 results.account > results.timeline.run_timeline: Account>RunTimeline led_at>elected_at Kind>IncidentKind
   Happening>Incident account_of>incidents_of member_happenings>membership_incidents happenings>cluster_incidents
@@ -359,7 +364,7 @@ results.comparison.commands > presentation.commands.compare:
 results.comparison.comparability: remarks>minor_differences differences>blocking_differences
 results.comparison.document > results.comparison.documents
 results.comparison.experiment_model: FILE_NAME>storage.files.experiment_json.FILE_NAME
-  read_experiment>storage.files.experiment_json.read_experiment
+  read_experiment>storage.files.experiment_json.read_experiment DifferenceKind>SideDifferenceKind
 results.comparison.judging > results.comparison.metrics: judged>compare_metrics
 results.comparison.metrics: LEAST>results.metrics.MIN_CHANGE LEAST_OF_TAIL>results.metrics.MIN_TAIL_CHANGE
   LEAST_OF_FAILURES>results.metrics.MIN_FAILURE_CHANGE LESSER>SECONDARY_WEIGHT FAILED>FAILURE_RATE
@@ -415,7 +420,7 @@ results.late_phantoms: late_words>late_phantoms_text late_reason>late_phantoms_r
 results.manifest: FILE_NAME>storage.runs.manifest_file.FILE_NAME
   write_manifest>storage.runs.manifest_file.write_manifest read_manifest>storage.runs.manifest_file.read_manifest
   manifest_from>storage.runs.manifest_file.manifest_from
-results.model: Series>RunSeries
+results.model: Series>RunSeries ThresholdResult>ThresholdOutcome
 results.offline > presentation.commands
 results.offline.commands > presentation.commands.check
 results.offline.saved_run > storage.saved_checks
@@ -671,9 +676,11 @@ systems.consul_health > systems.builtin.consul_health
 systems.etcd > systems.builtin.etcd
 systems.etcd_health > systems.builtin.etcd_health
 systems.etcd_messages > systems.builtin.etcd_messages
+systems.members: Member>RaftMember
 systems.plugin_system > systems.plugins.adapter: failure_text>systems.plugins.guard.failure_text
   request_of>systems.plugins.guard.request_of
 systems.replicas > systems.interface
+systems.streams.interface: Response>CallResponse
 systems.vault > systems.builtin.vault
 tui.actions.leaving > tui.actions.quitting: LeavingActions>QuitActions
 tui.actions.view: picture_with_blanks>preserve_svg_spaces SCROLL>SCROLL_WINDOW_FRACTION

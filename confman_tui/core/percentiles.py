@@ -88,7 +88,7 @@ class MedianAndTail:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Percentiles(MedianAndTail):
+class ShownPercentiles(MedianAndTail):
     """The percentiles that graphs and tables show."""
 
     p95_us: int | None
@@ -96,7 +96,7 @@ class Percentiles(MedianAndTail):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class AllPercentiles(Percentiles):
+class AllPercentiles(ShownPercentiles):
     """Every one of `PERCENTILES`, for a whole run."""
 
     p90_us: int | None

@@ -23,7 +23,7 @@ _FILLER_WORDS = frozenset({"a", "an", "the", "how", "what", "why", "do", "does",
 
 
 @dataclass(frozen=True, slots=True)
-class Section:
+class ManualSection:
     """A heading with the text up to the next heading."""
 
     topic: str
@@ -48,12 +48,12 @@ class Section:
         return f"{self.topic}: {self.heading}" if self.number else self.topic
 
 
-def sections_of(topic: str) -> Sequence[Section]:
+def sections_of(topic: str) -> Sequence[ManualSection]:
     return _split_page(topic, docs.read_page(topic))
 
 
 @cache
-def _split_page(topic: str, page: str) -> Sequence[Section]:
+def _split_page(topic: str, page: str) -> Sequence[ManualSection]:
     found: list[tuple[int, str, list[str]]] = []
     in_code = False
     for line in page.splitlines():
@@ -64,10 +64,10 @@ def _split_page(topic: str, page: str) -> Sequence[Section]:
             found[-1][2].append(line)
         else:
             found.append((1, topic, [line]))
-    return [Section(topic, at, level, heading, tuple(lines)) for at, (level, heading, lines) in enumerate(found)]
+    return [ManualSection(topic, at, level, heading, tuple(lines)) for at, (level, heading, lines) in enumerate(found)]
 
 
-def search(query: str) -> list[Section]:
+def search(query: str) -> list[ManualSection]:
     """Return the sections for ``query``, best first: a page of that name, the section of a command, a heading, the
     glossary's link, the row of a flag, a part of a heading, and then mentions. Lists come after explanations."""
     words = " ".join(query.lower().split())
@@ -97,11 +97,11 @@ def search(query: str) -> list[Section]:
     return ranked
 
 
-def _is_reference(section: Section) -> bool:
+def _is_reference(section: ManualSection) -> bool:
     return section.topic in _REFERENCE_PAGES
 
 
-def _mentioning_sections(phrase: str, sections: Sequence[Section]) -> list[tuple[Section, tuple[str, ...]]]:
+def _mentioning_sections(phrase: str, sections: Sequence[ManualSection]) -> list[tuple[ManualSection, tuple[str, ...]]]:
     """Return the sections that have the phrase, and those that have each of its words, with what they have."""
     words = tuple(word for word in phrase.rstrip("?").split() if word not in _FILLER_WORDS)
     scored = []
@@ -113,11 +113,13 @@ def _mentioning_sections(phrase: str, sections: Sequence[Section]) -> list[tuple
     return [(section, parts) for _, section, parts in sorted(scored, key=itemgetter(0))]
 
 
-def _linked_sections(topic: str, anchor: str, sections: Sequence[Section]) -> list[Section]:
+def _linked_sections(topic: str, anchor: str, sections: Sequence[ManualSection]) -> list[ManualSection]:
     return [one for one in sections if one.topic == topic and anchor == (one.anchor if one.number else "")]
 
 
-def _sections_by_heading(words: str, sections: Sequence[Section]) -> tuple[list[Section], list[Section]]:
+def _sections_by_heading(
+    words: str, sections: Sequence[ManualSection]
+) -> tuple[list[ManualSection], list[ManualSection]]:
     """Return the sections whose heading is the words or their plural, and those whose heading has them."""
     if words.startswith("-") or not (plain := _plain(words)):
         return [], []
@@ -130,7 +132,7 @@ def _plain(text: str) -> str:
     return " ".join(re.findall(r"\w+", text.lower()))
 
 
-def _mentions(section: Section, words: str) -> list[str]:
+def _mentions(section: ManualSection, words: str) -> list[str]:
     """Return the text around each place where the words start, also across the end of a line."""
     text = _running_text(section.lines)
     if words not in text.lower():
@@ -144,7 +146,7 @@ def _running_text(lines: tuple[str, ...]) -> str:
     return " ".join(docs.without_links(" ".join(lines)).replace("`", "").replace("*", "").split())
 
 
-def _rows(section: Section) -> Iterator[tuple[str, str]]:
+def _rows(section: ManualSection) -> Iterator[tuple[str, str]]:
     """Yield the first cell and the rest of each row of the section's tables."""
     for line in section.lines:
         if line.startswith("| "):
@@ -152,12 +154,12 @@ def _rows(section: Section) -> Iterator[tuple[str, str]]:
             yield first, rest
 
 
-def _defines_flag(section: Section, words: str) -> bool:
+def _defines_flag(section: ManualSection, words: str) -> bool:
     flag = words if words.startswith("-") else f"--{words.replace(' ', '-')}"
     return any(re.search(rf"(?<![\w-]){re.escape(flag)}(?![\w-])", first) for first, _ in _rows(section))
 
 
-def _command_sections(command: str, sections: Sequence[Section]) -> Iterator[Section]:
+def _command_sections(command: str, sections: Sequence[ManualSection]) -> Iterator[ManualSection]:
     """Yield the section that the command's row in the table of commands links to first, or else that table."""
     for table in (one for one in sections if one.topic == _COMMANDS_PAGE and not one.number):
         for rest in (rest for first, rest in _rows(table) if f"`{command}`" in first):
@@ -167,7 +169,7 @@ def _command_sections(command: str, sections: Sequence[Section]) -> Iterator[Sec
             yield table
 
 
-def look_up(words: Sequence[str]) -> list[Section]:
+def look_up(words: Sequence[str]) -> list[ManualSection]:
     """Search for the arguments of ``confman-tui docs``; raises UsageError if nothing is found."""
     query = " ".join(words) or docs.INDEX
     if found := search(query):
@@ -177,7 +179,7 @@ def look_up(words: Sequence[str]) -> list[Section]:
     raise UsageError(f"the manual has nothing on that;{hint} the topics are {', '.join(docs.topics())}")
 
 
-def plain_result(found: Sequence[Section]) -> str:
+def plain_result(found: Sequence[ManualSection]) -> str:
     """Return the best section for a pipe, below the glossary's line, and name the next best ones. A page is printed
     whole, and a section with its subsections, only if the words are its name."""
     best = found[0]
@@ -194,7 +196,7 @@ def plain_result(found: Sequence[Section]) -> str:
     return docs.plain_links("\n".join(lines)) + f"\n\n{source}"
 
 
-def _without_other_rows(section: Section) -> Iterator[str]:
+def _without_other_rows(section: ManualSection) -> Iterator[str]:
     """Yield the section's lines. Of a list that only mentions the words, leave out the rows without them."""
     words = section.excerpt_of if _is_reference(section) else ()
     for line, following in pairwise((*section.lines, "")):

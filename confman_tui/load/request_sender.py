@@ -22,7 +22,7 @@ from confman_tui.load.transport.failures import RequestFailure
 from confman_tui.load.transport.http_client import RawResponse
 from confman_tui.load.transport.locust_response import LocustResponse
 from confman_tui.load.transport.node_socket import ClientOptions
-from confman_tui.systems.interface import GRPC, Meaning, Request
+from confman_tui.systems.interface import GRPC, HttpRequest, Meaning
 from confman_tui.systems.refusals import outcome_of
 
 
@@ -149,7 +149,7 @@ def _keep_only_proven_outcome(policy: RequestPolicy, prepared: PreparedRequest, 
 
 
 class _PingRequest(NamedTuple):
-    request: Request
+    request: HttpRequest
 
     def is_in(self, body: bytes | None) -> bool:
         """Return True: any body counts as the expected response."""

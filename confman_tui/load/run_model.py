@@ -11,7 +11,7 @@ from pathlib import Path
 
 from confman_tui.clients.tls import DEFAULT_TLS_OPTIONS, TlsOptions
 from confman_tui.core.machine.local_limits import LocalLimit
-from confman_tui.core.percentiles import AllPercentiles, MedianAndTail, Percentiles
+from confman_tui.core.percentiles import AllPercentiles, MedianAndTail, ShownPercentiles
 from confman_tui.core.secret import Secret
 from confman_tui.settings.options.run_parameters import RunParameters
 from confman_tui.settings.scenarios import REQUEST_TIMEOUT_S, ReadRouting, Routing, Target
@@ -174,7 +174,7 @@ SLICES_PER_S = 10
 
 
 @dataclass(frozen=True, slots=True)
-class Slice(Percentiles):
+class Slice(ShownPercentiles):
     """The requests that ended within 100 ms, for graphs. Percentiles are up to 3 % too low, and are shared with
     neighbouring slices where one has too few requests. Two samples may each hold a part of the same slice."""
 
@@ -188,7 +188,7 @@ class Slice(Percentiles):
 
 
 @dataclass(frozen=True, slots=True)
-class SecondSample(Percentiles):
+class SecondSample(ShownPercentiles):
     """The exact metrics of the requests that ended within one second of a run, [start, end).
     ``per_node`` counts the requests by node."""
 
@@ -329,7 +329,7 @@ class NodeOutcome(MedianAndTail):
 
 
 @dataclass(frozen=True, slots=True)
-class OperationOutcome(Percentiles):
+class OperationOutcome(ShownPercentiles):
     """A run's requests of one kind."""
 
     ok: int

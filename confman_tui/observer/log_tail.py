@@ -1,4 +1,4 @@
-"""Follows one node's log file, and turns what is appended into `LogLine` objects."""
+"""Follows one node's log file, and turns what is appended into `NodeLogLine` objects."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from pathlib import Path
 
-from confman_tui.cluster.node_logs import LogLine
+from confman_tui.cluster.node_logs import NodeLogLine
 from confman_tui.core.text.log_lines import LogLevel, is_exception, is_stack_frame, level_of, printable, time_of
 
 MAX_LINE_CHARS = 2000
@@ -30,7 +30,7 @@ class LogTail:
         self._level = LogLevel.INFO
         self._earliest = 0.0
 
-    def read(self, now: float, wall_clock_lead_s: float = 0.0) -> list[LogLine]:
+    def read(self, now: float, wall_clock_lead_s: float = 0.0) -> list[NodeLogLine]:
         """Return the lines that were completed since the last call. ``wall_clock_lead_s`` is how far the system's clock
         is ahead of ``now``."""
         data = self._new_bytes()
@@ -57,7 +57,7 @@ class LogTail:
             return data.partition(b"\n")[2]
         return b""
 
-    def _parse(self, raw_lines: list[bytes], now: float, wall_clock_lead_s: float) -> Iterator[LogLine]:
+    def _parse(self, raw_lines: list[bytes], now: float, wall_clock_lead_s: float) -> Iterator[NodeLogLine]:
         at = now
         for raw in raw_lines:
             text = printable(raw.decode(errors="replace")).rstrip()
@@ -70,7 +70,7 @@ class LogTail:
                 at = min(now, stated) if self._earliest <= stated <= now + 1 else now
             self._level = self._level_of(text)
             marked = any(mark.search(text) for mark in self._marks)
-            yield LogLine(at, self._node, self._level, text, marked)
+            yield NodeLogLine(at, self._node, self._level, text, marked)
 
     def _level_of(self, text: str) -> LogLevel:
         if is_stack_frame(text):

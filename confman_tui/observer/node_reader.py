@@ -13,7 +13,7 @@ from pathlib import Path
 import msgspec
 import psutil
 
-from confman_tui.cluster.node_logs import BoundedLog, LogLine
+from confman_tui.cluster.node_logs import BoundedLog, NodeLogLine
 from confman_tui.cluster.node_usage import NodeUsage
 from confman_tui.core.child_process.inside import STDIN, end_with_program, reserve_stdout_for_messages
 from confman_tui.core.child_process.pipes import receive, send
@@ -49,7 +49,7 @@ class ReaderCommand(msgspec.Struct, frozen=True):
 class NodeReading(msgspec.Struct, frozen=True):
     at: float
     usage: tuple[NodeUsage, ...]
-    lines: tuple[LogLine, ...]
+    lines: tuple[NodeLogLine, ...]
     """The lines logged since the previous reading, in order of time."""
     skipped_lines: int
     request: int

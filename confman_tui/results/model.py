@@ -16,7 +16,7 @@ from confman_tui.cluster.polling_mode import MonitoringLoad
 from confman_tui.cluster.states import Fact
 from confman_tui.cluster.unobserved import Unobserved
 from confman_tui.core.errors import ExitReason, exit_code_of
-from confman_tui.core.percentiles import Percentiles
+from confman_tui.core.percentiles import ShownPercentiles
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import Verification
@@ -76,7 +76,7 @@ class Spread:
 
 
 @dataclass(frozen=True, slots=True)
-class Repetition(Percentiles):
+class Repetition(ShownPercentiles):
     """One repeat of a scenario. ``rps`` counts only successes; ``entries_before``: keys stored at its start."""
 
     number: int
@@ -152,7 +152,7 @@ class ThresholdState(StrEnum):
 
 
 @dataclass(frozen=True, slots=True)
-class ThresholdResult:
+class ThresholdOutcome:
     """The present or final state of one threshold, such as ``p99 < 50 ms``."""
 
     expression: str
@@ -307,7 +307,7 @@ class ScenarioResult:
     """The kind of written values; None for a scenario that only reads, and for results of early versions."""
     reads_verdict: ReadsVerdict | None = None
     """The result of ``--check-reads``; None if reads were not checked."""
-    thresholds: tuple[ThresholdResult, ...] = ()
+    thresholds: tuple[ThresholdOutcome, ...] = ()
     """The final state of each threshold; for repeated runs, its worst state."""
     faults: tuple[RunFault, ...] = ()
     """The faults that this program injected, in order; for repeated runs, only those of the last repeat."""
@@ -411,7 +411,7 @@ class DrillEnded:
     verdict: str
     reasons: tuple[ExitReason, ...] = ()
     """Failures and warnings (exit code 0), most severe first."""
-    thresholds: tuple[ThresholdResult, ...] = ()
+    thresholds: tuple[ThresholdOutcome, ...] = ()
     reads_verdict: ReadsVerdict | None = None
     availability: tuple[NodeAvailability, ...] = ()
     """How each node served the load's reads."""

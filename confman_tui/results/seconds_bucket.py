@@ -7,12 +7,12 @@ from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from typing import Self
 
-from confman_tui.core.percentiles import Percentiles
+from confman_tui.core.percentiles import ShownPercentiles
 from confman_tui.load.run_model import SLICES_PER_S, Cause, SecondSample, Slice
 
 
 @dataclass(frozen=True, slots=True)
-class RequestStep(Percentiles):
+class RequestStep(ShownPercentiles):
     """The requests that ended in [start, end), which a graph draws as one level: a `Slice` or a `SecondsBucket`."""
 
     start: float
@@ -23,7 +23,7 @@ class RequestStep(Percentiles):
 
 
 @dataclass(frozen=True, slots=True)
-class SecondsBucket(Percentiles):
+class SecondsBucket(ShownPercentiles):
     """Counts of successful (``ok``) and failed requests of one scenario, and the highest per-second value of each
     percentile. Times are epoch seconds."""
 
@@ -51,7 +51,7 @@ class SecondsBucket(Percentiles):
     @staticmethod
     def from_sample(sample: SecondSample, scenario: str) -> SecondsBucket:
         counts = sample.ok, sample.writes_ok, {cause: count for cause, count in sample.failed.items() if count}
-        percentiles = Percentiles.percentiles_in(sample)
+        percentiles = ShownPercentiles.percentiles_in(sample)
         return SecondsBucket(sample.start, sample.end, *counts, scenario, sample.slices, **percentiles)
 
     def steps(self, *, fine: bool) -> list[RequestStep]:
@@ -75,9 +75,9 @@ class SecondsBucket(Percentiles):
             writes_ok=self.writes_ok + later.writes_ok,
             failed=Counter(self.failed) + Counter(later.failed) if later.failed else self.failed,
             slices=(),
-            **Percentiles.highest_percentiles((self, later)),
+            **ShownPercentiles.highest_percentiles((self, later)),
         )
 
 
 def _step(start: float, end: float, part: Slice | SecondsBucket) -> RequestStep:
-    return RequestStep(start, end, part.reads_ok, part.writes_ok, part.failed, **Percentiles.percentiles_in(part))
+    return RequestStep(start, end, part.reads_ok, part.writes_ok, part.failed, **ShownPercentiles.percentiles_in(part))

@@ -10,7 +10,7 @@ from enum import StrEnum
 from confman_tui.checks.reads.analysis import ReadsVerdict, StaleRead
 from confman_tui.clients.metrics.activity import NodeScrape
 from confman_tui.cluster.elections import Election
-from confman_tui.cluster.node_logs import LogLine
+from confman_tui.cluster.node_logs import NodeLogLine
 from confman_tui.cluster.node_usage import NodeUsage
 from confman_tui.cluster.polling_mode import MonitoringIntervals
 from confman_tui.history.finding import Finding
@@ -19,7 +19,7 @@ from confman_tui.load.metrics.saturation import GeneratorBound, GeneratorSample
 from confman_tui.load.run_model import SecondSample
 from confman_tui.results.model import DrillEnded as DrillEnded
 from confman_tui.results.model import DrillRound as DrillRound
-from confman_tui.results.model import RunSeries, ScenarioResult, ThresholdResult
+from confman_tui.results.model import RunSeries, ScenarioResult, ThresholdOutcome
 from confman_tui.results.timeline.cluster_events import ClusterChanged as ClusterChanged
 from confman_tui.results.timeline.cluster_events import ElectionMeasured as ElectionMeasured
 from confman_tui.results.timeline.cluster_events import FactObserved as FactObserved
@@ -179,8 +179,8 @@ class ThresholdsChanged:
 
     scenario: str
     at: float
-    thresholds: tuple[ThresholdResult, ...]
-    broken: tuple[ThresholdResult, ...] = ()
+    thresholds: tuple[ThresholdOutcome, ...]
+    broken: tuple[ThresholdOutcome, ...] = ()
     """The thresholds that have just failed for the first time in this run."""
 
 
@@ -190,7 +190,7 @@ class NodesSampled:
 
     at: float
     usage: tuple[NodeUsage, ...]
-    lines: tuple[LogLine, ...] = ()
+    lines: tuple[NodeLogLine, ...] = ()
     skipped_lines: int = 0
     """How many less important lines were left out, because there were too many."""
 

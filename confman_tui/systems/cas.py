@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import NamedTuple, Protocol, runtime_checkable
 
-from confman_tui.systems.interface import Request
+from confman_tui.systems.interface import HttpRequest
 
 MALFORMED = (ValueError, LookupError, TypeError, AttributeError, OverflowError, RecursionError)
 """The exceptions that a parser of compare-and-swap, watch or lease responses may raise for a malformed response."""
@@ -29,7 +29,7 @@ class Swap(NamedTuple):
 class Swaps(Protocol):
     """A `System` with compare-and-swap."""
 
-    def swap(self, namespace: str, key: str, revision: int, value: str) -> Request:
+    def swap(self, namespace: str, key: str, revision: int, value: str) -> HttpRequest:
         """Build a request that writes the value only if the key's last change has this revision."""
 
     def swap_result(self, body: bytes) -> Swap:
@@ -47,5 +47,5 @@ FUTURE_REVISION = 10**15
 class LimitsValues(Protocol):
     """A system whose value size limit is configurable on the server, so `Facts.largest_value` is only a default."""
 
-    def size_trial(self, namespace: str, key: str, value: str, *, cas: bool) -> Request:
+    def size_trial(self, namespace: str, key: str, value: str, *, cas: bool) -> HttpRequest:
         """Build a write that is never applied, to test the size limit (with ``cas``, that of a compare-and-swap)."""

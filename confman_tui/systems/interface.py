@@ -67,7 +67,7 @@ UNKNOWN_CLIENT = (Meaning.LOGIN, Meaning.FORBIDDEN)
 """The meanings that a refusal can have if the request had no credentials; FORBIDDEN if it had a client certificate."""
 
 
-class Outcome(NamedTuple):
+class ResponseOutcome(NamedTuple):
     meaning: Meaning
     not_done: bool
     """True if a write was certainly not applied and never will be. Otherwise a failed write is indeterminate."""
@@ -81,7 +81,7 @@ class Outcome(NamedTuple):
         return Refusal.DENIED if self.meaning in UNKNOWN_CLIENT else None
 
 
-class Request(NamedTuple):
+class HttpRequest(NamedTuple):
     """An HTTP request. ``path`` is already URL-escaped; ``headers`` are sent in addition to `System.headers`."""
 
     method: str
@@ -187,7 +187,7 @@ class Read(Protocol):
     """A reusable request that reads one key, and the parser of its responses."""
 
     @property
-    def request(self) -> Request:
+    def request(self) -> HttpRequest:
         """The request. All reads of one consistency share the same method and headers objects."""
 
     def is_in(self, body: bytes | None) -> bool:
@@ -200,7 +200,7 @@ class Read(Protocol):
 class Listing(Protocol[T_co]):
     """Fetches a list of any length (keys, namespaces or counts) page by page, parsing each response incrementally."""
 
-    request: Request | None
+    request: HttpRequest | None
     """The next request; None: the list is complete."""
 
     def feed(self, data: bytes) -> Iterable[T_co]:
@@ -274,7 +274,7 @@ class Facts:
         named = [protocol_line(self.protocols[protocol])] if protocol in self.protocols else []
         return (*named, *(text for min_bytes, text in self.remarks.items() if written_bytes >= min_bytes))
 
-    def explain(self, outcome: Outcome) -> str:
+    def explain(self, outcome: ResponseOutcome) -> str:
         """Return the server's reason for a refusal and the advice for it; empty if there is no advice."""
         advice = self.advice_on(outcome.text) or self.advice.get(outcome.meaning, "")
         return f"{outcome.text}; {advice}" if advice and outcome.text else advice
@@ -315,7 +315,7 @@ class Facts:
         return self.leader_only or (self.is_plugin and not self.any_node_writes)
 
 
-class Series(NamedTuple):
+class MetricSelector(NamedTuple):
     """Selects one metric from a node's Prometheus text."""
 
     name: str
@@ -333,9 +333,9 @@ class Metrics:
     """The URL path of a node's Prometheus metrics (empty if the system has none), and which series to read."""
 
     path: str
-    series: Mapping[str, Sequence[Series]]
+    series: Mapping[str, Sequence[MetricSelector]]
     """The series to sum for each field of `confman_tui.clients.metrics.totals.NodeTotals`."""
-    space: tuple[Series, Series] | None = None
+    space: tuple[MetricSelector, MetricSelector] | None = None
     """The two series for (storage quota, bytes in use); None if there is no quota."""
     health: HealthSeries = field(default_factory=HealthSeries)
 
@@ -343,7 +343,7 @@ class Metrics:
 class StatusReader(Protocol):
     """Parses one node's status responses, and may cache them. A failed poll or a new term gets a new reader."""
 
-    status_request: Request
+    status_request: HttpRequest
 
     def status(self, code: int, body: bytes) -> Status | None:
         """Parse the response to `status_request`; None if another request is needed. Raises StatusError."""
@@ -354,7 +354,7 @@ class System(Protocol):
 
     facts: Facts
     metrics: Metrics
-    status_request: Request
+    status_request: HttpRequest
     """Requests a node's `Status`; served from memory."""
 
     def status(self, code: int, body: bytes) -> Status:
@@ -365,13 +365,13 @@ class System(Protocol):
     def headers(self, secret: str) -> dict[str, str]:
         """Return the headers of every request. ``secret`` is the API key or token, or empty."""
 
-    def login(self, account: Account) -> Request | None:
+    def login(self, account: Account) -> HttpRequest | None:
         """Build the request for a token; None if the system has no logins."""
 
     def token(self, body: bytes) -> str:
         """Return the token in the body of a successful login. Raises ValueError."""
 
-    def outcome(self, code: int, body: bytes | None) -> Outcome:
+    def outcome(self, code: int, body: bytes | None) -> ResponseOutcome:
         """Classify a response. Never raises."""
 
     def encoded(self, value: bytes) -> bytes:
@@ -380,7 +380,7 @@ class System(Protocol):
     def writer(self, namespace: str, beginning: str) -> Writer:
         """Return a writer for the keys of this namespace that start with ``beginning``."""
 
-    def batch(self, entries: Sequence[Entry]) -> Request | None:
+    def batch(self, entries: Sequence[Entry]) -> HttpRequest | None:
         """Build an atomic write within `BATCH_ENTRIES` and `BATCH_BYTES`; None if the system has no batches."""
 
     def read(
@@ -389,10 +389,10 @@ class System(Protocol):
         """Prepare a read of one key. An empty ``consistency`` means the system's default. `Read.is_in` checks responses
         against the ``known`` value, if given; at most ``compared`` characters of that value are kept in memory."""
 
-    def create(self, namespace: str, description: str | None, owner: str | None) -> Request | None:
+    def create(self, namespace: str, description: str | None, owner: str | None) -> HttpRequest | None:
         """Build a request that creates or updates a namespace; None if the system has no namespaces."""
 
-    def delete(self, namespace: str, key: str | None = None) -> Request:
+    def delete(self, namespace: str, key: str | None = None) -> HttpRequest:
         """Build a request that deletes a key or, without ``key``, the namespace with all its keys."""
 
     def entries(self, namespace: str, *, values: bool = True) -> Listing[Entry]:
@@ -410,7 +410,7 @@ class System(Protocol):
 class ExpiresTokens(Protocol):
     """A system that tells when an API key expires. A plug-in does so by `Plugin.token_ttl`."""
 
-    token_request: Request
+    token_request: HttpRequest
 
     def token_expiry(self, body: bytes) -> float | None:
         """Parse the expiry, in seconds since the epoch; None if there is none. Raises ValueError or TypeError."""
@@ -420,7 +420,7 @@ class ExpiresTokens(Protocol):
 class ForwardsReads(Protocol):
     """A system whose followers forward ordinary reads to the leader. The ``local_`` methods read a node's own data."""
 
-    progress_request: Request
+    progress_request: HttpRequest
 
     def progress(self, body: bytes) -> Vitals:
         """Parse the commit and applied index from the response to `progress_request`. They are None on a node without a
@@ -429,6 +429,12 @@ class ForwardsReads(Protocol):
     def local_read(self, namespace: str, key: str) -> Read: ...
 
     def local_entries(self, namespace: str) -> Listing[Entry]: ...
+
+
+# Released names that implementations of `System` use. Type checkers would not find them in `confman_tui.core.moved`.
+Request = HttpRequest
+Outcome = ResponseOutcome
+Series = MetricSelector
 
 
 def json_object_or_empty(body: bytes | None) -> dict[str, Any]:

@@ -7,7 +7,7 @@ import json
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any, Final, Generic, TypeVar
 
-from confman_tui.systems.interface import Request
+from confman_tui.systems.interface import HttpRequest
 
 _T = TypeVar("_T")
 
@@ -89,7 +89,7 @@ class JsonListing(Generic[_T]):
     """Requests the JSON list at ``path`` and parses it in chunks. Skips items that ``convert_item`` turns into None."""
 
     def __init__(self, path: str, convert_item: Callable[[Any], _T | None]) -> None:
-        self.request: Request | None = Request("GET", path)
+        self.request: HttpRequest | None = HttpRequest("GET", path)
         self._convert_item = convert_item
         self._parser = ListParser()
 

@@ -5,13 +5,13 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Protocol, runtime_checkable
 
-from confman_tui.systems.interface import Request
+from confman_tui.systems.interface import HttpRequest
 
 MAX_MEMBERS = 64
 
 
 @dataclass(frozen=True, slots=True)
-class Member:
+class RaftMember:
     """One member of a Raft cluster. All text is printable ASCII."""
 
     id: str
@@ -51,7 +51,7 @@ class MemberCount:
 class MemberList:
     """The cluster's members according to one node, and the cluster's ID (empty if the system has none)."""
 
-    members: tuple[Member, ...]
+    members: tuple[RaftMember, ...]
     cluster_id: str = ""
     count: MemberCount | None = None
     """Set instead of ``members`` if the list has no IDs."""
@@ -66,7 +66,7 @@ class MemberList:
 
 @runtime_checkable
 class ListsMembers(Protocol):
-    members_request: Request
+    members_request: HttpRequest
     """The request for the member list. A node serves it from its own state, so it works without a leader."""
     members_rejoin: bool
     """Whether a removed member rejoins the cluster automatically when its process restarts."""
@@ -82,12 +82,12 @@ class NamesResponder(Protocol):
     """A `System` whose responses say which member gave them, even through a load balancer."""
 
     def responder(self, body: bytes) -> str:
-        """Return the `Member.id` in the response to a read or write; empty if it has none, as in error responses."""
+        """Return the `RaftMember.id` in the response to a read or write; empty if it has none, as an error does."""
 
 
 @runtime_checkable
 class ReportsLiveness(Protocol):
-    liveness_request: Request
+    liveness_request: HttpRequest
 
     def failed_members(self, body: bytes) -> tuple[str, ...]:
         """Return the failed members' IDs from a response of any status. Raises ValueError, KeyError or TypeError."""

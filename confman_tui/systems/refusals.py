@@ -6,8 +6,8 @@ from typing import Final
 
 from confman_tui.systems.interface import (
     Meaning,
-    Outcome,
     Refusal,
+    ResponseOutcome,
     Status,
     StatusError,
     StatusReader,
@@ -30,12 +30,12 @@ class StatusRefusedError(StatusError):
         self.refusal = refusal
 
 
-def outcome_of(system: System, status: int, body: bytes | None) -> Outcome:
+def outcome_of(system: System, status: int, body: bytes | None) -> ResponseOutcome:
     """Classify a response as the system does, and also recognize the refusals of a proxy in front of it."""
     outcome = system.outcome(status, body)
     if outcome.meaning in _UNRECOGNIZED and status in _MEANING_BY_STATUS:
         text = outcome.text or line(" ".join((body or b"")[:200].decode("utf-8", "replace").split()), 100)
-        return Outcome(_MEANING_BY_STATUS[status], outcome.not_done, text)
+        return ResponseOutcome(_MEANING_BY_STATUS[status], outcome.not_done, text)
     return outcome
 
 

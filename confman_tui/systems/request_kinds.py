@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable
 
-from confman_tui.systems.interface import Request, System
+from confman_tui.systems.interface import HttpRequest, System
 
 READ_TYPES = frozenset(("GET", "HEAD", "OPTIONS", "LIST", "READ"))
 """The HTTP methods, and types of other clients' requests, that are reads on every system."""
@@ -22,22 +22,22 @@ _ETCD_WRITE_IN_TRANSACTION = re.compile(rb'"request_?(put|delete_?range)"', re.I
 _CONSUL_VERB = re.compile(rb'"verb"\s*:\s*"([^"]*)"', re.IGNORECASE)
 _VAULT_READ = re.compile(r"/v1/(.*/)?(auth/token/lookup(-\w+)?|sys/capabilities(-\w+)?|sys/(leases|wrapping)/lookup)")
 
-IsRead = Callable[[Request], bool]
+IsRead = Callable[[HttpRequest], bool]
 
 
-def _is_etcd_read(request: Request) -> bool:
+def _is_etcd_read(request: HttpRequest) -> bool:
     """etcd's gateway takes every request as a POST. The path of a gRPC call is its method's name."""
     if _ETCD_TRANSACTION.fullmatch(request.path):
         return bool(request.body) and not _ETCD_WRITE_IN_TRANSACTION.search(request.body or b"")
     return bool(_ETCD_READ.fullmatch(request.path))
 
 
-def _is_consul_read(request: Request) -> bool:
+def _is_consul_read(request: HttpRequest) -> bool:
     verbs = _CONSUL_VERB.findall(request.body or b"") if request.path.partition("?")[0] == "/v1/txn" else []
     return bool(verbs) and all(verb.startswith((b"get", b"check-")) for verb in verbs)
 
 
-def _is_vault_read(request: Request) -> bool:
+def _is_vault_read(request: HttpRequest) -> bool:
     return bool(_VAULT_READ.fullmatch(request.path))
 
 

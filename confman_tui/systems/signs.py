@@ -7,7 +7,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 from typing import NamedTuple, Protocol, runtime_checkable
 
-from confman_tui.systems.interface import Meaning, Request, System
+from confman_tui.systems.interface import HttpRequest, Meaning, System
 from confman_tui.systems.members import MemberList
 from confman_tui.systems.refusals import outcome_of
 
@@ -18,7 +18,7 @@ UNUSED_KEY = "bench-health-check", "key-none"
 class Sign(NamedTuple):
     """A health check: a request, and the test of its response."""
 
-    request: Request
+    request: HttpRequest
     holds: Callable[[int, bytes], bool | None]
     """Takes the HTTP status and body, and returns whether the check passed; None if unclear. Never raises."""
     as_client: bool = False
@@ -40,7 +40,7 @@ class HashResponse(NamedTuple):
 class DataHash(NamedTuple):
     """The request and parser for a hash of a member's data at one revision, used to compare members."""
 
-    request: Callable[[int], Request]
+    request: Callable[[int], HttpRequest]
     """Builds the request, given the revision; 0 for the latest."""
     parse: Callable[[bytes], HashResponse]
     """Parses the body of a 200 response. Raises ValueError, KeyError or TypeError."""

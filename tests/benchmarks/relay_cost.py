@@ -15,7 +15,7 @@ from pathlib import Path
 from confman_tui.launch.etcd import EtcdCluster
 from confman_tui.launch.launched import LaunchedCluster
 from confman_tui.launch.links.link_states import Entrance, RelayPlan
-from confman_tui.launch.links.relayed_links import Links
+from confman_tui.launch.links.relayed_links import RelayedLinks
 from confman_tui.launch.ports import HOST, free_ports
 from confman_tui.settings.local_cluster.launch_file import load_launch
 from tests.support.launches import MANUAL_FILES
@@ -30,7 +30,7 @@ def round_trip_ms(rtt_ms):
     """Return the median round-trip time of a byte between two sockets that stand for nodes."""
     own, front = free_ports(2)
     with tempfile.TemporaryDirectory() as folder, socket.create_server((HOST, own)) as listener:
-        links = Links(Path(folder), ("a", "b"), RelayPlan((Entrance(front, own, "b", "a"),)), rtt_ms / 1000)
+        links = RelayedLinks(Path(folder), ("a", "b"), RelayPlan((Entrance(front, own, "b", "a"),)), rtt_ms / 1000)
         try:
             with socket.create_connection((HOST, front)) as near, listener.accept()[0] as far:
                 times = []

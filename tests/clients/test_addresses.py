@@ -14,7 +14,7 @@ from confman_tui.clients.addresses import (
     parse_nodes,
     port_of,
 )
-from confman_tui.clients.node_names import MAX_ALIASES, NodeNames, short_names
+from confman_tui.clients.node_names import MAX_ALIASES, NodeAliases, short_names
 from confman_tui.core.errors import UsageError
 
 A, B, C = (f"http://127.0.0.1:{port}" for port in (6100, 6200, 6300))
@@ -169,20 +169,20 @@ def test_short_names_are_distinct():
 
 
 def test_another_name_of_a_node_is_understood_only_where_it_is_certain():
-    names = NodeNames((A, B))
+    names = NodeAliases((A, B))
     assert names.match(A) == A
     assert names.match("http://localhost:6200") == B
     assert names.match("http://localhost:7000") is None
     assert names.match(None) is None
     names.learn("http://leader.internal:8080", B)
     assert names.match("http://leader.internal:8080") == B
-    same_port = NodeNames(("http://a:1", "http://b:1"))
+    same_port = NodeAliases(("http://a:1", "http://b:1"))
     assert same_port.match("http://c:1") is None
 
 
 def test_a_name_that_another_node_uses_now_means_that_node():
     """Containers get new addresses, and old ones are given again."""
-    names = NodeNames((A, B))
+    names = NodeAliases((A, B))
     names.learn("http://10.0.0.1:80", A)
     names.learn("http://10.0.0.1:80", B)
     assert names.aliases == {"http://10.0.0.1:80": B}
@@ -193,11 +193,11 @@ def test_a_name_that_another_node_uses_now_means_that_node():
 
 
 def test_a_guess_by_port_can_be_refuted_and_a_learned_name_cannot():
-    names = NodeNames((A, B))
+    names = NodeAliases((A, B))
     assert names.match("http://elsewhere:6100") == A
     names.reject_guess("http://elsewhere:6100")
     assert names.match("http://elsewhere:6100") is None
     names.learn("http://elsewhere:6100", B)
     names.reject_guess("http://elsewhere:6100")
     assert names.match("http://elsewhere:6100") == B
-    assert NodeNames((A,)).match("http://elsewhere:6100") is None, "the port of a single node says nothing"
+    assert NodeAliases((A,)).match("http://elsewhere:6100") is None, "the port of a single node says nothing"

@@ -8,7 +8,7 @@ import pytest
 from confman_tui.cluster.caught_up import LaggingNode, nodes_to_wait_for
 from confman_tui.cluster.discovery import discoverable
 from confman_tui.cluster.member_changes import limitations, membership_changes
-from confman_tui.cluster.membership import Member, Membership
+from confman_tui.cluster.membership import Membership, RaftMember
 from confman_tui.cluster.states import FactKind, NodeState, Poll, PollKind
 from confman_tui.cluster.view import ViewMachine
 from confman_tui.systems.members import MemberList
@@ -22,7 +22,9 @@ def url(number):
 
 
 def listed(voters, learners=()):
-    return MemberList(tuple(Member(f"{n}", f"n{n}", f"{n}", n in voters, (url(n),)) for n in (*voters, *learners)), "c")
+    return MemberList(
+        tuple(RaftMember(f"{n}", f"n{n}", f"{n}", n in voters, (url(n),)) for n in (*voters, *learners)), "c"
+    )
 
 
 def membership(voters, learners=(), given=None):
@@ -140,7 +142,7 @@ def test_what_an_endpoint_calls_itself_outranks_advertised_urls():
     ],
 )
 def test_only_safe_urls_are_discovered(given, advertised, found):
-    members = (Member("2", "n2", "2", client_urls=tuple(advertised)),)
+    members = (RaftMember("2", "n2", "2", client_urls=tuple(advertised)),)
     assert list(discoverable(replace(Membership.assumed([given]), members=members))) == found
 
 

@@ -4,7 +4,7 @@ import pytest
 
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.cluster.health.tracker import HealthTracker
-from confman_tui.cluster.membership import Member, Membership
+from confman_tui.cluster.membership import Membership, RaftMember
 from confman_tui.cluster.states import MemberCheck, Poll, PollKind
 from confman_tui.cluster.view import ViewMachine
 from confman_tui.faults.fault_log import FaultLog
@@ -82,7 +82,7 @@ def test_endpoints_are_the_voters_only_without_any_member_list():
 
 
 def test_an_endpoint_that_matches_no_member_may_be_any_voter():
-    listed = MemberList(tuple(Member(name, name, name) for name in "xyz"))
+    listed = MemberList(tuple(RaftMember(name, name, name) for name in "xyz"))
     assert safe_to_pause(observed(Membership.assumed([A, B, C]).updated(listed, {}))) == []
 
 

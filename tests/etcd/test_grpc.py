@@ -17,7 +17,7 @@ from confman_tui.launch.etcd import EtcdCluster
 from confman_tui.load.transport.failures import failure_from_error
 from confman_tui.load.transport.grpc_client import GrpcClient
 from confman_tui.load.transport.node_socket import ClientOptions
-from confman_tui.systems.interface import Access, Request
+from confman_tui.systems.interface import Access, HttpRequest
 from tests.support.etcd_members import STEADY_MS, etcd_members
 from tests.support.program import SUITE, run
 from tests.support.server_ports import server_port
@@ -86,7 +86,7 @@ def folder(request, tmp_path):
 
 
 def post(path, **body):
-    return Request("POST", f"/v3/{path}", json.dumps(body, default=lambda data: b64encode(data).decode()).encode())
+    return HttpRequest("POST", f"/v3/{path}", json.dumps(body, default=lambda data: b64encode(data).decode()).encode())
 
 
 async def test_responses_equal_those_of_the_gateway(folder):

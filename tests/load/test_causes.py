@@ -11,7 +11,7 @@ from confman_tui.load.run_model import Cause
 from confman_tui.load.transport import failures
 from confman_tui.settings.scenarios import Target
 from confman_tui.systems import CONFMAN
-from confman_tui.systems.interface import Meaning, Outcome
+from confman_tui.systems.interface import Meaning, ResponseOutcome
 from tests.support.load_runs import Book, plan, replace, run, run_until_written
 
 UNKNOWN, REFUSED = WriteOutcome.UNKNOWN, WriteOutcome.REFUSED
@@ -141,5 +141,5 @@ def test_errors_are_described_without_addresses(error, cause):
     ("status", "grpc", "text"), [(503, False, "503 no leader"), (500, False, "no leader"), (503, True, "no leader")]
 )
 def test_a_failure_is_called_503_only_if_that_was_its_http_status(status, grpc, text):
-    failure = failures.failure_from_response(status, Outcome(Meaning.NO_LEADER, True, ""), ":8500", grpc=grpc)
+    failure = failures.failure_from_response(status, ResponseOutcome(Meaning.NO_LEADER, True, ""), ":8500", grpc=grpc)
     assert (failure.text, repr(failure)) == (text, text)

@@ -13,12 +13,12 @@ from confman_tui.load.run_model import Cause
 from confman_tui.load.transport.http_client import Http1Client
 from confman_tui.load.transport.node_socket import ClientOptions
 from confman_tui.settings.scenarios import Target
-from confman_tui.systems.interface import Request
+from confman_tui.systems.interface import HttpRequest
 from tests.support.hostile_servers import HostileServer, http
 from tests.support.load_runs import Book, plan, run, run_until_written
 from tests.support.waiting import DEADLINE_S
 
-READ = Request("GET", "/api/v1/namespaces/a/config/b")
+READ = HttpRequest("GET", "/api/v1/namespaces/a/config/b")
 
 
 @pytest.fixture
@@ -163,7 +163,7 @@ def test_an_answer_that_comes_before_the_request_is_whole_is_read(client):
         refused = node.submit(refuse, listener)
         url = f"http://127.0.0.1:{listener.getsockname()[1]}"
         # more than the buffers of both sockets hold
-        assert ask(client, url, Request("PUT", "/", b"x" * 50_000_000)).status_code == 413
+        assert ask(client, url, HttpRequest("PUT", "/", b"x" * 50_000_000)).status_code == 413
         refused.result(DEADLINE_S)
 
 

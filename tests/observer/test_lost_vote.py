@@ -1,14 +1,17 @@
 """A Consul server without a vote is a learner, unless it was seen to have one."""
 
 from confman_tui.clients.client import ClusterClient
-from confman_tui.cluster.membership import Member, Membership
+from confman_tui.cluster.membership import Membership, RaftMember
 from confman_tui.cluster.states import Poll, PollKind
 from confman_tui.observer.member_tracker import MemberTracker
 from confman_tui.systems.interface import Access
 
 
 async def test_only_a_former_voter_is_not_ready():
-    members = (Member("a", "a", "a:1", True, endpoint="http://a"), Member("b", "b", "b:1", False, endpoint="http://b"))
+    members = (
+        RaftMember("a", "a", "a:1", True, endpoint="http://a"),
+        RaftMember("b", "b", "b:1", False, endpoint="http://b"),
+    )
     async with ClusterClient("", access=Access("consul")) as client:
         watch = MemberTracker(Membership(("http://a", "http://b"), members, reported=True), client, print, float)
 

@@ -7,7 +7,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from confman_tui.cluster.node_logs import BoundedLog, LogLine
+from confman_tui.cluster.node_logs import BoundedLog, NodeLogLine
 from confman_tui.cluster.node_usage import NodeResources, NodeUsage, UsageTotals
 from confman_tui.core.text.log_lines import LogLevel
 from confman_tui.observer import log_tail
@@ -49,7 +49,7 @@ def test_other_formats(tmp_path, text, level, age_s):
     tail = LogTail("a", log := tmp_path / "node.log", (), ())
     assert tail.read(NOW - 1) == []
     append(log, text + "\n")
-    assert tail.read(NOW) == [LogLine(NOW - age_s, "a", level, text)]
+    assert tail.read(NOW) == [NodeLogLine(NOW - age_s, "a", level, text)]
 
 
 def test_a_secret_is_hidden_even_if_it_is_written_in_parts_or_coloured(tmp_path):
@@ -73,7 +73,7 @@ def test_a_replaced_log_is_read_from_its_start_and_a_flood_from_its_end(tmp_path
 
 
 LINES = st.builds(
-    LogLine, st.floats(0, 9), st.just("a"), st.sampled_from(LogLevel), st.text("x", max_size=80), st.booleans()
+    NodeLogLine, st.floats(0, 9), st.just("a"), st.sampled_from(LogLevel), st.text("x", max_size=80), st.booleans()
 )
 
 
@@ -90,11 +90,14 @@ def test_a_bounded_log_drops_no_line_for_a_less_important_one(lines):
 
 
 def test_errors_and_marked_lines_outlast_any_number_of_debug_lines():
-    early = [LogLine(0, "a", LogLevel.ERROR, "failed"), LogLine(1, "b", LogLevel.DEBUG, "snapshot", marked=True)]
+    early = [
+        NodeLogLine(0, "a", LogLevel.ERROR, "failed"),
+        NodeLogLine(1, "b", LogLevel.DEBUG, "snapshot", marked=True),
+    ]
     log = BoundedLog(1000)
     log.extend(early)
     for second in range(2, 1000):
-        log.extend([LogLine(second, "a", LogLevel.DEBUG, "write")])
+        log.extend([NodeLogLine(second, "a", LogLevel.DEBUG, "write")])
     assert log.lines()[:2] == early
     assert log.lines()[-1].at == 999
 

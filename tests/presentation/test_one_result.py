@@ -30,7 +30,7 @@ from confman_tui.results.model import (
     DrillRound,
     Outage,
     SeriesKind,
-    ThresholdResult,
+    ThresholdOutcome,
     ThresholdState,
     Trend,
     Unit,
@@ -49,7 +49,7 @@ LOOK = ThemeStyles(True)
 KEPT = Verification(acknowledged=1320, checked=1320, nodes_read=3, nodes=3)
 GOOD = result(verification=KEPT, outcome=outcome(client_stall_s=1.7, stalled_users=10))
 NOTHING = outcome(requests=0, failures=0, failures_by_cause={}, writes_ok=0, by_node=(), p99_us=None, max_us=None)
-SLOW = ThresholdResult("p99<50ms", ThresholdState.FAILED, Unit.MICROSECONDS, 50_000, 110_400)
+SLOW = ThresholdOutcome("p99<50ms", ThresholdState.FAILED, Unit.MICROSECONDS, 50_000, 110_400)
 
 
 def drill(*checked, **changes):

@@ -23,7 +23,7 @@ from confman_tui.results.model import (
     DrillRound,
     Outage,
     RunFault,
-    ThresholdResult,
+    ThresholdOutcome,
     ThresholdState,
     Unit,
 )
@@ -36,7 +36,7 @@ from tests.support.pages import in_pipe, on_terminal, page_of, unwrapped
 from tests.support.result_samples import NODES, START, election, node_return, outcome, read_by_node, result
 
 ESCAPE = re.compile(r"\x1b\[[\d;]*m")
-SLOW = ThresholdResult("p99<50ms", ThresholdState.FAILED, Unit.MICROSECONDS, 50_000, 110_400)
+SLOW = ThresholdOutcome("p99<50ms", ThresholdState.FAILED, Unit.MICROSECONDS, 50_000, 110_400)
 VERIFIED = Verification(acknowledged=1320, checked=1320, nodes_read=3, nodes=3)
 OUTCOME = result_samples.outcome(requests=1320, failures=0, failures_by_cause={}, client_stall_s=0.05)
 BOUND = GeneratorBound(12, "the load thread used 97 % of a core", "--workers 1 or more, or fewer users")

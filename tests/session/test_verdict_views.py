@@ -11,7 +11,7 @@ from confman_tui.core.errors import EXIT_CODES, EXIT_SAVE_FAILED, EXIT_UNAVAILAB
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.results.manifest import manifest_fields_of, verdict_fields_of_result
-from confman_tui.results.model import DrillEnded, ScenarioResult, ThresholdResult, ThresholdState, Unit
+from confman_tui.results.model import DrillEnded, ScenarioResult, ThresholdOutcome, ThresholdState, Unit
 from confman_tui.session.events import ScenarioEnded
 from confman_tui.session.exit_reasons import ExitReasons
 from confman_tui.session.saving.run_recorder import INTERRUPTED_EXIT_REASON
@@ -24,7 +24,7 @@ from tests.support.verdict_views import said_by_all
 KEPT = Verification(acknowledged=1320, checked=1320, nodes_read=3, nodes=3)
 GOOD = result_samples.result(verification=KEPT)
 BOUND = GeneratorBound(3, "the load thread used 97 % of a core", "--workers 1 or more")
-BROKEN = ThresholdResult("write.p(99)<50ms", ThresholdState.FAILED, Unit.MICROSECONDS, 50_000, 110_400)
+BROKEN = ThresholdOutcome("write.p(99)<50ms", ThresholdState.FAILED, Unit.MICROSECONDS, 50_000, 110_400)
 UNEXPLAINED = ReadsVerdict(reads=711, registers=3, linearizable=False, enough=True)
 UNWRITTEN = ExitReason(EXIT_SAVE_FAILED, "the disk is full", "files not written")
 ENDS: dict[str, tuple[int, ScenarioResult]] = {

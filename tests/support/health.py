@@ -3,7 +3,7 @@
 import json
 from dataclasses import replace
 
-from confman_tui.cluster.membership import Member, Membership
+from confman_tui.cluster.membership import Membership, RaftMember
 from confman_tui.cluster.states import ClusterView, NodeState, NodeView, Poll, PollKind
 from confman_tui.systems.vitals import Vitals
 from tests.support.program import run
@@ -21,7 +21,9 @@ _STATES = {
 def view_of(letters: str, at: float = 100.0) -> ClusterView:
     """A letter per member: Leader, follower, learner, x down, not ready, or ? unlisted."""
     members = tuple(
-        Member(f"a{place}", f"n{place + 1}", str(place), letter != "l", endpoint=None if letter == "?" else URLS[place])
+        RaftMember(
+            f"a{place}", f"n{place + 1}", str(place), letter != "l", endpoint=None if letter == "?" else URLS[place]
+        )
         for place, letter in enumerate(letters)
     )
     nodes = tuple(

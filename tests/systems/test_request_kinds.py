@@ -4,7 +4,7 @@ import pytest
 
 from confman_tui import plugin
 from confman_tui.systems import SYSTEMS
-from confman_tui.systems.interface import Entry, Request
+from confman_tui.systems.interface import Entry, HttpRequest
 from confman_tui.systems.registry import from_plugin
 from confman_tui.systems.request_kinds import READ_TYPES, read_test_of
 
@@ -15,7 +15,7 @@ def test_the_requests_of_a_system_itself_are_classified(name):
     is_read, read, writer = read_test_of(system), system.read("a", "b").request, system.writer("a", "b")
     assert read.method in READ_TYPES or is_read(read)
     path, body, _ = writer("c", b"dg==")
-    writes = Request(writer.method, path, body), system.delete("a", "b"), system.batch([Entry("a", "b", "c")])
+    writes = HttpRequest(writer.method, path, body), system.delete("a", "b"), system.batch([Entry("a", "b", "c")])
     assert not any(map(is_read, filter(None, writes)))
 
 
@@ -39,7 +39,7 @@ def test_the_requests_of_a_system_itself_are_classified(name):
     ],
 )
 def test_other_requests(name, path, body, reads):
-    assert read_test_of(SYSTEMS[name])(Request("POST", path, body)) is reads
+    assert read_test_of(SYSTEMS[name])(HttpRequest("POST", path, body)) is reads
 
 
 @pytest.mark.parametrize(("read_path", "write_path"), [("/query", "/execute"), ("/rpc", "/rpc")])
@@ -58,5 +58,5 @@ def test_a_plugin_that_reads_with_post(read_path, write_path):
             return plugin.Request("POST", write_path, json={"op": "delete", "key": key})
 
     is_read = read_test_of(from_plugin("store", Store, {}))
-    assert is_read(Request("POST", read_path, b'{"op":"get","key":"mine"}'))
-    assert not is_read(Request("POST", write_path, b'{"op":"put","key":"mine","value":""}'))
+    assert is_read(HttpRequest("POST", read_path, b'{"op":"get","key":"mine"}'))
+    assert not is_read(HttpRequest("POST", write_path, b'{"op":"put","key":"mine","value":""}'))

@@ -2,7 +2,7 @@
 
 import pytest
 
-from confman_tui.cluster.node_logs import LogLine
+from confman_tui.cluster.node_logs import NodeLogLine
 from confman_tui.cluster.node_usage import NodeUsage
 from confman_tui.core.text.log_lines import LogLevel
 from confman_tui.session.events import NodesSampled, Phase, PhaseChanged
@@ -22,7 +22,7 @@ def sampled(second, *lines):
 
 
 def line(second, text, level=LogLevel.INFO, *, marked=False):
-    return LogLine(START + second, NODES[1], level, text, marked)
+    return NodeLogLine(START + second, NODES[1], level, text, marked)
 
 
 @pytest.mark.parametrize(("size", "text"), [((80, 24), "follower 141 MB"), ((120, 40), "mem 141 MB · disk 64 MB")])

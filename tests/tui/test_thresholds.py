@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from confman_tui.results.model import ThresholdResult, ThresholdState, Unit
+from confman_tui.results.model import ThresholdOutcome, ThresholdState, Unit
 from confman_tui.session.events import (
     Phase,
     PhaseChanged,
@@ -20,10 +20,10 @@ from tests.support.screen import open_screen
 START = screen_story.START + 3
 SIZES = [(60, 20), (60, 24), (80, 24), (100, 24), (120, 40), (160, 50), (200, 60)]
 
-FAST = ThresholdResult("write.p(99)<50ms", ThresholdState.PASSED, Unit.MICROSECONDS, 50_000, 48_100)
+FAST = ThresholdOutcome("write.p(99)<50ms", ThresholdState.PASSED, Unit.MICROSECONDS, 50_000, 48_100)
 SLOW = replace(FAST, state=ThresholdState.FAILED, value=61_200)
-WINDOW = ThresholdResult("write.p(99)[10s]<80ms", ThresholdState.PENDING, Unit.MICROSECONDS, 80_000)
-LOST = ThresholdResult("lost.count==0", ThresholdState.PENDING, Unit.COUNT, 0)
+WINDOW = ThresholdOutcome("write.p(99)[10s]<80ms", ThresholdState.PENDING, Unit.MICROSECONDS, 80_000)
+LOST = ThresholdOutcome("lost.count==0", ThresholdState.PENDING, Unit.COUNT, 0)
 NONE_LOST = replace(LOST, state=ThresholdState.PASSED, value=0)
 UNKNOWN = replace(LOST, state=ThresholdState.UNKNOWN, why="no writes were verified")
 

@@ -21,7 +21,7 @@ from confman_tui.clients.errors import (
 )
 from confman_tui.core.errors import ClusterError
 from confman_tui.systems import SYSTEMS
-from confman_tui.systems.interface import Access, Request, System
+from confman_tui.systems.interface import Access, HttpRequest, System
 from confman_tui.systems.signs import signs_of
 
 PROBE_TIMEOUT_S = 1.0
@@ -39,7 +39,7 @@ async def find_system(
 ) -> DetectedSystem | None:
     """Return the system of the first node that is recognised, or None if no node responds in time. Raise ClusterError
     if a node responds but runs no known system. No API key is sent."""
-    foreign: dict[str, list[tuple[Request, ClusterError]]] = {}
+    foreign: dict[str, list[tuple[HttpRequest, ClusterError]]] = {}
     systems = tuple(candidates)
     for system in systems:
         access = Access(SYSTEMS.reference_to(system))
@@ -68,7 +68,7 @@ async def find_system(
 
 
 async def _first_match(
-    probes: Sequence[asyncio.Task[_Probed]], system: System, foreign: dict[str, list[tuple[Request, ClusterError]]]
+    probes: Sequence[asyncio.Task[_Probed]], system: System, foreign: dict[str, list[tuple[HttpRequest, ClusterError]]]
 ) -> str | None:
     """Return the version of the first node that is this system, and add other responses to ``foreign``. Throttled
     probes are waited for until another node has responded. Raises ThrottledError if no probe got through."""

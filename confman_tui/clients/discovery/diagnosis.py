@@ -18,7 +18,7 @@ from confman_tui.clients.discovery.protocols import PEER_PORT_REQUEST, UNSUPPORT
 from confman_tui.clients.http_failures import printable_line
 from confman_tui.clients.tls import TlsOptions, make_context, requires_client_certificate
 from confman_tui.systems import ETCD, SYSTEMS
-from confman_tui.systems.interface import Request, StatusError, System
+from confman_tui.systems.interface import HttpRequest, StatusError, System
 
 TIMEOUT_S = 1.0
 _HTTP2_SETTINGS_FRAME = re.compile(rb"\x00\x00.\x04\x00{5}", re.DOTALL)
@@ -44,7 +44,7 @@ async def diagnose(node: str, tls: ssl.SSLContext, expected: System | None = Non
     context = tls if node.startswith("https:") else None
     address = node.partition("://")[2]
     try:
-        version = await _send(node, context, Request("GET", "/version"))
+        version = await _send(node, context, HttpRequest("GET", "/version"))
         if context is None and version.status in (0, 400) and await _speaks_tls(node):
             return Diagnosis(f"{node} expects TLS: use https://{address}, with --cacert FILE if it has its own CA")
         if version.status:
@@ -57,7 +57,7 @@ async def diagnose(node: str, tls: ssl.SSLContext, expected: System | None = Non
         if version.body:
             return None
         if context is not None:
-            status, body = await _send(node, None, Request("GET", "/version"))
+            status, body = await _send(node, None, HttpRequest("GET", "/version"))
             if status in (200, 404) or _HTTP2_SETTINGS_FRAME.match(body):
                 return Diagnosis(f"{node} serves plain HTTP, not TLS: use http://{address}")
     except TimeoutError:
@@ -72,7 +72,7 @@ async def diagnose(node: str, tls: ssl.SSLContext, expected: System | None = Non
 async def etcd_leadership(node: str, tls: ssl.SSLContext) -> str:
     """Describe an etcd member's role from its metrics, which need no login; empty if they can't be read."""
     with contextlib.suppress(OSError):
-        _, text = await _send(node, tls if node.startswith("https:") else None, Request("GET", ETCD.metrics.path))
+        _, text = await _send(node, tls if node.startswith("https:") else None, HttpRequest("GET", ETCD.metrics.path))
         for line, role in (
             (b"\netcd_server_is_leader 1", "is the leader"),
             (b"\netcd_server_has_leader 1", "follows a leader"),
@@ -86,7 +86,7 @@ async def etcd_leadership(node: str, tls: ssl.SSLContext) -> str:
 async def consul_lacks_leader(node: str, tls: ssl.SSLContext) -> bool:
     with contextlib.suppress(OSError):
         context = tls if node.startswith("https:") else None
-        return (await _send(node, context, Request("GET", "/v1/status/leader"))).body.strip() == b'""'
+        return (await _send(node, context, HttpRequest("GET", "/v1/status/leader"))).body.strip() == b'""'
     return False
 
 
@@ -110,9 +110,9 @@ async def _diagnose_http(
             return Diagnosis(f"{node} is {system.facts.title}, not {expected.facts.title}: check --system and --nodes")
     if found := re.search(rb'"etcdserver":\s*"([\w.+-]{1,30})"', version_response.body):
         return await _diagnose_etcd(node, context, found[1].decode(), responses[ETCD])
-    if b"\netcd_server_has_leader " in (await _send(node, context, Request("GET", ETCD.metrics.path))).body:
+    if b"\netcd_server_has_leader " in (await _send(node, context, HttpRequest("GET", ETCD.metrics.path))).body:
         return Diagnosis(f"{node} is the metrics port of an etcd: use its client port (2379 by default)")
-    leader = await _send(node, context, Request("GET", "/v1/status/leader"))
+    leader = await _send(node, context, HttpRequest("GET", "/v1/status/leader"))
     if leader.status == 200 and re.fullmatch(rb'"(\S+:\d+)?"\s*', leader.body):
         consul = SYSTEMS["consul"]
         path, said = consul.status_request.path, _format_response(responses[consul])
@@ -158,7 +158,7 @@ async def _speaks_tls(node: str) -> bool:
     return True
 
 
-async def _send(node: str, context: ssl.SSLContext | None, request: Request) -> _Response:
+async def _send(node: str, context: ssl.SSLContext | None, request: HttpRequest) -> _Response:
     """Send one request on a new connection. Raise OSError if refused, timed out or a certificate is rejected."""
     body, received = request.body or b"", bytearray()
     # HTTP/1.0, so that the response is not chunked

@@ -19,11 +19,11 @@ from confman_tui.clients.poll_kind import PollKind
 from confman_tui.core.errors import ClusterError
 from confman_tui.core.event_loop import cancel_and_wait
 from confman_tui.systems import ETCD
-from confman_tui.systems.interface import GRPC, HTTP, Access, Request, StatusError
+from confman_tui.systems.interface import GRPC, HTTP, Access, HttpRequest, StatusError
 
 _WAIT_FOR_SLOW_ENDPOINTS_S = 0.3
 UNSUPPORTED_ETCD_VERSION = re.compile(r"(2|3\.[0-3])\.")
-PEER_PORT_REQUEST = Request("GET", "/raft/probing")
+PEER_PORT_REQUEST = HttpRequest("GET", "/raft/probing")
 """Succeeds only on etcd's port for Raft traffic."""
 
 

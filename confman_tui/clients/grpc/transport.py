@@ -22,7 +22,7 @@ STREAMING_THRESHOLD_BYTES: Final = MB
 """A larger range response is streamed, and read from the socket only as fast as the caller consumes it."""
 
 
-class _Connection(asyncio.Protocol):
+class _Http2Connection(asyncio.Protocol):
     _transport: asyncio.Transport
 
     def __init__(self) -> None:
@@ -84,7 +84,7 @@ def _httpx_errors() -> Iterator[None]:
 
 class _StreamedBody(httpx.AsyncByteStream):
     def __init__(
-        self, connection: _Connection, read_part: Callable[[Channel], bytes], on_close: Callable[[], None]
+        self, connection: _Http2Connection, read_part: Callable[[Channel], bytes], on_close: Callable[[], None]
     ) -> None:
         self._connection, self._read_next_part, self._release = connection, read_part, on_close
 
@@ -109,7 +109,7 @@ class GrpcTransport(LightTransport):
     def __init__(self, tls: ssl.SSLContext) -> None:
         super().__init__(tls)
         self._http2_tls = http2_context(tls)
-        self._idle_grpc_connections: dict[Origin, list[_Connection]] = {}
+        self._idle_grpc_connections: dict[Origin, list[_Http2Connection]] = {}
         self.max_streams: int | None = None
         """The limit of calls per connection of the server that was called last; None if it names none."""
         self._cached_route = lru_cache(maxsize=128)(Route)
@@ -121,7 +121,9 @@ class GrpcTransport(LightTransport):
         headers = tuple(field for field in request.headers.multi_items() if field[0] != "content-length")
         route = self._cached_route(url.scheme == "https", url.netloc.decode(), url.path, headers)
         message, origin = route.encode(request.content), origin_of(url)
-        connection = self._take_idle_connection(origin) or await self._connect(request, _Connection, self._http2_tls)
+        connection = self._take_idle_connection(origin) or await self._connect(
+            request, _Http2Connection, self._http2_tls
+        )
         try:
             with _httpx_errors():
                 return await self._call(origin, connection, route, message)
@@ -129,7 +131,7 @@ class GrpcTransport(LightTransport):
             connection.close()
             raise
 
-    async def _call(self, origin: Origin, connection: _Connection, route: Route, message: bytes) -> httpx.Response:
+    async def _call(self, origin: Origin, connection: _Http2Connection, route: Route, message: bytes) -> httpx.Response:
         channel = connection.channel
         while not channel.ready:
             await connection.wait_for_data()
@@ -153,7 +155,7 @@ class GrpcTransport(LightTransport):
         self._release(origin, connection)
         return httpx.Response(status, stream=httpx.ByteStream(body))
 
-    def _take_idle_connection(self, origin: Origin) -> _Connection | None:
+    def _take_idle_connection(self, origin: Origin) -> _Http2Connection | None:
         idle = self._idle_grpc_connections.setdefault(origin, [])
         while idle:
             connection = idle.pop()
@@ -162,7 +164,7 @@ class GrpcTransport(LightTransport):
             connection.close()
         return None
 
-    def _release(self, origin: Origin, connection: _Connection) -> None:
+    def _release(self, origin: Origin, connection: _Http2Connection) -> None:
         if connection.channel.reusable and origin in self._idle_grpc_connections:
             self._idle_grpc_connections[origin].append(connection)
         else:

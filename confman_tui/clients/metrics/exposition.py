@@ -15,7 +15,7 @@ from prometheus_client.parser import text_string_to_metric_families
 from prometheus_client.samples import Sample
 
 from confman_tui.clients.metrics.totals import Histogram, NodeTotals
-from confman_tui.systems.interface import Series
+from confman_tui.systems.interface import MetricSelector
 
 MAX_LINES: Final = 1000
 """Limit on the lines that are parsed. A cluster of three nodes needs 100 lines, and 20 more for each further node."""
@@ -34,7 +34,7 @@ class ExpositionError(ValueError):
     """A response is not in Prometheus' text format, or has impossible values."""
 
 
-def parse(body: bytes, series_by_field: Mapping[str, Sequence[Series]]) -> NodeTotals:
+def parse(body: bytes, series_by_field: Mapping[str, Sequence[MetricSelector]]) -> NodeTotals:
     """Return a scrape's totals, or raise ExpositionError. ``series_by_field`` lists the series to sum for each field of
     `NodeTotals`. A missing series counts as zero, because nodes publish a series only after its first event."""
     text = body.decode("utf-8", "replace")
@@ -65,14 +65,14 @@ def parse(body: bytes, series_by_field: Mapping[str, Sequence[Series]]) -> NodeT
     return NodeTotals(**found, process_start=started and float(started[1]), series=each)  # type: ignore[arg-type]
 
 
-def gauge(body: bytes, series: Series) -> int:
+def gauge(body: bytes, series: MetricSelector) -> int:
     """Return one gauge's value: 0 if it is missing, -1 if it is negative. Raise ExpositionError if malformed."""
     if f"\n{series.name} -".encode() in body:
         return -1
     return parse(body, {"pending": (series,)}).pending
 
 
-def _belongs_to_series(line: str, series: Series, is_histogram: bool) -> bool:
+def _belongs_to_series(line: str, series: MetricSelector, is_histogram: bool) -> bool:
     if not line.startswith(series.name) or series.label not in line:
         return False
     return (
@@ -104,7 +104,7 @@ class _SeriesSums:
         self.p99_ms: float | None = None
         self.buckets: Counter[float] = Counter()
 
-    def add(self, samples: Sequence[Sample], series: Series) -> None:
+    def add(self, samples: Sequence[Sample], series: MetricSelector) -> None:
         try:
             for sample in samples:
                 name = f"{sample.name.removesuffix('_sum').removesuffix('_count')}{sample.labels}"

@@ -20,7 +20,7 @@ from confman_tui.cluster.health.model import (
     as_sentence,
 )
 from confman_tui.cluster.health.reports import FAILURE_GRACE_S, STALE_S, CommitCounter, EndpointReports
-from confman_tui.cluster.membership import Member, Membership
+from confman_tui.cluster.membership import Membership, RaftMember
 from confman_tui.cluster.states import ClusterView, MemberCheck, Poll
 
 RECENT_S: Final = 5.0
@@ -55,7 +55,7 @@ class BalancedMembers:
     def add_scrape(self, scrape: NodeScrape) -> None:
         self._scrapes_by_id[scrape.member_id] = scrape
 
-    def recent(self, membership: Membership, now: float) -> dict[Member, EndpointReports]:
+    def recent(self, membership: Membership, now: float) -> dict[RaftMember, EndpointReports]:
         """Return the reports of each member that has responded within `RECENT_S`."""
         self._reports_by_raft_id = {
             key: one for key, one in self._reports_by_raft_id.items() if one.poll and now - one.poll.sent < RECENT_S

@@ -27,7 +27,7 @@ from confman_tui.cluster.health.model import (
     Role,
 )
 from confman_tui.cluster.health.reports import FAILURE_GRACE_S, STALE_S, CommitCounter, EndpointReports
-from confman_tui.cluster.membership import Member, Membership
+from confman_tui.cluster.membership import Membership, RaftMember
 from confman_tui.cluster.states import (
     FAILED_STATES,
     NO_RESPONSE_STATES,
@@ -303,7 +303,7 @@ class HealthTracker:
 
     def _assess_without_endpoint(
         self,
-        member: Member,
+        member: RaftMember,
         view: ClusterView,
         responding: Sequence[EndpointReports],
         polled: Sequence[MemberHealth],
@@ -349,7 +349,7 @@ class HealthTracker:
                 awaited += [peer.name] if _may_work(member) and _may_work(peer) else []
         return _with_links(member, links, len(voters) - 1, awaited)
 
-    def _alarms_of(self, member: Member | None) -> tuple[str, ...]:
+    def _alarms_of(self, member: RaftMember | None) -> tuple[str, ...]:
         return tuple(sorted(alarm.name for alarm in self._alarms if member and alarm.raft_id == member.raft_id))
 
 

@@ -7,7 +7,7 @@ from confman_tui.core.link_impairment import Impair
 from confman_tui.faults.control import EndedNode, FaultRefusedError
 from confman_tui.launch.data_folder import DataFolder
 from confman_tui.launch.links.link_states import RelayPlan
-from confman_tui.launch.links.relayed_links import Links
+from confman_tui.launch.links.relayed_links import RelayedLinks
 from confman_tui.launch.node_processes import NodeProcess, ProcessCluster
 
 
@@ -16,7 +16,7 @@ class RelayedCluster(ProcessCluster):
 
     _uses_relay = False
     _rtt_ms = 0
-    _links: Links | None = None
+    _links: RelayedLinks | None = None
     _relay_end_reported = False
 
     def _relay_plan(self) -> RelayPlan:
@@ -26,7 +26,7 @@ class RelayedCluster(ProcessCluster):
         if self._uses_relay:
             names = [node.name for node in self._nodes.values()]
             try:
-                self._links = Links(folder.path, names, self._relay_plan(), self._rtt_ms / 1000)
+                self._links = RelayedLinks(folder.path, names, self._relay_plan(), self._rtt_ms / 1000)
             except (OSError, FaultRefusedError) as error:
                 raise UsageError(f"The {self.title} can't be started: {error}.") from None
 
@@ -84,7 +84,7 @@ class RelayedCluster(ProcessCluster):
                 self._links.heal(found.name)
             found.isolated = found.impaired = False
 
-    def _links_that_carry(self, *nodes: str) -> Links:
+    def _links_that_carry(self, *nodes: str) -> RelayedLinks:
         """Raise FaultRefusedError unless the relay has seen peer traffic of all these nodes. A fault would otherwise
         change nothing, and the cluster would seem to have survived it."""
         with self._lock:

@@ -17,7 +17,7 @@ _FIRST_TRAFFIC_WAIT_S, _FIRST_TRAFFIC_POLL_S = 1.0, 0.05
 """A node that has just become ready may not have been identified as a caller yet."""
 
 
-class Links:
+class RelayedLinks:
     """The links between nodes, by name. Healing a node ends the faults that were injected on it. Methods raise
     FaultRefusedError if the relay has failed."""
 

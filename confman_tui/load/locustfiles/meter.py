@@ -27,7 +27,7 @@ from confman_tui.load.targets import Targets
 from confman_tui.load.transport.failures import RequestFailure, failure_from_error
 from confman_tui.load.workers.protocol.messages import sanitize_text
 from confman_tui.settings.values import MAX_USERS
-from confman_tui.systems.interface import Refusal, Request, System
+from confman_tui.systems.interface import HttpRequest, Refusal, System
 from confman_tui.systems.request_kinds import READ_TYPES, WRITE_TYPES, IsRead
 
 MAX_NAMES, MAX_ERROR_TEXTS = 50, 40
@@ -155,7 +155,7 @@ class Meter:
         """Return whether the system knows the request as a read. Without a URL, ``path`` is the request's name."""
         method, body = str(request_type).upper(), getattr(getattr(response, "request", None), "body", None)
         body = body.encode(errors="replace") if isinstance(body, str) else body
-        if self._is_read(Request(method, str(path), body if isinstance(body, bytes) else None)):
+        if self._is_read(HttpRequest(method, str(path), body if isinstance(body, bytes) else None)):
             return True
         if not self.unclassified_type and method not in WRITE_TYPES:
             self.unclassified_type = self.sanitize(request_type, 20)

@@ -68,7 +68,7 @@ class UsersStopping(Struct, tag=True):
     """The run's time is over, and Locust is stopping the users. Their last requests are still reported."""
 
 
-class Remark(Struct, tag=True):
+class RemarkReport(Struct, tag="Remark"):
     """Something that the user should know about the results."""
 
     text: str
@@ -105,7 +105,7 @@ Message = (
     | LocustfileFinished
     | StartUsers
     | UsersStopping
-    | Remark
+    | RemarkReport
     | EndRun
     | UseTargets
     | TroubleSeen

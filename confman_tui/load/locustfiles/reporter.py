@@ -12,7 +12,7 @@ from locust.runners import STATE_CLEANUP, STATE_STOPPED
 
 from confman_tui.core.clock import now
 from confman_tui.load.locustfiles.meter import Meter
-from confman_tui.load.locustfiles.protocol import Message, Remark, SecondReport, TaskErrorsReport, UsersStopping
+from confman_tui.load.locustfiles.protocol import Message, RemarkReport, SecondReport, TaskErrorsReport, UsersStopping
 from confman_tui.load.locustfiles.task_errors import TaskErrorCounter
 from confman_tui.load.metrics.cpu_wait import run_queue_wait_s
 from confman_tui.load.workers.protocol.messages import TroubleSeen, sanitize_text
@@ -103,7 +103,7 @@ class Reporter:
         self._send(SecondReport(number, second, stats))
         if (kind := self._meter.unclassified_type) and not self._remarked:
             self._remarked = True
-            self._send(Remark(f"requests of the type '{kind}' count as writes; report a read with the type READ"))
+            self._send(RemarkReport(f"requests of the type '{kind}' count as writes; report a read with the type READ"))
 
     def _report_errors(self) -> None:
         errors = [(key[0], error) for key, error in self._errors.errors.items()]

@@ -22,7 +22,7 @@ from confman_tui.load.locustfiles.process import WorkerProcess, start_processes
 from confman_tui.load.locustfiles.protocol import (
     LocustfileFinished,
     LocustfileLoaded,
-    Remark,
+    RemarkReport,
     SecondReport,
     StartUsers,
     TaskErrorsReport,
@@ -233,7 +233,7 @@ class LocustfileRun:
                     emitter.emit_complete()
             case UsersStopping():
                 self._stopping_workers.add(worker)
-            case Remark(text) if text not in self._remarks:
+            case RemarkReport(text) if text not in self._remarks:
                 self._remarks.add(text)
                 self._on_notice(f"{self._plan.scenario}: {text}")
             case TroubleSeen(what=what):

@@ -34,7 +34,7 @@ from confman_tui.load.locustfiles.protocol import (
     LoadLocustfile,
     LocustfileFinished,
     LocustfileLoaded,
-    Remark,
+    RemarkReport,
     StartUsers,
 )
 from confman_tui.load.locustfiles.reporter import Reporter
@@ -175,7 +175,7 @@ class LocustfileWorker:
         if self._to_master is not None:
             self._to_master.run_began.set()
         for text in remarks:
-            self._send(Remark(text))
+            self._send(RemarkReport(text))
         gevent.spawn(self._handle_messages)
         self._ticker = gevent.spawn(self._tick_to_end, start.ends - offset_s)
 
@@ -232,7 +232,7 @@ class LocustfileWorker:
         environment = self._environment
         if self._to_master is not None and self._locust_shut_down:
             if environment.process_exit_code:
-                self._send(Remark("a worker set process_exit_code, but as under Locust only the master's counts"))
+                self._send(RemarkReport("a worker set process_exit_code, but as under Locust only the master's counts"))
             self._send(LocustfileFinished(0, set_by_file=True))
             return
         set_by_file = environment.process_exit_code is not None or not environment.parsed_options.exit_code_on_error

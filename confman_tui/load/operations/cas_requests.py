@@ -16,7 +16,7 @@ from confman_tui.load.run_model import RunPlan
 from confman_tui.settings.workload import MAX_WARMUP_KEYS, OperationKind
 from confman_tui.systems import SYSTEMS
 from confman_tui.systems.cas import MALFORMED, Swaps, Versioned
-from confman_tui.systems.interface import Meaning, Outcome, Read, Request
+from confman_tui.systems.interface import HttpRequest, Meaning, Read, ResponseOutcome
 from confman_tui.systems.plugins.adapter import PluginSystem
 from confman_tui.systems.plugins.keys import PluginRead
 from confman_tui.workloads.keyspace import KeySpace, key_chooser
@@ -77,7 +77,7 @@ class _Increment(Mutation):
     kind = Kind.CAS
 
     def __init__(
-        self, namespace: str, key: str, request: Request, old_count: int, system: Swaps, on_state: _StateCallback
+        self, namespace: str, key: str, request: HttpRequest, old_count: int, system: Swaps, on_state: _StateCallback
     ) -> None:
         super().__init__(namespace, key, request, old_count + 1)
         self.revision = old_count
@@ -99,7 +99,7 @@ class _Increment(Mutation):
         self.outcome = WriteOutcome.ACKNOWLEDGED if swapped else WriteOutcome.CONFLICT
         return True
 
-    def expects(self, outcome: Outcome, body: bytes) -> bool:
+    def expects(self, outcome: ResponseOutcome, body: bytes) -> bool:
         """Return whether an error response is a conflict, which counts as a success."""
         if outcome.meaning is Meaning.CONFLICT:
             self._on_state(None)
@@ -123,7 +123,7 @@ class _CounterRead:
             return False
         return True
 
-    def expects(self, outcome: Outcome, body: bytes) -> bool:
+    def expects(self, outcome: ResponseOutcome, body: bytes) -> bool:
         """Return whether an error response means that the key is missing, which is valid."""
         if missing := outcome.meaning is Meaning.MISSING:
             self._on_state(_ABSENT)

@@ -8,7 +8,7 @@ from confman_tui.load.operations.reads_and_writes import Mutation, WriteMaker
 from confman_tui.load.run_model import RunPlan
 from confman_tui.settings.workload import OperationKind
 from confman_tui.systems import SYSTEMS
-from confman_tui.systems.interface import Entry, Listing, Meaning, Outcome, Read, Request, System, Writer
+from confman_tui.systems.interface import Entry, HttpRequest, Listing, Meaning, Read, ResponseOutcome, System, Writer
 from confman_tui.workloads.keyspace import KeySpace, key_chooser
 
 
@@ -57,7 +57,7 @@ class _OptionalRead:
         except ValueError:
             return False
 
-    def expects(self, outcome: Outcome, body: bytes) -> bool:
+    def expects(self, outcome: ResponseOutcome, body: bytes) -> bool:
         """Return whether an error response means that the key is missing, which counts as a success."""
         return outcome.meaning is Meaning.MISSING
 
@@ -68,7 +68,7 @@ class _Overwrite(Mutation):
     def __init__(self, namespace: str, key: str, writer: Writer, value: bytes, digest: int) -> None:
         path, body, self._confirmation = writer(key, value)
         self._writer = writer
-        super().__init__(namespace, key, Request(writer.method, path, body, writer.headers), digest)
+        super().__init__(namespace, key, HttpRequest(writer.method, path, body, writer.headers), digest)
 
     def is_in(self, body: bytes | None) -> bool:
         """Return whether the body of a 200 response confirms the write."""
@@ -86,7 +86,7 @@ class _Delete(Mutation):
         """Return whether the body of a 200 response confirms the deletion."""
         return self._is_deleted is None or self._is_deleted(body or b"")
 
-    def expects(self, outcome: Outcome, body: bytes) -> bool:
+    def expects(self, outcome: ResponseOutcome, body: bytes) -> bool:
         """Return whether a response other than 200 is a success: the key was deleted, or was already missing."""
         if outcome.meaning is Meaning.MISSING:
             # Nothing was replicated, so it proves neither that the key is gone nor that the cluster accepts writes.
@@ -110,6 +110,6 @@ class _ListRequest:
             return False
         return sum(self._run_key_token in entry.key for entry in entries) in self._plausible_counts
 
-    def expects(self, outcome: Outcome, body: bytes) -> bool:
+    def expects(self, outcome: ResponseOutcome, body: bytes) -> bool:
         """Return whether an error response means "no keys" in a workload that may have deleted them all."""
         return outcome.meaning is Meaning.MISSING and 0 in self._plausible_counts

@@ -11,7 +11,7 @@ from confman_tui.load.operations.key_requests import KeyRequests
 from confman_tui.load.operations.reads_and_writes import WriteMaker
 from confman_tui.load.run_model import RunPlan
 from confman_tui.settings.workload import KINDS_THAT_CHANGE_KEY_COUNT, OperationKind
-from confman_tui.systems.interface import Read, Request
+from confman_tui.systems.interface import HttpRequest, Read
 from confman_tui.workloads.keyspace import weighted_chooser
 
 
@@ -20,7 +20,7 @@ class PreparedRequest(Protocol):
     for a deleted key, it also has a method ``expects(outcome, body)``, which returns True for such a response."""
 
     @property
-    def request(self) -> Request: ...
+    def request(self) -> HttpRequest: ...
 
     def is_in(self, body: bytes | None) -> bool:
         """Return whether the body of a 200 response holds the expected result."""

@@ -16,7 +16,7 @@ from confman_tui.load.run_model import RunPlan
 from confman_tui.load.transport.failures import RequestFailure
 from confman_tui.settings.payload_kinds import PayloadKind
 from confman_tui.systems import SYSTEMS
-from confman_tui.systems.interface import KnownValue, Read, Request, Writer
+from confman_tui.systems.interface import HttpRequest, KnownValue, Read, Writer
 from confman_tui.workloads.data.seeded_values import seeded_value
 from confman_tui.workloads.keyspace import weighted_chooser
 
@@ -74,7 +74,7 @@ class Mutation:
     started = 0.0
     """When the request was first sent; set by the Locust user that sends it."""
 
-    def __init__(self, namespace: str, key: str, request: Request, digest: int) -> None:
+    def __init__(self, namespace: str, key: str, request: HttpRequest, digest: int) -> None:
         self.namespace = namespace
         self.key = key
         self.request = request
@@ -101,7 +101,7 @@ class Write(Mutation):
     def __init__(self, namespace: str, key_suffix: str, writer: Writer, value: bytes, digest: int) -> None:
         path, body, self._confirmation = writer(key_suffix, value)
         self._writer = writer
-        super().__init__(namespace, f"key-{key_suffix}", Request(writer.method, path, body, writer.headers), digest)
+        super().__init__(namespace, f"key-{key_suffix}", HttpRequest(writer.method, path, body, writer.headers), digest)
 
     def is_in(self, body: bytes | None) -> bool:
         """Return whether the body of a 200 response confirms the write."""

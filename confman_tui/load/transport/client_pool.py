@@ -10,14 +10,14 @@ from typing import Protocol
 
 from confman_tui.load.transport.http_client import RawResponse
 from confman_tui.load.transport.node_socket import ClientOptions
-from confman_tui.systems.interface import Request
+from confman_tui.systems.interface import HttpRequest
 
 
 class RequestClient(Protocol):
     """Sends requests over HTTP or gRPC. ``node`` is a base URL, and ``deadline`` a `time.perf_counter` value."""
 
     def send_request(
-        self, node: str, request: Request, auth_headers: Mapping[str, str], deadline: float
+        self, node: str, request: HttpRequest, auth_headers: Mapping[str, str], deadline: float
     ) -> RawResponse: ...
 
     def close(self) -> None: ...
@@ -31,7 +31,7 @@ class ClientPool:
         self._idle = defaultdict[str, list[RequestClient]](list)
 
     def send_request(
-        self, node: str, request: Request, auth_headers: Mapping[str, str], deadline: float
+        self, node: str, request: HttpRequest, auth_headers: Mapping[str, str], deadline: float
     ) -> RawResponse:
         idle = self._idle[node]
         client = idle.pop() if idle else self._make_client(self._options)

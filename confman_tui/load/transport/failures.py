@@ -17,7 +17,7 @@ from confman_tui.core.machine.local_limits import LocalLimit, local_limit_of
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load.run_model import CAUSE_TEXT, LOCAL_CAUSES, NOT_THE_CLUSTERS_CAUSES, Cause
 from confman_tui.load.transport.http_client import ResponseTooLarge
-from confman_tui.systems.interface import Meaning, Outcome
+from confman_tui.systems.interface import Meaning, ResponseOutcome
 from confman_tui.systems.plugins.guard import PluginCallError
 
 _RESET_ERRNOS = (errno.ECONNRESET, errno.EPIPE, errno.ECONNABORTED, errno.ENOTCONN, errno.ESHUTDOWN)
@@ -68,7 +68,7 @@ def failure_from_redirect(status: int, location: str) -> RequestFailure:
     return RequestFailure(Cause.REDIRECTED_AWAY, f"{status} to {format_location(location)}")
 
 
-def failure_from_response(status: int, outcome: Outcome, node: str, *, grpc: bool = False) -> RequestFailure:
+def failure_from_response(status: int, outcome: ResponseOutcome, node: str, *, grpc: bool = False) -> RequestFailure:
     """Return the failure for a response other than 200; ``node`` is a short name. With ``grpc``, the status is only the
     HTTP equivalent of a gRPC code."""
     meaning, not_done, text = outcome

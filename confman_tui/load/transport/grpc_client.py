@@ -13,7 +13,7 @@ from confman_tui.clients.grpc.gateway import Route
 from confman_tui.clients.tls import http2_context
 from confman_tui.load.transport.http_client import RawResponse
 from confman_tui.load.transport.node_socket import ClientOptions, NodeSocket
-from confman_tui.systems.interface import Request
+from confman_tui.systems.interface import HttpRequest
 
 _MAX_CACHED_ROUTES = 64
 _IDLE_READ_TIMEOUT_S = 0.1
@@ -28,7 +28,7 @@ class _GrpcConnection(NodeSocket):
         """Cached gRPC routes, keyed by the path and the ``id()`` of both header mappings. Each value also holds those
         mappings, so that Python can't reuse their ids."""
 
-    def send_request(self, request: Request, auth_headers: Mapping[str, str], deadline: float) -> RawResponse:
+    def send_request(self, request: HttpRequest, auth_headers: Mapping[str, str], deadline: float) -> RawResponse:
         _, path, body, headers = request
         route, _ = self._routes.get((path, id(auth_headers), id(headers))) or self._add_route(
             path, auth_headers, headers
@@ -90,7 +90,7 @@ class GrpcClient:
         self._connections: dict[str, _GrpcConnection] = {}
 
     def send_request(
-        self, node: str, request: Request, auth_headers: Mapping[str, str], deadline: float
+        self, node: str, request: HttpRequest, auth_headers: Mapping[str, str], deadline: float
     ) -> RawResponse:
         connection = self._connections.get(node)
         if connection is None:

@@ -17,7 +17,7 @@ import httptools
 from geventhttpclient.response import HTTPConnectionClosed, HTTPParseError
 
 from confman_tui.load.transport.node_socket import ClientOptions, NodeSocket
-from confman_tui.systems.interface import Request
+from confman_tui.systems.interface import HttpRequest
 
 MAX_HEADER_BYTES = 32 * 1024
 """The size limit of a response's headers, interim responses included. A node normally sends about 300 bytes."""
@@ -68,7 +68,7 @@ class _HttpConnection(NodeSocket):
         self._parsed_head: tuple[bytes, int, RawResponse] | None = None
         """The previous response's status line and headers, its whole size, and what the parser made of it."""
 
-    def send_request(self, request: Request, header_lines: bytes, deadline: float) -> RawResponse:
+    def send_request(self, request: HttpRequest, header_lines: bytes, deadline: float) -> RawResponse:
         method, path, body, _ = request
         start = f"{method} {self._origin}{path} HTTP/1.1\r\nHost: {self.host}".encode("ascii")
         end = b"\r\n\r\n" if body is None else b"\r\nContent-Length: %d\r\n\r\n%b" % (len(body), body)
@@ -154,7 +154,7 @@ class Http1Client:
         so that Python can't reuse their ids."""
 
     def send_request(
-        self, node: str, request: Request, auth_headers: Mapping[str, str], deadline: float
+        self, node: str, request: HttpRequest, auth_headers: Mapping[str, str], deadline: float
     ) -> RawResponse:
         """Send a request once to a base URL and read the response by ``deadline`` (`time.perf_counter`). Without a
         response within the limits, close the connection and raise OSError or HTTPParseError."""

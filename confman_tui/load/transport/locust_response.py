@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 from geventhttpclient.header import Headers
 
 from confman_tui.load.transport.http_client import RawResponse
-from confman_tui.systems.interface import Request
+from confman_tui.systems.interface import HttpRequest
 
 if TYPE_CHECKING:
     FastResponse = object  # its annotations allow neither lazy attributes nor a missing body
@@ -30,7 +30,7 @@ class LocustResponse(FastResponse):
     history = ()
 
     def __init__(
-        self, node: str, request: Request, auth_headers: Mapping[str, str], raw_response: RawResponse | None
+        self, node: str, request: HttpRequest, auth_headers: Mapping[str, str], raw_response: RawResponse | None
     ) -> None:
         self._request_parts = node, request, auth_headers
         self._raw_response = raw_response

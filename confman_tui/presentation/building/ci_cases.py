@@ -23,7 +23,7 @@ from confman_tui.history.write_verdict import Verification
 from confman_tui.presentation.building.checks import worded_findings
 from confman_tui.presentation.building.run_pages import names_of
 from confman_tui.presentation.page import TestCase
-from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, ThresholdResult, ThresholdState
+from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, ThresholdOutcome, ThresholdState
 from confman_tui.results.series_text import step_value_text
 from confman_tui.results.thresholds.text import threshold_failure_text
 from confman_tui.results.verdict import Verdict, short_reason, text_without_drill_prefix, verdict_of
@@ -110,7 +110,7 @@ def _correctness_cases(
             yield failed_case(group, short_reason(other), other)
 
 
-def _threshold_case(group: str, threshold: ThresholdResult, duration_s: float) -> TestCase:
+def _threshold_case(group: str, threshold: ThresholdOutcome, duration_s: float) -> TestCase:
     name, seconds = threshold.expression, round(duration_s, 3)
     if threshold.failed:
         return TestCase(

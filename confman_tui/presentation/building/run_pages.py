@@ -21,7 +21,7 @@ from confman_tui.presentation.tables.results_table import measurement_notes, sce
 from confman_tui.presentation.tables.series_table import metrics_by_step_table
 from confman_tui.results.findings import AnyResult
 from confman_tui.results.formatting import one_line
-from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, SeriesKind, ThresholdResult
+from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, SeriesKind, ThresholdOutcome
 from confman_tui.results.series_text import insignificant_change_lines, step_value_text
 from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.statistics.repeats import merge_verifications
@@ -112,7 +112,7 @@ def series_page(series: RunSeries, session_reasons: Sequence[ExitReason] = ()) -
     names, outside, capacity = names_of(series.results), reasons_outside([series], session_reasons), series.capacity
     own = stopped_series_reasons(series) if capacity is None else capacity_reasons(series, capacity)
     remarks = remarks_of([*outside, *own], (), names)
-    thresholds: list[tuple[str, ThresholdResult]] = []
+    thresholds: list[tuple[str, ThresholdOutcome]] = []
     for point in series.points:
         for result in point.results:
             where = f"{result.name} at {step_value_text(series.kind, point.value)}"
@@ -219,7 +219,7 @@ def events_section(events: Sequence[tuple[str, Incident]], names: NodeNames) -> 
     return Section(table(events), replace(table(kept), left_out=len(events) - len(kept)))
 
 
-def _thresholds_section(thresholds: Sequence[tuple[str, ThresholdResult]]) -> Section:
+def _thresholds_section(thresholds: Sequence[tuple[str, ThresholdOutcome]]) -> Section:
     """A brief page has only the thresholds that passed, since each other one is a warning."""
     passed = run_tables.thresholds_table([pair for pair in thresholds if not pair[1].failed])
     return Section.main(run_tables.thresholds_table(thresholds), passed.first(_BRIEF_THRESHOLDS))

@@ -13,7 +13,7 @@ import msgspec
 from confman_tui.presentation.building.comparisons import experiment_page
 from confman_tui.presentation.building.headline import TONE_BY_STATE
 from confman_tui.presentation.building.saved import saved_page
-from confman_tui.presentation.commands.run_table import RunRow, run_table_lines
+from confman_tui.presentation.commands.run_table import RunCells, run_table_lines
 from confman_tui.presentation.renderers.plain_text import render_text
 from confman_tui.presentation.tables.table import Table
 from confman_tui.presentation.tables.terminal import terminal_of
@@ -104,8 +104,8 @@ def metric_text(run: Manifest, title: str) -> str:
     return written(value)
 
 
-def _row_of(run: Manifest, texts: dict[str, str], steps: str = "") -> RunRow:
-    return RunRow(
+def _row_of(run: Manifest, texts: dict[str, str], steps: str = "") -> RunCells:
+    return RunCells(
         id=one_line(run.id, 200),
         texts=texts,
         numbers={title: metric_text(run, title) for title in METRIC_COLUMNS},

@@ -29,7 +29,7 @@ _MAX_ID_COLUMNS = 44
 
 
 @dataclass(frozen=True, slots=True)
-class RunRow:
+class RunCells:
     id: str
     texts: dict[str, str]
     numbers: dict[str, str]
@@ -40,7 +40,7 @@ class RunRow:
     tone: Tone
 
 
-def run_table_lines(id_title: str, rows: Sequence[RunRow]) -> list[str]:
+def run_table_lines(id_title: str, rows: Sequence[RunCells]) -> list[str]:
     """Fit the terminal, or in a pipe ``COLUMNS`` or else 80."""
     width, paint = max(40, get_terminal_size().columns), (terminal_of(sys.stdout) or PLAIN).paint
     cells = [

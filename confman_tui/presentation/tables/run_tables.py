@@ -24,7 +24,7 @@ from confman_tui.results.formatting import (
 )
 from confman_tui.results.latencies import Latencies
 from confman_tui.results.metrics import further_metric_texts
-from confman_tui.results.model import ScenarioResult, ThresholdResult, ThresholdState
+from confman_tui.results.model import ScenarioResult, ThresholdOutcome, ThresholdState
 from confman_tui.results.shown_names import NO_NAMES, NodeNames
 from confman_tui.results.statistics.repeats import repetitions_of, spread_by_metric
 from confman_tui.results.thresholds.text import THRESHOLD_GLYPHS, threshold_state_text
@@ -212,7 +212,7 @@ def requests_per_member_table(per_member: Mapping[str, int]) -> Table:
     return requests_per_node_table(per_member, lambda name: name or _UNKNOWN_MEMBER, "member")
 
 
-def thresholds_table(thresholds: Sequence[tuple[str, ThresholdResult]]) -> Table:
+def thresholds_table(thresholds: Sequence[tuple[str, ThresholdOutcome]]) -> Table:
     """Tabulate (series step label, threshold) pairs, failed thresholds first."""
     ordered = sorted(thresholds, key=lambda pair: not pair[1].failed)
     rows = [

@@ -33,7 +33,7 @@ class Measurement(msgspec.Struct, frozen=True):
     """The known metrics by name; empty if the run was cut short or is invalid, or a node crashed."""
 
 
-class DifferenceKind(StrEnum):
+class SideDifferenceKind(StrEnum):
     PROGRAM = "program"
     LAUNCH_FILE = "launch file"
     VARIABLE = "variable"
@@ -43,7 +43,7 @@ class DifferenceKind(StrEnum):
 class Difference(msgspec.Struct, frozen=True):
     """One thing in which the sides differ, with its value on each: a short hash for a program or a launch file."""
 
-    kind: DifferenceKind
+    kind: SideDifferenceKind
     name: str
     """The variable or flag; empty for the other kinds."""
     a: str | None
@@ -131,7 +131,7 @@ class Experiment(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def varied_variables(self) -> list[str]:
-        return [one.name for one in self.differences if one.kind is DifferenceKind.VARIABLE]
+        return [one.name for one in self.differences if one.kind is SideDifferenceKind.VARIABLE]
 
     def title_of(self, side: SideName) -> str:
         return self.a if side == "A" else self.b

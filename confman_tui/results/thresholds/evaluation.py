@@ -16,7 +16,7 @@ from confman_tui.history.write_verdict import Verification
 from confman_tui.load.metrics.histogram import decode_buckets
 from confman_tui.load.run_model import merged_latencies
 from confman_tui.results.metrics import values_in
-from confman_tui.results.model import ScenarioResult, ThresholdResult, ThresholdState
+from confman_tui.results.model import ScenarioResult, ThresholdOutcome, ThresholdState
 from confman_tui.results.thresholds.grammar import Threshold, ThresholdError, parse_saved
 from confman_tui.results.thresholds.metrics import (
     ALWAYS_KNOWN_COUNTS,
@@ -37,11 +37,11 @@ _REQUEST_NOUNS: dict[Selection, str] = {
 
 def threshold_result(
     threshold: Threshold, state: ThresholdState, value: float | None = None, why: str = ""
-) -> ThresholdResult:
-    return ThresholdResult(str(threshold), state, threshold.measured_in, threshold.limit, value, why)
+) -> ThresholdOutcome:
+    return ThresholdOutcome(str(threshold), state, threshold.measured_in, threshold.limit, value, why)
 
 
-def check_value(threshold: Threshold, value: float | None, why: str = "") -> ThresholdResult:
+def check_value(threshold: Threshold, value: float | None, why: str = "") -> ThresholdOutcome:
     """Check a value against the threshold. If the value is None, the result is unknown, with the reason ``why``."""
     if value is None:
         return threshold_result(threshold, ThresholdState.UNKNOWN, None, why)
@@ -103,7 +103,7 @@ def _merged_buckets(histograms: tuple[str, ...]) -> Mapping[int, int]:
     return merged_latencies(decode_buckets(histogram) for histogram in histograms if histogram)
 
 
-def check_against_result(threshold: Threshold, result: ScenarioResult) -> ThresholdResult:
+def check_against_result(threshold: Threshold, result: ScenarioResult) -> ThresholdOutcome:
     if threshold.window_s is not None:
         return check_value(threshold, None, "windows are only checked during a run")
     outcome, watch, family = result.outcome, result.watch, threshold.definition.family
@@ -228,8 +228,8 @@ def _stale_reads_value(threshold: Threshold, verdict: ReadsVerdict | None) -> tu
 
 
 def merge_worst_results(
-    earlier: Sequence[ThresholdResult], latest: Sequence[ThresholdResult]
-) -> tuple[ThresholdResult, ...]:
+    earlier: Sequence[ThresholdOutcome], latest: Sequence[ThresholdOutcome]
+) -> tuple[ThresholdOutcome, ...]:
     """Combine the threshold results of two repeats, so that a failure in either counts."""
     known = {one.expression: one for one in earlier}
     latest_names = {one.expression for one in latest}
@@ -240,7 +240,7 @@ def merge_worst_results(
     return tuple(whole)
 
 
-def _worse_result(before: ThresholdResult, latest: ThresholdResult) -> ThresholdResult:
+def _worse_result(before: ThresholdOutcome, latest: ThresholdOutcome) -> ThresholdOutcome:
     if _SEVERITY[latest.state] != _SEVERITY[before.state]:
         return max(before, latest, key=lambda one: _SEVERITY[one.state])
     if latest.value is None or before.value is None:
@@ -252,7 +252,9 @@ def _worse_result(before: ThresholdResult, latest: ThresholdResult) -> Threshold
     return (max if most else min)(latest, before, key=lambda one: one.value or 0.0)
 
 
-def recheck_verification(before: Sequence[ThresholdResult], verification: Verification) -> tuple[ThresholdResult, ...]:
+def recheck_verification(
+    before: Sequence[ThresholdOutcome], verification: Verification
+) -> tuple[ThresholdOutcome, ...]:
     """Recheck the thresholds on verified writes against a later verification, keeping each one's worse result."""
     thresholds = []
     for known in before:

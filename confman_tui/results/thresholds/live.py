@@ -13,7 +13,7 @@ from confman_tui.cluster.elections import Election, WriteWindow
 from confman_tui.core.percentiles import nearest_rank
 from confman_tui.load.metrics.histogram import LatencyCounts
 from confman_tui.load.run_model import OperationSample, SecondSample
-from confman_tui.results.model import ScenarioResult, ThresholdResult, ThresholdState
+from confman_tui.results.model import ScenarioResult, ThresholdOutcome, ThresholdState
 from confman_tui.results.thresholds.evaluation import (
     check_against_result,
     check_value,
@@ -184,9 +184,9 @@ class _ThresholdTracker:
     threshold: Threshold
     requests: RequestWindow | None
     """The statistics of the selected requests; None if the threshold is not about requests."""
-    latest_result: ThresholdResult
+    latest_result: ThresholdOutcome
     windows: _WindowTally = field(default_factory=_WindowTally)
-    aborted: ThresholdResult | None = None
+    aborted: ThresholdOutcome | None = None
     """The result at the moment when the threshold aborted the run."""
     has_failed: bool = False
 
@@ -207,12 +207,12 @@ class LiveThresholds:
             self._trackers.append(_ThresholdTracker(one, requests, threshold_result(one, ThresholdState.PENDING)))
 
     @property
-    def current_results(self) -> tuple[ThresholdResult, ...]:
+    def current_results(self) -> tuple[ThresholdOutcome, ...]:
         return tuple(one.latest_result for one in self._trackers)
 
     def add_sample(
         self, sample: SecondSample, outages: Sequence[float], elections: Sequence[Election]
-    ) -> tuple[ThresholdResult, ...]:
+    ) -> tuple[ThresholdOutcome, ...]:
         """Add a sample and return the thresholds that newly fail; warm-up samples are ignored. ``outages`` are the
         durations of write downtime so far in seconds, including an ongoing one."""
         if sample.warmup:
@@ -234,7 +234,7 @@ class LiveThresholds:
                 news.append(one.latest_result)
         return tuple(news)
 
-    def take_aborting_result(self) -> ThresholdResult | None:
+    def take_aborting_result(self) -> ThresholdOutcome | None:
         """Return the first failed threshold that aborts the run; None if none failed, and on later calls."""
         if any(one.aborted for one in self._trackers):
             return None
@@ -244,7 +244,7 @@ class LiveThresholds:
                 return one.aborted
         return None
 
-    def final_results(self, result: ScenarioResult) -> tuple[ThresholdResult, ...]:
+    def final_results(self, result: ScenarioResult) -> tuple[ThresholdOutcome, ...]:
         ended = []
         for one in self._trackers:
             last = (
@@ -264,7 +264,7 @@ class LiveThresholds:
 
     # -- one threshold
 
-    def _check_window(self, tracker: _ThresholdTracker) -> ThresholdResult:
+    def _check_window(self, tracker: _ThresholdTracker) -> ThresholdOutcome:
         threshold, stretch = tracker.threshold, tracker.requests
         assert stretch is not None
         if not stretch.filled:
@@ -283,7 +283,7 @@ class LiveThresholds:
             return threshold_result(threshold, ThresholdState.PENDING)
         return check_value(threshold, value)
 
-    def _final_windowed_result(self, tracker: _ThresholdTracker) -> ThresholdResult:
+    def _final_windowed_result(self, tracker: _ThresholdTracker) -> ThresholdOutcome:
         threshold, windows = tracker.threshold, tracker.windows
         if windows.failed:
             return threshold_result(threshold, ThresholdState.FAILED, windows.worst, windows.failure_text)
@@ -296,7 +296,7 @@ class LiveThresholds:
 
     def _check_whole_run(
         self, tracker: _ThresholdTracker, sample: SecondSample, outages: Sequence[float], elections: Sequence[Election]
-    ) -> ThresholdResult:
+    ) -> ThresholdOutcome:
         threshold = tracker.threshold
         value = threshold_value(
             threshold, tracker.requests, outages, elections, sample.not_started, self._max_send_delay_s

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from confman_tui.results.formatting import one_line
-from confman_tui.results.model import ScenarioResult, ThresholdResult, ThresholdState, Unit
+from confman_tui.results.model import ScenarioResult, ThresholdOutcome, ThresholdState, Unit
 
 THRESHOLD_GLYPHS = {
     ThresholdState.PASSED: "✔",
@@ -55,23 +55,23 @@ def _significant_digits_text(value: float, digits: int) -> str:
     return text.rstrip("0").rstrip(".") if "." in text and before else text
 
 
-def current_value_text(threshold: ThresholdResult) -> str:
+def current_value_text(threshold: ThresholdOutcome) -> str:
     if threshold.value is None:
         return STATE_LABELS[threshold.state]
     text = format_threshold_value(threshold.value, threshold.unit, threshold.limit)
     return f"not yet ({text})" if threshold.state is ThresholdState.PENDING else text
 
 
-def threshold_state_text(threshold: ThresholdResult) -> str:
+def threshold_state_text(threshold: ThresholdOutcome) -> str:
     why = f" ({one_line(threshold.why)})" if threshold.why else ""
     return f"{'failed at ' if threshold.state is ThresholdState.FAILED else ''}{current_value_text(threshold)}{why}"
 
 
-def threshold_line(threshold: ThresholdResult) -> str:
+def threshold_line(threshold: ThresholdOutcome) -> str:
     return f"{THRESHOLD_GLYPHS[threshold.state]} {one_line(threshold.expression)}: {threshold_state_text(threshold)}"
 
 
-def threshold_failure_text(threshold: ThresholdResult) -> str:
+def threshold_failure_text(threshold: ThresholdOutcome) -> str:
     name = one_line(threshold.expression)
     if threshold.state is ThresholdState.UNKNOWN:
         return f"threshold {name} is unknown: {one_line(threshold.why)}"
@@ -80,7 +80,7 @@ def threshold_failure_text(threshold: ThresholdResult) -> str:
     return f"threshold {name} failed: {current_value_text(threshold)}{why}{ended}"
 
 
-def pass_fail_count_text(thresholds: Sequence[ThresholdResult]) -> str:
+def pass_fail_count_text(thresholds: Sequence[ThresholdOutcome]) -> str:
     if not thresholds:
         return ""
     whole = len(thresholds)

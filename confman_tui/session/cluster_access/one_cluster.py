@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from confman_tui.clients.node_names import NodeNames
+from confman_tui.clients.node_names import NodeAliases
 from confman_tui.cluster.discovery import MixedClustersError
 from confman_tui.cluster.health.model import ClusterHealth
 from confman_tui.cluster.states import OTHER_CLUSTER, UNREACHABLE_STATES, ClusterView, NodeState, NodeView
@@ -49,7 +49,7 @@ def refuse_inconsistent_members(health: ClusterHealth) -> None:
 
 
 def _nodes_disagreeing_on_leader(
-    view: ClusterView, names: NodeNames, writing: bool, former_leader_states: frozenset[NodeState] = _FOLLOWING
+    view: ClusterView, names: NodeAliases, writing: bool, former_leader_states: frozenset[NodeState] = _FOLLOWING
 ) -> list[NodeView]:
     """Return the nodes that name a leader, if they differ. A node is left out as stale if it names one of the endpoints
     that is in one of the ``former_leader_states``."""

@@ -10,7 +10,7 @@ from pathlib import Path
 from urllib.parse import unquote
 
 from confman_tui import __version__
-from confman_tui.results.comparison.experiment_model import SIDES, Difference, DifferenceKind
+from confman_tui.results.comparison.experiment_model import SIDES, Difference, SideDifferenceKind
 from confman_tui.session.experiment.build_files import (
     FileDigests,
     files_used_by,
@@ -113,16 +113,16 @@ def differences_between(a: SideIdentity, b: SideIdentity, flags: Mapping[str, tu
     found = [
         Difference(kind, "", *both)
         for kind, both in (
-            (DifferenceKind.PROGRAM, (a.program, b.program)),
-            (DifferenceKind.LAUNCH_FILE, (a.launch_file, b.launch_file)),
+            (SideDifferenceKind.PROGRAM, (a.program, b.program)),
+            (SideDifferenceKind.LAUNCH_FILE, (a.launch_file, b.launch_file)),
         )
         if both[0] != both[1]
     ]
     for name in sorted({name for name, _ in a.variables.items() ^ b.variables.items()}):
-        found.append(Difference(DifferenceKind.VARIABLE, name, _shown(a, name), _shown(b, name)))
+        found.append(Difference(SideDifferenceKind.VARIABLE, name, _shown(a, name), _shown(b, name)))
     for name, typed in flags.items():
         if getattr(a.settings, BY_NAME[name].field) != getattr(b.settings, BY_NAME[name].field):
-            found.append(Difference(DifferenceKind.PARAMETER, name, *typed))
+            found.append(Difference(SideDifferenceKind.PARAMETER, name, *typed))
     return found
 
 
@@ -138,6 +138,6 @@ def fingerprints_of(a: SideIdentity, b: SideIdentity, differences: list[Differen
         own = [
             (one.name, name if one.a == one.b else one.a if side is a else one.b)
             for one in differences
-            if one.kind is DifferenceKind.PARAMETER or one.a == one.b
+            if one.kind is SideDifferenceKind.PARAMETER or one.a == one.b
         ]
         yield short_hash((side.program, side.launch_file, variables, own))

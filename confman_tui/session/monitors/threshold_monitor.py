@@ -8,7 +8,7 @@ from confman_tui.cluster.elections import Election
 from confman_tui.core.clock import Clock
 from confman_tui.load.engine import Engine
 from confman_tui.load.run_model import SecondSample
-from confman_tui.results.model import ScenarioResult, ThresholdResult
+from confman_tui.results.model import ScenarioResult, ThresholdOutcome
 from confman_tui.results.thresholds.grammar import Threshold
 from confman_tui.results.thresholds.live import LiveThresholds, downtime_durations
 from confman_tui.results.thresholds.text import threshold_failure_text
@@ -30,7 +30,7 @@ class ThresholdMonitor:
         self._monitor = monitor
         self._emit = emit
         self._clock = clock
-        self._last_reported_results: tuple[ThresholdResult, ...] = ()
+        self._last_reported_results: tuple[ThresholdOutcome, ...] = ()
         self._warmup_ended_at: float | None = None
 
     def emit_initial_state(self) -> None:
@@ -55,9 +55,9 @@ class ThresholdMonitor:
             self._emit(PhaseChanged(Phase.STOPPING, self._clock(), self.abort_reason))
             self._engine.stop_run()
 
-    def final_results(self, result: ScenarioResult) -> tuple[ThresholdResult, ...]:
+    def final_results(self, result: ScenarioResult) -> tuple[ThresholdOutcome, ...]:
         return self._live_thresholds.final_results(result) if self._live_thresholds is not None else ()
 
-    def _emit_state(self, thresholds: LiveThresholds, newly_failed: tuple[ThresholdResult, ...]) -> None:
+    def _emit_state(self, thresholds: LiveThresholds, newly_failed: tuple[ThresholdOutcome, ...]) -> None:
         self._last_reported_results = thresholds.current_results
         self._emit(ThresholdsChanged(self._scenario, self._clock(), self._last_reported_results, newly_failed))

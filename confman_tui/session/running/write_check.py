@@ -13,7 +13,7 @@ from confman_tui.checks.durability.verification import verify
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.clients.leader_requests import StoppedError, unless_stopped
 from confman_tui.cluster.caught_up import CatchUpTracker, LaggingNode, nodes_to_wait_for
-from confman_tui.cluster.membership import Member
+from confman_tui.cluster.membership import RaftMember
 from confman_tui.cluster.states import ClusterView
 from confman_tui.history.finding import Evidence
 from confman_tui.history.write_verdict import UnreadNode, Verification
@@ -76,12 +76,12 @@ async def verify_run(session: Session, run: ScenarioRun, history: RunHistory) ->
     return verification
 
 
-def _members_without_readable_endpoint(view: ClusterView) -> list[Member]:
+def _members_without_readable_endpoint(view: ClusterView) -> list[RaftMember]:
     return [member for member in view.membership.members if member.endpoint not in view.readable]
 
 
 def _with_coverage_notes(
-    verification: Verification, skipped: list[Member], run: ScenarioRun, facts: Facts
+    verification: Verification, skipped: list[RaftMember], run: ScenarioRun, facts: Facts
 ) -> Verification:
     """Add to the note what the read-back could not see."""
     notes = (

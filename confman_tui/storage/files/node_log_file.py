@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from pathlib import Path
 
-from confman_tui.cluster.node_logs import LogLine
+from confman_tui.cluster.node_logs import NodeLogLine
 from confman_tui.results.formatting import iso, node_display_name
 from confman_tui.storage.files.output_folder import replacing
 
@@ -13,7 +13,7 @@ NODE_LOG_NAME = "nodes.log"
 MAX_NODE_LOG_CHARS = 4 * 1024 * 1024
 
 
-def save_node_log(folder: Path, lines: Sequence[LogLine], origin: float, left_out: int) -> None:
+def save_node_log(folder: Path, lines: Sequence[NodeLogLine], origin: float, left_out: int) -> None:
     """Write the lines with their seconds since ``origin``, the start of the load. Raises ResultsError."""
     with replacing(folder / NODE_LOG_NAME) as file:
         file.write(f"# seconds since {iso(origin)}, node, * for a marked line, text\n")

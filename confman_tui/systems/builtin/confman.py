@@ -14,14 +14,14 @@ from confman_tui.systems.interface import (
     Account,
     Entry,
     Facts,
+    HttpRequest,
     KnownValue,
     Listing,
     Meaning,
     Metrics,
+    MetricSelector,
     Namespace,
-    Outcome,
-    Request,
-    Series,
+    ResponseOutcome,
     Status,
     StatusError,
     StatusReader,
@@ -42,15 +42,15 @@ _MAX_TERM: Final = 2**63 - 1
 _BLOB_BYTES: Final = 64 * 1024
 _MAX_ERROR_BYTES: Final = 64 * 1024
 
-_SUCCESS: Final = Outcome(Meaning.DONE, False)
+_SUCCESS: Final = ResponseOutcome(Meaning.DONE, False)
 _OUTCOME_BY_STATUS: Final = {
     200: _SUCCESS,
     201: _SUCCESS,
     204: _SUCCESS,
-    307: Outcome(Meaning.ELSEWHERE, True),
-    308: Outcome(Meaning.ELSEWHERE, True),
-    401: Outcome(Meaning.LOGIN, True),
-    403: Outcome(Meaning.FORBIDDEN, True),
+    307: ResponseOutcome(Meaning.ELSEWHERE, True),
+    308: ResponseOutcome(Meaning.ELSEWHERE, True),
+    401: ResponseOutcome(Meaning.LOGIN, True),
+    403: ResponseOutcome(Meaning.FORBIDDEN, True),
 }
 _MEANING_BY_PROBLEM_TITLE: Final = {
     "No leader available": (Meaning.NO_LEADER, True),
@@ -88,20 +88,22 @@ class Confman:
         advice_on_empty_500="if all requests for keys fail so, the likely cause is that the nodes lack the setting "
         "BlobStore:ClusterToken, which must be one secret on all of them",
     )
-    status_request = Request("GET", "/health/ready")
+    status_request = HttpRequest("GET", "/health/ready")
     metrics = Metrics(
         names.PATH,
         {
-            "to_candidate": (Series(names.TO_CANDIDATE),),
-            "to_leader": (Series(names.TO_LEADER),),
-            "to_follower": (Series(names.TO_FOLLOWER),),
+            "to_candidate": (MetricSelector(names.TO_CANDIDATE),),
+            "to_leader": (MetricSelector(names.TO_LEADER),),
+            "to_follower": (MetricSelector(names.TO_FOLLOWER),),
             # each round asks every other node once
-            "pre_votes": (Series(f"{names.RESPONSES}_count", f'{names.MESSAGE}="{names.PRE_VOTE}"', largest=True),),
-            "heartbeats": (Series(names.HEARTBEATS),),
-            "appends": (Series(names.RESPONSES, f'{names.MESSAGE}="{names.APPEND}"'),),
-            "applies": (Series(names.APPLIES),),
-            "flushes": (Series(names.FLUSHES),),
-            "deleted_bytes": (Series(f"{names.DELETED}_sum"),),
+            "pre_votes": (
+                MetricSelector(f"{names.RESPONSES}_count", f'{names.MESSAGE}="{names.PRE_VOTE}"', largest=True),
+            ),
+            "heartbeats": (MetricSelector(names.HEARTBEATS),),
+            "appends": (MetricSelector(names.RESPONSES, f'{names.MESSAGE}="{names.APPEND}"'),),
+            "applies": (MetricSelector(names.APPLIES),),
+            "flushes": (MetricSelector(names.FLUSHES),),
+            "deleted_bytes": (MetricSelector(f"{names.DELETED}_sum"),),
         },
         health=HealthSeries(commits=names.COMMITS),
     )
@@ -129,14 +131,14 @@ class Confman:
         """Return the HTTP headers for all requests, with ``secret`` as the API key unless it is empty."""
         return {"X-Api-Key": secret, **ACCEPT_HEADERS} if secret else dict(ACCEPT_HEADERS)
 
-    def login(self, account: Account) -> Request | None:
+    def login(self, account: Account) -> HttpRequest | None:
         """Return None: an API key needs no login."""
 
     def token(self, body: bytes) -> str:
         """Raise ValueError: Confman has no login, and so no login response to take a token from."""
         raise ValueError("Confman has no tokens")
 
-    def outcome(self, code: int, body: bytes | None) -> Outcome:
+    def outcome(self, code: int, body: bytes | None) -> ResponseOutcome:
         """Classify a response. Error bodies are RFC 9457 problem details, or empty for routing and API key errors."""
         known = _OUTCOME_BY_STATUS.get(code)
         if known is not None:
@@ -144,13 +146,13 @@ class Confman:
         title = _problem_title(body)
         if code in (503, 504) and title:
             # any other title is the read barrier's
-            return Outcome(*_MEANING_BY_PROBLEM_TITLE.get(title, (Meaning.BUSY, False)), title)
+            return ResponseOutcome(*_MEANING_BY_PROBLEM_TITLE.get(title, (Meaning.BUSY, False)), title)
         if code == 404 and title:
-            return Outcome(Meaning.MISSING, False, title)
+            return ResponseOutcome(Meaning.MISSING, False, title)
         # A follower answers an empty 500 for a name beyond ASCII, which its Location can't contain.
         if (title and code in (400, 413, 415, 500)) or (code == 500 and not body):
-            return Outcome(Meaning.REJECTED, False, title)
-        return Outcome(Meaning.FOREIGN, False, title)
+            return ResponseOutcome(Meaning.REJECTED, False, title)
+        return ResponseOutcome(Meaning.FOREIGN, False, title)
 
     def encoded(self, value: bytes) -> bytes:
         """Escape a value for use inside a JSON string in the body of a write request; no quotes are added."""
@@ -160,27 +162,27 @@ class Confman:
 
     def writer(self, namespace: str, beginning: str) -> Writer:
         """Return a builder of write requests for the keys that start with ``beginning``."""
-        return _Writer(namespace, beginning)
+        return _ConfmanWriter(namespace, beginning)
 
-    def batch(self, entries: Sequence[Entry]) -> Request | None:
+    def batch(self, entries: Sequence[Entry]) -> HttpRequest | None:
         """Return None: Confman has no transactions."""
 
     def read(
         self, namespace: str, key: str, known: KnownValue | None = None, *, compared: int = 0, consistency: str = ""
-    ) -> _Read:
+    ) -> _ConfmanRead:
         """Prepare a read that checks the length and first ``compared`` characters of the ``known`` value, if given."""
-        return _Read(namespace, key, known, compared)
+        return _ConfmanRead(namespace, key, known, compared)
 
-    def create(self, namespace: str, description: str | None, owner: str | None) -> Request | None:
+    def create(self, namespace: str, description: str | None, owner: str | None) -> HttpRequest | None:
         """Build a request that creates or updates a namespace."""
         attributes = {"description": description, "owner": owner}
         body = json.dumps({name: text for name, text in attributes.items() if text is not None}, separators=(",", ":"))
-        return Request("PUT", namespace_path(namespace), body.encode(), JSON_HEADERS)
+        return HttpRequest("PUT", namespace_path(namespace), body.encode(), JSON_HEADERS)
 
-    def delete(self, namespace: str, key: str | None = None) -> Request:
+    def delete(self, namespace: str, key: str | None = None) -> HttpRequest:
         """Build a request that deletes a key or a whole namespace. Keys can be written to a namespace without a
         `create` request, but deleting such a namespace does not delete its keys."""
-        return Request("DELETE", namespace_path(namespace) if key is None else entry_path(namespace, key))
+        return HttpRequest("DELETE", namespace_path(namespace) if key is None else entry_path(namespace, key))
 
     def is_deleted(self, body: bytes) -> bool:
         """Return False, because Confman confirms a deletion with status 204, so a 200 response is not from Confman."""
@@ -217,7 +219,7 @@ def entry_path(namespace: str, key: str) -> str:
     return f"{namespace_path(namespace)}/config/{quote(key, safe='')}"
 
 
-class _Writer:
+class _ConfmanWriter:
     method = "PUT"
     headers: Mapping[str, str] = JSON_HEADERS
 
@@ -237,11 +239,11 @@ class _Writer:
         return _parse_entry(body, named["namespace"], named["key"]) is not None
 
 
-class _Read:
+class _ConfmanRead:
     __slots__ = ("_closing_quote_offset", "_expected_prefix", "_expected_value", "_key", "_namespace", "request")
 
     def __init__(self, namespace: str, key: str, expected_value: KnownValue | None, compared_chars: int) -> None:
-        self.request = Request("GET", entry_path(namespace, key), None, _NO_HEADERS)
+        self.request = HttpRequest("GET", entry_path(namespace, key), None, _NO_HEADERS)
         self._namespace = namespace
         self._key = key
         self._expected_value = expected_value

@@ -21,14 +21,14 @@ from confman_tui.systems.interface import (
     Account,
     Entry,
     Facts,
+    HttpRequest,
     KnownValue,
     Listing,
     Meaning,
     Metrics,
+    MetricSelector,
     Namespace,
-    Outcome,
-    Request,
-    Series,
+    ResponseOutcome,
     Status,
     StatusError,
     Writer,
@@ -37,7 +37,7 @@ from confman_tui.systems.interface import (
     line,
 )
 from confman_tui.systems.json_list import JsonListing
-from confman_tui.systems.members import Member, MemberList
+from confman_tui.systems.members import MemberList, RaftMember
 from confman_tui.systems.vitals import Vitals, unsigned
 
 _T = TypeVar("_T")
@@ -47,8 +47,8 @@ _CONSISTENT: Final = "consistent"
 _QUERY_BY_CONSISTENCY: Final = {"": "?consistent", _CONSISTENT: "?consistent", "default": "", "stale": "?stale"}
 _VALUE_FIELD: Final = b'"Value":"'
 _SUCCESS_BODY: Final = b"true"
-_LEADER_REQUEST: Final = Request("GET", "/v1/status/leader")
-_SERVERS_REQUEST: Final = Request("GET", "/v1/operator/raft/configuration?stale")
+_LEADER_REQUEST: Final = HttpRequest("GET", "/v1/status/leader")
+_SERVERS_REQUEST: Final = HttpRequest("GET", "/v1/operator/raft/configuration?stale")
 _SERVER_ID: Final = re.compile(r" ID:(\S+)")
 _STATUS_PERMISSION_ADVICE: Final = "it needs a token with agent:read (--api-key or CONFMAN_BENCH_API_KEY)"
 _MAX_ACL_ERROR_CHARS: Final = 400
@@ -60,12 +60,12 @@ _EARLY_REFRESH_POLLS: Final = (1, 3, 7, 15)
 """Term and voting status are also re-read at these polls: a restarted server learns late that it lost its vote."""
 
 _OUTCOME_BY_STATUS: Final = {
-    200: Outcome(Meaning.DONE, False),
-    301: Outcome(Meaning.REJECTED, True),
-    400: Outcome(Meaning.REJECTED, True),
-    405: Outcome(Meaning.REJECTED, True),
-    413: Outcome(Meaning.REJECTED, True),
-    429: Outcome(Meaning.THROTTLED, True),
+    200: ResponseOutcome(Meaning.DONE, False),
+    301: ResponseOutcome(Meaning.REJECTED, True),
+    400: ResponseOutcome(Meaning.REJECTED, True),
+    405: ResponseOutcome(Meaning.REJECTED, True),
+    413: ResponseOutcome(Meaning.REJECTED, True),
+    429: ResponseOutcome(Meaning.THROTTLED, True),
 }
 _AUTOPILOT_HEALTH: Final = re.compile(rb'\s*\{\s*"Healthy"')
 """The start of autopilot's report, which comes with the status 429 while a server is unhealthy."""
@@ -125,28 +125,31 @@ class Consul:
         ),
         limits=consul_health.LIMITS,
     )
-    status_request = Request("GET", "/v1/agent/self")
-    progress_request = Request("GET", "/v1/agent/self")
+    status_request = HttpRequest("GET", "/v1/agent/self")
+    progress_request = HttpRequest("GET", "/v1/agent/self")
     """Requests the server's commit and applied index."""
-    token_request = Request("GET", "/v1/acl/token/self")
+    token_request = HttpRequest("GET", "/v1/acl/token/self")
     members_request = _SERVERS_REQUEST
     members_rejoin = True
     """A removed server rejoins the cluster automatically when it restarts."""
     signs = consul_health.SIGNS
     """The health checks that Consul offers."""
     members_permission = "a token with operator:read"
-    liveness_request = Request("GET", "/v1/operator/autopilot/health")
+    liveness_request = HttpRequest("GET", "/v1/operator/autopilot/health")
     failed_members = staticmethod(consul_health.failed_servers)
     metrics = Metrics(
         "/v1/agent/metrics?format=prometheus",
         {
-            "to_candidate": (Series("consul_raft_state_candidate"),),
-            "to_leader": (Series("consul_raft_state_leader"),),
-            "to_follower": (Series("consul_raft_state_follower"),),
-            "heartbeats": (Series("consul_raft_replication_heartbeat"),),
-            "appends": (Series("consul_raft_replication_appendEntries_rpc"),),
-            "applies": (Series("consul_raft_fsm_apply"),),
-            "flushes": (Series("consul_raft_leader_dispatchLog"), Series("consul_raft_rpc_appendEntries_storeLogs")),
+            "to_candidate": (MetricSelector("consul_raft_state_candidate"),),
+            "to_leader": (MetricSelector("consul_raft_state_leader"),),
+            "to_follower": (MetricSelector("consul_raft_state_follower"),),
+            "heartbeats": (MetricSelector("consul_raft_replication_heartbeat"),),
+            "appends": (MetricSelector("consul_raft_replication_appendEntries_rpc"),),
+            "applies": (MetricSelector("consul_raft_fsm_apply"),),
+            "flushes": (
+                MetricSelector("consul_raft_leader_dispatchLog"),
+                MetricSelector("consul_raft_rpc_appendEntries_storeLogs"),
+            ),
         },
         health=consul_health.SERIES,
     )
@@ -204,19 +207,19 @@ class Consul:
         """Parse the Raft configuration. Consul has no cluster ID, and servers don't advertise HTTP addresses."""
         return MemberList(
             tuple(
-                Member(line(server["ID"]), line(server["Node"]), line(server["Address"]), server["Voter"] is True)
+                RaftMember(line(server["ID"]), line(server["Node"]), line(server["Address"]), server["Voter"] is True)
                 for server in json.loads(body)["Servers"]
             )
         )
 
-    def status_reader(self) -> _StatusReader:
-        return _StatusReader(self)
+    def status_reader(self) -> _ConsulStatusReader:
+        return _ConsulStatusReader(self)
 
     def headers(self, secret: str) -> dict[str, str]:
         """Return the headers of every request, with ``secret`` as the ACL token unless it is empty."""
         return {**ACCEPT_HEADERS, "X-Consul-Token": secret} if secret else dict(ACCEPT_HEADERS)
 
-    def login(self, account: Account) -> Request | None:
+    def login(self, account: Account) -> HttpRequest | None:
         """Return None: a token needs no login."""
 
     def token(self, body: bytes) -> str:
@@ -227,13 +230,13 @@ class Consul:
         expiry = dict(json.loads(body)).get("ExpirationTime")
         return datetime.fromisoformat(expiry).timestamp() if expiry else None
 
-    def outcome(self, code: int, body: bytes | None) -> Outcome:
+    def outcome(self, code: int, body: bytes | None) -> ResponseOutcome:
         whole = line((body or b"")[:_MAX_ACL_ERROR_CHARS].decode("utf-8", "replace"), _MAX_ACL_ERROR_CHARS)
         text = whole if "Permission denied" in whole else line(whole, 100)
         if code == 404 and not text:
-            return Outcome(Meaning.MISSING, False)
+            return ResponseOutcome(Meaning.MISSING, False)
         if code == 429 and _AUTOPILOT_HEALTH.match(body or b""):
-            return Outcome(Meaning.DONE, False)
+            return ResponseOutcome(Meaning.DONE, False)
         if code == 429 and "concurrent connections" in text:
             text = f"too many connections from this address ({self.facts.connection_limit_setting})"
         if code == 413:
@@ -242,8 +245,8 @@ class Consul:
             return _OUTCOME_BY_STATUS[code]._replace(text=text if code != 200 else "")
         for part, meaning, not_done in _ERROR_MEANINGS:
             if part in text:
-                return Outcome(meaning, not_done, text)
-        return Outcome(Meaning.FOREIGN, False, text)
+                return ResponseOutcome(meaning, not_done, text)
+        return ResponseOutcome(Meaning.FOREIGN, False, text)
 
     def encoded(self, value: bytes) -> bytes:
         """Return the value unchanged: the body of a write request is the raw value."""
@@ -251,38 +254,38 @@ class Consul:
 
     def writer(self, namespace: str, beginning: str) -> Writer:
         """Return a builder of write requests for the keys that start with ``beginning``."""
-        return _Writer(namespace, beginning)
+        return _ConsulWriter(namespace, beginning)
 
-    def batch(self, entries: Sequence[Entry]) -> Request | None:
+    def batch(self, entries: Sequence[Entry]) -> HttpRequest | None:
         """Build one transaction that writes all the entries."""
         values = [(f"{one.namespace}/{one.key}", base64_of(one.value)) for one in entries]
         sets = [{"KV": {"Verb": "set", "Key": key, "Value": value}} for key, value in values]
-        return Request("PUT", "/v1/txn", json.dumps(sets).encode())
+        return HttpRequest("PUT", "/v1/txn", json.dumps(sets).encode())
 
     def read(
         self, namespace: str, key: str, known: KnownValue | None = None, *, compared: int = 0, consistency: str = ""
-    ) -> _Read:
+    ) -> _ConsulRead:
         """Prepare a read that checks the length and first ``compared`` characters of the ``known`` value, if given."""
-        return _Read(f"{namespace}/{key}", known, compared, consistency)
+        return _ConsulRead(f"{namespace}/{key}", known, compared, consistency)
 
-    def create(self, namespace: str, description: str | None, owner: str | None) -> Request | None:
+    def create(self, namespace: str, description: str | None, owner: str | None) -> HttpRequest | None:
         """Return None: a namespace is only a key prefix."""
 
-    def delete(self, namespace: str, key: str | None = None) -> Request:
-        return Request(
+    def delete(self, namespace: str, key: str | None = None) -> HttpRequest:
+        return HttpRequest(
             "DELETE", _kv_path(f"{namespace}/") + "?recurse" if key is None else _kv_path(f"{namespace}/{key}")
         )
 
-    def swap(self, namespace: str, key: str, revision: int, value: str) -> Request:
+    def swap(self, namespace: str, key: str, revision: int, value: str) -> HttpRequest:
         """Build a compare-and-swap as a transaction, which returns the new index, unlike ``?cas=``."""
         swap = {"Verb": "cas", "Key": f"{namespace}/{key}", "Index": revision, "Value": base64_of(value)}
-        return Request("PUT", "/v1/txn", json.dumps([{"KV": swap}]).encode())
+        return HttpRequest("PUT", "/v1/txn", json.dumps([{"KV": swap}]).encode())
 
-    def size_trial(self, namespace: str, key: str, value: str, *, cas: bool) -> Request:
+    def size_trial(self, namespace: str, key: str, value: str, *, cas: bool) -> HttpRequest:
         """Build a write that tests the size limit and is never applied. With ``cas``, base64 overhead counts too."""
         if cas:
             return self.swap(namespace, key, FUTURE_REVISION, value)
-        return Request("PUT", f"{_kv_path(f'{namespace}/{key}')}?cas={FUTURE_REVISION}", value.encode())
+        return HttpRequest("PUT", f"{_kv_path(f'{namespace}/{key}')}?cas={FUTURE_REVISION}", value.encode())
 
     def swap_result(self, body: bytes) -> Swap:
         """Parse a compare-and-swap response by its body, as status 409 means a conflict or a missing permission."""
@@ -315,7 +318,7 @@ class Consul:
         """List a namespace from the server's own, possibly stale data, without forwarding to the leader."""
         return self.entries(namespace, consistency="stale")
 
-    def local_read(self, namespace: str, key: str) -> _Read:
+    def local_read(self, namespace: str, key: str) -> _ConsulRead:
         return self.read(namespace, key, consistency="stale")
 
     def progress(self, body: bytes) -> Vitals:
@@ -348,7 +351,7 @@ def _kv_path(key: str) -> str:
     return f"/v1/kv/{quote(key, safe='/')}"
 
 
-class _StatusReader:
+class _ConsulStatusReader:
     """Polls a server's role with small requests. Only ``/v1/agent/self`` (8 KB) has the term and identity; it is read
     periodically, after a change, while the server has no vote, and if the token may not list the servers."""
 
@@ -411,7 +414,7 @@ class _StatusReader:
         return replace(cached, ready=bool(leader), leader=leader or None, detail=detail, reaches_members=code == 200)
 
 
-class _Writer:
+class _ConsulWriter:
     method = "PUT"
     headers: Mapping[str, str] = _NO_HEADERS
 
@@ -427,11 +430,11 @@ class _Writer:
         return body is not None and body.strip() == proof
 
 
-class _Read:
+class _ConsulRead:
     __slots__ = ("_base64_matcher", "_expected_key_field", "_expected_value", "_key", "request")
 
     def __init__(self, key: str, expected_value: KnownValue | None, compared_chars: int, consistency: str) -> None:
-        self.request = Request("GET", _kv_path(key) + _QUERY_BY_CONSISTENCY[consistency], None, _NO_HEADERS)
+        self.request = HttpRequest("GET", _kv_path(key) + _QUERY_BY_CONSISTENCY[consistency], None, _NO_HEADERS)
         self._key = key
         self._expected_value = expected_value
         self._expected_key_field = (

@@ -7,8 +7,8 @@ import re
 from collections.abc import Mapping
 from typing import Any, Final
 
-from confman_tui.systems.interface import Request, line
-from confman_tui.systems.members import Member, MemberList
+from confman_tui.systems.interface import HttpRequest, line
+from confman_tui.systems.members import MemberList, RaftMember
 from confman_tui.systems.signs import Sign, Signs
 from confman_tui.systems.vitals import HealthLimits, HealthSeries, Limit, Vitals, unsigned
 
@@ -38,17 +38,17 @@ def failed_servers(autopilot_health: bytes) -> tuple[str, ...]:
 def _servers_in_status(body: bytes) -> MemberList:
     """Parse the servers from ``/v1/agent/self``. They are named by address, as that response has no node names."""
     servers = _RAFT_SERVER_PATTERN.findall(json.loads(body)["Stats"]["raft"]["latest_configuration"])
-    return MemberList(tuple(Member(line(id_), line(at), line(at), vote == "Voter") for vote, id_, at in servers))
+    return MemberList(tuple(RaftMember(line(id_), line(at), line(at), vote == "Voter") for vote, id_, at in servers))
 
 
 _RAFT_SERVER_PATTERN: Final = re.compile(r"Suffrage:(\w+) ID:(\S+) Address:([^\s}]+)")
 SIGNS: Final = Signs(
     # The catalog is filtered by a token's permissions, but never refused.
     serves=Sign(
-        Request("GET", "/v1/catalog/node/bench-health-check?consistent"),
+        HttpRequest("GET", "/v1/catalog/node/bench-health-check?consistent"),
         lambda code, _: {200: True, 500: False}.get(code),
     ),
-    responds=Sign(Request("GET", "/v1/status/leader"), lambda code, body: code == 200 and body.startswith(b'"')),
+    responds=Sign(HttpRequest("GET", "/v1/status/leader"), lambda code, body: code == 200 and body.startswith(b'"')),
     members_in_status=_servers_in_status,
 )
 """Consul's read-only health checks."""

@@ -22,14 +22,14 @@ from confman_tui.systems.interface import (
     Account,
     Entry,
     Facts,
+    HttpRequest,
     KnownValue,
     Listing,
     Meaning,
     Metrics,
+    MetricSelector,
     Namespace,
-    Outcome,
-    Request,
-    Series,
+    ResponseOutcome,
     Status,
     StatusError,
     StatusReader,
@@ -40,7 +40,7 @@ from confman_tui.systems.interface import (
     line,
 )
 from confman_tui.systems.json_list import ListParser
-from confman_tui.systems.members import Member, MemberList
+from confman_tui.systems.members import MemberList, RaftMember
 
 _T = TypeVar("_T")
 
@@ -66,7 +66,7 @@ _RESPONDER_ID = re.compile(rb'"member_id": ?"(\d{1,20})"')
 _MAX_RESPONSE_HEADER_BYTES = 200
 _VALUE_FIELD: Final = b'"value":"'
 
-_SUCCESS: Final = Outcome(Meaning.DONE, False)
+_SUCCESS: Final = ResponseOutcome(Meaning.DONE, False)
 _ERROR_MEANINGS: Final = (
     ("no leader", Meaning.NO_LEADER, True),
     # only reads get this error
@@ -128,8 +128,8 @@ class Etcd:
         },
         limits=etcd_health.LIMITS,
     )
-    status_request = Request("POST", "/v3/maintenance/status", b"{}", JSON_HEADERS)
-    members_request = Request("POST", "/v3/cluster/member/list", b"{}", JSON_HEADERS)
+    status_request = HttpRequest("POST", "/v3/maintenance/status", b"{}", JSON_HEADERS)
+    members_request = HttpRequest("POST", "/v3/cluster/member/list", b"{}", JSON_HEADERS)
     members_rejoin = False
     """A removed member does not rejoin the cluster when its process restarts."""
     signs = etcd_health.SIGNS
@@ -140,13 +140,13 @@ class Etcd:
         "/metrics",
         {
             # to each other node, and not only from the leader; measured twice a minute
-            "heartbeats": (Series("etcd_network_peer_round_trip_time_seconds", ms=1000),),
-            "applies": (Series("etcd_server_apply_duration_seconds", ms=1000),),
-            "flushes": (Series("etcd_disk_wal_fsync_duration_seconds", ms=1000),),
-            "slow_applies": (Series("etcd_server_slow_apply_total"),),
-            "pending": (Series("etcd_server_proposals_pending"),),
+            "heartbeats": (MetricSelector("etcd_network_peer_round_trip_time_seconds", ms=1000),),
+            "applies": (MetricSelector("etcd_server_apply_duration_seconds", ms=1000),),
+            "flushes": (MetricSelector("etcd_disk_wal_fsync_duration_seconds", ms=1000),),
+            "slow_applies": (MetricSelector("etcd_server_slow_apply_total"),),
+            "pending": (MetricSelector("etcd_server_proposals_pending"),),
         },
-        (Series("etcd_server_quota_backend_bytes"), Series("etcd_mvcc_db_total_size_in_use_in_bytes")),
+        (MetricSelector("etcd_server_quota_backend_bytes"), MetricSelector("etcd_mvcc_db_total_size_in_use_in_bytes")),
         health=etcd_health.SERIES,
     )
 
@@ -183,7 +183,7 @@ class Etcd:
         if response["members"] and not any("ID" in member for member in response["members"]):
             raise ValueError("a gRPC proxy lists itself instead of the members")
         members = tuple(
-            Member(
+            RaftMember(
                 id=_hex_id(member["ID"]),
                 name=line(member.get("name")) or _hex_id(member["ID"]),
                 raft_id=str(member["ID"]),
@@ -207,10 +207,10 @@ class Etcd:
         """Return the headers of every request, with ``secret`` as the auth token unless it is empty."""
         return {**ACCEPT_HEADERS, "Authorization": secret} if secret else dict(ACCEPT_HEADERS)
 
-    def login(self, account: Account) -> Request | None:
+    def login(self, account: Account) -> HttpRequest | None:
         """Build a login request (about 80 ms). Its token is valid on all nodes, but expires on each separately."""
         body = json.dumps({"name": account.user, "password": account.password}).encode()
-        return Request("POST", "/v3/auth/authenticate", body, JSON_HEADERS)
+        return HttpRequest("POST", "/v3/auth/authenticate", body, JSON_HEADERS)
 
     def token(self, body: bytes) -> str:
         """Return the auth token in the response to `login`. Raises ValueError if there is none."""
@@ -219,7 +219,7 @@ class Etcd:
             raise ValueError("no token")
         return token
 
-    def outcome(self, code: int, body: bytes | None) -> Outcome:
+    def outcome(self, code: int, body: bytes | None) -> ResponseOutcome:
         """Classify a response by its message, since one status can mean "not applied" or "unknown"."""
         if code == 200:
             return _SUCCESS
@@ -229,10 +229,10 @@ class Etcd:
             text = line(body[:200].decode("utf-8", "replace"), 100)
         for part, meaning, not_done in _ERROR_MEANINGS:
             if part in text:
-                return Outcome(meaning, not_done, f"NOSPACE, {text}" if meaning is Meaning.FULL else text)
+                return ResponseOutcome(meaning, not_done, f"NOSPACE, {text}" if meaning is Meaning.FULL else text)
         if response.get("code") in _BAD_REQUEST_CODES:
-            return Outcome(Meaning.REJECTED, True, text)
-        return Outcome(Meaning.BUSY if text and "code" in response else Meaning.FOREIGN, False, text)
+            return ResponseOutcome(Meaning.REJECTED, True, text)
+        return ResponseOutcome(Meaning.BUSY if text and "code" in response else Meaning.FOREIGN, False, text)
 
     def encoded(self, value: bytes) -> bytes:
         """Encode a value in base64, as the body of a write request needs it."""
@@ -240,27 +240,27 @@ class Etcd:
 
     def writer(self, namespace: str, beginning: str) -> Writer:
         """Return a builder of write requests for the keys that start with ``beginning``."""
-        return _Writer(namespace, beginning)
+        return _EtcdWriter(namespace, beginning)
 
-    def batch(self, entries: Sequence[Entry]) -> Request | None:
+    def batch(self, entries: Sequence[Entry]) -> HttpRequest | None:
         """Build one transaction that writes all the entries."""
         puts = [{"key": base64_of(f"{one.namespace}/{one.key}"), "value": base64_of(one.value)} for one in entries]
         return _request("/v3/kv/txn", {"success": [{"request_put": put} for put in puts]})
 
     def read(
         self, namespace: str, key: str, known: KnownValue | None = None, *, compared: int = 0, consistency: str = ""
-    ) -> _Read:
+    ) -> _EtcdRead:
         """Prepare a read that checks the length and first ``compared`` characters of the ``known`` value, if given."""
-        return _Read(namespace, key, known, compared, consistency == _SERIALIZABLE)
+        return _EtcdRead(namespace, key, known, compared, consistency == _SERIALIZABLE)
 
-    def create(self, namespace: str, description: str | None, owner: str | None) -> Request | None:
+    def create(self, namespace: str, description: str | None, owner: str | None) -> HttpRequest | None:
         """Return None: a namespace is only a key prefix."""
 
-    def delete(self, namespace: str, key: str | None = None) -> Request:
+    def delete(self, namespace: str, key: str | None = None) -> HttpRequest:
         which = _prefix_range(f"{namespace}/") if key is None else {"key": base64_of(f"{namespace}/{key}")}
         return _request("/v3/kv/deleterange", which)
 
-    def swap(self, namespace: str, key: str, revision: int, value: str) -> Request:
+    def swap(self, namespace: str, key: str, revision: int, value: str) -> HttpRequest:
         """Build a compare-and-swap on ``revision``. As in Kubernetes, it reads the key if the comparison fails."""
         name = {"key": base64_of(f"{namespace}/{key}")}
         transaction = {
@@ -270,7 +270,7 @@ class Etcd:
         }
         return _request("/v3/kv/txn", transaction)
 
-    def size_trial(self, namespace: str, key: str, value: str, *, cas: bool) -> Request:
+    def size_trial(self, namespace: str, key: str, value: str, *, cas: bool) -> HttpRequest:
         """Build a write that tests the value size limit and is never applied."""
         return self.swap(namespace, key, FUTURE_REVISION, value)
 
@@ -316,11 +316,11 @@ def _prefix_range(prefix: str) -> dict[str, str]:
     return {"key": base64_of(prefix), "range_end": base64_of(prefix[:-1] + chr(ord(prefix[-1]) + 1))}
 
 
-def _request(path: str, body: Mapping[str, object]) -> Request:
-    return Request("POST", path, json.dumps(body).encode(), REQUIRE_LEADER_HEADERS)
+def _request(path: str, body: Mapping[str, object]) -> HttpRequest:
+    return HttpRequest("POST", path, json.dumps(body).encode(), REQUIRE_LEADER_HEADERS)
 
 
-class _Writer:
+class _EtcdWriter:
     method = "POST"
     headers: Mapping[str, str] = REQUIRE_LEADER_HEADERS
 
@@ -344,7 +344,7 @@ class _Writer:
         return isinstance(header, dict) and "revision" in header
 
 
-class _Read:
+class _EtcdRead:
     __slots__ = ("_base64_matcher", "_expected_key_field", "_expected_value", "_key", "request")
 
     def __init__(
@@ -352,7 +352,9 @@ class _Read:
     ) -> None:
         self._key = base64_of(f"{namespace}/{key}").encode()
         body = b'{"key":"' + self._key + (b'","serializable":true}' if serializable else b'"}')
-        self.request = Request("POST", "/v3/kv/range", body, JSON_HEADERS if serializable else REQUIRE_LEADER_HEADERS)
+        self.request = HttpRequest(
+            "POST", "/v3/kv/range", body, JSON_HEADERS if serializable else REQUIRE_LEADER_HEADERS
+        )
         self._expected_value = expected_value
         self._expected_key_field = b'"kvs":[{"key":"' + self._key + b'"'
         self._base64_matcher = None if expected_value is None else EncodedValue(expected_value, compared_chars)
@@ -390,7 +392,7 @@ class _PagedEntries:
             "limit": _PAGE_SIZE if with_values else _KEYS_ONLY_PAGE_SIZE,
             "keys_only": not with_values,
         }
-        self.request: Request | None = None
+        self.request: HttpRequest | None = None
         self._start_page()
 
     def _start_page(self) -> None:
@@ -438,7 +440,7 @@ class _PrefixCounts(Generic[_T]):
         self._prefix_count = len(prefixes)
         self._convert_counts = convert_counts
         body = {"success": [{"request_range": {**_prefix_range(one), "count_only": True}} for one in prefixes]}
-        self.request: Request | None = _request("/v3/kv/txn", body)
+        self.request: HttpRequest | None = _request("/v3/kv/txn", body)
         self._body = b""
 
     def feed(self, data: bytes) -> Sequence[_T]:

@@ -7,7 +7,7 @@ import re
 from collections.abc import Mapping
 from typing import Any, Final
 
-from confman_tui.systems.interface import JSON_HEADERS, Request, line
+from confman_tui.systems.interface import JSON_HEADERS, HttpRequest, line
 from confman_tui.systems.signs import DataHash, HashResponse, Sign, Signs
 from confman_tui.systems.vitals import Alarm, HealthLimits, HealthSeries, Limit, Vitals, unsigned
 
@@ -75,11 +75,11 @@ def _parse_hash(body: bytes) -> HashResponse:
 _COUNT_UNUSED_KEY: Final = b'{"key":"YmVuY2gtaGVhbHRoLWNoZWNr","count_only":true}'
 """The body of a request that counts the unused key ``bench-health-check``."""
 SIGNS: Final = Signs(
-    serves=Sign(Request("POST", "/v3/kv/range", _COUNT_UNUSED_KEY, JSON_HEADERS), _quorum_read_succeeded),
-    serves_without_status=Sign(Request("GET", "/health"), _health_endpoint_passed),
-    responds=Sign(Request("GET", "/version"), lambda code, body: code == 200 and b'"etcdserver"' in body),
+    serves=Sign(HttpRequest("POST", "/v3/kv/range", _COUNT_UNUSED_KEY, JSON_HEADERS), _quorum_read_succeeded),
+    serves_without_status=Sign(HttpRequest("GET", "/health"), _health_endpoint_passed),
+    responds=Sign(HttpRequest("GET", "/version"), lambda code, body: code == 200 and b'"etcdserver"' in body),
     data_hash=DataHash(
-        lambda revision: Request("POST", "/v3/maintenance/hashkv", b'{"revision":"%d"}' % revision, JSON_HEADERS),
+        lambda revision: HttpRequest("POST", "/v3/maintenance/hashkv", b'{"revision":"%d"}' % revision, JSON_HEADERS),
         _parse_hash,
     ),
 )

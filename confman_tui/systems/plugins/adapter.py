@@ -16,19 +16,19 @@ from confman_tui.systems.interface import (
     Account,
     Entry,
     Facts,
+    HttpRequest,
     KnownValue,
     Meaning,
     Metrics,
-    Outcome,
+    MetricSelector,
     Refusal,
-    Request,
-    Series,
+    ResponseOutcome,
     Status,
     StatusError,
     described,
     line,
 )
-from confman_tui.systems.members import MAX_MEMBERS, Member, MemberCount, MemberList
+from confman_tui.systems.members import MAX_MEMBERS, MemberCount, MemberList, RaftMember
 from confman_tui.systems.plugins.guard import PluginCallError, PluginGuard, Step, checked_headers
 from confman_tui.systems.plugins.keys import PluginRead, PluginWriter, revision_in
 from confman_tui.systems.refusals import StatusRefusedError, status_refused
@@ -36,14 +36,14 @@ from confman_tui.systems.signs import Sign, Signs
 from confman_tui.systems.vitals import Vitals, unsigned
 
 _OUTCOMES: Final = {
-    public.Outcome.OK: Outcome(Meaning.DONE, False),
-    public.Outcome.MISSING: Outcome(Meaning.MISSING, True),
-    public.Outcome.CONFLICT: Outcome(Meaning.CONFLICT, True),
-    public.Outcome.UNAUTHORIZED: Outcome(Meaning.LOGIN, True),
-    public.Outcome.FORBIDDEN: Outcome(Meaning.FORBIDDEN, True),
-    public.Outcome.BUSY: Outcome(Meaning.THROTTLED, True),
-    public.Outcome.REJECTED: Outcome(Meaning.REJECTED, True),
-    public.Outcome.UNAVAILABLE: Outcome(Meaning.NOT_REPLICATED, False),
+    public.Outcome.OK: ResponseOutcome(Meaning.DONE, False),
+    public.Outcome.MISSING: ResponseOutcome(Meaning.MISSING, True),
+    public.Outcome.CONFLICT: ResponseOutcome(Meaning.CONFLICT, True),
+    public.Outcome.UNAUTHORIZED: ResponseOutcome(Meaning.LOGIN, True),
+    public.Outcome.FORBIDDEN: ResponseOutcome(Meaning.FORBIDDEN, True),
+    public.Outcome.BUSY: ResponseOutcome(Meaning.THROTTLED, True),
+    public.Outcome.REJECTED: ResponseOutcome(Meaning.REJECTED, True),
+    public.Outcome.UNAVAILABLE: ResponseOutcome(Meaning.NOT_REPLICATED, False),
 }
 _DUMMY_KEY: Final = "bench-probe", "key-none"
 _METRIC_NAMES: Final = (
@@ -75,7 +75,7 @@ def _validate_plugin(plugin: public.Plugin, guard: PluginGuard) -> None:
         raise public.PluginError("leader_only and forwards_requests contradict each other")
 
 
-def _known_outcome(outcome: object) -> Outcome:
+def _known_outcome(outcome: object) -> ResponseOutcome:
     if not isinstance(outcome, public.Outcome):
         raise TypeError(f"it returns {type(outcome).__name__}, not an Outcome")
     return _OUTCOMES[outcome]
@@ -120,7 +120,9 @@ class PluginSystem:
             filters_listings=True,
             leader_only=plugin.leader_only or leader_only,
         )
-        series = {key: (Series(one, ms=1000.0 if "_seconds" in one else 1.0),) for key, one in plugin.metrics.items()}
+        series = {
+            key: (MetricSelector(one, ms=1000.0 if "_seconds" in one else 1.0),) for key, one in plugin.metrics.items()
+        }
         self.metrics = Metrics(plugin.metrics_path, series)
         _validate_plugin(plugin, guard)
         self.status_request = guard.first_request("status")
@@ -142,12 +144,12 @@ class PluginSystem:
                 return True
         return {Meaning.MISSING: True, Meaning.NOT_REPLICATED: False}.get(meaning)
 
-    def status_reader(self) -> _StatusReader:
-        return _StatusReader(self)
+    def status_reader(self) -> _PluginStatusReader:
+        return _PluginStatusReader(self)
 
     def status(self, code: int, body: bytes) -> Status:
         """Parse one status response. If the plug-in needs more requests, return a placeholder without a leader."""
-        return _StatusReader(self).status(code, body) or Status(False, False, None, None)
+        return _PluginStatusReader(self).status(code, body) or Status(False, False, None, None)
 
     def headers(self, secret: str) -> dict[str, str]:
         return {
@@ -155,7 +157,7 @@ class PluginSystem:
             **(self.guard.call("headers", checked_headers, secret) if secret else {}),
         }
 
-    def login(self, account: Account) -> Request | None:
+    def login(self, account: Account) -> HttpRequest | None:
         self._account = account
         return None if self.facts.takes_key else self.guard.first_request("login", account.user, account.password)
 
@@ -165,11 +167,11 @@ class PluginSystem:
             raise ValueError("no token")
         return token
 
-    def outcome(self, code: int, body: bytes | None) -> Outcome:
+    def outcome(self, code: int, body: bytes | None) -> ResponseOutcome:
         try:
             outcome = self.guard.call("outcome", _known_outcome, public.Response(code, body or b""))
         except PluginCallError as error:
-            return Outcome(Meaning.PLUGIN_ERROR, False, str(error))
+            return ResponseOutcome(Meaning.PLUGIN_ERROR, False, str(error))
         if outcome.meaning is Meaning.DONE:
             return outcome
         return outcome._replace(text=line(" ".join((body or b"")[:200].decode("utf-8", "replace").split()), 100))
@@ -182,7 +184,7 @@ class PluginSystem:
         """Return a builder of write requests for the keys that start with ``beginning``."""
         return PluginWriter(self.guard, f"{namespace}/{beginning}")
 
-    def batch(self, entries: Sequence[Entry]) -> Request | None:
+    def batch(self, entries: Sequence[Entry]) -> HttpRequest | None:
         if not self.guard.supports("put_many"):
             return None
         values = {f"{one.namespace}/{one.key}": one.value for one in entries or [Entry(*_DUMMY_KEY, "")]}
@@ -197,10 +199,10 @@ class PluginSystem:
     def create(self, namespace: str, description: str | None, owner: str | None) -> None:
         """Return no request, because a plug-in's namespaces need not be created."""
 
-    def delete(self, namespace: str, key: str | None = None) -> Request:
+    def delete(self, namespace: str, key: str | None = None) -> HttpRequest:
         return self._unsupported() if key is None else self.guard.request("delete", f"{namespace}/{key}")
 
-    def _compare_and_swap_request(self, namespace: str, key: str, revision: int, value: str) -> Request:
+    def _compare_and_swap_request(self, namespace: str, key: str, revision: int, value: str) -> HttpRequest:
         return self.guard.request("swap", f"{namespace}/{key}", revision, value)
 
     def swap_result(self, body: bytes) -> Swap:
@@ -218,7 +220,7 @@ class PluginSystem:
     entries = namespaces = count = members = _unsupported
 
 
-class _StatusReader:
+class _PluginStatusReader:
     """Runs `Plugin.status` once for each poll of one node."""
 
     def __init__(self, system: PluginSystem) -> None:
@@ -260,7 +262,7 @@ class _StatusReader:
                 raise throttled
         return status
 
-    def _continue_poll(self, response: public.Response, outcome: Outcome) -> Status | None:
+    def _continue_poll(self, response: public.Response, outcome: ResponseOutcome) -> Status | None:
         if self._failure is not None or outcome.meaning is Meaning.PLUGIN_ERROR:
             raise StatusError(f"can't be polled: {self._failure or outcome.text}", foreign=False)
         if outcome.meaning in UNKNOWN_CLIENT:
@@ -300,7 +302,7 @@ def member_list(found: Sequence[public.Member]) -> MemberList:
     named = [(_printable_id(one.id) or "", one) for one in found]
     return MemberList(
         tuple(
-            Member(id, line(one.name) or id, id, bool(one.voter), (line(one.url, 200),) * bool(one.url))
+            RaftMember(id, line(one.name) or id, id, bool(one.voter), (line(one.url, 200),) * bool(one.url))
             for id, one in named
         )
     )

@@ -12,7 +12,7 @@ from urllib.parse import quote
 
 from confman_tui import plugin as public
 from confman_tui.core.errors import EXIT_USAGE, ClusterError
-from confman_tui.systems.interface import JSON_HEADERS, Request, line
+from confman_tui.systems.interface import JSON_HEADERS, HttpRequest, line
 
 _T = TypeVar("_T")
 NO_HEADERS: Final[dict[str, str]] = {}
@@ -33,7 +33,7 @@ class PluginCallError(ClusterError):
 class Step(NamedTuple):
     """A request that a plug-in's method has yielded."""
 
-    request: Request
+    request: HttpRequest
     cached: bool
 
 
@@ -53,7 +53,7 @@ class PluginGuard:
     def supports(self, method: str) -> bool:
         return self.call("supports", bool, method)
 
-    def request(self, method: str, *arguments: object) -> Request:
+    def request(self, method: str, *arguments: object) -> HttpRequest:
         """Call a method that returns a request."""
         return self.call(method, request_of, *arguments)
 
@@ -75,7 +75,7 @@ class PluginGuard:
         except (Exception, SystemExit) as error:
             raise self._error(method, error, arguments) from None
 
-    def first_request(self, method: str, *arguments: object) -> Request:
+    def first_request(self, method: str, *arguments: object) -> HttpRequest:
         """Return the first request that a method yields."""
         return self.call(method, _first_request, *arguments)
 
@@ -109,7 +109,7 @@ class PluginGuard:
         return (code.co_filename, code.co_firstlineno) if code else (type(self._plugin).__name__, 0)
 
 
-def _first_request(steps: public.Steps[object]) -> Request:
+def _first_request(steps: public.Steps[object]) -> HttpRequest:
     return request_of(next(steps, None))
 
 
@@ -133,7 +133,7 @@ def failure_text(error: BaseException) -> str:
     return f"{type(error).__name__}: {line(str(error), 120)}" + (f" ({place[0]}, line {place[1]})" if place else "")
 
 
-def request_of(request: object) -> Request:
+def request_of(request: object) -> HttpRequest:
     """Convert a plug-in's request to the internal form. Raise TypeError if it is not a valid request."""
     if not isinstance(request, public.Request):
         raise TypeError(f"expected a Request, got {type(request).__name__}")
@@ -147,7 +147,7 @@ def request_of(request: object) -> Request:
     if request.headers:
         checked_headers(headers)
     path = quote(request.path, safe="/?&=%:@!$'()*+,;")
-    return Request(request.method.upper(), path, body.encode() if isinstance(body, str) else body, headers)
+    return HttpRequest(request.method.upper(), path, body.encode() if isinstance(body, str) else body, headers)
 
 
 def checked_headers(headers: Mapping[str, str]) -> Mapping[str, str]:

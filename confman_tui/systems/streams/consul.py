@@ -7,13 +7,13 @@ from base64 import b64decode, b64encode
 from urllib.parse import quote
 from uuid import UUID
 
-from confman_tui.systems.interface import Request
+from confman_tui.systems.interface import HttpRequest
 from confman_tui.systems.streams.interface import (
     Call,
+    CallResponse,
     Changes,
     GrantedLease,
     LeaseState,
-    Response,
     whole,
     written_number,
 )
@@ -38,14 +38,14 @@ class ConsulStreams:
     def put(self, key: str, number: int) -> Call[int]:
         """Set a key to ``number`` and return the write's index, which only a transaction reports."""
         operation = {"Verb": "set", "Key": key, "Value": b64encode(str(number).encode()).decode()}
-        response = yield Request("PUT", "/v1/txn", json.dumps([{"KV": operation}]).encode())
+        response = yield HttpRequest("PUT", "/v1/txn", json.dumps([{"KV": operation}]).encode())
         return whole(response.json()["Results"][0]["KV"]["ModifyIndex"])
 
-    def watch(self, key: str, after: int, consistency: str) -> Request:
+    def watch(self, key: str, after: int, consistency: str) -> HttpRequest:
         """Build a blocking query that waits up to 50 s for a change of the key after the Raft index ``after``."""
-        return Request("GET", f"/v1/kv/{quote(key)}?index={after}&wait=50s{_QUERY_BY_CONSISTENCY[consistency]}")
+        return HttpRequest("GET", f"/v1/kv/{quote(key)}?index={after}&wait=50s{_QUERY_BY_CONSISTENCY[consistency]}")
 
-    def changes(self, response: Response) -> Changes:
+    def changes(self, response: CallResponse) -> Changes:
         """Parse a blocking query's response. A server that is catching up may not have the key yet."""
         if response == (404, b""):
             return Changes()
@@ -55,7 +55,7 @@ class ConsulStreams:
     def grant(self, run: int, serial: int, ttl_s: int) -> Call[GrantedLease]:
         """Create a session named after the run ID ``run``. It has no health checks, so it survives a failed agent."""
         body = {"Name": _session_name(run), "TTL": f"{ttl_s}s", "Checks": [], "NodeChecks": []}
-        created = yield Request("PUT", "/v1/session/create", json.dumps(body).encode())
+        created = yield HttpRequest("PUT", "/v1/session/create", json.dumps(body).encode())
         session = str(UUID(created.json()["ID"]))
         node = (yield _session_info_request(session)).json()[0]["Node"]
         index = yield from _node_create_index(node)
@@ -63,7 +63,7 @@ class ConsulStreams:
 
     def renew(self, lease: GrantedLease) -> Call[int]:
         """Renew a session and return its TTL in seconds; 0 if the session no longer exists."""
-        response = yield Request("PUT", f"/v1/session/renew/{lease.id}", b"")
+        response = yield HttpRequest("PUT", f"/v1/session/renew/{lease.id}", b"")
         if response.status == 404 and lease.id.encode() in response.body:
             return 0
         if response.json()[0]["ID"] != lease.id:
@@ -81,11 +81,11 @@ class ConsulStreams:
 
     def granted(self, run: int, serials: int) -> Call[list[str]]:
         """List the IDs of the sessions that were created for the run ID ``run``; ``serials`` is unused."""
-        sessions = (yield Request("GET", "/v1/session/list?consistent")).json() or ()
+        sessions = (yield HttpRequest("GET", "/v1/session/list?consistent")).json() or ()
         return [str(UUID(session["ID"])) for session in sessions if session["Name"] == _session_name(run)]
 
     def revoke(self, lease_id: str) -> Call[None]:
-        response = yield Request("PUT", f"/v1/session/destroy/{lease_id}", b"")
+        response = yield HttpRequest("PUT", f"/v1/session/destroy/{lease_id}", b"")
         if b"Unknown session" not in response.body:
             response.json()
 
@@ -94,11 +94,11 @@ def _session_name(run_id: int) -> str:
     return f"confman-tui-{run_id:016x}"
 
 
-def _session_info_request(session: str) -> Request:
-    return Request("GET", f"/v1/session/info/{session}?consistent")
+def _session_info_request(session: str) -> HttpRequest:
+    return HttpRequest("GET", f"/v1/session/info/{session}?consistent")
 
 
 def _node_create_index(node: str) -> Call[int]:
     """Return the index at which a node entered the catalog; 0 if it is missing or hidden by ACLs."""
-    found = (yield Request("GET", f"/v1/catalog/node/{quote(node, safe='')}?consistent")).json()
+    found = (yield HttpRequest("GET", f"/v1/catalog/node/{quote(node, safe='')}?consistent")).json()
     return whole(found["Node"]["CreateIndex"]) if found else 0

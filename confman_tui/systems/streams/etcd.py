@@ -7,13 +7,13 @@ from base64 import b64decode
 
 from confman_tui.systems.base64_value import base64_of
 from confman_tui.systems.builtin.etcd import REQUIRE_LEADER_HEADERS
-from confman_tui.systems.interface import Request, line
+from confman_tui.systems.interface import HttpRequest, line
 from confman_tui.systems.streams.interface import (
     Call,
+    CallResponse,
     Changes,
     GrantedLease,
     LeaseState,
-    Response,
     whole,
     written_number,
 )
@@ -38,11 +38,11 @@ class EtcdStreams:
         response = yield _post("kv/put", key=base64_of(key), value=base64_of(str(number)))
         return whole(response.json()["header"]["revision"])
 
-    def watch(self, key: str, after: int, consistency: str) -> Request:
+    def watch(self, key: str, after: int, consistency: str) -> HttpRequest:
         """Build a request that watches the key for changes after the revision ``after``; ``consistency`` is unused."""
         return _post("watch", create_request={"key": base64_of(key), "start_revision": str(after + 1)})
 
-    def changes(self, response: Response) -> Changes:
+    def changes(self, response: CallResponse) -> Changes:
         message = response.json()
         if "error" in message:
             return Changes(error=line(message["error"]["message"], 100) or "the watch failed")
@@ -63,7 +63,7 @@ class EtcdStreams:
         """Renew the lease, and return its TTL in seconds; 0 if etcd does not know the lease."""
         number = str(int(lease.id, 16))
         status, body = yield _post("lease/keepalive", ID=number)
-        result = Response(status, body.partition(b"\n")[0]).json()["result"]
+        result = CallResponse(status, body.partition(b"\n")[0]).json()["result"]
         if result["ID"] != number:
             raise ValueError("another lease")
         return whole(result.get("TTL", 0))
@@ -87,5 +87,5 @@ class EtcdStreams:
             response.json()
 
 
-def _post(path: str, **body: object) -> Request:
-    return Request("POST", f"/v3/{path}", json.dumps(body).encode(), REQUIRE_LEADER_HEADERS)
+def _post(path: str, **body: object) -> HttpRequest:
+    return HttpRequest("POST", f"/v3/{path}", json.dumps(body).encode(), REQUIRE_LEADER_HEADERS)

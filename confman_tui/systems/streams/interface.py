@@ -8,12 +8,12 @@ from enum import IntEnum
 from typing import Any, NamedTuple, Protocol, TypeAlias, TypeVar
 
 from confman_tui.systems.cas import MALFORMED as MALFORMED
-from confman_tui.systems.interface import Request
+from confman_tui.systems.interface import HttpRequest
 
 _T = TypeVar("_T")
 
 
-class Response(NamedTuple):
+class CallResponse(NamedTuple):
     status: int
     body: bytes
 
@@ -24,7 +24,7 @@ class Response(NamedTuple):
         return json.loads(self.body)
 
 
-Call: TypeAlias = Generator[Request, Response, _T]
+Call: TypeAlias = Generator[HttpRequest, CallResponse, _T]
 """Yields requests, is sent their responses, and returns the result. A bad response raises one of `cas.MALFORMED`."""
 
 
@@ -75,10 +75,10 @@ class Streams(Protocol):
     def put(self, key: str, number: int) -> Call[int]:
         """Set a key to ``number``, and return the revision of that write."""
 
-    def watch(self, key: str, after: int, consistency: str) -> Request:
+    def watch(self, key: str, after: int, consistency: str) -> HttpRequest:
         """Build a request that watches a key for changes after the revision ``after``."""
 
-    def changes(self, response: Response) -> Changes:
+    def changes(self, response: CallResponse) -> Changes:
         """Parse one message of a watch. A malformed message raises one of the exceptions in `cas.MALFORMED`."""
 
     def grant(self, run: int, serial: int, ttl_s: int) -> Call[GrantedLease]:

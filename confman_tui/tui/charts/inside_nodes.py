@@ -6,7 +6,7 @@ import re
 from collections.abc import Callable, Iterable
 from functools import lru_cache
 
-from confman_tui.cluster.node_logs import LogLine
+from confman_tui.cluster.node_logs import NodeLogLine
 from confman_tui.cluster.node_usage import NodeUsage
 from confman_tui.core.text.log_lines import LogLevel, message_of
 from confman_tui.settings.values import MB
@@ -28,7 +28,7 @@ _CELLS_PER_MARK = 3
 
 
 @lru_cache(maxsize=1024)
-def mark_look(line: LogLine) -> tuple[str, str]:
+def mark_look(line: NodeLogLine) -> tuple[str, str]:
     """Return the glyph of a marked line and its name in the legend: its topic, or else its first words."""
     if line.level >= LogLevel.ERROR:
         return LOG_ERROR, "log error"
@@ -38,14 +38,14 @@ def mark_look(line: LogLine) -> tuple[str, str]:
     return next(known, (_OTHER_MARK, words or "log mark"))
 
 
-def mark_glyph(line: LogLine) -> str:
+def mark_glyph(line: NodeLogLine) -> str:
     return mark_look(line)[0]
 
 
-def lane_marks(lines: Iterable[LogLine], cell_s: float) -> list[tuple[float, str, str]]:
+def lane_marks(lines: Iterable[NodeLogLine], cell_s: float) -> list[tuple[float, str, str]]:
     """Return (time, glyph, colour role) of one node's marked lines. Of those that are close, the first error or else
     the first line is shown."""
-    shown: dict[float, LogLine] = {}
+    shown: dict[float, NodeLogLine] = {}
     for line in sorted(lines, key=lambda line: line.rank, reverse=True):
         shown.setdefault(line.at // (_CELLS_PER_MARK * cell_s), line)
     marks = sorted(shown.values(), key=lambda line: line.rank)

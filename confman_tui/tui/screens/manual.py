@@ -16,7 +16,7 @@ from textual.widgets import Footer, MarkdownViewer, Static
 from confman_tui import docs
 from confman_tui.core import signals
 from confman_tui.core.errors import EXIT_INTERRUPTED, EXIT_OK
-from confman_tui.docs.search import Section
+from confman_tui.docs.search import ManualSection
 from confman_tui.tui.screens.choice import ChoiceDialog
 from confman_tui.tui.screens.manual_search import SearchDialog
 from confman_tui.tui.textual_hacks import CrashRecordingApp, ScreenUnderDialogs
@@ -125,7 +125,7 @@ class ManualScreen(ScreenUnderDialogs[None], ModalScreen[None]):
         await self.viewer.go_to_heading(*self._first_place)
 
     def action_search(self) -> None:
-        async def on_chosen(section: Section | None) -> None:
+        async def on_chosen(section: ManualSection | None) -> None:
             if section is not None:
                 await self.viewer.go_to_heading(section.topic, section.number, section.explanation)
 

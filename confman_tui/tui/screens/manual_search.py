@@ -10,13 +10,13 @@ from textual.content import Content
 from textual.widgets import Input, OptionList
 from textual.widgets.option_list import Option
 
-from confman_tui.docs.search import Section, search
+from confman_tui.docs.search import ManualSection, search
 from confman_tui.tui.screens.dialog import Box, Dialog
 
 _MAX_RESULTS = 30
 
 
-class SearchDialog(Dialog[Section]):
+class SearchDialog(Dialog[ManualSection]):
     """Returns the chosen section, or None."""
 
     AUTO_FOCUS = "Input"
@@ -31,7 +31,7 @@ class SearchDialog(Dialog[Section]):
 
     def __init__(self) -> None:
         super().__init__()
-        self._found: list[Section] = []
+        self._found: list[ManualSection] = []
 
     def compose(self) -> ComposeResult:
         with Box("search the manual", "↑ ↓ enter · esc"):

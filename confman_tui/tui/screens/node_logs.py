@@ -10,7 +10,7 @@ from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.content import Content
 
-from confman_tui.cluster.node_logs import LogLine
+from confman_tui.cluster.node_logs import NodeLogLine
 from confman_tui.core.text.log_lines import LogLevel, message_of
 from confman_tui.tui import numbers
 from confman_tui.tui.charts.inside_nodes import mark_glyph
@@ -23,7 +23,7 @@ from confman_tui.tui.widgets.lines import Lines
 
 REDRAW_INTERVAL_S = 0.25
 _FILTERS = (("", 0), ("without debug lines", 1), ("warnings, marks and errors", 2), ("marks and errors", 3))
-"""Each filter's name, and the lowest `LogLine.rank` that it shows."""
+"""Each filter's name, and the lowest `NodeLogLine.rank` that it shows."""
 _MAX_CHOSEN_ROWS = 3
 
 
@@ -32,11 +32,11 @@ class _LogLines(Lines):
 
     def __init__(self) -> None:
         super().__init__(id="node-logs")
-        self.lines: Sequence[LogLine] = ()
+        self.lines: Sequence[NodeLogLine] = ()
         self.chosen: int | None = None
         """An index in ``lines``; None shows the latest lines."""
         self.names: Mapping[str, str] = {}
-        self.visible_lines: Sequence[LogLine] = ()
+        self.visible_lines: Sequence[NodeLogLine] = ()
 
     def build_lines(self, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         if not self.lines:
@@ -51,7 +51,7 @@ class _LogLines(Lines):
         shown = [self._row(line, at == self.chosen, width, look) for at, line in enumerate(self.visible_lines, first)]
         return [*shown, *[Content("")] * (rows - len(shown)), *full_text]
 
-    def _row(self, line: LogLine, chosen: bool, width: int, look: ThemeStyles) -> Content:
+    def _row(self, line: NodeLogLine, chosen: bool, width: int, look: ThemeStyles) -> Content:
         by_level = {LogLevel.DEBUG: look.dim, LogLevel.INFO: look.text, LogLevel.WARNING: look.warn}
         style = by_level.get(line.level, look.alarm)
         start = f"{'›' if chosen else ' '}{numbers.time_of_day(line.at, 2)} {name_of(line.node, self.names)} "
@@ -93,7 +93,7 @@ class NodeLogsDialog(Dialog[None]):
         self._filter = 1
         self._listed: tuple[int, int] | None = None
         self._followed_moment: float | None = None
-        self._chosen_line: LogLine | None = None
+        self._chosen_line: NodeLogLine | None = None
 
     def compose(self) -> ComposeResult:
         yield self._pane

@@ -8,7 +8,7 @@ from enum import StrEnum
 
 from confman_tui.load.metrics.saturation import GeneratorBound, GeneratorSample
 from confman_tui.load.run_model import Cause, SecondSample
-from confman_tui.results.model import ScenarioResult, ThresholdResult
+from confman_tui.results.model import ScenarioResult, ThresholdOutcome
 from confman_tui.results.verdict import Verdict, verdict_of
 from confman_tui.session.events import ScenarioStarted
 from confman_tui.settings.scenarios import PRESETS, Scenario, Target, scenario_from_workload
@@ -47,7 +47,7 @@ class Row:
     verdict: Verdict | None = None
     rate: float | None = None
     """The target requests per second of an open-loop run (its final value once ended); None for a closed loop."""
-    thresholds: tuple[ThresholdResult, ...] = ()
+    thresholds: tuple[ThresholdOutcome, ...] = ()
     generator_bound: GeneratorBound | None = None
     """Why the load generator was the bottleneck of the current or last run; None if it was not."""
 

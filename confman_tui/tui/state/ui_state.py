@@ -15,7 +15,7 @@ from confman_tui.core.errors import EXIT_NO_CLUSTER
 from confman_tui.load.metrics.saturation import GeneratorBound, GeneratorSample
 from confman_tui.load.run_model import SecondSample
 from confman_tui.presentation.building.run_pages import EndedRun
-from confman_tui.results.model import DrillEnded, DrillRound, RunSeries, ScenarioResult, ThresholdResult
+from confman_tui.results.model import DrillEnded, DrillRound, RunSeries, ScenarioResult, ThresholdOutcome
 from confman_tui.session.events import (
     ConfigurationChanged,
     NoticeGiven,
@@ -125,7 +125,7 @@ class UiState:
     batch: Batch = field(default_factory=Batch)
     last_result: ScenarioResult | None = None
     """The last run's result, until something new runs."""
-    thresholds: tuple[ThresholdResult, ...] = ()
+    thresholds: tuple[ThresholdOutcome, ...] = ()
     series: RunSeries | None = None
     leftovers: tuple[str, ...] = ()
     """The namespaces that an earlier run did not clean up."""

@@ -6,7 +6,7 @@ from collections import deque
 from collections.abc import Iterator
 from itertools import pairwise
 
-from confman_tui.cluster.node_logs import LogLine
+from confman_tui.cluster.node_logs import NodeLogLine
 from confman_tui.cluster.node_usage import NodeUsage
 from confman_tui.session.events import NodesSampled
 
@@ -20,7 +20,7 @@ _MAX_READING_GAP_S = 35.0
 class NodeStore:
     def __init__(self) -> None:
         self._readings: deque[tuple[float, tuple[NodeUsage, ...]]] = deque(maxlen=MAX_READINGS)
-        self._marks: deque[LogLine] = deque(maxlen=MAX_MARKS)
+        self._marks: deque[NodeLogLine] = deque(maxlen=MAX_MARKS)
 
     @property
     def has_readings(self) -> bool:
@@ -36,7 +36,7 @@ class NodeStore:
             if at > start and before < end:
                 yield from ((max(before, at - _MAX_READING_GAP_S), at, one) for one in usage)
 
-    def marks(self, start: float, end: float) -> list[LogLine]:
+    def marks(self, start: float, end: float) -> list[NodeLogLine]:
         return [line for line in self._marks if start <= line.at < end]
 
     def copy(self) -> NodeStore:

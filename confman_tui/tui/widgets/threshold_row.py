@@ -8,7 +8,7 @@ from dataclasses import replace
 from rich.cells import cell_len
 from textual.content import Content
 
-from confman_tui.results.model import ThresholdResult, ThresholdState
+from confman_tui.results.model import ThresholdOutcome, ThresholdState
 from confman_tui.results.thresholds.grammar import ThresholdError, parse_saved
 from confman_tui.results.thresholds.text import STATE_LABELS, THRESHOLD_GLYPHS, current_value_text
 from confman_tui.tui.colours import ThemeStyles
@@ -33,7 +33,7 @@ class ThresholdRow(FrameLines):
         return (Content(_GAP).join(map(Content.assemble, pieces)),)
 
 
-def _threshold_text(threshold: ThresholdResult) -> str:
+def _threshold_text(threshold: ThresholdOutcome) -> str:
     # the scenario is shown elsewhere, and ``abort`` only matters once it ends the run
     try:
         condition = str(replace(parse_saved(threshold.expression), scenario=None, abort=False))
@@ -42,14 +42,14 @@ def _threshold_text(threshold: ThresholdResult) -> str:
     return f"{THRESHOLD_GLYPHS[threshold.state]} {clean(condition, 200)}: {current_value_text(threshold)}"
 
 
-def _threshold_style(threshold: ThresholdResult, look: ThemeStyles) -> str:
+def _threshold_style(threshold: ThresholdOutcome, look: ThemeStyles) -> str:
     if threshold.failed:
         return f"bold {look.alarm}"
     return look.good if threshold.state is ThresholdState.PASSED else look.dim
 
 
 def _styled_texts_that_fit(
-    thresholds: Sequence[ThresholdResult], width: int, look: ThemeStyles
+    thresholds: Sequence[ThresholdOutcome], width: int, look: ThemeStyles
 ) -> list[tuple[str, str]]:
     ordered = sorted(thresholds, key=lambda one: _STATES_BY_PRIORITY.index(one.state))
     for shown in range(len(ordered), 0, -1):

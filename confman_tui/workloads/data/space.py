@@ -16,7 +16,7 @@ from confman_tui.core.errors import ClusterError, UsageError
 from confman_tui.settings.tiers import PROBE_NAMESPACE
 from confman_tui.settings.values import format_size
 from confman_tui.systems.cas import LimitsValues
-from confman_tui.systems.interface import Meaning, Outcome
+from confman_tui.systems.interface import Meaning, ResponseOutcome
 from confman_tui.systems.vitals import Vitals
 
 USABLE_SHARE = 0.95
@@ -120,7 +120,7 @@ async def check_value_size(client: ClusterClient, node: str | None, size: int, *
         if size <= default or not (isinstance(error, UnreachableError) and error.kind is PollKind.RESET):
             return  # the run will show that failure
         # Consul does not read a body that is far too large.
-        outcome = Outcome(
+        outcome = ResponseOutcome(
             Meaning.REJECTED, True, f"connection reset; by default, over {format_size(default)} is too large"
         )
     if outcome.meaning is Meaning.REJECTED:

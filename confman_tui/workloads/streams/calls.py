@@ -16,7 +16,7 @@ from confman_tui.core.errors import ClusterError
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.systems.streams import STREAMS
-from confman_tui.systems.streams.interface import MALFORMED, Call, Response
+from confman_tui.systems.streams.interface import MALFORMED, Call, CallResponse
 
 _T = TypeVar("_T")
 
@@ -37,7 +37,7 @@ async def send_call(client: ClusterClient, node: str, call: Call[_T], max_respon
         while True:
             response = await client.invoke(node, request, max_response_bytes, bulk=True)
             try:
-                request = call.send(Response(response.status, response.body))
+                request = call.send(CallResponse(response.status, response.body))
             except MALFORMED:
                 error = error_of(response, node, client.system)
                 if isinstance(error, KeyReadOnlyError) and request.path.startswith("/v1/session/"):

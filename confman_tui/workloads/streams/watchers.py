@@ -16,7 +16,7 @@ from confman_tui.core.event_loop import sleep_or_until_set
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.stream_records import FINAL
 from confman_tui.history.write_outcome import WriteOutcome
-from confman_tui.systems.streams.interface import MALFORMED, Call, Changes, Response
+from confman_tui.systems.streams.interface import MALFORMED, Call, CallResponse, Changes
 from confman_tui.workloads.streams.calls import RETRY_DELAY_S, StreamCaller
 
 WRITERS = 24
@@ -175,7 +175,7 @@ class Watchers:
         while not system.every_event:
             request = system.watch(self._key, watcher.last_revision, self._consistency)
             response = await self._client.invoke(watcher.node, request, bounds.MB)
-            changes = system.changes(Response(response.status, response.body))
+            changes = system.changes(CallResponse(response.status, response.body))
             if any(revision > watcher.last_revision for revision, _ in changes.events):
                 yield changes
             else:  # a blocking query may return without news
@@ -184,7 +184,7 @@ class Watchers:
             self._client.stream_lines(watcher.node, system.watch(self._key, watcher.last_revision, ""))
         ) as lines:
             async for line in lines:
-                yield system.changes(Response(200, line))
+                yield system.changes(CallResponse(200, line))
 
     def _record_watch_open(self, watcher: _Watcher, outcome: WriteOutcome, revision: int) -> None:
         now = self._caller.clock()

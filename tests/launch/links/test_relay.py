@@ -15,7 +15,7 @@ import pytest
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.launch.links.link_states import Entrance, RelayPlan
 from confman_tui.launch.links.relayed_connection import MAX_BUFFERED_BYTES
-from confman_tui.launch.links.relayed_links import Links
+from confman_tui.launch.links.relayed_links import RelayedLinks
 from confman_tui.launch.ports import HOST, free_ports
 from tests.support.waiting import DEADLINE_S, wait_for
 
@@ -40,7 +40,7 @@ def net(tmp_path):
     entrances = tuple(Entrance(front[node], own[node], node) for node in NODES)
     with contextlib.ExitStack() as stack:
         listeners = {node: stack.enter_context(socket.create_server((HOST, own[node]))) for node in NODES}
-        links = Links(tmp_path, NODES, RelayPlan(entrances, proxies, {own[node]: node for node in NODES}), RTT_S)
+        links = RelayedLinks(tmp_path, NODES, RelayPlan(entrances, proxies, {own[node]: node for node in NODES}), RTT_S)
         stack.callback(links.close)
 
         def dial(caller, port, address=b"\x01\x7f\0\0\x01"):

@@ -12,7 +12,7 @@ from confman_tui.cli import main
 from confman_tui.core.errors import UsageError
 from confman_tui.presentation.commands.report import run_report
 from confman_tui.presentation.commands.report_files import STEP_SUMMARY_VARIABLE, write_reports_for_own_runs
-from confman_tui.results.model import ThresholdResult, ThresholdState, Unit
+from confman_tui.results.model import ThresholdOutcome, ThresholdState, Unit
 from confman_tui.settings import resolve
 from confman_tui.settings.command_line import parse
 from confman_tui.storage.files.output_folder import ResultsError
@@ -216,7 +216,7 @@ def test_a_program_reports_on_its_own_runs(tmp_path):
 
 
 def test_the_report_on_a_repeated_run_has_the_earlier_ones(tmp_path):
-    broken = ThresholdResult("write.p(99)<50ms", ThresholdState.FAILED, Unit.MICROSECONDS, 50_000, 110_400)
+    broken = ThresholdOutcome("write.p(99)<50ms", ThresholdState.FAILED, Unit.MICROSECONDS, 50_000, 110_400)
     held = replace(broken, state=ThresholdState.PASSED, value=20_000)
     for number, threshold in enumerate((broken, held), 1):
         figures = replace(compared_runs.figures_of(number), thresholds=(threshold,))

@@ -9,14 +9,14 @@ from confman_tui.core.errors import EXIT_UNAVAILABLE, ExitReason
 from confman_tui.history.write_verdict import Breach, BrokenKey, Verification
 from confman_tui.presentation.building.saved import saved_page
 from confman_tui.presentation.renderers.junit import render_junit
-from confman_tui.results.model import DrillEnded, ThresholdResult, ThresholdState, Unit
+from confman_tui.results.model import DrillEnded, ThresholdOutcome, ThresholdState, Unit
 from confman_tui.storage.runs.run_data import RunData
 from tests.support.report_runs import HOSTILE
 from tests.support.result_samples import result, user_series
 
-HELD = ThresholdResult("write.p(99)<200ms", ThresholdState.PASSED, Unit.MICROSECONDS, 200_000, 110_400)
-BROKEN = ThresholdResult("write.p(99)<50ms", ThresholdState.FAILED, Unit.MICROSECONDS, 50_000, 110_400)
-UNKNOWN = ThresholdResult("read.p(99)<50ms", ThresholdState.UNKNOWN, Unit.MICROSECONDS, 50_000, None, "no reads")
+HELD = ThresholdOutcome("write.p(99)<200ms", ThresholdState.PASSED, Unit.MICROSECONDS, 200_000, 110_400)
+BROKEN = ThresholdOutcome("write.p(99)<50ms", ThresholdState.FAILED, Unit.MICROSECONDS, 50_000, 110_400)
+UNKNOWN = ThresholdOutcome("read.p(99)<50ms", ThresholdState.UNKNOWN, Unit.MICROSECONDS, 50_000, None, "no reads")
 
 
 def cases(*runs):

@@ -10,7 +10,7 @@ import pytest
 
 from confman_tui.presentation.building.saved import saved_page
 from confman_tui.presentation.html.rendering import render_html
-from confman_tui.results.model import SeriesKind, ThresholdResult, ThresholdState, Unit
+from confman_tui.results.model import SeriesKind, ThresholdOutcome, ThresholdState, Unit
 from confman_tui.storage.runs.run_data import RunData, load_run_data
 from tests.support.report_runs import keep
 from tests.support.result_samples import repeated, result, sweep, user_series
@@ -108,8 +108,8 @@ def test_the_texts_of_nodes_stay_texts(tmp_path):
 
 
 def test_thresholds_stand_above_the_graphs_the_broken_first():
-    held = ThresholdResult("write.p(99)<200ms", ThresholdState.PASSED, Unit.MICROSECONDS, 200_000, 110_400)
-    broken = ThresholdResult("write.p(99)<50ms", ThresholdState.FAILED, Unit.MICROSECONDS, 50_000, 110_400)
+    held = ThresholdOutcome("write.p(99)<200ms", ThresholdState.PASSED, Unit.MICROSECONDS, 200_000, 110_400)
+    broken = ThresholdOutcome("write.p(99)<50ms", ThresholdState.FAILED, Unit.MICROSECONDS, 50_000, 110_400)
     page = render_html([saved_page(RunData("one", result=result(thresholds=(held, broken))))])
     assert ">✗ failed (threshold failed)<" in page
     places = [page.index(words) for words in ("✖ write.p(99)&lt;50ms", "✔ write.p(99)&lt;200ms", "Caveats")]

@@ -6,15 +6,15 @@ from confman_tui.core.errors import ExitReason
 from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.comparison.experiment_model import (
     Difference,
-    DifferenceKind,
     Disturbance,
     LogMention,
     RetakenPair,
+    SideDifferenceKind,
 )
 from tests.support.experiments import drifting_pairs, experiment_of, text_of
 
 CRASH = (ExitReason(4, "a node exited unexpectedly: fatal", "node crashed"),)
-GOGC = {"fingerprints": ("aaaa", "bbbb"), "differences": (Difference(DifferenceKind.VARIABLE, "GOGC", None, "50"),)}
+GOGC = {"fingerprints": ("aaaa", "bbbb"), "differences": (Difference(SideDifferenceKind.VARIABLE, "GOGC", None, "50"),)}
 
 
 def result_of(pairs, **changes):

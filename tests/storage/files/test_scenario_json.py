@@ -22,7 +22,7 @@ from confman_tui.results.model import (
     Outage,
     RateChange,
     RunFault,
-    ThresholdResult,
+    ThresholdOutcome,
     ThresholdState,
     Unit,
 )
@@ -159,10 +159,10 @@ def _with_everything():
         scenario="write-stress-10u",
         fsync=True,
         thresholds=(
-            ThresholdResult(
+            ThresholdOutcome(
                 "read.max<1 abort", ThresholdState.FAILED, Unit.MICROSECONDS, 1e6, 1.5e6, "a", aborted=True
             ),
-            ThresholdResult("lost.count==0", ThresholdState.UNKNOWN, Unit.COUNT, 0.0, None, "not verified"),
+            ThresholdOutcome("lost.count==0", ThresholdState.UNKNOWN, Unit.COUNT, 0.0, None, "not verified"),
         ),
         faults=(
             RunFault(FaultKind.SLOW, result_samples.NODES[0], 5.013, "schedule", 0.2, "slow leader by 200ms @5s", 5.0),
