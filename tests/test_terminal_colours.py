@@ -9,7 +9,7 @@ from confman_tui.cli import main
 from confman_tui.cluster.health.model import ClusterHealth, MemberEvidence, MemberHealth, Role
 from confman_tui.presentation.tables.terminal import Terminal
 from confman_tui.session.watch.status import status_text
-from tests.support.compared_runs import figures_of, in_turn, keep
+from tests.support.compared_runs import in_turn, keep, result_of_seed
 
 ESCAPE = re.compile(r"\x1b\[[\d;]*m")
 
@@ -21,7 +21,7 @@ def test_a_terminal_gets_the_text_of_a_pipe_in_colour(words, painted, tmp_path, 
     for label, seeds, tail in (("old", range(5), 1.0), ("new", range(10, 15), 1.3)):
         for seed in seeds:
             name = f"2026-11-24T13.30.{seed:02}-write-10u-small"
-            keep(tmp_path, name, figures_of(seed, tail=tail), label=label, started=in_turn(seed))
+            keep(tmp_path, name, result_of_seed(seed, tail=tail), label=label, started=in_turn(seed))
 
     def printed():
         assert main([*words, "--output-dir", str(tmp_path)]) == 0

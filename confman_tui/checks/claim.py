@@ -16,7 +16,7 @@ _CHECKS_OF_KEYS = ("counters", "watches", "leases", "reads")
 
 
 def claim_finding(taken_by: str, *, during_outage: bool) -> Finding:
-    """Judge the disappearance of the run's claim. A cluster that lost everything in an outage has lost the claim too,
+    """Check the disappearance of the run's claim. A cluster that lost everything in an outage has lost the claim too,
     so then only another program's claim (``taken_by``) rules the cluster out."""
     if during_outage and not taken_by:
         text = "the run's claim on its tier disappeared in an outage: the cluster lost it, unless somebody removed it"

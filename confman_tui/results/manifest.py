@@ -166,10 +166,15 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
     writer_pid: int | None = None
     writer_started: float | None = None
     """The start time of the writing process, to detect a reused PID."""
-    figures: ManifestMetrics = ManifestMetrics()
+    metrics: ManifestMetrics = msgspec.field(default=ManifestMetrics(), name="figures")
     """The run's main metrics and its verdict."""
     watch_reasons: tuple[ExitReason, ...] = ()
     """The reasons of a watch's verdict in full, since a watch has no other file of results."""
+
+    @property
+    def figures(self) -> ManifestMetrics:
+        """The released name of ``metrics``, which ``run.json`` keeps too."""
+        return self.metrics
 
     @property
     def copy_identity(self) -> tuple[str, str, float, int | None]:
@@ -183,12 +188,12 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
 
 def fix_legacy_drill_reason(manifest: Manifest) -> Manifest:
     """Correct the failure reason of a drill in which no round was checked; 0.2.0 saved "no request succeeded"."""
-    metrics = manifest.figures
+    metrics = manifest.metrics
     if manifest.kind != "drill" or Reason.NO_SUCCESS not in metrics.reasons:
         return manifest
     reasons = tuple(Reason.NO_ROUND_CHECKED if word == Reason.NO_SUCCESS else word for word in metrics.reasons)
     metrics = msgspec.structs.replace(metrics, reasons=reasons, verdict=reasons[0])
-    return msgspec.structs.replace(manifest, figures=metrics)
+    return msgspec.structs.replace(manifest, metrics=metrics)
 
 
 def verdict_fields_of_result(result: ScenarioResult | DrillEnded | RunSeries) -> dict[str, Any]:
@@ -218,7 +223,7 @@ def manifest_fields_of(result: ScenarioResult) -> dict[str, Any]:
         "stopped_early": outcome.stopped_early,
         "duration_s": result.duration_s,
         "entries_before": result.entries_before if result.entries_before >= 0 else None,
-        "figures": scenario_run_metrics(result),
+        "metrics": scenario_run_metrics(result),
     }
     if (usage := result.watch) is not None:
         found["watch"] = MonitoringInfo(

@@ -26,7 +26,7 @@ def collapsed_steps(runs: Iterable[Manifest]) -> dict[str, list[Manifest]]:
         series = by_id.get(run.parent)
         if series is None or series.parent or series.kind not in PARENT_KINDS:
             continue
-        if run.figures.state != State.FAILED or series.figures.state == State.FAILED:
+        if run.metrics.state != State.FAILED or series.metrics.state == State.FAILED:
             folded.setdefault(series.id, []).append(run)
     return folded
 

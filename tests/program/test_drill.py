@@ -56,7 +56,7 @@ def assert_kept(document, home):
     """The drill has a folder, with its load, and gives the same rounds again."""
     store = RunStore(home / "results")
     (kept,) = store.runs()
-    assert (kept.kind, kept.complete, kept.figures.elections) == ("drill", True, len(document["rounds"]))
+    assert (kept.kind, kept.complete, kept.metrics.elections) == ("drill", True, len(document["rounds"]))
     run = store.find(kept.id)
     drill, load = run.drill(), run.result()
     assert drill is not None

@@ -38,7 +38,7 @@ def test_an_experiment_from_python_is_one_saved_run_with_a_new_cluster_for_each_
     assert result.summary.startswith(result.json["answer"])
     store = RunStore(tmp_path)
     experiment = store.find("latest")
-    assert (experiment.id, experiment.manifest.label, experiment.manifest.figures.lost) == (
+    assert (experiment.id, experiment.manifest.label, experiment.manifest.metrics.lost) == (
         result.json["run_id"],
         "fsync",
         0,
@@ -129,7 +129,7 @@ def test_a_locustfile_with_an_end_is_warmed_up_and_then_measured_from_its_start(
     assert sample["measurements"][0]["values"]["rps"] > 0
     assert "stopped early" not in str(sample["reasons"])
     assert (stored.manifest.warmup_s, len((tmp_path / "starts").read_text()) >= 2) == (2, True)
-    assert ending != "quit" or stored.manifest.figures.requests == 5
+    assert ending != "quit" or stored.manifest.metrics.requests == 5
 
 
 @pytest.mark.slow

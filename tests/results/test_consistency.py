@@ -130,7 +130,7 @@ def test_the_reasons_that_0_2_0_derived_from_exit_codes_are_corrected():
     assert list(map(short_reason, drill.reasons)) == ["no round checked", "node did not come back"]
     figures = {"verdict": "no request succeeded", "reasons": ["no request succeeded", "generator-bound"]}
     manifest = manifest_from({"id": "a", "kind": "drill", "started": 0.0, "figures": figures})
-    assert manifest.figures.reasons == ("no round checked", "generator-bound")
+    assert manifest.metrics.reasons == ("no round checked", "generator-bound")
 
 
 def test_a_rolling_restart_names_each_members_role():

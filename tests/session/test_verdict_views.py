@@ -67,7 +67,7 @@ def test_a_drill_says_it_too(tmp_path):
     )
     run = kept(tmp_path, 0, GOOD, kind="drill", scenario="drill", of_scenario="drill", **manifest_fields_of(GOOD))
     save_drill(ended, run.path, "small", result_samples.CLUSTER)
-    run.update(figures=type(run.manifest.figures)(**verdict_fields_of_result(ended)))
+    run.update(metrics=type(run.manifest.metrics)(**verdict_fields_of_result(ended)))
     assert said_by_all(tmp_path) == ("failed: write downtime over the limit", EXIT_UNAVAILABLE)
 
 

@@ -53,7 +53,7 @@ def keep(output_dir: Path, id: str, figures: ScenarioResult | None = None, **cha
     folder = output_dir / "runs" / id
     folder.mkdir(parents=True)
     kept = manifest(id, **changes)
-    save_result(figures or figures_of(1), settings_for(folder), CLUSTER)
+    save_result(figures or result_of_seed(1), settings_for(folder), CLUSTER)
     write_manifest(folder, kept)
     return StoredRun(kept, folder)
 
@@ -68,7 +68,7 @@ def keep_drill(output_dir: Path, id: str, rounds: tuple[DrillRound, ...], **chan
     return StoredRun(kept, folder)
 
 
-def figures_of(seed: int, *, slower: float = 1.0, tail: float = 1.0, **changes: Any) -> ScenarioResult:
+def result_of_seed(seed: int, *, slower: float = 1.0, tail: float = 1.0, **changes: Any) -> ScenarioResult:
     """A run of 15 s that spreads by 2 % from seed to seed.
 
     Args:

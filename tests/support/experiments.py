@@ -70,5 +70,5 @@ def keep_experiment(output_dir, experiment, id="the-experiment"):
     folder.mkdir(parents=True)
     write_json(folder / "experiment.json", result.document())
     figures = ManifestMetrics(verdict=result.short_answer, state=str(result.verdict.state))
-    write_manifest(folder, manifest(id, kind="experiment", scenario="write-stress-10u-ab", figures=figures))
+    write_manifest(folder, manifest(id, kind="experiment", scenario="write-stress-10u-ab", metrics=figures))
     return folder

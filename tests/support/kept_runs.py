@@ -48,7 +48,7 @@ def manifest(number: int = 0, **changes: Any) -> Manifest:
         versions={"confman-tui": "0.1.0"},
         machine=MACHINE,
         cluster=ClusterInfo(nodes=result_samples.NODES, entry=result_samples.NODES[0]),
-        figures=ManifestMetrics(
+        metrics=ManifestMetrics(
             requests=1332, failed=12, rps=88.0, p50_us=34_120, p99_us=110_400, elections=1, lost=0, verdict="ok"
         ),
     )
@@ -67,11 +67,11 @@ def kept(output_dir: Path, number: int = 0, result: ScenarioResult | None = None
 def kept_search(output_dir: Path) -> tuple[RunFolder, list[RunFolder]]:
     """A capacity search and its trials as 0.3.0 saved them: 100/s passed, and 200/s "failed"."""
     passed = ManifestMetrics(state="passed", exit_code=0)
-    search = kept(output_dir, kind="series", scenario="write-10u-capacity", objective="p99 < 50 ms", figures=passed)
+    search = kept(output_dir, kind="series", scenario="write-10u-capacity", objective="p99 < 50 ms", metrics=passed)
     trials = []
     for number in (1, 2):
         thresholds = (check_value(parse("write.p(99)<50ms"), number * 40_000.0),)
         result = result_samples.result(rate=100.0 * number, elections=(), thresholds=thresholds)
-        fields = {"kind": "step", "parent": search.id, "rate": result.rate, "figures": scenario_run_metrics(result)}
+        fields = {"kind": "step", "parent": search.id, "rate": result.rate, "metrics": scenario_run_metrics(result)}
         trials.append(kept(output_dir, number, result, **fields))
     return search, trials

@@ -94,7 +94,7 @@ def keep(
     if made is not None:
         changes = {
             "started": made.outcome.started,
-            "figures": scenario_run_metrics(made),
+            "metrics": scenario_run_metrics(made),
             "stopped_early": made.outcome.stopped_early,
             "name": made.name,
         } | changes
@@ -113,7 +113,7 @@ def keep(
 def keep_drill(output_dir: Path, ended: DrillEnded, started: float = START) -> Manifest:
     """Keep a drill."""
     figures = ManifestMetrics(elections=len(ended.rounds), lost=0, verdict=ended.verdict)
-    folder = RunFolder(output_dir, manifest("drill", started, kind="drill", figures=figures))
+    folder = RunFolder(output_dir, manifest("drill", started, kind="drill", metrics=figures))
     save_drill(ended, folder.path, "small", result_samples.CLUSTER)
     return folder.manifest
 
@@ -134,7 +134,7 @@ def keep_watch(output_dir: Path) -> Manifest:
         HealthMonitor(LIMITS, found.append).refresh(view_of(states, at))
         events += [(at, event) for event in found]
     return keep(
-        output_dir, None, events, name="watch", kind="watch", ended=START + 30, figures=ManifestMetrics(state="passed")
+        output_dir, None, events, name="watch", kind="watch", ended=START + 30, metrics=ManifestMetrics(state="passed")
     )
 
 
@@ -142,7 +142,7 @@ def keep_many(output_dir: Path, count: int) -> None:
     """Keep ``count`` runs, one a minute, without their files."""
     for number in range(count):
         made = manifest(
-            started=START - 60.0 * number, figures=ManifestMetrics(requests=1500, failed=0, rps=100.0 + number % 7)
+            started=START - 60.0 * number, metrics=ManifestMetrics(requests=1500, failed=0, rps=100.0 + number % 7)
         )
         folder = output_dir / "runs" / made.id
         folder.mkdir(parents=True)

@@ -98,7 +98,7 @@ def _differing_settings_table(comparison: RunComparison) -> Table:
 
 def _runs_table(comparisons: Sequence[RunComparison]) -> Table:
     sides = [pair for one in comparisons for pair in (("old", one.old), ("new", one.new))]
-    runs = {run.id: (word, run.figures) for word, side in sides for run in side.manifests}
+    runs = {run.id: (word, run.metrics) for word, side in sides for run in side.manifests}
     rows = [(id, word, label_of(one.state), ", ".join(map(label_of, one.reasons))) for id, (word, one) in runs.items()]
     by_state = {state.value: tone for state, tone in TONE_BY_STATE.items() if tone != "good"}
     tones = [by_state.get(one.state, "plain") for _, one in runs.values()]

@@ -98,9 +98,9 @@ def _origin_cells(run: Manifest) -> dict[str, str]:
 def metric_text(run: Manifest, title: str) -> str:
     """Return the run's value in this column of `METRIC_COLUMNS`."""
     field, written = METRIC_COLUMNS[title]
-    value = getattr(run.figures, field)
+    value = getattr(run.metrics, field)
     if written is seconds and value:
-        return format_number(duration(value, unfinished=run.figures.downtime_unfinished))
+        return format_number(duration(value, unfinished=run.metrics.downtime_unfinished))
     return written(value)
 
 
@@ -110,15 +110,15 @@ def _row_of(run: Manifest, texts: dict[str, str], steps: str = "") -> RunCells:
         texts=texts,
         numbers={title: metric_text(run, title) for title in METRIC_COLUMNS},
         unremarkable=frozenset(
-            title for title, (field, _) in METRIC_COLUMNS.items() if not getattr(run.figures, field)
+            title for title, (field, _) in METRIC_COLUMNS.items() if not getattr(run.metrics, field)
         ),
         verdict=one_line(run_state_text(run), 60) + (f" ({steps})" if steps else ""),
-        tone=_TONES.get(run.figures.state, "plain") if run.complete else "warn",
+        tone=_TONES.get(run.metrics.state, "plain") if run.complete else "warn",
     )
 
 
 def run_state_text(run: Manifest) -> str:
-    metrics = run.figures
+    metrics = run.metrics
     if metrics.state == State.OVER_LIMIT:
         return metrics.state
     if run.complete and run.kind == EXPERIMENT and metrics.state != State.FAILED:

@@ -116,7 +116,7 @@ def compare_runs(old: Sequence[SavedRun], new: Sequence[SavedRun], *, anyway: bo
 
 
 def _failed_runs_note(side_name: str, runs: Sequence[SavedRun]) -> list[str]:
-    failed = [run.manifest.figures.verdict for run in runs if run.manifest.figures.state == State.FAILED]
+    failed = [run.manifest.metrics.verdict for run in runs if run.manifest.metrics.state == State.FAILED]
     why = one_line(", ".join(dict.fromkeys(map(label_of, failed))), 200)
     return [f"{len(failed)} of {len(runs)} {side_name} runs failed: {why}"] if failed else []
 

@@ -54,7 +54,7 @@ class ExperimentFolder:
             ended=ended,
             duration_s=ended - self._folder.manifest.started,
             stopped_early=len(experiment.pairs) < experiment.planned_pairs,
-            figures=_listed_metrics(result, [run.figures for run in runs]),
+            metrics=_listed_metrics(result, [run.metrics for run in runs]),
             cluster=_common_cluster([run.cluster for run in runs]),
         )
 

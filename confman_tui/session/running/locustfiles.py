@@ -87,7 +87,7 @@ def _announce_overrides(session: Session, file: LocustfileLoaded) -> None:
 
 
 def finding_on_locustfile(run: ScenarioRun, outcome: RunOutcome) -> Finding:
-    """Judge the run as Locust does, except that faults and elections excuse failed requests, and thresholds on failures
+    """Check the run as Locust does, except that faults and elections excuse failed requests, and thresholds on failures
     decide about those that they select. As in Locust, the warm-up counts."""
     if thresholds_cover_failures(run.thresholds, outcome):
         return locustfile_finding(outcome, excused=True)

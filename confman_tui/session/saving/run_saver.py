@@ -180,10 +180,10 @@ class RunSaver:
     def end_watch(self, summary: WatchSummary, verdict: Verdict) -> None:
         if self._series_recording is not None:
             at, folder = self._session.clock(), self._series_recording.folder
-            figures = ManifestMetrics(elections=sum(summary.election_counts.values()), **verdict_fields(verdict))
+            metrics = ManifestMetrics(elections=sum(summary.election_counts.values()), **verdict_fields(verdict))
             duration_s = at - folder.manifest.started
             self._update_manifest(
-                folder, complete=True, ended=at, duration_s=duration_s, figures=figures, watch_reasons=verdict.reasons
+                folder, complete=True, ended=at, duration_s=duration_s, metrics=metrics, watch_reasons=verdict.reasons
             )
 
     # -- errors

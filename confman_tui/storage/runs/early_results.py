@@ -73,7 +73,7 @@ def _migrate_file(path: Path) -> None:
                 shutil.copy2(file, partial)
             if result is not None and manifest.kind == "drill":
                 ended = _migrate_drill(partial / f"{stem}.json", result)
-                manifest = msgspec.structs.replace(manifest, figures=with_verdict_of(manifest.figures, ended))
+                manifest = msgspec.structs.replace(manifest, metrics=with_verdict_of(manifest.metrics, ended))
             write_manifest(partial, manifest)
             partial.rename(folder)
         finally:
@@ -117,7 +117,7 @@ def _series_manifest(series: RunSeries) -> Manifest:
         ended=ended,
         duration_s=ended - started,
         stopped_early=series.stopped_early,
-        figures=series_run_metrics(series),
+        metrics=series_run_metrics(series),
     )
 
 

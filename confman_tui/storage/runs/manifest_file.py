@@ -44,9 +44,9 @@ def manifest_from(document: dict[str, Any]) -> Manifest:
 def _known_fields(document: dict[str, Any]) -> dict[str, Any]:
     known = {}
     for field in msgspec.structs.fields(Manifest):
-        if field.name in document:
+        if field.encode_name in document:
             try:
-                known[field.name] = msgspec.to_builtins(msgspec.convert(document[field.name], field.type))
+                known[field.encode_name] = msgspec.to_builtins(msgspec.convert(document[field.encode_name], field.type))
             except msgspec.ValidationError:
                 if field.required:
                     raise

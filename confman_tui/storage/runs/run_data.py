@@ -112,8 +112,8 @@ def saved_verdict(manifest: Manifest) -> Verdict:
     if manifest.kind != "watch":
         why = "its files can't be read" if manifest.complete else "it is still in progress"
         return Verdict((ExitReason(EXIT_INCONCLUSIVE, f"the run has no results: {why}", Reason("no results")),))
-    code = manifest.figures.exit_code or 0
-    labels = tuple(ExitReason(code, label_of(word), Reason(word)) for word in manifest.figures.reasons)
+    code = manifest.metrics.exit_code or 0
+    labels = tuple(ExitReason(code, label_of(word), Reason(word)) for word in manifest.metrics.reasons)
     return Verdict(manifest.watch_reasons or labels)  # earlier versions saved only the labels
 
 

@@ -66,7 +66,7 @@ class StoredRun:
     def result(self) -> ScenarioResult | None:
         """Read the result (for a drill, that of its load); None for a series or an incomplete run."""
         path = self.path_or_none("summary.json")
-        is_trial = self.manifest.figures.state == State.OVER_LIMIT
+        is_trial = self.manifest.metrics.state == State.OVER_LIMIT
         return None if path is None else replace(read_summary(path)[0], is_trial=is_trial)
 
     def drill(self) -> DrillEnded | None:
@@ -105,16 +105,16 @@ def read_manifest_with_verdict(folder: Path) -> Manifest:
     """Read a manifest, correcting old verdicts: early versions saved no state, and up to 0.3.0, over-limit trials and
     runs stopped in warm-up were saved as failed; 0.5.0 answered experiments by other rules. Raises ResultsError."""
     manifest = read_manifest(folder)
-    metrics = manifest.figures
+    metrics = manifest.metrics
     if manifest.kind == EXPERIMENT and manifest.complete and manifest.schema_version <= _SCHEMA_OF_OLD_ANSWERS:
         with contextlib.suppress(ResultsError):
             verdict = ExperimentResult(read_experiment(folder)).listed_verdict
-            return msgspec.structs.replace(manifest, figures=msgspec.structs.replace(metrics, **verdict))
+            return msgspec.structs.replace(manifest, metrics=msgspec.structs.replace(metrics, **verdict))
     overloaded = metrics.state == State.FAILED and metrics.exit_code in OVERLOAD_CODES
     unmeasured = overloaded and manifest.stopped_early and metrics.requests == 0
     if overloaded and not unmeasured and _is_capacity_trial(manifest, folder):
         metrics = msgspec.structs.replace(metrics, state=State.OVER_LIMIT.value, exit_code=EXIT_OK)
-        return msgspec.structs.replace(manifest, figures=metrics)
+        return msgspec.structs.replace(manifest, metrics=metrics)
     if (metrics.state and not unmeasured) or not manifest.complete:
         return manifest
     run = StoredRun(manifest, folder)
@@ -124,7 +124,7 @@ def read_manifest_with_verdict(folder: Path) -> Manifest:
         return manifest
     if ended is None:
         return manifest
-    return msgspec.structs.replace(manifest, figures=with_verdict_of(metrics, ended))
+    return msgspec.structs.replace(manifest, metrics=with_verdict_of(metrics, ended))
 
 
 def _is_capacity_trial(step: Manifest, folder: Path) -> bool:

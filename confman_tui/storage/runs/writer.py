@@ -54,7 +54,7 @@ class ResultWriter:
         if folder := self._folder_unless_removed():
             with reporting_errors(self.report_error):
                 save_drill(result, folder.path, self.settings.tier, self.cluster())
-                folder.update(complete=True, figures=with_verdict_of(folder.manifest.figures, result))
+                folder.update(complete=True, metrics=with_verdict_of(folder.manifest.metrics, result))
         with reporting_errors(self.report_error):
             save_drill(result, self.settings.output_dir, self.settings.tier, self.cluster())
 
@@ -64,7 +64,7 @@ class ResultWriter:
             with reporting_errors(self.report_error):
                 save_series(replace(series, files=()), self.settings, self.cluster(), folder.path)
                 metrics = series_run_metrics(series)
-                folder.update(complete=True, stopped_early=series.stopped_early, figures=metrics, **manifest_changes)
+                folder.update(complete=True, stopped_early=series.stopped_early, metrics=metrics, **manifest_changes)
         with reporting_errors(self.report_error):
             return save_series(series, self.settings, self.cluster())
         return series

@@ -82,12 +82,12 @@ class RunRow:
         if pieces is None and self.manifest is not None:
             # the glyph says the state where the reason needs the room
             just_passed = self.marker is RunMarker.PASSED and self.manifest.kind != EXPERIMENT
-            pieces = "passed" if just_passed else clean(label_of(self.manifest.figures.verdict), 80)
+            pieces = "passed" if just_passed else clean(label_of(self.manifest.metrics.verdict), 80)
         return pieces or ""
 
 
 def verdict_marker(manifest: Manifest) -> RunMarker:
-    metrics = manifest.figures
+    metrics = manifest.metrics
     if metrics.state:
         marked = RunMarker.STOPPED if manifest.stopped_early else RunMarker.WARNING
         markers = {"passed": RunMarker.PASSED, "failed": RunMarker.FAILED, "marked": marked}
@@ -161,7 +161,7 @@ def _metric_column(title: str, width: int, drop_priority: int) -> RunColumn:
     field, _ = METRIC_COLUMNS[title]
 
     def order(row: RunRow) -> float:
-        known = getattr(row.manifest.figures, field) if row.manifest is not None else None
+        known = getattr(row.manifest.metrics, field) if row.manifest is not None else None
         return _NO_VALUE if known is None else float(known)
 
     def text(row: RunRow, _: int) -> str:
@@ -276,7 +276,7 @@ def details_line(row: RunRow) -> str:
     if run is None:
         return clean(row.read_error or f"{row.id} can't be read", 400)
     pieces = [step_count_text(run, row.step_count) if row.step_count else "", run.label, run.cluster.name]
-    metrics = run.figures
+    metrics = run.metrics
     if metrics.elections:
         pieces.append(numbers.counted(metrics.elections, "election"))
     if metrics.longest_without_writes_s is not None:

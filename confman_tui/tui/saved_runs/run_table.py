@@ -201,7 +201,7 @@ def marker_style(marker: RunMarker, theme: ThemeStyles) -> str:
 def _cell_style(column: str, row: RunRow, theme: ThemeStyles) -> str:
     if column == "verdict" and row.marker is not RunMarker.PASSED:
         return marker_style(row.marker, theme)
-    metrics = row.manifest.figures if row.manifest is not None else None
+    metrics = row.manifest.metrics if row.manifest is not None else None
     if metrics is not None and ((column == "failed" and metrics.failed) or (column == "lost" and metrics.lost)):
         return f"bold {theme.alarm}"
     return theme.accent if column == "label" else ""

@@ -48,7 +48,7 @@ class DetailsDialog(ResultDialog):
             yield Static(id="verdict", markup=False)
             yield from self.compose_above_metrics()
             with Container(id="columns"):
-                yield Static(id="figures", markup=False)
+                yield Static(id="metrics", markup=False)
                 yield Container(Container(id="graphs"), Static(id="rest", markup=False), id="right")
 
     def compose_above_metrics(self) -> ComposeResult:
@@ -72,7 +72,7 @@ class DetailsDialog(ResultDialog):
         columns = sections_in(page, "column")
         middle = (len(columns) + 1) // 2
         cards = [partial(card_lines, election, self._names) for election in page.elections[-MAX_ELECTION_CARDS:]]
-        self.write("figures", *columns[:middle])
+        self.write("metrics", *columns[:middle])
         self.write("rest", page.events, *cards, *columns[middle:], *self.last_blocks(), caveats_block(page))
         self.draw(page.graphs[-1:])
 
@@ -90,7 +90,7 @@ class DetailsDialog(ResultDialog):
         generator = tables.resource_usage_table(used.summary(), name, "Generator, last second")
         has_operations = row.scenario.workload.keys or row.scenario.workload.name
         self.write(
-            "figures",
+            "metrics",
             _live_counts_table(row),
             tables.live_operations_table(row.last_sample if has_operations else None),
             tables.thresholds_table([("", one) for one in row.thresholds]),

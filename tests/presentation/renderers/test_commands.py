@@ -219,7 +219,7 @@ def test_the_report_on_a_repeated_run_has_the_earlier_ones(tmp_path):
     broken = ThresholdOutcome("write.p(99)<50ms", ThresholdState.FAILED, Unit.MICROSECONDS, 50_000, 110_400)
     held = replace(broken, state=ThresholdState.PASSED, value=20_000)
     for number, threshold in enumerate((broken, held), 1):
-        figures = replace(compared_runs.figures_of(number), thresholds=(threshold,))
+        figures = replace(compared_runs.result_of_seed(number), thresholds=(threshold,))
         compared_runs.keep(tmp_path, f"run-{number}", figures, group="run-1", repeat=number, repeats=2)
     assert "failed (threshold failed)" in report(tmp_path, "run-2", "--format", "markdown")
     assert 'state" value="failed"' in report(tmp_path, "run-2", "--format", "junit")

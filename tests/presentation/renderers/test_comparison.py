@@ -16,7 +16,7 @@ from confman_tui.results.manifest import ClusterInfo, ManifestMetrics
 from confman_tui.settings import resolve
 from confman_tui.settings.command_line import parse
 from confman_tui.storage.runs.manifest_file import write_manifest
-from tests.support.compared_runs import figures_of, in_turn, keep, keep_drill, rounds_of
+from tests.support.compared_runs import in_turn, keep, keep_drill, result_of_seed, rounds_of
 from tests.support.result_samples import NODES
 
 
@@ -33,15 +33,22 @@ def report(folder, *words):
 def two_labels(folder, slower=1.3, after="after", ended=None, **changes):
     """Four runs a side; ``changes`` are those of the later manifests."""
     old = [
-        keep(folder, f"old-{seed}", figures_of(seed), label="before", git_commit="a" * 40, started=in_turn(seed))
+        keep(folder, f"old-{seed}", result_of_seed(seed), label="before", git_commit="a" * 40, started=in_turn(seed))
         for seed in range(4)
     ]
     new = [
-        keep(folder, f"new-{seed}", figures_of(seed, slower=slower), label=after, started=in_turn(seed + 6), **changes)
+        keep(
+            folder,
+            f"new-{seed}",
+            result_of_seed(seed, slower=slower),
+            label=after,
+            started=in_turn(seed + 6),
+            **changes,
+        )
         for seed in range(4, 8)
     ]
     for run in new if ended else ():
-        write_manifest(run.folder, msgspec.structs.replace(run.manifest, figures=ended))
+        write_manifest(run.folder, msgspec.structs.replace(run.manifest, metrics=ended))
     return [run.id for run in (*old, *new)]
 
 

@@ -6,7 +6,7 @@ import shutil
 import pytest
 
 from confman_tui.cli import main
-from tests.support.compared_runs import figures_of, in_turn, keep, keep_drill, rounds_of
+from tests.support.compared_runs import in_turn, keep, keep_drill, result_of_seed, rounds_of
 from tests.support.result_samples import START
 
 
@@ -16,7 +16,13 @@ def compare(folder, *words):
 
 def kept(folder, name, seeds, label="", **how):
     return [
-        keep(folder, f"2026-11-24T13.30.{seed:02}-{name}", figures_of(seed, **how), label=label, started=in_turn(seed))
+        keep(
+            folder,
+            f"2026-11-24T13.30.{seed:02}-{name}",
+            result_of_seed(seed, **how),
+            label=label,
+            started=in_turn(seed),
+        )
         for seed in seeds
     ]
 
@@ -81,8 +87,8 @@ def test_as_markdown_in_which_labels_are_no_markup(tmp_path, capsys):
 
 
 def test_not_comparable_and_anyway(tmp_path, capsys):
-    keep(tmp_path, "one", figures_of(1))
-    keep(tmp_path, "two", figures_of(2), users=50)
+    keep(tmp_path, "one", result_of_seed(1))
+    keep(tmp_path, "two", result_of_seed(2), users=50)
     assert compare(tmp_path, "one", "two") == 2
     out, err = capsys.readouterr()
     assert (out, err.count("\n")) == ("", 1)
@@ -96,8 +102,8 @@ def test_a_label_with_several_scenarios_is_compared_scenario_by_scenario(tmp_pat
     read = {"scenario": "read-10u", "of_scenario": "read-10u"}
     for label, tail in (("old", 1.0), ("new", 1.5)):
         kept(tmp_path, f"{label}-write", range(5) if label == "old" else range(10, 15), label, tail=tail)
-        keep(tmp_path, f"{label}-read", figures_of(1), label=label, **read)
-    keep(tmp_path, "alone", figures_of(1), label="new", scenario="mixed-10u", of_scenario="mixed-10u")
+        keep(tmp_path, f"{label}-read", result_of_seed(1), label=label, **read)
+    keep(tmp_path, "alone", result_of_seed(1), label="new", scenario="mixed-10u", of_scenario="mixed-10u")
     assert compare(tmp_path, "old..new", "--json") == 2
     out, err = capsys.readouterr()
     document = json.loads(out)
@@ -110,11 +116,11 @@ def test_a_run_id_includes_its_repeats_and_steps(tmp_path, capsys):
     for name, seed in (("old", 0), ("new", 20)):
         for number in range(1, 5):
             group = {"group": f"{name}-1", "repeat": number, "repeats": 4, "started": START + seed + number}
-            keep(tmp_path, f"{name}-{number}", figures_of(seed + number), **group)
-        keep(tmp_path, f"series-{name}", figures_of(seed), kind="series", scenario="write-10u_users")
+            keep(tmp_path, f"{name}-{number}", result_of_seed(seed + number), **group)
+        keep(tmp_path, f"series-{name}", result_of_seed(seed), kind="series", scenario="write-10u_users")
         for users in (10, 50):
             step = {"kind": "step", "parent": f"series-{name}", "scenario": f"write-{users}u", "users": users}
-            keep(tmp_path, f"step-{name}-{users}", figures_of(seed + users), **step)
+            keep(tmp_path, f"step-{name}-{users}", result_of_seed(seed + users), **step)
     assert compare(tmp_path, "old-2", "new-1", "--json") == 0
     (found,) = json.loads(capsys.readouterr().out)["comparisons"]
     assert (found["old"]["runs"], found["new"]["runs"]) == (4, 4)
@@ -141,8 +147,8 @@ def test_a_run_id_includes_its_repeats_and_steps(tmp_path, capsys):
     ids=lambda value: " ".join(value) if isinstance(value, tuple) else "",
 )
 def test_wrong_input(tmp_path, words, said, capsys):
-    keep(tmp_path, "one", figures_of(1))
-    keep(tmp_path, "two", figures_of(2))
+    keep(tmp_path, "one", result_of_seed(1))
+    keep(tmp_path, "two", result_of_seed(2))
     keep_drill(tmp_path, "the-drill", rounds_of(1))
     assert compare(tmp_path, *words) == 2
     out, err = capsys.readouterr()
@@ -172,8 +178,8 @@ def test_copied_and_broken_runs_are_left_out_and_named(labelled, capsys):
 
 
 def test_a_damaged_file_is_named(tmp_path, capsys):
-    run = keep(tmp_path, "one", figures_of(1))
-    keep(tmp_path, "two", figures_of(2))
+    run = keep(tmp_path, "one", result_of_seed(1))
+    keep(tmp_path, "two", result_of_seed(2))
     run.path("summary.json").write_text("{")
     assert compare(tmp_path, "one", "two") == 2
     assert "small-write-10u_summary.json is broken" in capsys.readouterr().err

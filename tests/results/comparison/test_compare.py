@@ -16,14 +16,14 @@ from confman_tui.results.comparison.text import summary_line
 from confman_tui.results.manifest import ClusterInfo, MonitoringInfo
 from confman_tui.results.statistics.repeats import merge_repeats
 from confman_tui.storage.runs.run_store import StoredRun
-from tests.support.compared_runs import MACHINE, figures_of, in_turn, keep, keep_drill, rounds_of
+from tests.support.compared_runs import MACHINE, in_turn, keep, keep_drill, result_of_seed, rounds_of
 from tests.support.pages import comparison_text
 from tests.support.result_samples import NODES, START, election, outcome
 
 
 def runs(folder, name, seeds, manifest=None, **how):
     return [
-        keep(folder, f"{name}-{seed}", figures_of(seed, **how), **{"started": in_turn(seed), **(manifest or {})})
+        keep(folder, f"{name}-{seed}", result_of_seed(seed, **how), **{"started": in_turn(seed), **(manifest or {})})
         for seed in seeds
     ]
 
@@ -71,7 +71,7 @@ def test_repeats_in_one_file_are_one_sample(tmp_path):
     def repeated(seeds, **how):
         whole = None
         for number, seed in enumerate(seeds):
-            one = figures_of(seed, **how)
+            one = result_of_seed(seed, **how)
             moved = replace(one.outcome, started=START + 100 * number, ended=START + 100 * number + 15)
             one = replace(one, outcome=moved)
             whole = one if whole is None else merge_repeats(whole, one)
@@ -104,8 +104,8 @@ def test_repeats_in_one_file_are_one_sample(tmp_path):
 )
 def test_runs_that_are_not_comparable(tmp_path, changes, said):
     here = {"reads": "all", "cluster": ClusterInfo(nodes=NODES, demo=True, server_version="1")}
-    old = keep(tmp_path, "old", figures_of(1), **here)
-    new = keep(tmp_path, "new", figures_of(2), **{**here, **changes})
+    old = keep(tmp_path, "old", result_of_seed(1), **here)
+    new = keep(tmp_path, "new", result_of_seed(2), **{**here, **changes})
     with pytest.raises(NotComparableError, match="not comparable") as refused:
         compare_runs([old], [new])
     assert said in str(refused.value)
@@ -141,8 +141,8 @@ def test_one_side_may_not_mix_clusters(tmp_path):
 
 @pytest.mark.parametrize(("entries", "comparable"), [(1199, True), (1201, False), (840, True), (830, False)])
 def test_entries_may_differ_by_20_per_cent(tmp_path, entries, comparable):
-    old = keep(tmp_path, "old", figures_of(1))
-    new = keep(tmp_path, "new", figures_of(2, entries_before=entries))
+    old = keep(tmp_path, "old", result_of_seed(1))
+    new = keep(tmp_path, "new", result_of_seed(2, entries_before=entries))
     found = compare_runs([old], [new], anyway=True)
     assert found.not_comparable == (() if comparable else (f"keys at start: 1,000 against {entries:,}",))
 
@@ -155,9 +155,9 @@ def test_the_runs_of_one_side_must_agree_too(tmp_path):
 
 
 def test_unknown_properties_count_as_equal_and_lesser_differences_are_notes(tmp_path):
-    old = keep(tmp_path, "old", figures_of(1), poll_timeout_s=0.39)
+    old = keep(tmp_path, "old", result_of_seed(1), poll_timeout_s=0.39)
     new = keep(
-        *(tmp_path, "new", figures_of(2)),
+        *(tmp_path, "new", result_of_seed(2)),
         machine=msgspec.structs.replace(MACHINE, model=""),
         watch=None,
         poll_timeout_s=2.0,
@@ -175,7 +175,7 @@ def test_unknown_properties_count_as_equal_and_lesser_differences_are_notes(tmp_
 def test_unreliable_results_get_a_note(tmp_path):
     lost = Verification(acknowledged=10, checked=10, lost=2, nodes=3, nodes_read=3)
     old = runs(tmp_path, "old", range(5))
-    cut = figures_of(20, verification=lost)
+    cut = result_of_seed(20, verification=lost)
     cut = replace(cut, outcome=replace(cut.outcome, stopped_early=True, invalid="a worker died"))
     new = [*runs(tmp_path, "new", range(10, 15)), keep(tmp_path, "cut", cut)]
     found = compare_runs(old, new)
@@ -197,7 +197,7 @@ def test_reads_and_writes_apart_where_there_are_both(tmp_path):
             read_histogram=encode(reads.histogram()),
             write_histogram=encode(writes.histogram()),
         )
-        return replace(figures_of(seed), outcome=totals)
+        return replace(result_of_seed(seed), outcome=totals)
 
     old = [keep(tmp_path, f"old-{seed}", mixed(seed, 1), started=in_turn(seed)) for seed in range(4)]
     new = [keep(tmp_path, f"new-{seed}", mixed(seed, 2), started=in_turn(10 + seed)) for seed in range(4)]
@@ -210,7 +210,7 @@ def test_reads_and_writes_apart_where_there_are_both(tmp_path):
 
 
 def test_a_percentile_that_is_the_maximum_is_left_out(tmp_path):
-    few = [figures_of(seed) for seed in range(2)]
+    few = [result_of_seed(seed) for seed in range(2)]
     few = [replace(one, outcome=replace(one.outcome, requests=90, writes_ok=90)) for one in few]
     found = compare_runs([keep(tmp_path, "old", few[0])], [keep(tmp_path, "new", few[1])])
     assert [one.metric.name for one in found.metrics] == ["rps", "p50_us", "p90_us", "p95_us", "max_us", "failed"]
@@ -221,7 +221,7 @@ def test_elections_of_runs(tmp_path):
     def with_election(seed, by, kind=FaultKind.KILL):
         one = election(without_writes_s=by + seed / 100, first_write_s=by + seed / 90)
         assert one.fault is not None
-        return figures_of(seed, elections=(replace(one, fault=replace(one.fault, kind=kind)),))
+        return result_of_seed(seed, elections=(replace(one, fault=replace(one.fault, kind=kind)),))
 
     old = [keep(tmp_path, f"old-{seed}", with_election(seed, 1.6), started=in_turn(seed)) for seed in range(5)]
     new = [keep(tmp_path, f"new-{seed}", with_election(seed, 2.4), started=in_turn(10 + seed)) for seed in range(5)]
@@ -250,7 +250,7 @@ def test_the_rounds_of_two_drills_show_only_a_large_change(tmp_path):
 
 
 def test_runs_that_can_not_be_compared(tmp_path):
-    run, drill = keep(tmp_path, "run", figures_of(1)), keep_drill(tmp_path, "drill", rounds_of(1))
+    run, drill = keep(tmp_path, "run", result_of_seed(1)), keep_drill(tmp_path, "drill", rounds_of(1))
     series = StoredRun(msgspec.structs.replace(run.manifest, id="series", kind="series"), tmp_path)
     for old, new, said in (
         ([run], [drill], "drill is a drill and run a run of a scenario: they have no metrics in common"),

@@ -12,7 +12,7 @@ from confman_tui.results.comparison.metrics import METRICS, THROUGHPUT, Sample, 
 from confman_tui.results.comparison.model import NotComparableError
 from confman_tui.results.model import RateChange, RunFault
 from confman_tui.settings.faults.kinds import FaultKind
-from tests.support.compared_runs import figures_of, keep
+from tests.support.compared_runs import keep, result_of_seed
 from tests.support.experiments import DRIFT
 from tests.support.pages import comparison_text
 from tests.support.result_samples import NODES, START
@@ -47,7 +47,14 @@ def test_real_drift_is_called_a_difference_in_at_most_5_per_cent(order):
 def repeated_labels(folder, **how):
     for label, first, changes in (("before", 0, {}), ("after", 10, how)):
         for seed in range(first, first + 5):
-            keep(folder, f"run-{seed:02}", figures_of(seed, **changes), label=label, group=label, started=START + seed)
+            keep(
+                folder,
+                f"run-{seed:02}",
+                result_of_seed(seed, **changes),
+                label=label,
+                group=label,
+                started=START + seed,
+            )
     return ["compare", "before..after", "--fail-on", "worse", "--output-dir", str(folder)]
 
 
@@ -98,8 +105,8 @@ def test_a_change_follows_from_its_two_numbers_and_lies_in_its_interval(seed):
     ],
 )
 def test_a_quiet_run_is_no_baseline_for_one_with_a_key_pressed(tmp_path, changes, said):
-    quiet, hit = keep(tmp_path, "quiet"), keep(tmp_path, "hit", figures_of(2, **changes))
+    quiet, hit = keep(tmp_path, "quiet"), keep(tmp_path, "hit", result_of_seed(2, **changes))
     with pytest.raises(NotComparableError, match=said):
         compare_runs([quiet], [hit])
     assert "not comparable" in comparison_text([compare_runs([quiet], [hit], anyway=True)]).splitlines()[0]
-    assert not compare_runs([keep(tmp_path, "hit too", figures_of(3, **changes))], [hit]).not_comparable
+    assert not compare_runs([keep(tmp_path, "hit too", result_of_seed(3, **changes))], [hit]).not_comparable

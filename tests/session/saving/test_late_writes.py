@@ -75,7 +75,7 @@ async def test_refused_writes_are_read_once_more_before_their_data_is_removed(tm
         (row,) = csv.DictReader(stream)
     assert (row["namespace"], row["key"], row["verdict"]) == (*place, "late phantom")
     own = RunStore(tmp_path / "results").find(result.run_id)
-    assert own.manifest.figures.verdict == "1 refused write present"
+    assert own.manifest.metrics.verdict == "1 refused write present"
     kept = own.result()
     assert kept is not None
     assert kept.verification is not None

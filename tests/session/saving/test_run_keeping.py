@@ -83,7 +83,7 @@ async def test_each_repeat_is_saved_and_the_latest_is_published(tmp_path):
         assert (one.payload_bytes, one.reads, one.parent) == (1024, "all", "")
         assert one.entries_before is not None
         assert one.entries_before >= 100
-        assert one.figures.verdict == "ok"
+        assert one.metrics.verdict == "ok"
         assert one.watch is not None
         assert one.watch.polls is not None
         run = store.find(one.id)
@@ -92,7 +92,7 @@ async def test_each_repeat_is_saved_and_the_latest_is_published(tmp_path):
         own = run.result()
         assert own is not None
         assert (own.repeats, own.run_id) == ((), one.id)
-        assert own.outcome.requests == one.figures.requests
+        assert own.outcome.requests == one.metrics.requests
         assert logged(run, "read.hlog") == own.outcome.reads_ok > 0
         assert logged(run, "write.hlog") == own.outcome.writes_ok > 0
     starts = [n for n, event in enumerate(recorded.events) if isinstance(event, ScenarioStarted)]

@@ -36,7 +36,7 @@ def test_the_folders_name_is_its_id_whatever_it_says(folder):
 def test_fields_missing_in_early_versions_are_unknown(folder):
     (folder / FILE_NAME).write_text(json.dumps({"kind": "scenario", "started": 1e9}))
     found = read_manifest(folder)
-    assert (found.users, found.watch, found.figures.rps, found.complete) == (None, None, None, False)
+    assert (found.users, found.watch, found.metrics.rps, found.complete) == (None, None, None, False)
 
 
 def test_of_a_newer_version_what_is_understood_is_taken(folder):
@@ -67,6 +67,6 @@ def test_a_damaged_manifest_gives_a_one_sentence_error(folder, text, why):
 
 
 def test_figures_that_are_no_numbers_stay_out_of_the_file(folder):
-    figures = msgspec.structs.replace(manifest().figures, rps=float("inf"))
-    write_manifest(folder, manifest(figures=figures))
-    assert read_manifest(folder).figures.rps is None
+    figures = msgspec.structs.replace(manifest().metrics, rps=float("inf"))
+    write_manifest(folder, manifest(metrics=figures))
+    assert read_manifest(folder).metrics.rps is None

@@ -52,16 +52,16 @@ def test_a_search_is_one_row_that_opens_into_its_trials(tmp_path, monkeypatch):
 
 
 def test_a_failed_step_is_not_hidden_in_a_series_that_does_not_say_so(tmp_path):
-    series = kept(tmp_path, 0, kind="series", complete=False, figures=ManifestMetrics())
+    series = kept(tmp_path, 0, kind="series", complete=False, metrics=ManifestMetrics())
     lost = ManifestMetrics(state="failed", exit_code=5, reasons=("1 write lost",))
-    step = kept(tmp_path, 1, kind="step", parent=series.id, figures=lost)
+    step = kept(tmp_path, 1, kind="step", parent=series.id, metrics=lost)
     assert said(tmp_path, "runs").splitlines()[1].split()[0] == step.id
 
 
 def test_a_failed_threshold_in_an_ordinary_series_stays_a_failure(tmp_path):
     series = kept(tmp_path, 0, kind="series")
-    step = kept(tmp_path, 1, kind="step", parent=series.id, figures=ManifestMetrics(state="failed", exit_code=9))
-    assert RunStore(tmp_path).find(step.id).manifest.figures.state == "failed"
+    step = kept(tmp_path, 1, kind="step", parent=series.id, metrics=ManifestMetrics(state="failed", exit_code=9))
+    assert RunStore(tmp_path).find(step.id).manifest.metrics.state == "failed"
 
 
 def test_only_overload_is_excused_in_a_trial():
@@ -95,7 +95,7 @@ def test_a_repeat_stopped_in_its_warmup_does_not_fail_the_earlier_ones():
 
 def test_a_warmup_stop_that_an_earlier_release_saved_as_failed_is_listed_as_inconclusive(tmp_path):
     old = ManifestMetrics(requests=0, state="failed", exit_code=1, reasons=("no request succeeded",))
-    kept(tmp_path, 0, stopped(), stopped_early=True, figures=old)
+    kept(tmp_path, 0, stopped(), stopped_early=True, metrics=old)
     assert "  inconclusive: stopped in warm-up" in said(tmp_path, "runs")
 
 
@@ -105,7 +105,7 @@ def elsewhere(tmp_path):
     for number, name in enumerate(("old", "new")):
         result = result_samples.result()
         shutil.move(
-            kept(tmp_path / "made", number, result, figures=scenario_run_metrics(result)).path, tmp_path / name / "run"
+            kept(tmp_path / "made", number, result, metrics=scenario_run_metrics(result)).path, tmp_path / name / "run"
         )
     return tmp_path / "old" / "run", tmp_path / "new" / "run"
 

@@ -20,11 +20,11 @@ def test_a_late_phantom_in_a_step_fails_the_series_in_the_run_history(tmp_path):
     errors, series = [], result_samples.sweep()
     writer = writer_for(tmp_path, errors)
     writer.write_series(series)
-    assert RunStore(tmp_path).find("latest").manifest.figures.state == "passed"
+    assert RunStore(tmp_path).find("latest").manifest.metrics.state == "passed"
     point = series.points[0]
     stem = step_file_stem(series.kind, point.results[0].catalogue_name, point.value)
     writer.write_series(series_with_phantoms(series, stem, [BrokenKey("space/key", Breach.PHANTOM)]))
-    assert RunStore(tmp_path).find("latest").manifest.figures.state == "failed"
+    assert RunStore(tmp_path).find("latest").manifest.metrics.state == "failed"
     assert errors == []
 
 

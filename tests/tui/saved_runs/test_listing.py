@@ -33,11 +33,11 @@ DAMAGED = RunRow("2025-11-24T16.00.00-write-1u-small", None, "/x/run.json is bro
 @pytest.mark.parametrize(
     ("made", "mood", "words"),
     [
-        (row(figures=GOOD), RunMarker.PASSED, "passed"),
-        (row(figures=ManifestMetrics(lost=2, verdict="2 lost")), RunMarker.FAILED, "2 lost"),
-        (row(figures=ManifestMetrics(verdict="no success")), RunMarker.FAILED, "no success"),
-        (row(figures=ManifestMetrics(verdict="generator-bound")), RunMarker.WARNING, "generator-bound"),
-        (row(figures=ManifestMetrics(verdict="stopped early"), stopped_early=True), RunMarker.STOPPED, "stopped early"),
+        (row(metrics=GOOD), RunMarker.PASSED, "passed"),
+        (row(metrics=ManifestMetrics(lost=2, verdict="2 lost")), RunMarker.FAILED, "2 lost"),
+        (row(metrics=ManifestMetrics(verdict="no success")), RunMarker.FAILED, "no success"),
+        (row(metrics=ManifestMetrics(verdict="generator-bound")), RunMarker.WARNING, "generator-bound"),
+        (row(metrics=ManifestMetrics(verdict="stopped early"), stopped_early=True), RunMarker.STOPPED, "stopped early"),
         (row(complete=False), RunMarker.INCOMPLETE, "aborted"),
         (RunRow("x", manifest(complete=False), in_progress=True), RunMarker.INCOMPLETE, "in progress"),
         (row(schema_version=99), RunMarker.NEWER_VERSION, "newer version"),
@@ -54,7 +54,7 @@ def test_the_columns_fit_and_the_widest_screen_has_all(width):
     assert MARKER_COLUMN_WIDTH + sum(cells + 1 for _, cells in chosen) <= width
     assert next(column.title for column, _ in chosen) == "when"
     assert len(chosen) == len(COLUMNS) or width < 116
-    for shown in (row(figures=GOOD, label="before the fix of the log's flush"), DAMAGED):
+    for shown in (row(metrics=GOOD, label="before the fix of the log's flush"), DAMAGED):
         assert all(cell_len(column.cell_text(shown, cells)) <= cells for column, cells in chosen)
 
 
@@ -64,8 +64,8 @@ def test_the_smallest_screen_still_says_when_what_and_how_fast():
 
 
 def test_each_column_sorts_and_what_is_not_known_comes_last():
-    fast = row(0, figures=ManifestMetrics(rps=200.0, p99_us=9_000), label="b")
-    slow = row(1, figures=ManifestMetrics(rps=100.0, p99_us=30_000), label="a")
+    fast = row(0, metrics=ManifestMetrics(rps=200.0, p99_us=9_000), label="b")
+    slow = row(1, metrics=ManifestMetrics(rps=100.0, p99_us=30_000), label="a")
     none = row(2, complete=False)
     rows = [fast, slow, none, DAMAGED]
     assert SortOrder().sorted(rows) == [none, slow, fast, DAMAGED], "newest first"
@@ -94,7 +94,7 @@ def test_a_filter_finds_each_of_its_words_anywhere():
 
 
 def test_the_line_below_adds_to_the_columns():
-    said = details_line(row(label="before the fix", figures=GOOD, rate=200.0))
+    said = details_line(row(label="before the fix", metrics=GOOD, rate=200.0))
     for words in (
         "-write-10u-small",
         "before the fix",
