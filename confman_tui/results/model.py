@@ -24,8 +24,8 @@ from confman_tui.load.metrics.generator_use import GeneratorUse
 from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.load.run_model import RunOutcome
 from confman_tui.results.capacity import Capacity
-from confman_tui.settings.payload_kinds import PayloadKind
-from confman_tui.settings.scenarios import REQUEST_TIMEOUT_S, ReadRouting, Routing
+from confman_tui.settings.options.run_parameters import UsedParameters
+from confman_tui.settings.scenarios import REQUEST_TIMEOUT_S
 
 Measure = str
 """The name of a row of `confman_tui.results.metrics`."""
@@ -258,7 +258,7 @@ class NodeMetrics:
 
 
 @dataclass(frozen=True, slots=True)
-class ScenarioResult:
+class ScenarioResult(UsedParameters):
     """The result of one scenario, for tables, ``--json`` and ``_summary.json``; ``files`` are its result files."""
 
     name: str
@@ -279,11 +279,7 @@ class ScenarioResult:
     files: tuple[str, ...]
     note: str = ""
     """Why the run ended early or is less reliable; may be empty."""
-    rate: float | None = None
-    """The initial rate of an open loop in requests per second. None: closed loop."""
     rate_changes: tuple[RateChange, ...] = ()
-    warmup_s: float = 0.0
-    """The warm-up before the run, which is left out of its metrics."""
     repeats: tuple[Repetition, ...] = ()
     """All repeats in order, if any. ``outcome`` and ``files`` describe only the last repeat."""
     comparison: Comparison | None = None
@@ -294,8 +290,6 @@ class ScenarioResult:
     """The polling intervals and the load that monitoring added; None if the cluster was not monitored."""
     generator_bound: GeneratorBound | None = None
     """Why the generator, not the cluster, was the limit; None if it was not, or if that was not measured."""
-    reads: ReadRouting | None = None
-    """How reads were spread over the nodes; None for write-only scenarios and stock Locust's results."""
     request_timeout_s: float = REQUEST_TIMEOUT_S
     scenario: str = ""
     """The scenario's name in the catalogue (the list of available scenarios); empty if it equals ``name``."""
@@ -303,8 +297,6 @@ class ScenarioResult:
     """Whether the demo cluster's nodes waited for their disks (``--demo-fsync``); None on any other cluster."""
     run_id: str = ""
     """The saved run's ID (of the last repeat); empty if it was not saved."""
-    payload_kind: PayloadKind | None = None
-    """The kind of written values; None for a scenario that only reads, and for results of early versions."""
     reads_verdict: ReadsVerdict | None = None
     """The result of ``--check-reads``; None if reads were not checked."""
     thresholds: tuple[ThresholdOutcome, ...] = ()
@@ -340,7 +332,6 @@ class ScenarioResult:
     """The saved outcome of each check, without the outcomes that are derived from the run's counts when needed."""
     workload: str = ""
     """A description of the workload file or preset that the run used; empty if it used none."""
-    routing: Routing = Routing.HEALTHY
     is_trial: bool = False
     """Whether the run is a step of a capacity search, where overload is not a failure."""
     trend: Trend | None = None

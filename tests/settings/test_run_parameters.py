@@ -7,7 +7,11 @@ from confman_tui.results.comparison.comparability import differing_properties
 from confman_tui.results.manifest import Manifest
 from confman_tui.session.cluster_access.identify import nodes_of
 from confman_tui.settings import from_fields, resolve
-from confman_tui.settings.options.run_parameters import EDITABLE_PARAMETERS, SAVED_PARAMETERS, NextRuns
+from confman_tui.settings.options.run_parameters import EDITABLE_PARAMETERS, SAVED_PARAMETERS, NextRuns, UsedParameters
+from confman_tui.settings.payload_kinds import PayloadKind
+from confman_tui.settings.scenarios import ReadRouting, Routing
+from confman_tui.storage.files.scenario_json import result_from, scenario_document
+from tests.support.result_samples import result
 
 
 def test_a_run_without_settings_has_the_flags_defaults():
@@ -19,6 +23,15 @@ def test_runs_that_differ_in_a_saved_parameter_are_told_apart(field):
     run = Manifest(id="a", kind="scenario", started=0.0)
     old, new = (msgspec.structs.replace(run, **{field: value}) for value in (1, 2))
     assert [name for _, name, *_ in differing_properties([old], [new])] == [SAVED_PARAMETERS[field].label]
+
+
+def test_a_results_parameters_are_saved_ones_and_survive_its_json():
+    used = UsedParameters(
+        rate=12.5, payload_kind=PayloadKind.JSON, warmup_s=3.0, reads=ReadRouting.LEADER, routing=Routing.PINNED
+    ).used_parameters()
+    assert used.keys() <= SAVED_PARAMETERS.keys()
+    document = scenario_document(result(**used))
+    assert {name: document[name] for name in used} == result_from(document).used_parameters() == used
 
 
 @pytest.mark.parametrize(

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
+from typing import Any
 
 from confman_tui.checks.failed_requests import FailedRequests, election_periods, unexplained_failures
 from confman_tui.checks.reads.analysis import ReadsVerdict
@@ -51,7 +52,8 @@ from confman_tui.session.saving.run_files import RunFiles
 from confman_tui.session.saving.run_nodes import RunNodes, written_bytes_of
 from confman_tui.settings import Settings
 from confman_tui.settings.faults.schedule import Schedule, format_schedule
-from confman_tui.settings.scenarios import Target, name_with_users
+from confman_tui.settings.options.run_parameters import SAVED_PARAMETERS, USED_PARAMETERS
+from confman_tui.settings.scenarios import Routing, Target, name_with_users
 from confman_tui.settings.values import MAX_RATE, MIN_RATE
 from confman_tui.settings.workload import OperationKind
 from confman_tui.storage.files.timeline_csv import downtime_mark, election_mark
@@ -346,7 +348,9 @@ class ScenarioRun:
         puts = None if self.plan.workload.locustfile else outcome.operations.get(OperationKind.PUT)
         trend = None if self.faults.cycles else self._trend.trend(self.entries_before, puts.ok if puts else 0)
         written_bytes = self.plan.payload_bytes if outcome.writes_ok else 0
+        saved = saved_parameters_of(self.plan)
         result = ScenarioResult(
+            **{name: saved[name] for name in USED_PARAMETERS},
             name=self.name,
             scenario="" if self.name == self.plan.scenario else self.plan.scenario,
             tier=self.settings.tier,
@@ -364,15 +368,10 @@ class ScenarioRun:
             verification=verification,
             findings=tuple(self.findings),
             reads_verdict=reads_verdict,
-            payload_kind=self.plan.payload_kind if self.plan.write_share > 0 else None,
             files=(*(str(file) for file in outcome.files), *registry),
             workload=self.plan.workload.description,
-            rate=self.plan.rate,
-            routing=self.plan.routing,
             request_timeout_s=self.plan.request_timeout_s,
-            reads=self.plan.reads if self.plan.target is Target.ANY else None,
             rate_changes=tuple(RateChange(at - outcome.started, rate) for at, rate in self._rate_changes),
-            warmup_s=self.plan.warmup_s,
             generator=self._generator_use.summary(),
             watch=self._monitoring_overhead,
             generator_bound=self._generator_bound_rule.verdict,
@@ -427,6 +426,17 @@ class ScenarioRun:
     def save_unmerged_result(self, result: ScenarioResult) -> None:
         self.unmerged_result = self._with_write_errors(result)
         self.writer.save_scenario(self.unmerged_result)
+
+
+def saved_parameters_of(plan: RunPlan) -> dict[str, Any]:
+    """Return a run's saved parameters by name, with None for those that have no effect on this run."""
+    return {name: getattr(plan, name) for name in SAVED_PARAMETERS} | {
+        "payload_bytes": plan.value_bytes or None,
+        "payload_kind": plan.payload_kind if plan.write_share > 0 else None,
+        "reads": plan.reads if plan.target is Target.ANY else None,
+        "writes": plan.writes_to if plan.write_share > 0 else None,
+        "keepalive_s": None if plan.routing is Routing.HEALTHY else plan.keepalive_s,
+    }
 
 
 def _note_on(outcome: RunOutcome, abort_reason: str, trend: Trend | None) -> str:

@@ -28,11 +28,10 @@ from confman_tui.results.verdict import Verdict
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.event_log.recording import Recording, StateEvents
 from confman_tui.session.events import Event, Level, Phase, PhaseChanged, ScenarioEnded
-from confman_tui.session.saving.run_recorder import ScenarioRun
+from confman_tui.session.saving.run_recorder import ScenarioRun, saved_parameters_of
 from confman_tui.settings import Settings
 from confman_tui.settings.faults.schedule import format_schedule
-from confman_tui.settings.options.run_parameters import SAVED_PARAMETERS
-from confman_tui.settings.scenarios import DRILL_NAME, Routing, Target, name_with_users
+from confman_tui.settings.scenarios import DRILL_NAME, name_with_users
 from confman_tui.settings.setting import WATCH
 from confman_tui.storage.files.formats import to_json
 from confman_tui.storage.files.output_folder import ResultsError
@@ -272,16 +271,11 @@ def manifest_for(
 
 
 def manifest_fields_of_plan(plan: RunPlan, keys_before_run: int) -> dict[str, Any]:
-    """Return a run's saved parameters, with None for those that have no effect on this run, and its other fields."""
-    return {name: to_json(getattr(plan, name)) for name in SAVED_PARAMETERS} | {
+    return {
+        **to_json(saved_parameters_of(plan)),
         "of_scenario": plan.scenario,
         "workload": plan.workload.description,
         "protocol": plan.access.protocol,
-        "payload_bytes": plan.value_bytes or None,
-        "payload_kind": str(plan.payload_kind) if plan.write_share > 0 else None,
-        "reads": str(plan.reads) if plan.target is Target.ANY else None,
-        "writes": str(plan.writes_to) if plan.write_share > 0 else None,
-        "keepalive_s": None if plan.routing is Routing.HEALTHY else plan.keepalive_s,
         "workers": plan.workers,
         "entries_before": keys_before_run,
         "request_timeout_s": plan.request_timeout_s,

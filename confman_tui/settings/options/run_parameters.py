@@ -146,6 +146,26 @@ class RunParameters:
         return {item.name: getattr(self, item.name) for item in fields(RunParameters)}
 
 
+@dataclass(frozen=True, slots=True, kw_only=True)
+class UsedParameters:
+    """The parameters that a result and its JSON have, as the run used them. The defaults are for results that lack
+    one. Users, duration and value size are not here: a result has the measured ones."""
+
+    rate: float | None = None
+    """The initial rate of an open loop in requests per second. None: closed loop."""
+    payload_kind: PayloadKind | None = None
+    """The kind of written values; None for a scenario that only reads, and for results of early versions."""
+    warmup_s: float = 0.0
+    """The warm-up before the run, which is left out of its metrics."""
+    reads: ReadRouting | None = None
+    """How reads were spread over the nodes; None for write-only scenarios and stock Locust's results."""
+    routing: Routing = Routing.HEALTHY
+
+    def used_parameters(self) -> dict[str, Any]:
+        """Return the values of this class's fields by name, without those of a subclass."""
+        return {name: getattr(self, name) for name in USED_PARAMETERS}
+
+
 @dataclass(frozen=True, kw_only=True)
 class NextRuns(RunParameters):
     """The parameters of the next runs, with their repeats and the steps of a series."""
@@ -187,4 +207,5 @@ class NextRuns(RunParameters):
 _PARAMETERS = tuple(Setting(item.name, **item.metadata) for item in fields(NextRuns) if item.metadata)
 SAVED_PARAMETERS = {one.field: one.saved for one in _PARAMETERS if one.saved is not None}
 """How each saved parameter is compared, by the name of its field, which `Manifest` must have too."""
+USED_PARAMETERS = tuple(item.name for item in fields(UsedParameters))
 EDITABLE_PARAMETERS = tuple(one for one in _PARAMETERS if one.editable is not None)

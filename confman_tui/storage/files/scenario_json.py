@@ -23,6 +23,7 @@ from confman_tui.results.statistics.repeats import spread_by_metric
 from confman_tui.results.statistics.trend import first_seconds_differ
 from confman_tui.results.timeline.run_timeline import outages_from_elections
 from confman_tui.results.verdict import short_reason, verdict_of
+from confman_tui.settings.options.run_parameters import USED_PARAMETERS
 from confman_tui.storage.files.election_files import (
     election_document,
     election_fields,
@@ -63,7 +64,7 @@ def scenario_document(result: ScenarioResult) -> dict[str, Any]:
         "availability": to_json(result.availability, 3),
         "verification": verification_document(result.verification),
         "reads_verdict": reads_document(result.reads_verdict),
-        **copied_fields(result, "files", "tier", "workload", "payload_kind", "protocol", "routing", "reads", "fsync"),
+        **copied_fields(result, "files", "tier", "workload", "protocol", "fsync", *USED_PARAMETERS),
         **copied_fields(result, "request_timeout_s", "fault_schedule", "note", "run_id", "written_bytes"),
         **copied_fields(result, "strict", "strict_reads", "remarks", "troubles", "node_names"),
         "longest_failure_s": rounded(result.longest_failure_s, 3),
@@ -174,7 +175,6 @@ def _open_loop_document(result: ScenarioResult) -> dict[str, Any]:
     uncorrected = outcome.uncorrected and AllPercentiles.percentiles_in(outcome.uncorrected)
     is_open = result.rate is not None or uncorrected is not None
     return {
-        "rate": result.rate,
         "rate_changes": [{"after_s": rounded(one.after_s, 3), "rate": one.rate} for one in result.rate_changes],
         "uncorrected": uncorrected,
         "not_started": outcome.not_started if is_open else None,
@@ -212,7 +212,6 @@ def _repeats_document(result: ScenarioResult) -> dict[str, Any]:
             for change in result.comparison.changes
         ]
     return {
-        "warmup_s": rounded(result.warmup_s, 3),
         "repeats": [
             {**to_json(run, 3), "client_stall_s": run.client_stall_s, "started": iso(run.started, "microseconds")}
             for run in result.repeats

@@ -92,11 +92,9 @@ def _run_manifest(result: ScenarioResult) -> Manifest:
         tier=result.tier,
         complete=True,
         users=result.users,
-        rate=result.rate,
         payload_bytes=result.payload_bytes,
-        reads=result.reads,
-        warmup_s=result.warmup_s,
         request_timeout_s=result.request_timeout_s,
+        **result.used_parameters(),
         **manifest_fields_of(result),
     )
 

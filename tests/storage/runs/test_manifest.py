@@ -5,7 +5,7 @@ import json
 import msgspec
 import pytest
 
-from confman_tui.results.manifest import SCHEMA_VERSION
+from confman_tui.results.manifest import SCHEMA_VERSION, ManifestMetrics
 from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.runs.manifest_file import FILE_NAME, read_manifest, write_manifest
 from tests.support.kept_runs import manifest
@@ -44,6 +44,7 @@ def test_of_a_newer_version_what_is_understood_is_taken(folder):
     found = read_manifest(folder)
     assert found.has_newer_schema
     assert (found.users, found.watch, found.label, found.payload_bytes) == (None, None, "new", 1024)
+    assert found.metrics == manifest().metrics != ManifestMetrics()
 
 
 @pytest.mark.parametrize(
