@@ -32,8 +32,8 @@ def run(main: Coroutine[Any, Any, _Result]) -> _Result:
         return runner.run(main)
 
 
-async def in_daemon_thread(work: Callable[[], _Result]) -> _Result:
-    """Run a call that may hang (a DNS lookup) like `asyncio.to_thread`, but never wait for it after a cancellation."""
+async def in_daemon_thread(work: Callable[[], _Result], thread_name: str = "may-hang") -> _Result:
+    """Run a slow call like `asyncio.to_thread`, but never wait for it after a cancellation or at the program's exit."""
     ended: Future[_Result] = Future()
     ended.set_running_or_notify_cancel()
 
@@ -43,7 +43,7 @@ async def in_daemon_thread(work: Callable[[], _Result]) -> _Result:
         except BaseException as error:
             ended.set_exception(error)
 
-    threading.Thread(target=do, name="may-hang", daemon=True).start()
+    threading.Thread(target=do, name=thread_name, daemon=True).start()
     return await asyncio.wrap_future(ended)
 
 

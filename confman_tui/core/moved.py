@@ -648,7 +648,7 @@ settings.settings_file > settings.sources.settings_file
 settings.shell_words > settings.local_cluster.shell_words
 settings.sources: origins_of>settings.sources.precedence.origins_of Flags>settings.sources.precedence.Flags
 settings.themes: chosen_last>last_chosen_theme remember>save_chosen_theme
-settings.tiers: namesakes>case_collisions tier_and_rest>split_tier_prefix BEGINNING>NAMESPACE_PREFIX
+settings.tiers: namesakes>case_collisions tier_and_rest>split_tier_prefix
   is_ours>is_benchmark_namespace
 settings.values: MOST_STEPS>settings.values.numbers.MAX_SERIES_STEPS plain>replace_lookalikes shown>quote_input
   size_words>format_size tidy>normalise_input host_port>format_host_port server_name>parse_server_name
@@ -750,7 +750,7 @@ tui.layout: LEAST_WIDTH>MIN_WIDTH LEAST_HEIGHT>MIN_HEIGHT LEAST_LOG>MIN_LOG_ROWS
 tui.log > tui.state.event_log: deferred_words>deferred_run_message fault_words>fault_text MOST_LINES>MAX_LINES
   describe>log_line_for
 tui.numbers: minutes>minutes_and_seconds asked>format_target_rate bar>progress_bar
-tui.on_thread: Done>T
+tui.on_thread > core.event_loop: on_thread>in_daemon_thread
 tui.replay.app: FEED_S>PLAYBACK_TICK_S LEAD_S>JUMP_LEAD_S SLACK_S>JUMP_SLACK_S ANNOUNCED_UP_TO>MAX_TOAST_SPEED
 tui.replay.export: moments>frame_times MOST_FRAMES>MAX_FRAMES MOST_BYTES>MAX_BYTES CLOSE_STEP_S>NEAR_MARK_STEP_S
   BEFORE_S>NEAR_MARK_BEFORE_S AFTER_S>NEAR_MARK_AFTER_S GRAPHS_S>GRAPH_TIMEOUT_S record>render_asciicast

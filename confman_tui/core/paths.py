@@ -31,7 +31,7 @@ def config_file() -> Path:
 
 
 def state_dir() -> Path:
-    """Return the folder for lasting data other than settings and results: the log and the last theme."""
+    """Return the folder for lasting data other than settings and results, such as the last theme."""
     return platformdirs.user_state_path(APP_NAME, appauthor=False)
 
 
@@ -45,10 +45,6 @@ def runtime_dir() -> Path:
         if Path(named).stat().st_uid != os.getuid():
             return state_dir()
     return Path(named) / APP_NAME
-
-
-def log_file() -> Path:
-    return state_dir() / "confman-tui.log"
 
 
 def theme_file() -> Path:

@@ -7,7 +7,6 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from typing import Final, NamedTuple
 
-NAMESPACE_PREFIX: Final = "bench-"
 PROBE_NAMESPACE: Final = "bench-probe"
 """The namespace of the writes that test whether the cluster is available."""
 REGISTER_NAMESPACE: Final = "bench-registers"

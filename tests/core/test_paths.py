@@ -16,7 +16,7 @@ def test_each_kind_of_file_has_the_folder_that_its_variable_names(tmp_path, monk
         variable = "XDG_RUNTIME_DIR" if kind == "runtime" else f"XDG_{kind.upper()}_HOME"
         monkeypatch.setenv(variable, str(tmp_path / kind))
     assert paths.config_file() == tmp_path / "config" / "confman-tui" / "config.toml"
-    assert paths.log_file().parent == paths.theme_file().parent == tmp_path / "state" / "confman-tui"
+    assert paths.theme_file().parent == tmp_path / "state" / "confman-tui"
     assert paths.runtime_dir() == tmp_path / "runtime" / "confman-tui"
     monkeypatch.delenv("XDG_RUNTIME_DIR")
     assert paths.runtime_dir() == paths.state_dir()

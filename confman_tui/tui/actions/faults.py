@@ -6,6 +6,7 @@ from collections.abc import Callable
 from functools import partial
 
 from confman_tui.cluster.elections import FaultKind
+from confman_tui.core.event_loop import in_daemon_thread
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.injector import FaultPlan
 from confman_tui.settings.faults.kinds import POWER_CUT, ROLLING_RESTART
@@ -13,7 +14,6 @@ from confman_tui.settings.faults.schedule import ALL
 from confman_tui.tui.base_app import BaseApp
 from confman_tui.tui.keys.availability import applicable_faults, followers
 from confman_tui.tui.node_names import name_of
-from confman_tui.tui.on_thread import on_thread
 from confman_tui.tui.screens.confirm import ConfirmDialog
 from confman_tui.tui.screens.fault import FaultDialog, PartitionDialog
 from confman_tui.tui.screens.forms import DrillDialog
@@ -105,7 +105,7 @@ class FaultActions(BaseApp):
 
         async def work() -> None:
             try:
-                preview = await on_thread(dry_run, "fault preview")
+                preview = await in_daemon_thread(dry_run, "fault preview")
             except FaultRefusedError as refusal:
                 self.toast(str(refusal), "warning")
                 return

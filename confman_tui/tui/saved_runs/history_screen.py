@@ -15,11 +15,11 @@ from textual.notifications import SeverityLevel
 from textual.widgets import DataTable, Input, Static
 
 from confman_tui.core.errors import UsageError
+from confman_tui.core.event_loop import in_daemon_thread
 from confman_tui.results.comparison.model import RunComparison
 from confman_tui.storage.runs.run_store import RunStore, StoredRun
 from confman_tui.storage.saved_checks import check_saved
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
-from confman_tui.tui.on_thread import on_thread
 from confman_tui.tui.saved_runs import keys, reading
 from confman_tui.tui.saved_runs.comparison import ComparisonDialog
 from confman_tui.tui.saved_runs.listing import COLUMNS, RunRow, SortOrder, details_line, filter_rows, with_steps_folded
@@ -83,7 +83,7 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
         self._start_worker(self._reload(), "read")
 
     async def _reload(self) -> None:
-        found_now = await on_thread(lambda: reading.list_runs(self._store), "saved runs")
+        found_now = await in_daemon_thread(lambda: reading.list_runs(self._store), "saved runs")
         self._rows, self._has_loaded = found_now.rows, True
         known = {row.id for row in self._rows}
         self._marked = [id_ for id_ in self._marked if id_ in known]
@@ -192,7 +192,7 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
             return
 
         async def work() -> None:
-            run = await on_thread(lambda: reading.load_run(stored), "saved run")
+            run = await in_daemon_thread(lambda: reading.load_run(stored), "saved run")
             doing = SavedRunActions(self._write_report, self._app_callbacks.start_replay)
             self.app.push_screen(dialog_for(run, self._renderer, doing))
 
@@ -215,7 +215,7 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
             return
 
         async def work() -> None:
-            checked = await on_thread(lambda: check_saved(self._store, stored), "check run")
+            checked = await in_daemon_thread(lambda: check_saved(self._store, stored), "check run")
             self.app.push_screen(CheckDialog(checked, self._renderer))
 
         self._start_worker(work(), "open")
@@ -248,7 +248,9 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
             return
 
         async def work() -> None:
-            compared = await on_thread(lambda: reading.load_comparison(self._store, before, after), "compare runs")
+            compared = await in_daemon_thread(
+                lambda: reading.load_comparison(self._store, before, after), "compare runs"
+            )
             report = partial(self._write_report, comparison=compared.comparison)
             self.app.push_screen(ComparisonDialog(compared, self._renderer, report))
 
@@ -285,7 +287,7 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
 
     async def _edit_runs_and_reload(self, change: Callable[[], object]) -> None:
         try:
-            await on_thread(change, "saved runs")
+            await in_daemon_thread(change, "saved runs")
         finally:
             await self._reload()
 
@@ -300,7 +302,7 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
             return
 
         async def work() -> None:
-            path = await on_thread(lambda: reading.save_report(self._store, runs, comparison), "report")
+            path = await in_daemon_thread(lambda: reading.save_report(self._store, runs, comparison), "report")
             self._app_callbacks.show_toast(f"Report written: {path}", "information")
 
         self._start_worker(work(), "report")

@@ -15,6 +15,7 @@ from textual.content import Content
 from textual.events import Resize
 from textual.widgets import Static
 
+from confman_tui.core.event_loop import in_daemon_thread
 from confman_tui.presentation.building.saved import saved_page
 from confman_tui.presentation.commands import run_listing as listing
 from confman_tui.results.comparison.experiment import ExperimentResult
@@ -30,7 +31,6 @@ from confman_tui.tui.charts.graphs import LatencyPlot, ThroughputPlot, stream_pl
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.experiment.dialog import ExperimentDialog, ShownExperiment
 from confman_tui.tui.node_names import address_names, display_names
-from confman_tui.tui.on_thread import on_thread
 from confman_tui.tui.saved_runs.reading import GraphData, load_graph_data
 from confman_tui.tui.screens.details import DetailsDialog
 from confman_tui.tui.screens.dialog import Box, Dialog
@@ -138,7 +138,7 @@ class OpenedScenario(DetailsDialog, SavedRunDialog):
         return [listing.run_details_table(self.saved_run.stored)]
 
     async def _load_graphs(self) -> None:
-        found = await on_thread(
+        found = await in_daemon_thread(
             lambda: load_graph_data(self.saved_run.stored, self.saved_run.result, self._stop), "saved run"
         )
         self.graph_data = found
