@@ -57,6 +57,19 @@ def test_an_update_drops_what_is_gone_and_keeps_descriptions():
     assert page == f"{head}| `kept` | Text. |\n| `new` |  |\n"
 
 
+def test_a_row_of_several_fields_loses_only_the_one_that_is_gone():
+    head = "<!-- fields: a -->\n| field | type | meaning |\n|---|---|---|\n| `b` | object | B. |\n"
+    written = fields.collect([("a", {"b": {"low": 1, "name": ""}})])
+    page = fields.updated(f"{head}| `b.gone`, `.low`, `.name` | number | Text. |\n", written)
+    assert page == f"{head}| `b.low`, `.name` | number, string | Text. |\n"
+
+
+def test_a_reference_to_a_table_that_lacks_the_field_is_noticed(monkeypatch):
+    text = "As in [b](#b)."
+    monkeypatch.setattr(fields, "documented", lambda: {"a": {"shared": text, "own": text}, "b": {"shared": "Text."}})
+    assert fields.undocumented(fields.collect([("a", {"shared": 1, "own": 1})])) == ["a: own"]
+
+
 @pytest.mark.heavy
 def test_the_pages_list_exactly_what_the_program_writes(made, tmp_path):
     written = fields.collect([*made, *samples.of_real_runs(tmp_path / "real")])

@@ -155,7 +155,7 @@ def _rows(section: ManualSection) -> Iterator[tuple[str, str]]:
 
 
 def _defines_flag(section: ManualSection, words: str) -> bool:
-    flag = words if words.startswith("-") else f"--{words.replace(' ', '-')}"
+    flag = words if words.startswith("-") else "--" + re.sub("[ _]", "-", words)
     return any(re.search(rf"(?<![\w-]){re.escape(flag)}(?![\w-])", first) for first, _ in _rows(section))
 
 

@@ -41,6 +41,7 @@ def test_an_unknown_topic_gets_the_topics(small_manual, capsys, words):
         (["Exit", "codes"], "## Exit codes"),
         (["--rate"], "### Runs"),
         (["max-unavailable"], "### Faults"),
+        (["fault_cmd"], "### Faults"),
     ],
 )
 def test_a_command_a_heading_or_a_flag_gets_its_section(capsys, words, first_line):

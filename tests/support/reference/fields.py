@@ -1,4 +1,8 @@
-"""The tables of JSON fields and CSV columns."""
+"""The tables of JSON fields and CSV columns.
+
+A row may name several fields, with ``.b`` short for ``a.b`` after another field of ``a``. A description that begins
+with "As in" and a link to another table counts only for the fields that this table describes.
+"""
 
 import re
 from collections import defaultdict
@@ -24,6 +28,7 @@ OBJECTS = {
         "outages[].fault": "fault event",
         "generator": "generator",
         "unobserved": "unobserved interval",
+        "troubles": "reason",
     },
     "watch": {"interval": "unobserved interval"},
     "drill": {"rounds": "round"},
@@ -36,7 +41,8 @@ OBJECTS = {
         "drill": "drill",
         "experiment": "experiment",
     },
-    "experiment": {"comparisons": "comparison"},
+    "manifest": {"watch_reasons": "reason"},
+    "experiment": {"comparisons": "comparison", "samples[].reasons": "reason", "troubles": "reason"},
     "generator": dict.fromkeys((*GAUGES, "worker_cpu.*", "node_cpu.*"), "gauge"),
     "node metrics": dict.fromkeys(("heartbeats", "appends", "applies", "flushes"), "timing"),
     "compare": {"comparisons": "comparison"},
@@ -58,8 +64,12 @@ _OWN = {("manifest", "cluster")}
 _SHARED = {
     "verdict": ({"scenario", "drill", "series"}, {"state", "exit_code", "reasons", "findings"}),
     "environment": ({"scenario", "series"}, {"version", "cluster", "settings", "versions", "machine"}),
+    "request statistics": (
+        {"scenario"},
+        {"requests", "failures", "rps", "max_us", *(f"p{rank}_us" for rank in (50, 90, 95, 99, 999, 9999))},
+    ),
 }
-"""Fields that several documents have at their top level, and that are described once."""
+"""Fields at the top level of documents that have a table of their own, because others have them too."""
 _MAPS = {
     "scenario": {
         *(
@@ -86,6 +96,7 @@ _MAPS = {
 """Objects whose values all have one shape. Their keys are data, or else must be named in the object's description."""
 _SETTINGS = {f"settings.{setting.field}" for setting in SETTINGS}
 """The table of flags describes these."""
+_AS_IN = re.compile(r"As in (?:an? )?\[[^]]+\]\(#([\w-]+)\)")
 _TYPES = {bool: "boolean", int: "number", float: "number", str: "string", dict: "object", list: "array"}
 SAME_AS = {
     "elections.csv": "election",
@@ -163,30 +174,68 @@ def documented() -> dict[str, dict[str, str]]:
 
 
 def _descriptions(block: str) -> dict[str, str]:
-    return {row[0].strip("`"): row[-1] for row in rows_of(block)}
+    return {path: row[-1] for row in rows_of(block) for path in _paths_in(row[0])}
+
+
+def _paths_in(cell: str) -> list[str]:
+    paths: list[str] = []
+    for name in re.findall(r"`([^`]+)`", cell):
+        paths.append(paths[-1].rpartition(".")[0] + name if name.startswith(".") else name)
+    return paths
+
+
+def _cell_of(paths: list[str]) -> str:
+    parents = [path.rpartition(".")[0] for path in paths]
+    names = (
+        path.removeprefix(parent) if parent == previous else path
+        for path, parent, previous in zip(paths, parents, ["", *parents], strict=False)
+    )
+    return ", ".join(f"`{name}`" for name in names)
+
+
+def _original(name: str, path: str, described: dict[str, dict[str, str]]) -> tuple[str, str] | None:
+    """Return the table and path that a field's description refers to; None if it stands by itself."""
+    if not (link := _AS_IN.match(described.get(name, {}).get(path, ""))):
+        return None
+    other = link[1].replace("-", " ")
+    return other, path if other != name and path in described.get(other, ()) else path.rpartition(".")[2]
 
 
 def undocumented(written: Written) -> list[str]:
     """What is written but has no description."""
     described, missing = documented(), []
     for name, paths in written.items():
-        texts = described.get(SAME_AS.get(name, name), {})
+        own = SAME_AS.get(name, name)
         for path, found in paths.items():
-            text = texts.get(path, "")
+            source, field_name = _original(own, path, described) or (own, path)
+            text = described.get(source, {}).get(field_name, "")
             missing += [f"{name}: {path}"] * (not text)
             missing += [f"{name}: {path}.{key}" for key in sorted(found.keys) if f"`{key}`" not in text]
     return missing
 
 
 def updated(text: str, written: Written) -> str:
-    """A page with a row for each field that is written, and for no other. Rows keep their order and description."""
+    """A page that names each field that is written, and no other. Rows keep their order and description."""
+    described = {name: _descriptions(block) for name, block in blocks_of(text, "fields").items()}
+
+    def type_cell(name: str, paths: list[str]) -> str:
+        """Return the fields' one type, or else each field's, unless the table that they refer to has the same."""
+        types = [written[name][path].types for path in paths]
+        if all(one == types[0] for one in types):
+            return " or ".join(sorted(types[0]))
+        originals = [_original(name, path, described) for path in paths]
+        if all(originals) and types == [written.get(other, {}).get(path, Field()).types for other, path in originals]:
+            return ""
+        return ", ".join(" or ".join(sorted(one)) for one in types)
 
     def rows(name: str, block: str) -> str:
-        texts, paths = _descriptions(block), written.get(name, {})
-        order = [path for path in {**texts, **paths} if path in paths]
+        paths = written.get(name, {})
+        old = [([path for path in _paths_in(row[0]) if path in paths], row[-1]) for row in rows_of(block)]
+        new = [([path], "") for path in paths if path not in described[name]]
+        groups = [(group, text) for group, text in (*old, *new) if group]
         if name.endswith(".csv"):
-            return table(("column", "meaning"), [(f"`{path}`", texts.get(path, "")) for path in order])
-        cells = [(f"`{path}`", " or ".join(sorted(paths[path].types)), texts.get(path, "")) for path in order]
+            return table(("column", "meaning"), [(_cell_of(group), text) for group, text in groups])
+        cells = [(_cell_of(group), type_cell(name, group), text) for group, text in groups]
         return table(("field", "type", "meaning"), cells)
 
     def columns(name: str, _: str) -> str:

@@ -6,6 +6,7 @@ from confman_tui.results.thresholds.metrics import METRICS
 from confman_tui.settings.help import HELP_OVERRIDES, flag_row
 from confman_tui.settings.options import SETTINGS
 from confman_tui.settings.setting import BENCH, EVERY_COMMAND, LOAD_COMMANDS, SUBCOMMANDS, Setting
+from confman_tui.settings.workload import OperationKind
 from tests.support.reference.blocks import MANUAL, replace_blocks, table
 
 PAGES = (MANUAL / "settings.md", MANUAL / "metrics.md")
@@ -15,21 +16,32 @@ GROUPS = {name: tuple(settings) for name, settings in groupby(SETTINGS, key=lamb
 def updated(text: str) -> str:
     """A page with its tables as the code has them."""
     text = replace_blocks(text, "flags", lambda group, _: table(_HEADING, map(_row, GROUPS[group])))
-    rows = [
-        (f"`{one.name}`", one.description, ", ".join(f"`{name}`" for name in one.aggregation_labels)) for one in METRICS
-    ]
-    return replace_blocks(text, "thresholds", lambda *_: table(("metric", "meaning", "aggregations"), rows))
+    return replace_blocks(text, "thresholds", lambda *_: table(("metric", "meaning", "aggregations"), _metric_rows()))
 
 
-_HEADING = ("flag", "description", "commands", "in JSON")
+_HEADING = ("flag", "description", "commands")
+_DISTRIBUTION = "`avg`, `min`, `med`, `max`, `p(N)`"
+
+
+def _metric_rows() -> list[tuple[str, ...]]:
+    """Return a row for each metric, where those that differ only in their operation are one."""
+    rows = []
+    for one in METRICS:
+        name, meaning = one.name, one.description
+        if isinstance(one.selection, OperationKind):
+            name, meaning = (text.replace(one.selection, "OPERATION") for text in (name, meaning))
+        labels = ", ".join(f"`{label}`" for label in one.aggregation_labels)
+        rows.append((f"`{name}`", meaning, labels.replace(_DISTRIBUTION, "*distribution*")))
+    return list(dict.fromkeys(rows))
 
 
 def _row(setting: Setting) -> tuple[str, ...]:
     usage, text = flag_row(setting, BENCH)
     others = [f"{command}: {texts[setting.name]}" for command, texts in HELP_OVERRIDES.items() if setting.name in texts]
     description = "<br>".join(one.replace("<", "&lt;") for one in (text, *others))
-    stored = "" if setting.secret else f"`{setting.field}`"
-    return f"`{usage}`" + " †" * setting.flag_only, description, _commands(setting.commands), stored
+    if not setting.secret and setting.field != setting.name.replace("-", "_"):
+        description += f"<br>JSON: `{setting.field}`"
+    return f"`{usage}`" + " †" * setting.flag_only, description, _commands(setting.commands)
 
 
 def _commands(commands: frozenset[str]) -> str:
