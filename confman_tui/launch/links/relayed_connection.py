@@ -18,6 +18,10 @@ NO_NODE = ""
 _CHUNK_OVERHEAD_BYTES = 128
 """The memory that a buffered chunk needs besides its data."""
 _TIMER_RESOLUTION_S = 0.001
+_WAKE_UP_S = 0.0003
+"""About how long the relay takes to wake up and send a delayed chunk. It starts that much early, but by no more than
+`_MAX_EARLY_SHARE` of the delay."""
+_MAX_EARLY_SHARE = 0.06
 
 
 class Network(Protocol):
@@ -168,12 +172,12 @@ class _Side(asyncio.Protocol):
         if self._timer is not None:
             self._timer.cancel()
             self._timer = None
-        other = self.other
+        other, hold_s = self.other, self.delay_s - min(_WAKE_UP_S, _MAX_EARLY_SHARE * self.delay_s)
         while other.transport is not None and not (self._connection.is_blocked or other._congested):
             if not (self._buffer or self.has_ended):
                 break
             arrived_at = self._buffer[0][0] if self._buffer else self._ended_at
-            if (wait_s := arrived_at + self.delay_s - time.monotonic()) > 0:
+            if (wait_s := arrived_at + hold_s - time.monotonic()) > 0:
                 self._forward_after(wait_s)
                 break
             if not self._buffer:
