@@ -106,6 +106,7 @@ GENERATED = {
     "sweep": samples.sweep(),
     "capacity": search(TrialOutcome.SUSTAINED, TrialOutcome.OVERLOADED),
     "capacity not reached": search(TrialOutcome.SUSTAINED, cut_short="--max-rate allows no more"),
+    "capacity of the generator": search(TrialOutcome.SUSTAINED, TrialOutcome.GENERATOR),
     "no capacity": search(TrialOutcome.OVERLOADED),
 }
 
@@ -165,6 +166,11 @@ def test_all_renderers_agree_on_a_generated_result(name):
     assert page.head.badge.state == label_of(verdict.state)
     assert bool(page.warnings) == bool(verdict.reasons) == (page.head.badge.text != "passed")
     assert all(one.cause and one.advice for one in page.warnings)
+
+
+def test_a_search_that_the_generator_ended_warns_of_that_and_not_of_the_rate_that_passed():
+    (warning,) = generated_page("capacity of the generator").warnings
+    assert warning.cause == "at 200 reads/s, p99 80 ms"
 
 
 @pytest.mark.heavy

@@ -11,6 +11,8 @@ from tests.support.screen import open_screen
 def killed_run():
     yield from story.election_run(story.START)
     ended = story.START + 60
+    for stale in (0, 1):  # as in a drill, which checks reads although the session does not
+        yield ended, events.RegistersRead(((ended - 35, 1, stale, 0),), ended)
     yield ended, events.NoticeGiven(events.Level.WARNING, "the generator was at its limit", ended)
     for name in ("write-10u", "read-1u", "read-10u", "mixed-10u"):
         yield ended, events.ScenarioEnded(story.result(name, 10, ended - 30, ended))

@@ -112,6 +112,12 @@ def series_page(series: RunSeries, session_reasons: Sequence[ExitReason] = ()) -
     names, outside, capacity = names_of(series.results), reasons_outside([series], session_reasons), series.capacity
     own = stopped_series_reasons(series) if capacity is None else capacity_reasons(series, capacity)
     remarks = remarks_of([*outside, *own], (), names)
+    if capacity is not None and capacity.generator_bound and (failed := capacity.lowest_failed_trial):
+        # the reason's own text starts with the rate that was sustained, which the tile has
+        cause, advice = f"at {failed.rate:,} {capacity.unit}, {failed.reason}", "remove that limit, and search again"
+        remarks = [
+            replace(one, cause=cause, advice=advice) if one.kind == Reason.GENERATOR_BOUND else one for one in remarks
+        ]
     thresholds: list[tuple[str, ThresholdOutcome]] = []
     for point in series.points:
         for result in point.results:

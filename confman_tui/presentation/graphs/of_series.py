@@ -2,11 +2,9 @@
 
 from __future__ import annotations
 
-from collections import defaultdict
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import replace
-from statistics import median
 
 from confman_tui.presentation.graphs.graph import Axis, AxisUnit, Graph, Line, Mark, Point
 from confman_tui.results.capacity import Capacity, TrialOutcome
@@ -125,29 +123,28 @@ def _metric_lines(series: RunSeries, scenario: str, metrics: Sequence[tuple[str,
 
 
 def capacity_graphs(series: RunSeries, capacity: Capacity) -> list[Graph]:
-    """Return graphs with one point per offered rate, the median of its trials. The list is empty without trials."""
-    by_rate = defaultdict[int, list[ScenarioResult]](list)
-    for point, trial in zip(series.points, capacity.trials, strict=False):
-        if trial.outcome is not TrialOutcome.VOID:
-            by_rate[trial.rate] += [result for result in point.results if result.thresholds]
-    if not any(by_rate.values()):
+    """Return graphs with a point for each row of the table of trials. The list is empty without trials."""
+    trials = [
+        (float(trial.rate), point.results[0])
+        for point, trial in zip(series.points, capacity.trials, strict=False)
+        if trial.outcome is not TrialOutcome.VOID and point.results[0].thresholds
+    ]
+    if not trials:
         return []
 
     def line(role: str, name: str, value: Callable[[ScenarioResult], float | None], unit: AxisUnit) -> Line:
         scale = 1000 if unit is AxisUnit.MILLISECONDS else 1
-        known = {rate: [one for one in map(value, results) if one is not None] for rate, results in by_rate.items()}
-        points = [(float(rate), median(values) / scale) for rate, values in sorted(known.items()) if values]
+        points = sorted((offered, y / scale) for offered, result in trials if (y := value(result)) is not None)
         return Line(
             role, name, points, tooltips=[f"{x:,.0f} {capacity.unit}: {name} {y:,.1f} {unit}" for x, y in points]
         )
 
-    x = Axis.up_to(max(by_rate), unit=AxisUnit.PER_SECOND)
-    trials = [result for results in by_rate.values() for result in results]
-    limit_ms, limited = trials[0].thresholds[0].limit / 1000, trials[0].thresholds[0].expression
-    short = ""
+    x = Axis.up_to(max(offered for offered, _ in trials), unit=AxisUnit.PER_SECOND)
+    objective = trials[0][1].thresholds[0]
+    limit_ms, limited, short = objective.limit / 1000, objective.expression, ""
     with suppress(ThresholdError):  # from a file of another version
         threshold = parse_saved(limited)
-        limited = requirement_name(threshold, {kind for one in trials for kind in one.outcome.operations})
+        limited = requirement_name(threshold, {kind for _, one in trials for kind in one.outcome.operations})
         short = requirement_name(threshold, ())
     latencies = (
         Line("asked", "threshold", [(0.0, limit_ms), (x.high, limit_ms)]),
@@ -156,7 +153,7 @@ def capacity_graphs(series: RunSeries, capacity: Capacity) -> list[Graph]:
     )
     rates = (
         Line("asked", "offered", [(0.0, 0.0), (x.high, x.high)]),
-        line("ok", "successful", lambda result: result.outcome.rps, AxisUnit.PER_SECOND),
+        line("ok", "achieved", lambda result: result.outcome.rps, AxisUnit.PER_SECOND),
     )
     marks = () if capacity.rps is None else (Mark(capacity.rps, f"{capacity.rps:,}", "knee"),)
     y = Axis.log_covering([point[1] for one in latencies for point in one.points if point])

@@ -53,8 +53,9 @@ class Lanes:
     expects_reads: bool = False
     """Whether that lane is drawn even before the first read."""
     terms: bool = True
-    reads_replace_terms: bool = False
-    """Whether unexpected reads, as in a drill, borrow the lane of the terms while they are in view."""
+    reads_borrow_lane: bool = False
+    """Whether unexpected reads, as in a drill, take the lane of the terms while they are in view, so that no graph
+    moves. Without that lane they take the one of the writes, but only while a stale read is in view."""
     shows_probe_writes: bool = field(default=False, init=False)
     """Whether the latest drawing has cells in which only the probe wrote."""
 
@@ -81,12 +82,15 @@ class Lanes:
         ]
         if self.writes:
             lanes.append(("writes", "dim", self._writes_lane(view)))
-        reads = reads_lane(grid, history.reads) if self._has_reads_lane(history) else None
-        shares_row = self.terms and self.reads_replace_terms and not self.expects_reads
-        if reads is not None and not (shares_row and set(reads[0]) == {" "}):
-            lanes.append(("reads", "dim", reads))
-        if self.terms and not (shares_row and lanes[-1:] and lanes[-1][2] is reads):
+        if self.terms:
             lanes.append(("term", "dim", _term_lane(grid, history, names)))
+        if self._has_reads_lane(history):
+            reads = reads_lane(grid, history.reads)
+            has_stale = any(seen.stale for seen in history.reads.per_cell(grid.start, grid.cell_s, grid.cells))
+            if self.expects_reads or not self.reads_borrow_lane:
+                lanes.insert(len(lanes) - self.terms, ("reads", "dim", reads))
+            elif has_stale or (self.terms and set(reads[0]) != {" "}):
+                lanes[-1] = ("reads", "dim", reads)
         return [
             (label, role, [BLANK if cell[0] == " " else cell for cell in zip(*lane, strict=True)])
             for label, role, lane in lanes

@@ -92,7 +92,7 @@ class Dashboard(ScreenUnderDialogs[None]):
         self.plan: LayoutPlan | None = None
         self._contents = Contents(0, thresholds=bool(options.thresholds), read_only=self._read_only)
         self.timeline.lanes.expects_reads = options.checks_reads and not self._read_only
-        self.timeline.lanes.reads_replace_terms = True
+        self.timeline.lanes.reads_borrow_lane = True
         self._table_rows = 0
         self._thresholds_replace_elections = False
         """Whether thresholds that had no row from the start borrow that of the elections, while there are none."""

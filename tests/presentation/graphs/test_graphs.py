@@ -1,6 +1,7 @@
 """What graphs show, whoever draws them."""
 
 import math
+from dataclasses import replace
 
 import pytest
 from hypothesis import given, settings
@@ -10,8 +11,10 @@ from confman_tui.core.percentiles import histogram_percentiles
 from confman_tui.presentation.graphs.graph import Axis
 from confman_tui.presentation.graphs.of_latency import PERCENTILES, histogram_graph, percentile_graph
 from confman_tui.presentation.graphs.of_series import series_graphs, step_tick_label
+from confman_tui.presentation.tables.series_table import capacity_trials_table
+from confman_tui.results.capacity import Capacity, Trial, TrialOutcome
 from confman_tui.results.latencies import Latencies
-from confman_tui.results.model import RunSeries, SeriesKind, SeriesPoint
+from confman_tui.results.model import RunSeries, SeriesKind, SeriesPoint, ThresholdOutcome, ThresholdState, Unit
 from tests.support import result_samples
 
 
@@ -65,6 +68,17 @@ def test_latencies_are_the_programs_own_percentiles_and_shares(slots):
     assert bars is not None
     assert sum(top for _, top in lines(bars)["run-0"]) == pytest.approx(100)
     assert [mark.text for mark in bars.marks] == ["p50", "p95", "p99", "p99.9"]
+
+
+def test_a_capacity_graph_has_the_rates_of_the_table_and_no_others():
+    objective = (ThresholdOutcome("p99<50ms", ThresholdState.PASSED, Unit.MICROSECONDS, 50_000, 9_000),)
+    rates = [(200, 190.0), (100, 100.0), (200, 150.0)]
+    points = [SeriesPoint(x, (replace(result_samples.run(y), thresholds=objective),)) for x, y in rates]
+    capacity = Capacity("p99 < 50 ms", "reads/s", tuple(Trial(x, TrialOutcome.SUSTAINED) for x, _ in rates))
+    series = result_samples.user_series({}, kind=SeriesKind.CAPACITY, points=tuple(points), capacity=capacity)
+    table = capacity_trials_table(series, capacity)
+    assert table.rows[0][2:4] == ("200", "190.0")
+    assert lines(series_graphs(series)[1])["ok"] == sorted((float(row[2]), float(row[3])) for row in table.rows)
 
 
 def test_without_a_request_there_is_no_graph():

@@ -68,5 +68,8 @@ def test_reads_have_a_lane_only_where_they_are_checked():
     assert labels(expects_reads=True) == ["a", "b", "c", "writes", "reads", "term"]
     history.apply(RegistersRead(((T0 + 1, 1, 0, 0),), T0 + 1))
     assert labels() == ["a", "b", "c", "writes", "reads", "term"]
-    assert labels(reads_replace_terms=True) == ["a", "b", "c", "writes", "reads"]
+    assert labels(reads_borrow_lane=True) == ["a", "b", "c", "writes", "reads"]
     assert labels(reads=False) == ["a", "b", "c", "writes", "term"]
+    assert labels(reads_borrow_lane=True, terms=False) == ["a", "b", "c", "writes"]
+    history.apply(RegistersRead(((T0 + 2, 0, 1, 0),), T0 + 2))
+    assert labels(reads_borrow_lane=True, terms=False) == ["a", "b", "c", "reads"]
