@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from tests.support.launches import CRASH_CAUSE, confman_build, run_manual_file, statuses_of
+from tests.support.launches import CRASH_CAUSE, MANUAL_FILES, confman_build, run_manual_file, statuses_of
 from tests.support.program import run
 
 pytestmark = pytest.mark.heavy
@@ -15,6 +15,18 @@ def test_a_store_without_a_journal_loses_its_writes_in_a_power_cut(tmp_path):
     code, drill = run_manual_file(tmp_path, "mykv.toml", "drill --fault power-cut --rounds 1 --late 0")
     assert (code, statuses_of(drill)["durability"]) == (5, "failed")
     assert drill["verification"]["lost"] > 0
+
+
+def test_a_store_that_forgets_every_key_without_an_outage_is_not_excused_by_the_missing_claim(tmp_path):
+    write = "self.data[key] = value"
+    forgetful = MANUAL_FILES["kv.py"].replace(write, f"{write}; len(self.data) == 120 and self.data.clear()")
+    (tmp_path / "forgetful.py").write_text(forgetful)
+    (tmp_path / "forgetful.sh").write_text(MANUAL_FILES["node.sh"].replace("kv.py", "forgetful.py"))
+    (tmp_path / "forgetful.toml").write_text(MANUAL_FILES["mykv.toml"].replace("node.sh", "forgetful.sh"))
+    code, result = run_manual_file(tmp_path, "forgetful.toml", f"{LOAD} --users 10 --duration 4 --warmup 0")
+    (scenario,) = result["scenarios"]
+    assert (code, statuses_of(scenario)["durability"]) == (5, "failed")
+    assert scenario["verification"]["lost"] > 0
 
 
 def test_with_a_journal_every_write_is_read_back_from_every_node(tmp_path):
