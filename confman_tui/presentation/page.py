@@ -209,7 +209,7 @@ class ResultPage:
             self,
             warnings=tuple(_with_brief_evidence(one, details_in) for one in self.warnings),
             notes=tuple(_with_brief_evidence(one, details_in) for one in self.notes),
-            passed_checks=(Remark("passed", "passed", f"passed: {names}"),) if names else (),
+            passed_checks=(Remark("passed", "passed", f"checks passed: {names}"),) if names else (),
             events=Section(replace(self.events.brief, rest_in=details_in)),
             sections=tuple(
                 replace(one, table=replace(one.brief, rest_in=details_in))

@@ -12,6 +12,7 @@ from confman_tui.core.errors import ExitReason, Reason
 from confman_tui.presentation.building.checks import worded_findings
 from confman_tui.presentation.building.headline import headline_of, reasons_outside, scenarios_headline, series_headline
 from confman_tui.presentation.building.remarks import of_run, remark_fields, remarks_of
+from confman_tui.presentation.building.tiles import split_acknowledged
 from confman_tui.presentation.graphs.of_latency import latency_graphs
 from confman_tui.presentation.graphs.of_series import series_graphs
 from confman_tui.presentation.page import Remark, ResultPage, Section, Table
@@ -133,7 +134,7 @@ def series_page(series: RunSeries, session_reasons: Sequence[ExitReason] = ()) -
     sections = [
         *(Section.main(metrics_by_step_table(series, name)) for name in series.scenarios),
         _thresholds_section(thresholds),
-        Section(run_tables.verification_table(merge_verifications(one.verification for one in series.results), names)),
+        Section(_verification_table(series.results, names)),
         Section(elections_table([one for result in series.results for one in result.elections], names), place="wide"),
     ]
     caveats = [f"each step lasted {series.step_s:g} s"]
@@ -190,6 +191,12 @@ def _scenario_remarks(result: ScenarioResult, verdict: Verdict, names: NodeNames
     return remarks_of(reasons, worded_findings([result], names), names, result)
 
 
+def _verification_table(results: Sequence[ScenarioResult], names: NodeNames) -> Table:
+    """Tabulate the durability check, with the acknowledged writes split as on the tile."""
+    v = results[0].verification if len(results) == 1 else merge_verifications(one.verification for one in results)
+    return run_tables.verification_table(v, names, split_acknowledged(v, results)[1].get("warm-up", 0) if v else 0)
+
+
 def _passed_checks(results: Sequence[ScenarioResult], names: NodeNames) -> list[Remark]:
     return [one for one in remarks_of((), worded_findings(results, names), names) if one.status == "passed"]
 
@@ -238,7 +245,7 @@ def _run_sections(result: ScenarioResult, names: NodeNames) -> list[Section]:
         run_tables.run_overview_table(result),
         run_tables.warmup_comparison_table(result),
         run_tables.repeats_table(result),
-        run_tables.verification_table(result.verification, names),
+        _verification_table([result], names),
         run_tables.failures_table(outcome.failures_by_cause, outcome.error_texts, outcome.requests),
         run_tables.node_requests_table(result, names),
         run_tables.member_requests_table(result),

@@ -223,7 +223,7 @@ def thresholds_table(thresholds: Sequence[tuple[str, ThresholdOutcome]]) -> Tabl
     return Table("Thresholds", (), rows, texts=2, tones=[tones.get(one.state, "bad") for _, one in ordered])
 
 
-def verification_table(v: Verification | None, name_of: NodeNames = NO_NAMES) -> Table:
+def verification_table(v: Verification | None, name_of: NodeNames = NO_NAMES, in_warmup: int = 0) -> Table:
     """Tabulate the durability check ``v``, which read the acknowledged writes back after the run."""
     if v is None:
         return NO_TABLE
@@ -244,7 +244,10 @@ def verification_table(v: Verification | None, name_of: NodeNames = NO_NAMES) ->
         ("diverged", v.diverged and f"{v.diverged:,} (permanently different on one node)", "bad"),
         ("phantom", v.phantom and f"{v.phantom:,} (refused, but there{f'; {v.late:,} late' if v.late else ''})", "bad"),
         ("stale", v.stale and f"{v.stale:,} (different for less than 5 s)", "warn"),
-        ("acknowledged", count(v.acknowledged - v.by_probe)),
+        (
+            "acknowledged",
+            count(v.acknowledged - v.by_probe - in_warmup) + f" + {in_warmup:,} warm-up" * bool(in_warmup),
+        ),
         ("probe writes", v.by_probe and f"{v.by_probe:,} acknowledged, and read back with the others"),
         (
             "read back",

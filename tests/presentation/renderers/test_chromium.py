@@ -106,6 +106,17 @@ def test_it_can_be_read_where_a_policy_forbids_its_style_and_script(browser, rep
         assert black < 0.02
 
 
+@pytest.mark.parametrize("width", [400, 1280])
+def test_a_long_value_stays_inside_its_tile(browser, reports, width):
+    browser.size(width, 900)
+    try:
+        browser.open(reports["one"])
+        browser.evaluate("document.querySelector('.fact .value').textContent = '≥ 12,400 writes/s'")
+        assert browser.evaluate("[...document.querySelectorAll('.fact')].every(e => e.scrollWidth <= e.clientWidth)")
+    finally:
+        browser.size(1280, 900)
+
+
 def test_the_switch_turns_light_into_dark(browser, reports):
     browser.colour_scheme("light")
     browser.open(reports["two"])

@@ -9,6 +9,7 @@ from confman_tui.cluster.elections import ElectionCause
 from confman_tui.cluster.polling_mode import MonitoringIntervals, MonitoringLoad
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.run_model import Cause
+from confman_tui.presentation.building.run_pages import scenarios_page
 from confman_tui.presentation.tables.results_table import peak_throughput_lines
 from tests.support import result_samples
 from tests.support.pages import in_pipe, unwrapped
@@ -125,6 +126,8 @@ def test_writes_of_the_probe_and_of_the_warm_up_are_listed_separately():
     outcome = result_samples.outcome(writes_ok=1700)
     table = unwrapped(in_pipe(result_samples.result(outcome=outcome, verification=verified, warmup_s=1.0)))
     assert "1,700 acknowledged writes and 7 probe writes and 35 warm-up writes" in table
+    page = scenarios_page([result_samples.result(outcome=outcome, verification=verified, warmup_s=1.0)])
+    assert any(("acknowledged", "1,700 + 35 warm-up") in one.table.rows for one in page.sections)
 
 
 def test_a_leader_stall_is_not_counted_as_an_election():
