@@ -8,11 +8,9 @@ from dataclasses import replace
 from math import inf
 from threading import RLock
 
-import msgspec
-
 from confman_tui.checks.stalled_writes import STALL_THRESHOLD_S, SlowWrite
 from confman_tui.cluster.downtime.causes import DowntimeExplainer
-from confman_tui.cluster.downtime.gaps import WriteActivity, WriteStream
+from confman_tui.cluster.downtime.gaps import WriteActivity, WriteStream, take_all
 from confman_tui.core.shared_times import SharedWriteTimes
 from confman_tui.history.log import OperationLog
 from confman_tui.history.operation import WRITES, Kind, Operation
@@ -21,36 +19,10 @@ from confman_tui.settings.tiers import PROBE_NAMESPACE
 
 _SERVED = frozenset((WriteOutcome.ACKNOWLEDGED, WriteOutcome.CONFLICT))
 """The outcomes that show that the cluster serves writes; a compare-and-swap conflict does so too."""
+_LOGGED_WRITES = WRITES - {Kind.PROBE}
 _MAX_SLOW_WRITES = 10_000
-MAX_DEFERRED_OPERATIONS = 100_000
-"""How many operations may wait to be packed into the log. They take 10 MB, and are packed after the run."""
-
-
-class _DeferredLog:
-    """An `OperationLog` that is filled when it is read. Serializing a batch holds up the load less than packing it."""
-
-    def __init__(self) -> None:
-        self._log = OperationLog()
-        self._batches: deque[bytes] = deque()
-        self._count = 0
-        self._decode = msgspec.msgpack.Decoder(list[Operation]).decode
-
-    def extend(self, operations: list[Operation]) -> None:
-        self._pack_oldest(self._count - MAX_DEFERRED_OPERATIONS)
-        if operations:
-            self._batches.append(msgspec.msgpack.encode(operations))
-            self._count += len(operations)
-
-    def filled(self) -> OperationLog:
-        self._pack_oldest(self._count)
-        return self._log
-
-    def _pack_oldest(self, count: int) -> None:
-        while count > 0 and self._batches:
-            operations = self._decode(self._batches.popleft())
-            self._log.extend(operations)
-            count -= len(operations)
-            self._count -= len(operations)
+MAX_DEFERRED_OPERATIONS = 50_000
+"""How many operations may wait to be packed into the log. They take 14 MB, and are packed after the run."""
 
 
 class HistoryRecorder:
@@ -74,8 +46,9 @@ class HistoryRecorder:
         each is read back on its own, all of them would take hours under the rate limit that refused them."""
         self._logged_refusals = 0
         self._times = times
-        self._log = _DeferredLog()
-        self._queue: deque[Operation] = deque()
+        self._log = OperationLog()
+        self._unpacked: deque[Operation] = deque()
+        self._queue: list[Operation] = []
         self._lock = RLock()
         self.started = self.stream.started
         """Call this with the time when a write starts."""
@@ -87,19 +60,20 @@ class HistoryRecorder:
         """The current log, with everything reported so far."""
         with self._lock:
             self.settle(wait=True)
-            return self._log.filled()
+            self._pack_all_but(0)
+            return self._log
 
     def take_log(self) -> OperationLog:
         """Return the log and start a new one, which gets the operations that are still in flight."""
         with self._lock:
-            finished, self._log = self.log, _DeferredLog()
+            finished, self._log = self.log, OperationLog()
             self._logged_refusals = 0
         return finished
 
     def log_only(self, operation: Operation) -> None:
         """Log a write for the durability check without counting it towards write downtime."""
         with self._lock:
-            self._log.extend([operation])
+            self._unpacked.append(operation)
 
     def drain(self, now: float) -> WriteActivity:
         """Process the queued operations, and return the write activity since the last call."""
@@ -113,33 +87,46 @@ class HistoryRecorder:
         load's thread calls this, since another thread would contend for the GIL."""
         if self._lock.acquire(blocking=wait):
             try:
-                take, probe = self._queue.popleft, Kind.PROBE
-                operations = [take() for _ in range(len(self._queue))]
-                writes = [one for one in operations if one.kind in WRITES]
-                self.on_writes(writes)
-                self._feed_write_stream(writes)
-                self._log.extend(
-                    [one for one in operations if one.kind is not probe and not (one.rejected and self._omits(one))]
-                )
+                self._process(take_all(self._queue))
             finally:
                 self._lock.release()
 
-    def _omits(self, refused: Operation) -> bool:
-        if refused.kind is not Kind.PUT or not refused.never_applied:
+    def _process(self, operations: list[Operation]) -> None:
+        usual, acknowledged, slow_s = _LOGGED_WRITES, WriteOutcome.ACKNOWLEDGED, STALL_THRESHOLD_S
+        acks = [
+            (one.end, one.start, one.due or one.start, one.node)
+            for one in operations
+            if one.outcome is acknowledged and one.kind in usual and one.end - one.start <= slow_s
+        ]
+        writes = logged = operations
+        if len(acks) < len(operations):  # a healthy run needs only the pass above
+            writes = [one for one in operations if one.kind in WRITES]
+            logged = [one for one in operations if one.kind is not Kind.PROBE and not self._omits(one)]
+            acks = [(one.end, one.start, one.due or one.start, one.node) for one in writes if one.outcome in _SERVED]
+            self._note_failed_and_slow(writes)
+        self.on_writes(writes)
+        self.stream.record_acknowledgements(acks)
+        if acks and self._times is not None:
+            self._times.set_acknowledged(*acks[-1][:2])
+        self._unpacked += logged
+        self._pack_all_but(MAX_DEFERRED_OPERATIONS)
+
+    def _pack_all_but(self, count: int) -> None:
+        take = self._unpacked.popleft
+        self._log.extend([take() for _ in range(len(self._unpacked) - count)])
+
+    def _omits(self, operation: Operation) -> bool:
+        if not (operation.rejected and operation.kind is Kind.PUT and operation.never_applied):
             return False
         self._logged_refusals += 1
         return self._logged_refusals > self.max_logged_refusals
 
-    def _feed_write_stream(self, writes: list[Operation]) -> None:
-        acks = [(one.end, one.start, one.due or one.start, one.node) for one in writes if one.outcome in _SERVED]
-        self.stream.record_acknowledgements(acks)
-        if acks and self._times is not None:
-            self._times.set_acknowledged(*acks[-1][:2])
-        for one in writes if len(acks) < len(writes) else ():
+    def _note_failed_and_slow(self, writes: list[Operation]) -> None:
+        for one in writes:
             if one.outcome is WriteOutcome.NOT_SENT or one.rejected:
                 self.stream.withdraw_start(one.start)
             elif one.outcome not in _SERVED:
                 self.stream.evidence.record_failed_write(one.start, one.node)
                 self.downtime_explainer.record_failed_write(one)
-        slow = [one for one in writes if one.end - one.start > STALL_THRESHOLD_S and one.namespace != PROBE_NAMESPACE]
-        self.slow_writes.extend([(one.start, one.end, one.node) for one in slow])
+            if one.end - one.start > STALL_THRESHOLD_S and one.namespace != PROBE_NAMESPACE:
+                self.slow_writes.append((one.start, one.end, one.node))

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+from bisect import bisect_right
 from collections import Counter
-from collections.abc import Iterable
+from collections.abc import Sequence
 from dataclasses import dataclass
 from math import floor
 
@@ -12,6 +13,16 @@ from confman_tui.cluster.elections import WriteWindow
 
 BINS_PER_SECOND = 10
 _HISTORY_S = 180.0
+
+
+def count_by_bin(times: Sequence[float], bins_per_second: int) -> dict[int, int]:
+    """Return how many of the sorted times fall into each bin, by its number since the epoch and in order."""
+    counts, first = {}, 0
+    while first < len(times):
+        index = floor(times[first] * bins_per_second)
+        end = bisect_right(times, index, first, key=lambda at: floor(at * bins_per_second))
+        counts[index], first = end - first, end
+    return counts
 
 
 @dataclass(slots=True, eq=False)
@@ -53,8 +64,8 @@ class AckHistory:
         self._counts: Counter[int] = Counter()
         self._longest_gap_by_bin: dict[int, Gap] = {}
 
-    def add(self, times: Iterable[float]) -> None:
-        self._counts.update([floor(at * BINS_PER_SECOND) for at in times])
+    def add(self, sorted_times: Sequence[float]) -> None:
+        self._counts.update(count_by_bin(sorted_times, BINS_PER_SECOND))
 
     def add_gap(self, gap: Gap) -> None:
         """Record a gap, unless a longer gap ended in the same bin."""

@@ -7,13 +7,14 @@ computation happens in `WriteStream.drain`, on the session's thread.
 from __future__ import annotations
 
 from bisect import bisect_right
-from collections import Counter, deque
+from collections import deque
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
-from math import floor
-from operator import sub
+from math import inf
+from operator import itemgetter, sub
+from typing import TypeVar
 
-from confman_tui.cluster.downtime.ack_history import AckHistory, Gap
+from confman_tui.cluster.downtime.ack_history import AckHistory, Gap, count_by_bin
 from confman_tui.cluster.downtime.outage_bounds import DowntimeEstimate, OutageBounds
 from confman_tui.cluster.downtime.usual_gap import MIN_WINDOW_S, UsualGap
 from confman_tui.cluster.elections import DowntimeKind, DowntimeReason, WriteWindow
@@ -32,7 +33,7 @@ _MAX_WINDOWS = 256
 _RARE_POLLS_S = 30.0
 """How long polls may stay away after one was refused."""
 
-
+_T = TypeVar("_T")
 _Ack = tuple[float, float, float, str]
 """An acknowledged write: (acknowledged at, sent at, scheduled for, node)."""
 
@@ -50,6 +51,13 @@ class WriteActivity:
     """The periods of write downtime that have ended since the last drain."""
     retracted: bool = False
     """Whether any downtime that was in progress turned out to be none: its first write was refused in the end."""
+
+
+def take_all(queue: list[_T]) -> list[_T]:
+    """Remove and return the items of a list, to which other threads may append meanwhile."""
+    items = queue.copy()
+    del queue[: len(items)]
+    return items
 
 
 class WriteStream:
@@ -71,6 +79,7 @@ class WriteStream:
         """``on_start`` gets the start time of a write, on the thread that reports the write, at most every 5 ms."""
         self.last_started: float | None = None
         self._start_callback = on_start
+        self._start_callback_due = 0.0
         self.last_ack: float | None = None
         """When the last write was acknowledged, as reported; may be later than `last_processed_ack`."""
         self.latest_write_by_node: Mapping[str, tuple[float, float]] = {}
@@ -80,10 +89,10 @@ class WriteStream:
         self._bounds = OutageBounds()
         self.evidence = self._bounds.evidence
         """The polls and failed writes that show when a node could not accept writes."""
-        self._start_queue: deque[float] = deque()
-        self._withdrawn: deque[float] = deque()
+        self._start_queue: list[float] = []
+        self._withdrawn: list[float] = []
         self._last_withdrawn_start = 0.0
-        self._ack_queue: deque[_Ack] = deque()
+        self._ack_queue: list[_Ack] = []
         self._report_start = self._start_queue.append
         self._report_ack = self._ack_queue.append
         self._pending_starts: list[float] = []
@@ -103,7 +112,8 @@ class WriteStream:
 
     def started(self, at: float) -> None:
         """Report the start of a write, from any thread."""
-        if self._start_callback is not None and at - (self.last_started or 0.0) >= _START_CALLBACK_INTERVAL_S:
+        if at >= self._start_callback_due and self._start_callback is not None:
+            self._start_callback_due = at + _START_CALLBACK_INTERVAL_S
             self._start_callback(at)
         self.last_started = at
         self._report_start(at)
@@ -115,7 +125,7 @@ class WriteStream:
 
     def only_refused_since(self, since: float) -> bool:
         """Return whether writes were withdrawn since this time, and none was acknowledged or failed otherwise."""
-        failed = self.evidence.failures_between(since, float("inf"))
+        failed = self.evidence.failures_between(since, inf)
         return self._last_withdrawn_start > since > (self.last_ack or 0.0) and not failed
 
     def acknowledged(self, at: float, started: float, intended: float | None = None, node: str = "") -> None:
@@ -133,16 +143,15 @@ class WriteStream:
 
     def drain(self, now: float) -> WriteActivity:
         """Process the reports older than `late_report_wait_s`. Call several times a second, from one thread only."""
-        take = self._ack_queue.popleft
-        acks = [take() for _ in range(len(self._ack_queue))]
-        self.latest_write_by_node = {node: (started, at) for at, started, _, node in acks}
-        slots = Counter([floor(ack[0] * SLOTS_PER_SECOND) for ack in acks])
+        acks = take_all(self._ack_queue)
+        latest = dict(zip(map(itemgetter(3), acks), acks, strict=True))
+        self.latest_write_by_node = {node: (started, at) for at, started, _, node in latest.values()}
+        slots = count_by_bin(sorted(map(itemgetter(0), acks)), SLOTS_PER_SECOND)
         self._pending_acks += acks
-        take_start = self._start_queue.popleft
-        self._pending_starts += [take_start() for _ in range(len(self._start_queue))]
+        self._pending_starts += take_all(self._start_queue)
         retracted = False
         if self._withdrawn:
-            never = {self._withdrawn.popleft() for _ in range(len(self._withdrawn))}
+            never = set(take_all(self._withdrawn))
             self._pending_starts = [start for start in self._pending_starts if start not in never]
             retracted = self._first_attempt_in_gap in never
             self._forget_processed_starts(never)
@@ -155,7 +164,7 @@ class WriteStream:
         self.history.forget_old(now)
         return WriteActivity(
             at=now,
-            counts=tuple((slot / SLOTS_PER_SECOND, slots[slot]) for slot in sorted(slots)),
+            counts=tuple((slot / SLOTS_PER_SECOND, count) for slot, count in slots.items()),
             open_window=self._window_in_progress(now),
             closed=tuple(closed),
             retracted=retracted,
@@ -192,12 +201,12 @@ class WriteStream:
     def _process_until(self, horizon: float) -> Iterator[Gap]:
         starts, acks = self._pending_starts, self._pending_acks
         start_count = bisect_right(starts, horizon)
-        ack_count = bisect_right(acks, (horizon, float("inf")))
+        ack_count = bisect_right(acks, (horizon, inf))
         position = 0
         ready = acks[:ack_count]
-        if self._can_batch(ready):
+        if self._can_batch(ready, times := [*map(itemgetter(0), ready)]):
             position = bisect_right(starts, ready[-1][0], hi=start_count)
-            self._process_batch(ready, starts[:position])
+            self._process_batch(ready, times, starts[:position])
             ready = []
         for at, begun, intended, node in ready:
             while position < start_count and starts[position] <= at:
@@ -211,30 +220,28 @@ class WriteStream:
         del starts[:start_count]
         del acks[:ack_count]
 
-    def _can_batch(self, acks: list[_Ack]) -> bool:
+    def _can_batch(self, acks: list[_Ack], times: list[float]) -> bool:
         """Return whether these sorted acknowledgements affect no gap or downtime window, and so can be batched.
         Processing thousands a second one by one would take several per cent of the load's CPU time."""
         before = self.last_processed_ack
         if before is None or len(acks) < _MIN_ACKS_PER_BATCH or not 0 < acks[0][0] - before < _MIN_RECORDED_GAP_S:
             return False
-        times = [ack[0] for ack in acks]
         if max(map(sub, times[1:], times)) >= _MIN_RECORDED_GAP_S:
             return False
         ended = next((gap.end for gap in reversed(self._windows) if gap.end is not None), None)
-        return ended is None or min(ack[2] for ack in acks) >= ended
+        return ended is None or min(map(itemgetter(2), acks)) >= ended
 
-    def _process_batch(self, acks: list[_Ack], starts: list[float]) -> None:
+    def _process_batch(self, acks: list[_Ack], times: list[float], starts: list[float]) -> None:
         """Process a batch, with the same result as `_on_start` and `_on_ack` for each event."""
         before = self.last_processed_ack
         assert before is not None
         last = acks[-1][0]
-        self.history.add([ack[0] for ack in acks])
+        self.history.add(times)
         # a start is processed only after a later one
-        newest = self._recent_starts[-1] if self._recent_starts else float("-inf")
+        newest = self._recent_starts[-1] if self._recent_starts else -inf
         self._recent_starts.extend(sorted({start for start in starts[-_MAX_RECENT_STARTS:] if start > newest}))
-        self._bounds.usual_latency.add([(ack[0], ack[0] - ack[1]) for ack in acks])
-        times = sorted({ack[0] for ack in acks})
-        self.usual_gap.add_between([before, *times])
+        self._bounds.usual_latency.add(acks)
+        self.usual_gap.add_between([before, *dict.fromkeys(times)])
         self.last_processed_ack = last
         self._begin_gap(last)
 
@@ -282,7 +289,7 @@ class WriteStream:
         self.history.add((acked_at,))
         before = self.last_processed_ack
         if before is not None and acked_at <= before:
-            self._bounds.usual_latency.add([(acked_at, acked_at - sent_at)])
+            self._bounds.usual_latency.add([(acked_at, sent_at, scheduled_at, node)])
             self._update_longest_waits(acked_at, scheduled_at)
             return None
         self.last_processed_ack = acked_at
@@ -295,7 +302,7 @@ class WriteStream:
                 else before
             )
             self.usual_gap.add(acked_at, acked_at - tried)
-        self._bounds.usual_latency.add([(acked_at, acked_at - sent_at)])
+        self._bounds.usual_latency.add([(acked_at, sent_at, scheduled_at, node)])
         self._update_longest_waits(acked_at, scheduled_at)
         self._begin_gap(acked_at)
         return closed

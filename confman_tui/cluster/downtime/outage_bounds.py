@@ -71,12 +71,12 @@ class UsualLatency:
         """One latency per 100 ms, so that a burst of delayed writes counts only once."""
         self._sampled_at = 0.0
 
-    def add(self, acks: Sequence[tuple[float, float]]) -> None:
-        """Add acknowledged writes as (time, latency), in order."""
-        self._waits.extend([wait for _, wait in acks[-_MAX_RECENT_LATENCIES:]])
+    def add(self, acks: Sequence[tuple[float, float, float, str]]) -> None:
+        """Add acknowledged writes, which begin with the times of their acknowledgement and start, in order."""
+        self._waits.extend([ack[0] - ack[1] for ack in acks[-_MAX_RECENT_LATENCIES:]])
         while (index := bisect_left(acks, (self._sampled_at + _SAMPLE_EVERY_S,))) < len(acks):
-            self._sampled_at, wait = acks[index]
-            self._samples.append(wait)
+            self._sampled_at, sent_at, _, _ = acks[index]
+            self._samples.append(self._sampled_at - sent_at)
 
     @property
     def has_enough_samples(self) -> bool:

@@ -235,9 +235,9 @@ def test_batched_acks_give_the_same_result_as_single_acks(first, second):
     looked: list[int] = []
     take = WriteStream._process_batch
 
-    def counted(self, acks, starts):
+    def counted(self, acks, *others):
         looked.append(len(acks))
-        take(self, acks, starts)
+        take(self, acks, *others)
 
     with pytest.MonkeyPatch.context() as patched:
         patched.setattr(WriteStream, "_process_batch", counted)
