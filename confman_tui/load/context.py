@@ -94,7 +94,8 @@ class RunContext:
             )
         self._report_trouble: Callable[[str], None] | None = getattr(observer, "trouble", None)
         self._trouble_reported_at = 0.0
-        self._stopping = False
+        self.stopping = False
+        """Whether the run is ending: users begin no request and stop waiting for a leader. Set by `stop`."""
         self.in_flight: dict[int, float] = {}
         """When each request in flight started, by user number. The first item is the oldest request."""
         self._next_user_number = 0
@@ -126,17 +127,11 @@ class RunContext:
             nodes = (*nodes, named)
         return target_of(location, node, nodes, targets.others)
 
-    @property
-    def stopping(self) -> bool:
-        """Whether the run is ending: users begin no request and stop waiting for a leader."""
-        return self._stopping
-
-    @stopping.setter
-    def stopping(self, value: bool) -> None:
-        self._stopping = value
-        if value and self.balancer is not None:
+    def stop(self) -> None:
+        self.stopping = True
+        if self.balancer is not None:
             self.balancer.stop()
-        if value and self.schedule is not None:
+        if self.schedule is not None:
             self.schedule.stop(now())
 
     def begin(self, started: float, seconds: float | None) -> None:
@@ -146,7 +141,7 @@ class RunContext:
             self.schedule.begin(started, inf if seconds is None else started + seconds)
 
     def set_rate(self, rate: float) -> None:
-        if self.schedule is not None and not self._stopping:
+        if self.schedule is not None and not self.stopping:
             self.schedule.set_rate(rate, now())
 
     def report_trouble(self, at: float, description: str) -> None:
@@ -154,10 +149,6 @@ class RunContext:
         if self._report_trouble is not None and at - self._trouble_reported_at >= _MIN_TROUBLE_INTERVAL_S:
             self._trouble_reported_at = at
             self._report_trouble(description)
-
-    def oldest_s(self, at: float) -> float:
-        """Return the age in seconds of the oldest request in flight, or 0 without any."""
-        return max(0.0, at - next(iter(self.in_flight.values()), at))
 
     def assign_worker_share(self, first_user: int, token: str) -> None:
         """Number this worker's users from ``first_user``, so that they are spread over the nodes as in a single

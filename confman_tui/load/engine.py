@@ -25,7 +25,6 @@ if TYPE_CHECKING:
     from confman_tui.load.locustfiles.run import LocustfileRun
     from confman_tui.load.workers.master_side.master import Master
 
-
 _T = TypeVar("_T")
 
 

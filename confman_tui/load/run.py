@@ -4,23 +4,23 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Iterable
-from dataclasses import replace
 from math import inf
 from typing import Any
 
 import gevent
-from gevent.event import Event
 from locust.env import Environment
-from locust.event import Events
+from locust.event import EventHook, Events
 
 from confman_tui.cluster.polling_mode import late_write_s
 from confman_tui.core.clock import now
 from confman_tui.history.operation import OperationSink
 from confman_tui.load import context, users
+from confman_tui.load.base_run import BaseRun
 from confman_tui.load.gil_tuning import tuned_gil_and_gc
-from confman_tui.load.locust_support.locust_csv import CsvFiles
+from confman_tui.load.locust_support.batched_stats import BatchedStats
 from confman_tui.load.metrics.recorder import Recorder
 from confman_tui.load.metrics.second_counts import SecondCounts
+from confman_tui.load.metrics.stalls import oldest_s
 from confman_tui.load.metrics.totals import RunTotals
 from confman_tui.load.run_model import EngineHealth, RunOutcome, RunPlan, SecondSample
 from confman_tui.load.targets import TargetBoard
@@ -50,8 +50,11 @@ class EngineDefect(RuntimeError):
     """A bug in the engine itself: the run's metrics can't be trusted."""
 
 
-class Run:
+class Run(BaseRun):
     """A load run in this process. Call `execute` once, in a greenlet, and other methods on the same thread."""
+
+    _recorder: Recorder
+    _totals: RunTotals
 
     def __init__(
         self,
@@ -60,25 +63,20 @@ class Run:
         on_sample: Callable[[SecondSample], None],
         observer: OperationSink | None,
     ) -> None:
+        super().__init__()
         self._plan = plan
         self._on_sample = on_sample
         self._context = context.RunContext(plan, target_board, observer)
-        self._settle_write_log: Callable[[], None] | None = getattr(observer, "settle", None)
+        self._settle_write_log: Callable[[], None] = getattr(observer, "settle", lambda: None)
         """The observer's optional ``settle``, which processes its pending writes; called several times a second."""
-        self._stop_requested = Event()
         self._stopped_early = False
         self._drain_limit_s = inf
         """The longest wait for requests in flight after a stop, even if their own timeouts are longer."""
-        self._fatal_error: BaseException | None = None
-        self._recorder: Recorder | None = None
-        self._totals: RunTotals | None = None
         self._runner: Any = None
         self._lag_s = 0.0
         self._stall_threshold_s = late_write_s(None)
         self._user_count = plan.users
         self._last_thread_cpu_s = 0.0
-        self.began: float | None = None
-        """When the first users started; None before. Read by other threads."""
 
     @property
     def health(self) -> EngineHealth:
@@ -91,7 +89,7 @@ class Run:
         """Begin no more requests, and wait at most ``within_s`` seconds for those in flight."""
         self._stopped_early = True
         self._drain_limit_s = min(self._drain_limit_s, inf if within_s is None else within_s)
-        self._context.stopping = True
+        self._context.stop()
         self._stop_requested.set()
 
     def set_rate(self, rate: float) -> None:
@@ -101,45 +99,61 @@ class Run:
         """Run to the end. Re-raises an error from a greenlet of the run, from ``on_sample`` or from the observer."""
         plan = self._plan
         environment = new_environment([user_class(plan.write_share)], longest_request_s(plan))
+        environment.stats = BatchedStats()
         context.attach_context(environment, self._context)
-        environment.events.user_error.add_listener(self._on_user_error)
-        runner = self._runner = environment.create_local_runner()
-        files = CsvFiles(environment, plan.csv_prefix, full_history=plan.full_history)
-        helpers: list[gevent.Greenlet] = []
+        environment.events.user_error.add_listener(self._fail)
+        self._runner = environment.create_local_runner()
+        self._take_over_request_event(environment)
         with tuned_gil_and_gc():
             try:
-                helpers.append(self._spawn(files.write_each_second))
-                gevent.sleep(0)
-                started = now()
-                recorder = self._recorder = Recorder(started)
-                self._totals = RunTotals(started, plan.warmup_s)
-                environment.events.request.add_listener(recorder.on_request)
-                seconds = None if plan.duration_s is None else plan.warmup_s + plan.duration_s
-                self._context.begin(started, seconds)
-                self.began = started
-                self._last_thread_cpu_s = time.thread_time()
-                sampling = [self._spawn(self._tick), self._spawn(self._sample_each_second, started)]
-                helpers += sampling
-                runner.start(plan.users, spawn_rate=spawn_rate(plan.users))
-                runner.spawning_greenlet.link_exception(self._on_greenlet_error)
-                self._stop_requested.wait(None if seconds is None else started + seconds - now())
-                outcome = self._finish(environment, sampling)
-                gevent.killall(helpers)
-                return replace(outcome, files=files.finish(), file_error=files.error)
+                return self._run_with_csv_files(environment, lambda: self._run_users(environment))
             finally:
-                gevent.killall(helpers)
-                runner.quit()
+                self._runner.quit()
+                self._runner = None
                 if self._context.schedule is not None:
                     self._context.schedule.close()
-                files.discard()
-                self._runner = None
 
-    def _finish(self, environment: Any, sampling_greenlets: list[Any]) -> RunOutcome:
-        """Wait for the requests in flight, stop the users, take the last sample, and return the totals."""
-        recorder, totals = self._recorder, self._totals
-        assert recorder is not None
-        assert totals is not None
-        cpu, ended = self._drain_and_stop(environment, sampling_greenlets, self._runner.quit)
+    def _take_over_request_event(self, environment: Any) -> None:
+        """Replace the runner's listener by one that also feeds the recorder. A listener costs less the fewer of the
+        event's keywords it leaves to ``**``, so this one names all that the users send."""
+        stats = environment.stats
+
+        def count(
+            request_type: str,
+            name: str,
+            response_time: float,
+            response_length: int,
+            exception: Exception | None,
+            node: str,
+            response: Any = None,
+            late_us: int | None = None,
+            redirect_us: int | None = None,
+            start_time: object = None,
+            context: object = None,
+            url: object = None,
+        ) -> None:
+            stats.log_request(request_type, name, response_time, response_length)
+            if exception:
+                stats.log_error(request_type, name, exception)
+            self._recorder.on_request(request_type, response_time, exception, late_us, node, redirect_us, response)
+
+        environment.events.request = EventHook()  # type: ignore[no-untyped-call]
+        environment.events.request.add_listener(count)
+
+    def _run_users(self, environment: Any) -> RunOutcome:
+        """Start the users and, at the run's end, wait for their requests, take the last sample, and return totals."""
+        plan, started = self._plan, now()
+        recorder = self._recorder = Recorder(started)
+        totals = self._totals = RunTotals(started, plan.warmup_s)
+        seconds = None if plan.duration_s is None else plan.warmup_s + plan.duration_s
+        self._context.begin(started, seconds)
+        self.began = started
+        self._last_thread_cpu_s = time.thread_time()
+        sampling = [self._spawn(self._tick), self._spawn(self._sample_each_second, started)]
+        self._runner.start(plan.users, spawn_rate=spawn_rate(plan.users))
+        self._runner.spawning_greenlet.link_exception(lambda dead: self._fail(dead.exception))
+        self._stop_requested.wait(None if seconds is None else started + seconds - now())
+        cpu, ended = self._drain_and_stop(environment, sampling, self._runner.quit)
         if self._fatal_error is not None:
             raise self._fatal_error
         if recorder.pending_requests or ended - recorder.second_start >= SHORTEST_SAMPLE_S:
@@ -156,7 +170,7 @@ class Run:
         self, environment: Any, sampling_greenlets: list[Any], stop_users: Callable[[], None]
     ) -> tuple[float, float]:
         """Wait for requests in flight and stop the users. Return (thread CPU time, clock time) at the run's end."""
-        self._context.stopping = True
+        self._context.stop()
         drained = self._wait_for_requests()
         gevent.killall(sampling_greenlets)
         at_drain = time.thread_time(), now()
@@ -189,7 +203,6 @@ class Run:
 
     def _close_second(self, at: float, thread_cpu_s: float) -> SecondCounts:
         """End the current one-second sample at the time ``at``, and return its request counts, CPU use and lag."""
-        assert self._recorder is not None
         seconds = at - self._recorder.second_start
         share = (thread_cpu_s - self._last_thread_cpu_s) / seconds if seconds > 0 else 0.0
         self._last_thread_cpu_s = thread_cpu_s
@@ -198,7 +211,6 @@ class Run:
 
     def _take_sample(self, at: float, thread_cpu_s: float) -> None:
         totals = self._totals
-        assert totals is not None
         was_warm = totals.warmup_over
         sample = totals.add(self._close_second(at, thread_cpu_s))
         self._stall_threshold_s = totals.stall_threshold_s
@@ -218,30 +230,14 @@ class Run:
             due = at + TICK_S
             if not self._context.stopping:
                 self._user_count = self._runner.user_count
-            recorder = self._recorder
-            if recorder is not None:
-                recorder.mark_reads(at)
-            if self._settle_write_log is not None:
-                self._settle_write_log()
-            if self._context.oldest_s(at) > self._stall_threshold_s:
+            self._recorder.mark_reads(at)
+            self._settle_write_log()
+            if oldest_s(self._context.in_flight, at) > self._stall_threshold_s:
                 self._context.report_trouble(at, "a request is stalled")
 
-    def _spawn(self, function: Callable[..., None], *arguments: Any) -> Any:
-        greenlet = gevent.spawn(function, *arguments)
-        greenlet.link_exception(self._on_greenlet_error)
-        return greenlet
-
-    def _on_greenlet_error(self, greenlet: Any) -> None:
-        self._fail(greenlet.exception)
-
-    def _on_user_error(self, exception: BaseException, **_: Any) -> None:
-        self._fail(exception)
-
-    def _fail(self, error: BaseException) -> None:
-        if self._fatal_error is None:
-            self._fatal_error = error
-        self._context.stopping = True
-        self._stop_requested.set()
+    def _fail(self, exception: BaseException, **_: Any) -> None:
+        self._context.stop()
+        super()._fail(exception)
 
 
 def new_environment(user_classes: Iterable[type[users.ConfmanUser]], request_limit_s: float = LONGEST_REQUEST_S) -> Any:

@@ -101,13 +101,14 @@ class ConfmanUser(FastHttpUser):
         """The back-off after the latest request, if that failed. It counts towards the think time."""
         self._waiter: Any = None
         """Open loop: this user's place in the queue while it waits."""
-        plan = shared.plan
         self._next_request = shared.next_request
         if shared.stock:
             self._next_request = weighted_mix(
                 shared.request_factories, Workload.put_get(min(1.0, max(0.0, self.write_share))).mix
             )
-        self._think_range_s = self.pause_between_s if shared.stock else plan.wait_s
+        else:
+            self.tasks = [ConfmanUser._send_until_stopped]
+        self._think_range_s = self.pause_between_s if shared.stock else shared.plan.wait_s
 
     @property
     def redirect(self) -> Redirect | None:
@@ -140,6 +141,13 @@ class ConfmanUser(FastHttpUser):
         self.shared.stalls.end_wait(self.number, now())
         self._sender.close()
         self.client.client.close()
+
+    def _send_until_stopped(self) -> None:
+        """Do what Locust's task loop does for a single task, at a fraction of its cost."""
+        while not locust_hacks.is_stopping(self):
+            self.one_request()
+            gevent.sleep(self.wait_time())
+        raise StopUser
 
     @task
     def one_request(self) -> None:

@@ -1,5 +1,8 @@
 """The 100 ms slices of a second: when its requests ended, for the graphs."""
 
+from collections import Counter
+from types import SimpleNamespace
+
 import msgspec
 from hypothesis import given
 from hypothesis import strategies as st
@@ -75,3 +78,40 @@ def test_slices_are_saved_with_the_events():
     codec = EventCodec()
     line = codec.encode(T0, SampleRecorded("write-1u", sample, None, None))
     assert codec.decode(*codec.split(line)[1:]).sample.slices == sample.slices != ()
+
+
+@given(
+    st.lists(
+        st.tuples(
+            st.integers(0, 60),
+            st.sampled_from(["GET", "PUT"]),
+            st.integers(0, 5000),
+            st.sampled_from("ab"),
+            st.none() | st.integers(0, 999),
+            st.booleans(),
+        ),
+        max_size=50,
+    )
+)
+def test_latencies_that_wait_to_be_counted_reach_their_slice_node_member_and_name(requests):
+    at, expected, by_slice = T0, {"a": Counter(), "b": Counter()}, Counter()
+    recorder = Recorder(T0, lambda: at)
+    for number, (wait_ms, method, took_ms, name, late_us, marks) in enumerate(requests, 1):
+        at += (wait_ms + 0.001) / 1000
+        recorder.on_request(method, took_ms, None, late_us, name, response=SimpleNamespace(member=name), label=name)
+        expected[name][took_ms * 1000 + (late_us or 0)] += 1
+        by_slice[int((at - T0) * 10), method] += 1
+        if marks:
+            recorder.mark_reads(at)
+        assert recorder.pending_requests == number
+    second = recorder.close_second(T0 + 4, RunContext(plan(), TargetBoard()), users=1)
+    for name, latencies in expected.items():
+        for by_name in (second.by_node, second.by_member):
+            assert sum((Counter(one.latencies) for one in by_name.get(name, {}).values()), Counter()) == latencies
+        assert (second.named[name].latencies if latencies else {}) == latencies
+    for part in second.slices:
+        number = part.start_ms // 100
+        assert (part.reads_ok, part.writes_ok) == (by_slice[number, "GET"], by_slice[number, "PUT"])
+        assert sum(part.latencies.values()) == part.requests
+    assert sum(part.requests for part in second.slices) == len(requests)
+    assert recorder.pending_requests == 0

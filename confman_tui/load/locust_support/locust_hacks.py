@@ -33,6 +33,7 @@ MAIN_NAMES = (
     "locust.argument_parser:LocustArgumentParser.secret_args_included_in_web_ui",
 )
 """The undocumented names that a locustfile's worker needs."""
+_tasks = importlib.import_module("locust.user.task")  # the package's attribute of this name is the decorator
 
 
 def check_private_names(names: Iterable[str] = PRIVATE_NAMES) -> None:
@@ -47,7 +48,12 @@ def has_begun(user: Any) -> bool:
 
 def stop_after_task(user: Any) -> None:
     """End a user after its current task, even if it is waiting. Unnecessary once `User.stop` spares waiting users."""
-    user._state = importlib.import_module("locust.user.task").LOCUST_STATE_STOPPING
+    user._state = _tasks.LOCUST_STATE_STOPPING
+
+
+def is_stopping(user: Any) -> bool:
+    """Return whether a user is to end after its current task. Unnecessary once Locust exposes a user's state."""
+    return bool(user._state == _tasks.LOCUST_STATE_STOPPING)
 
 
 def write_history_rows(writer: Any, at: float) -> None:

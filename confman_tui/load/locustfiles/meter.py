@@ -13,13 +13,13 @@ from typing import Any
 
 from gevent import getcurrent
 from locust.exception import CatchResponseError
-from locust.stats import RequestStats
 
 from confman_tui.clients.node_names import short_names
 from confman_tui.core.clock import now
+from confman_tui.load.locust_support.batched_stats import BatchedStats
 from confman_tui.load.locustfiles.protocol import hide_secrets
 from confman_tui.load.metrics.recorder import Recorder
-from confman_tui.load.metrics.second_counts import MAX_TEXT_LENGTH, NO_NODE, OperationCounts, SecondCounts
+from confman_tui.load.metrics.second_counts import MAX_TEXT_LENGTH, NO_NODE, SecondCounts
 from confman_tui.load.metrics.stalls import StallMeter
 from confman_tui.load.run_model import REFUSAL_CAUSES, Cause
 from confman_tui.load.schedule import Schedule
@@ -64,18 +64,16 @@ class Meter:
         self.unclassified_type = ""
         """The first request type that was counted as a write only because nothing is known about it."""
         self.last_request_at = -inf
-        self.unreported_stats: Any = RequestStats(use_response_times_cache=False)
+        self.unreported_stats: Any = BatchedStats(use_response_times_cache=False)
         """The requests since the last `close_second` in Locust's format, for the CSV files."""
         self._is_read = is_read
         self._system = system
         self._secrets = tuple(secrets)
-        self._longest_failure_s = 0.0
         self._node_names: dict[str, str] = {}
         """Each node's short name for error texts, by its base URL."""
         self._node_by_address: dict[str, str] = {}
         self._stats_rows: dict[tuple[str, str], tuple[str, str, str, bool]] = {}
         self._error_texts: set[str] = set()
-        self._counts_by_label: dict[str, OperationCounts] = {}
 
     def set_nodes(self, targets: Targets) -> None:
         self._node_names = short_names(targets.nodes)
@@ -102,10 +100,6 @@ class Meter:
 
         return timed_request
 
-    def oldest_s(self, at: float) -> float:
-        """Return the age in seconds of the oldest request in flight, or 0 without any."""
-        return max(0.0, at - next(iter(self.in_flight.values()), at))
-
     def on_request(
         self,
         request_type: Any,
@@ -115,34 +109,30 @@ class Meter:
         exception: Any = None,
         url: Any = None,
         response: Any = None,
+        context: Any = None,
+        start_time: Any = None,
         **_: Any,
     ) -> None:
+        """Count a request. The unused keywords of Locust's clients are named because that is faster than ``**``."""
         row = self._stats_rows.get((request_type, name)) or self._new_stats_row(request_type, name)
         method, shown_name, label, has_read_type = row
-        scheme, _slash, address, path = (*str(url).split("/", 3), "", "", "")[:4]
-        node = self._node_by_address.get(f"{scheme}//{address}") or (UNKNOWN_NODE if scheme[-1:] == ":" else NO_NODE)
-        reads = has_read_type or self._system_reads(request_type, name if node is NO_NODE else f"/{path}", response)
+        url = str(url)
+        path_at = url.find("/", url.find("//") + 2)
+        origin = url if path_at < 0 else url[:path_at]
+        node = self._node_by_address.get(origin) or (UNKNOWN_NODE if url.partition("/")[0][-1:] == ":" else NO_NODE)
+        reads = has_read_type or self._system_reads(
+            request_type, name if node is NO_NODE else url[len(origin) :] or "/", response
+        )
         took_ms = response_time if response_time is not None and 0 <= response_time < _MAX_LATENCY_MS else None
         failure = self._classify_failure(exception, response, node) if exception else None
-        self.recorder.on_request("GET" if reads else "PUT", took_ms, failure, node=node)
+        self.recorder.on_request("GET" if reads else "PUT", took_ms, failure, None, node, None, None, label)
         self.unreported_stats.log_request(method, shown_name, took_ms, response_length or 0)
-        counts = self._counts_by_label.get(label) or self._counts_by_label.setdefault(label, OperationCounts())
         if failure is not None:
             self.unreported_stats.log_error(method, shown_name, failure.text)
-            counts.failed += 1
-            self._longest_failure_s = max(self._longest_failure_s, (took_ms or 0.0) / 1000)
-        elif took_ms is None:
-            counts.untimed += 1
-        else:
-            took_us = int(took_ms * 1000)
-            counts.latencies[took_us] = counts.latencies.get(took_us, 0) + 1
-        self._track_stall(took_ms or 0.0, node, failure)
-
-    def _track_stall(self, took_ms: float, node: str, failure: RequestFailure | None) -> None:
         at = self.last_request_at = now()
         if (number := self.user_numbers.get(getcurrent())) is None:
             return
-        self.stalls.on_request_sent(number, at - took_ms / 1000)
+        self.stalls.on_request_sent(number, at - (took_ms or 0.0) / 1000)
         if failure is None:
             self.stalls.on_success(number, at, node)
         elif failure.cause in REFUSAL_CAUSES:
@@ -217,8 +207,6 @@ class Meter:
         # a load shape may start more users than the counts allow
         second.users, second.in_flight = min(users, MAX_USERS), min(second.in_flight, MAX_USERS)
         second.stalled, second.still_stalled = second.stalled[:MAX_USERS], min(second.still_stalled, MAX_USERS)
-        second.longest_failure_s, self._longest_failure_s = self._longest_failure_s, 0.0
-        second.named, self._counts_by_label = self._counts_by_label, {}
         report = {
             "stats": stats.serialize_stats(),
             "stats_total": stats.total.get_stripped_report(),

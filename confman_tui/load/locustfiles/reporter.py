@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import threading
-import time
 from collections.abc import Callable
 from math import ceil
 from typing import Any
@@ -14,7 +12,8 @@ from confman_tui.core.clock import now
 from confman_tui.load.locustfiles.meter import Meter
 from confman_tui.load.locustfiles.protocol import Message, RemarkReport, SecondReport, TaskErrorsReport, UsersStopping
 from confman_tui.load.locustfiles.task_errors import TaskErrorCounter
-from confman_tui.load.metrics.cpu_wait import run_queue_wait_s
+from confman_tui.load.metrics.cpu_wait import WorkerCpu
+from confman_tui.load.metrics.stalls import oldest_s
 from confman_tui.load.workers.protocol.messages import TroubleSeen, sanitize_text
 
 TICK_S = 0.05
@@ -41,13 +40,12 @@ class Reporter:
         self._stopped_at: float | None = None
         self._users = self._second_number = self._errors_sent = 0
         self._remarked = False
-        self._last_cpu_times = _read_clock_cpu_time_and_core_wait_s()
 
     def begin(self, started: float, clock_offset_s: float) -> None:
         """Drop the requests so far. ``clock_offset_s`` converts this process's times to the main process's."""
         self._started, self._next_report_at, self._clock_offset_s = started, started + 1, clock_offset_s
         self.drop_unreported()
-        self._last_cpu_times = _read_clock_cpu_time_and_core_wait_s()
+        self._cpu = WorkerCpu(self._name)
 
     def drop_unreported(self) -> None:
         self._meter.close_second(max(self._started, self._meter.recorder.second_start), 0, 0.0)
@@ -60,7 +58,7 @@ class Reporter:
         meter, at = self._meter, now()
         self._lag_s = max(self._lag_s, at - due)
         meter.recorder.mark_reads(at)
-        if meter.outage_text or meter.oldest_s(at) > STALL_THRESHOLD_S:
+        if meter.outage_text or oldest_s(meter.in_flight, at) > STALL_THRESHOLD_S:
             trouble, meter.outage_text = meter.outage_text or "a request is stalled", ""
             self._send(TroubleSeen(0, sanitize_text(trouble)))
         if self._stopped_at is None and self._runner.state not in (STATE_CLEANUP, STATE_STOPPED):
@@ -94,10 +92,7 @@ class Reporter:
     def _report(self, at: float, number: int) -> None:
         second, stats = self._meter.close_second(at, self._users, self._lag_s)
         self._second_number, self._lag_s = number, 0.0
-        before, self._last_cpu_times = self._last_cpu_times, _read_clock_cpu_time_and_core_wait_s()
-        seconds, cpu, wait = (later - earlier for later, earlier in zip(self._last_cpu_times, before, strict=True))
-        seconds = max(seconds, 1e-3)
-        second.worker_cpu, second.worker_wait = {self._name: cpu / seconds}, {self._name: min(1.0, wait / seconds)}
+        self._cpu.measure(second)
         second.start, second.end = second.start + self._clock_offset_s, second.end + self._clock_offset_s
         self._report_errors()
         self._send(SecondReport(number, second, stats))
@@ -110,7 +105,3 @@ class Reporter:
         if (count := sum(error.count for _, error in errors)) > self._errors_sent:
             self._errors_sent = count
             self._send(TaskErrorsReport(errors))
-
-
-def _read_clock_cpu_time_and_core_wait_s() -> tuple[float, float, float]:
-    return now(), time.process_time(), run_queue_wait_s(threading.get_native_id()) or 0.0

@@ -10,14 +10,12 @@ from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
 
-import gevent
-from gevent.event import Event
 from locust.env import Environment
 from locust.stats import setup_distributed_stats_event_listeners
 
 from confman_tui.core.clock import now
 from confman_tui.history.operation import OperationSink
-from confman_tui.load.locust_support.locust_csv import CsvFiles
+from confman_tui.load.base_run import BaseRun
 from confman_tui.load.locustfiles.process import WorkerProcess, start_processes
 from confman_tui.load.locustfiles.protocol import (
     LocustfileFinished,
@@ -43,12 +41,11 @@ _SHUTDOWN_TIMEOUT_S = 1.5
 _FINISHED_WORKER_EXIT_TIMEOUT_S = 1.0
 
 
-class LocustfileRun:
+class LocustfileRun(BaseRun):
     """Runs a locustfile in workers. The engine calls `load`, `attach` and `execute`, or `close` if it never begins."""
 
     def __init__(self, target_board: TargetBoard, on_notice: Callable[[str], None]) -> None:
-        self.began: float | None = None
-        """When the users started; None before that."""
+        super().__init__()
         self._board = target_board
         self._on_notice = on_notice
         self._workers: list[WorkerProcess] = []
@@ -61,8 +58,6 @@ class LocustfileRun:
         self._remarks: set[str] = set()
         self._peak_users = 0
         self._problems: list[str] = []
-        self._fatal_error: BaseException | None = None
-        self._stop_requested = Event()
         self._kill_at = float("inf")
         self._environment: Any = Environment()
         """Only holds Locust's statistics, for its CSV files."""
@@ -133,38 +128,26 @@ class LocustfileRun:
 
     def execute(self) -> RunOutcome:
         """Run the users to the end. Re-raises an error from a greenlet of the run, or from ``on_sample``."""
-        plan, workers, prefix = self._plan, self._workers, self._plan.csv_prefix
-        files = CsvFiles(self._environment, prefix, full_history=plan.full_history)
-        greenlets = [gevent.spawn(files.write_each_second)]
+        workers = self._workers
         try:
-            outcome = self._run_to_end(greenlets)
-            gevent.killall(greenlets)
+            outcome = self._run_with_csv_files(self._environment, self._run_to_end)
+        finally:
             self.close()
-            if prefix is None:
-                return outcome
-            self._environment.runner.exceptions = {
-                place: {"count": one.count, "msg": one.message, "traceback": "\n".join(one.frames), "nodes": ["local"]}
-                for place, one in enumerate(outcome.task_errors)
-            }
-            written, log = files.finish(), Path(f"{prefix}_output.log")
+        if self._plan.csv_prefix is not None:
+            log = Path(f"{self._plan.csv_prefix}_output.log")
             with contextlib.suppress(OSError):  # a full disk is reported for the CSV files
                 log.write_text("".join(worker.output for worker in workers), encoding="utf-8")
-                written += (log,)
-            return replace(outcome, files=written, file_error=files.error)
-        finally:
-            gevent.killall(greenlets)
-            self.close()
-            files.discard()
+                outcome = replace(outcome, files=(*outcome.files, log))
+        return outcome
 
-    def _run_to_end(self, greenlets: list[Any]) -> RunOutcome:
+    def _run_to_end(self) -> RunOutcome:
         plan = self._plan
         self.began = started = now()
         ends = float("inf") if plan.duration_s is None else started + plan.warmup_s + plan.duration_s
-        emitter = SampleEmitter(started, plan.warmup_s, self._on_sample, self._stop_with_error)
+        emitter = SampleEmitter(started, plan.warmup_s, self._on_sample, self._fail)
         self._broadcast(StartUsers(started, ends))
         self.set_targets(self._board.current)
-        readers = [gevent.spawn(self._read_messages, worker, emitter) for worker in self._workers]
-        greenlets += readers
+        readers = [self._spawn(self._read_messages, worker, emitter) for worker in self._workers]
         while not self._stop_requested.wait(0.05) and now() < ends and len(self._stopping_workers) < len(readers):
             emitter.emit_complete()
         stopped_at = now()
@@ -178,13 +161,18 @@ class LocustfileRun:
             raise self._fatal_error
         ended = stopped_at if self._problems else emitter.ended
         outcome = emitter.totals.outcome(max(ended, emitter.ended), stopped_early=min(stopped_at, ended) < ends - 0.01)
+        errors = self._merged_errors()
+        self._environment.runner.exceptions = {
+            place: {"count": one.count, "msg": one.message, "traceback": "\n".join(one.frames), "nodes": ["local"]}
+            for place, one in enumerate(errors)
+        }
         failed_to_begin = not outcome.requests and any(one.exit_code for one in self._exits)
         is_complete = (self._loaded.shape or failed_to_begin) and not (by_request or self._problems)
         return replace(
             outcome,
             stopped_early=outcome.stopped_early and not is_complete,
             invalid="; ".join(self._problems[:3]),
-            task_errors=self._merged_errors(),
+            task_errors=errors,
             locustfile_exit_code=max((abs(one.exit_code) for one in self._exits if one.set_by_file), default=0),
             locust_exit_code=max((abs(one.exit_code) for one in self._exits), default=0),
             errors_accepted=bool(self._exits) and all(one.set_by_file and not one.exit_code for one in self._exits),
@@ -214,7 +202,7 @@ class LocustfileRun:
             self._problems.append(f"{worker.name} ended during the run: {worker.describe_exit()}")
             self._on_notice(self._problems[-1])
         except Exception as error:
-            self._stop_with_error(error)
+            self._fail(error)
         finally:
             emitter.leave(worker.name)
             self._stopping_workers.add(worker.name)
@@ -252,7 +240,3 @@ class LocustfileRun:
             key = type_name, error.frames
             merged[key] = replace(error, count=error.count + (merged[key].count if key in merged else 0))
         return tuple(sorted(merged.values(), key=lambda error: -error.count))
-
-    def _stop_with_error(self, error: BaseException) -> None:
-        self._fatal_error = self._fatal_error or error
-        self._stop_requested.set()

@@ -1,22 +1,26 @@
-"""Counts the requests of one process's users, and produces one `SecondCounts` per second. Each latency is counted as
-soon as its request ends, so that no work at a second's end holds up the users. `RunTotals` computes the metrics from
+"""Counts the requests of one process's users, and produces one `SecondCounts` per second. A successful request only
+appends its latency to a list, and the lists are counted several times a second. `RunTotals` computes the metrics from
 these counts, possibly in another process."""
 
 from __future__ import annotations
 
+from collections import Counter, defaultdict
 from typing import Any, Protocol
 
 from confman_tui.core.clock import Clock, now
 from confman_tui.load.metrics.second_counts import MAX_SLICES, OperationCounts, SecondCounts, SliceCounts, add_counts
-from confman_tui.load.metrics.stalls import StallMeter
+from confman_tui.load.metrics.stalls import StallMeter, oldest_s
 from confman_tui.load.run_model import LOCAL_CAUSES, LOCUST_ROWS, NOT_THE_CLUSTERS_CAUSES, SLICES_PER_S, Cause
 from confman_tui.load.schedule import Schedule
 from confman_tui.load.transport.failures import RequestFailure
 from confman_tui.settings.workload import READ_KINDS
 
 _KIND_BY_REQUEST_TYPE = {request_type: kind for kind, (request_type, _name) in LOCUST_ROWS.items()}
-_SLICE_LATENCY_BITS = 6
-"""The significant bits of a latency that a slice counts: 32 values per doubling."""
+_SLICE_MASKS = tuple(-1 << max(0, bits - 6) for bits in range(64))
+"""By a latency's length in bits, the mask of the six significant bits that a slice counts: 32 values per doubling."""
+
+_Group = tuple[str, str, str | None, str | None]
+"""What requests are counted by: node, request type, the member behind a load balancer, and a locustfile's label."""
 
 
 class UsersState(Protocol):
@@ -25,9 +29,6 @@ class UsersState(Protocol):
     in_flight: dict[int, float]
     stalls: StallMeter
     schedule: Schedule | None
-
-    def oldest_s(self, at: float) -> float:
-        """Return the age in seconds of the oldest request in flight, or 0 without any."""
 
 
 class Recorder:
@@ -38,6 +39,9 @@ class Recorder:
         self._clock = clock
         self._slice = SliceCounts(0)
         self._slice_ends = 0.0
+        self._recent = defaultdict[_Group, list[int]](list)
+        """The latencies in µs of the successful requests that their slice does not count yet."""
+        self._latencies = defaultdict[_Group, Counter[int]](Counter)
         self._reads_ok = 0
         self._reads_failed = 0
         self._last_read_mark = (started, 0, 0)
@@ -50,7 +54,7 @@ class Recorder:
     @property
     def pending_requests(self) -> int:
         """The number of requests counted so far in the current second."""
-        return self._second.requests
+        return sum(part.requests for part in self._second.slices) + sum(map(len, self._recent.values()))
 
     def on_request(
         self,
@@ -61,54 +65,53 @@ class Recorder:
         node: str = "",
         redirect_us: int | None = None,
         response: Any = None,
+        label: str | None = None,
         **_: Any,
     ) -> None:
         """Count one of Locust's request events; ``response_time`` is in ms, or None if unknown. ``late_us`` is how long
         after its due time an open loop's request began, which counts as latency. ``node`` is where the request was sent
-        first, and ``redirect_us`` the time until it was redirected (None: it was not)."""
-        second = self._second
-        sent = second.by_node.get(node)
-        if sent is None:
-            sent = second.by_node[node] = {}
-        kind = _KIND_BY_REQUEST_TYPE[request_type]
-        counts = sent.get(kind)
-        if counts is None:
-            counts = sent[kind] = OperationCounts()
-        took_us = int(response_time * 1000) if response_time else 0
-        at = self._clock()
-        part = self._slice if at < self._slice_ends else self._begin_slice(at)
-        if (member := getattr(response, "member", None)) is not None:
-            second.count_for_member(member, kind, None if exception else took_us + (late_us or 0))
-        if exception is None:
-            if late_us is not None:
-                second.uncorrected[took_us] = second.uncorrected.get(took_us, 0) + 1
-                took_us += late_us
-            if response_time is None:
-                counts.untimed += 1
-            else:
-                counts.latencies[took_us] = counts.latencies.get(took_us, 0) + 1
-                shift = took_us.bit_length() - _SLICE_LATENCY_BITS
-                rounded_us = took_us >> shift << shift if shift > 0 else took_us
-                part.latencies[rounded_us] = part.latencies.get(rounded_us, 0) + 1
-            if kind in READ_KINDS:
-                self._reads_ok += 1
-                part.reads_ok += 1
-            else:
-                part.writes_ok += 1
-            if redirect_us is not None:
-                second.redirected += 1
-                second.redirects[redirect_us] = second.redirects.get(redirect_us, 0) + 1
-            return
-        failure = (
-            exception if isinstance(exception, RequestFailure) else RequestFailure(Cause.OTHER, "response not checked")
-        )
+        first, and ``redirect_us`` the time until it was redirected (None: it was not). ``label`` is the request's key
+        in `SecondCounts.named`."""
+        if (at := self._clock()) >= self._slice_ends:
+            self._begin_slice(at)
+        second, group = self._second, (node, request_type, getattr(response, "member", None), label)
         if redirect_us is not None:
             second.redirected += 1
-        counts.failed += 1
+            if exception is None:
+                second.redirects[redirect_us] = second.redirects.get(redirect_us, 0) + 1
+        if exception is not None:
+            self._count_failure(group, exception, response_time, late_us or 0)
+        elif response_time is None:
+            self._count_successes(request_type, 1)
+            for counts in self._counts_of(group):
+                counts.untimed += 1
+        elif late_us is None:
+            self._recent[group].append(int(response_time * 1000))
+        else:
+            took_us = int(response_time * 1000)
+            second.uncorrected[took_us] = second.uncorrected.get(took_us, 0) + 1
+            self._recent[group].append(took_us + late_us)
+
+    def _counts_of(self, group: _Group) -> list[OperationCounts]:
+        """Return each of this second's counts that include the group's requests."""
+        node, request_type, member, label = group
+        second, kind = self._second, _KIND_BY_REQUEST_TYPE[request_type]
+        counts = [second.by_node.setdefault(node, {}).setdefault(kind, OperationCounts())]
+        if member is not None:
+            counts.append(second.by_member.setdefault(member, {}).setdefault(kind, OperationCounts()))
+        if label is not None:
+            counts.append(second.named.setdefault(label, OperationCounts()))
+        return counts
+
+    def _count_failure(self, group: _Group, error: Any, took_ms: float | None, late_us: int) -> None:
+        failure = error if isinstance(error, RequestFailure) else RequestFailure(Cause.OTHER, "response not checked")
+        second, kind, took_us = self._second, _KIND_BY_REQUEST_TYPE[group[1]], int((took_ms or 0) * 1000)
+        for counts in self._counts_of(group):
+            counts.failed += 1
         second.longest_failure_s = max(second.longest_failure_s, took_us / 1e6)
-        add_counts(part.failed, {failure.cause: 1})
-        if response_time is not None:
-            part.note_failed_wait(failure.cause, min(max(took_us + (late_us or 0), 0) // 1000, 10**9))
+        add_counts(self._slice.failed, {failure.cause: 1})
+        if took_ms is not None:
+            self._slice.note_failed_wait(failure.cause, min(max(took_us + late_us, 0) // 1000, 10**9))
         if kind in READ_KINDS:
             # a request that never left this machine says nothing about an election
             self._reads_failed += failure.cause not in LOCAL_CAUSES | NOT_THE_CLUSTERS_CAUSES
@@ -116,15 +119,31 @@ class Recorder:
         if failure.local_limit is not None:
             add_counts(second.unsent, {failure.local_limit: 1})
 
-    def _begin_slice(self, at: float) -> SliceCounts:
+    def _count_successes(self, request_type: str, count: int) -> None:
+        if _KIND_BY_REQUEST_TYPE[request_type] in READ_KINDS:
+            self._reads_ok += count
+            self._slice.reads_ok += count
+        else:
+            self._slice.writes_ok += count
+
+    def _count_recent(self) -> None:
+        for group, latencies in self._recent.items():
+            self._count_successes(group[1], len(latencies))
+            self._latencies[group].update(latencies)
+            rounded = [us & _SLICE_MASKS[us.bit_length()] for us in latencies]
+            add_counts(self._slice.latencies, Counter(rounded))
+        self._recent.clear()
+
+    def _begin_slice(self, at: float) -> None:
+        self._count_recent()
         number = int(at * SLICES_PER_S)
         self._slice_ends = (number + 1) / SLICES_PER_S
         self._slice = SliceCounts(max(round((number / SLICES_PER_S - self.second_start) * 1000), -100))
         self._second.slices.append(self._slice)
-        return self._slice
 
     def mark_reads(self, at: float) -> None:
         """Record how many reads ended since the last call, for the sub-second resolution that election timing needs."""
+        self._count_recent()
         since, ok, failed = self._last_read_mark
         self._last_read_mark = (at, self._reads_ok, self._reads_failed)
         more_ok, more_failed = self._reads_ok - ok, self._reads_failed - failed
@@ -138,6 +157,10 @@ class Recorder:
         """Return the counts of the current second, which ends at ``at``, and begin the next. ``engine_cpu`` is the load
         thread's share of one core, and ``hub_lag_s`` the max lag of gevent's event loop."""
         self.mark_reads(at)
+        for group, latencies in self._latencies.items():
+            for counts in self._counts_of(group):
+                add_counts(counts.latencies, latencies)
+        self._latencies.clear()
         self._last_read_mark, self._reads_ok, self._reads_failed = (at, 0, 0), 0, 0
         second, self._second = self._second, SecondCounts(at, at)
         second.end, self._slice_ends = at, 0.0
@@ -145,7 +168,7 @@ class Recorder:
             second.slices = []
         second.users = users
         second.in_flight = len(context.in_flight)
-        second.oldest_in_flight_s = context.oldest_s(at)
+        second.oldest_in_flight_s = oldest_s(context.in_flight, at)
         second.client_stall_s, second.stalled, second.still_stalled = context.stalls.close_interval(at)
         second.engine_cpu = engine_cpu
         second.hub_lag_s = hub_lag_s

@@ -44,6 +44,9 @@ _Key = TypeVar("_Key", bound=Hashable)
 
 
 def add_counts(into: dict[_Key, int], counts: Mapping[_Key, int]) -> None:
+    if not into:
+        into.update(counts)
+        return
     existing = into.get
     for key, count in counts.items():
         into[key] = existing(key, 0) + count
@@ -132,7 +135,7 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
     unsent: dict[LocalLimit, Annotated[int, Meta(ge=1, le=MAX_REQUESTS_PER_SECOND)]] = {}
     """The number of requests that failed because this machine ran out of a resource, by resource."""
     longest_failure_s: Seconds = 0.0
-    """The longest response time of a locustfile's failed requests."""
+    """The longest response time of a failed request."""
     slices: Annotated[list[SliceCounts], Meta(max_length=MAX_SLICES)] = []
     """When the requests ended. After merging, several may cover the same time."""
 
@@ -162,14 +165,6 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
             whole.worker_cpu.update(part.worker_cpu)
             whole.worker_wait.update(part.worker_wait)
         return whole
-
-    def count_for_member(self, member: str, kind: OperationKind, latency_us: int | None) -> None:
-        """Add a request to `by_member`; ``latency_us`` is None if it failed."""
-        counts = self.by_member.setdefault(member, {}).setdefault(kind, OperationCounts())
-        if latency_us is None:
-            counts.failed += 1
-        else:
-            add_counts(counts.latencies, {latency_us: 1})
 
     def by_operation(self) -> dict[OperationKind, OperationCounts]:
         whole: dict[OperationKind, OperationCounts] = {}
@@ -203,12 +198,10 @@ def request_counts(by_name: Mapping[str, Mapping[OperationKind, OperationCounts]
 
 def _add_operations(into: dict[_Key, OperationCounts], added: Mapping[_Key, OperationCounts]) -> None:
     for kind, counts in added.items():
-        if (existing := into.get(kind)) is None:
-            into[kind] = OperationCounts(dict(counts.latencies), counts.failed, counts.untimed)
-        else:
-            add_counts(existing.latencies, counts.latencies)
-            existing.failed += counts.failed
-            existing.untimed += counts.untimed
+        whole = into.setdefault(kind, OperationCounts())
+        add_counts(whole.latencies, counts.latencies)
+        whole.failed += counts.failed
+        whole.untimed += counts.untimed
 
 
 def _shift_slices(slices: list[SliceCounts], seconds: float) -> list[SliceCounts]:

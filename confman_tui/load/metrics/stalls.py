@@ -4,7 +4,7 @@ is not."""
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from typing import NamedTuple
 
 from confman_tui.load.run_model import Cause
@@ -13,6 +13,11 @@ STALL_THRESHOLD_S = 1.0
 """A user counts as stalled after a failed request, or after waiting this long."""
 _IDLE_SCAN_EVERY_S = 0.02
 """Idle users are scanned at most this often per node, because there can be thousands."""
+
+
+def oldest_s(in_flight: Mapping[int, float], at: float) -> float:
+    """Return the age in seconds of the oldest request, given the start times in order; 0 without any."""
+    return max(0.0, at - next(iter(in_flight.values()), at))
 
 
 class Stalls(NamedTuple):

@@ -35,6 +35,7 @@ OPENING_S = 2.0
 """Without a warm-up, this many first seconds of a run (its opening) also get separate metrics."""
 MAX_OPENING_SHARE = 0.4
 """The opening seconds are not reported separately if they exceed this share of the run."""
+_ANY_KIND = OperationKind.GET
 _RECENT_SECONDS = 3
 """`RunTotals.stall_threshold_s` is derived from the highest p99 latency of this many recent seconds."""
 
@@ -54,11 +55,14 @@ class _SumsByNode:
                 self.ok[node, kind] += counts.ok
                 self.failed[node, kind] += counts.failed
 
-    def add_sums(self, other: _SumsByNode) -> None:
-        for key, counts in other.latencies.items():
-            self.latencies[key] = LatencyCounts.merged(self.latencies[key], counts)
-        self.ok.update(other.ok)
-        self.failed.update(other.failed)
+    def merged(self, other: _SumsByNode) -> _SumsByNode:
+        whole = _SumsByNode()
+        for key in self.latencies | other.latencies:
+            whole.latencies[key] = LatencyCounts.merged(
+                *(part.latencies[key] for part in (self, other) if key in part.latencies)
+            )
+        whole.ok, whole.failed = self.ok + other.ok, self.failed + other.failed
+        return whole
 
     def counts_of(self, kinds: Collection[OperationKind], node: str | None = None) -> tuple[int, int]:
         """Return the numbers of successful and of failed requests of these kinds, to one node or to all."""
@@ -74,10 +78,11 @@ class _SumsByNode:
 
     def by_operation(self) -> dict[OperationKind, OperationOutcome]:
         sent = {kind for _, kind in self.latencies}
-        return {kind: self._outcome_of_operation(kind) for kind in OperationKind if kind in sent}
+        return {kind: self.operation_outcome(kind) for kind in OperationKind if kind in sent}
 
-    def _outcome_of_operation(self, kind: OperationKind) -> OperationOutcome:
-        return _operation_outcome(self.latencies_of((kind,)), *self.counts_of((kind,)))
+    def operation_outcome(self, kind: OperationKind, node: str | None = None) -> OperationOutcome:
+        counts, (ok, failed) = self.latencies_of((kind,), node), self.counts_of((kind,), node)
+        return OperationOutcome(ok, failed, encode(counts.histogram()), **_percentiles(OperationOutcome, counts))
 
     @property
     def requests(self) -> int:
@@ -93,59 +98,24 @@ class _SumsByNode:
         return NodeOutcome(node, reads_ok, writes_ok, reads_failed, writes_failed, **percentiles)
 
 
-class _SummedSecondCounts:
-    def __init__(self) -> None:
-        self.nodes, self.members = _SumsByNode(), _SumsByNode()
-        self.named = defaultdict[str, LatencyCounts](LatencyCounts)
-        """The latencies of a locustfile's successful requests, by request type and name."""
-        self.named_ok, self.named_failed = Counter[str](), Counter[str]()
-        self.uncorrected = LatencyCounts()
-        """Open loop: latencies from each request's actual start rather than from its due time."""
-        self.redirects = LatencyCounts()
-        self.redirected = 0
-        self.failures: dict[FailureKey, int] = {}
-        self.schedule_lag_s = 0.0
-        """Open loop: the longest time that a request was overdue."""
-
-    def add(self, second: SecondCounts) -> None:
-        self.nodes.add(second.by_node)
-        self.members.add(second.by_member)
-        for name, counts in second.named.items():
-            self.named[name].add(counts.latencies)
-            self.named_ok[name] += counts.ok
-            self.named_failed[name] += counts.failed
-        self.uncorrected.add(second.uncorrected)
-        self.redirects.add(second.redirects)
-        self.redirected += second.redirected
-        add_counts(self.failures, second.failures)
-        self.schedule_lag_s = max(self.schedule_lag_s, second.schedule_lag_s)
-
-    def merged(self, other: _SummedSecondCounts) -> _SummedSecondCounts:
-        whole = _SummedSecondCounts()
-        for part in (self, other):
-            whole.nodes.add_sums(part.nodes)
-            whole.members.add_sums(part.members)
-            for name, counts in part.named.items():
-                whole.named[name] = LatencyCounts.merged(whole.named[name], counts)
-            whole.named_ok.update(part.named_ok)
-            whole.named_failed.update(part.named_failed)
-            add_counts(whole.failures, part.failures)
-        whole.uncorrected = LatencyCounts.merged(self.uncorrected, other.uncorrected)
-        whole.redirects = LatencyCounts.merged(self.redirects, other.redirects)
-        whole.redirected = self.redirected + other.redirected
-        whole.schedule_lag_s = max(self.schedule_lag_s, other.schedule_lag_s)
-        return whole
-
-
 class RunTotals:
     """Adds up a run's seconds, in order. The outcome is the sum of all samples except those of the warm-up."""
 
     def __init__(self, started: float, warmup_s: float = 0.0) -> None:
         self._started = started
         self._warmup_s = warmup_s
-        self._opening_sums = _SummedSecondCounts()
-        """The counts of the warm-up or, without a warm-up, of the first `OPENING_S` seconds."""
-        self._after_opening = _SummedSecondCounts()
+        self._opening = _SumsByNode()
+        """The requests of the warm-up or, without a warm-up, of the first `OPENING_S` seconds."""
+        self._after_opening, self._members = _SumsByNode(), _SumsByNode()
+        self._named = _SumsByNode()
+        """A locustfile's requests, with their type and name in place of a node, and all counted as `_ANY_KIND`."""
+        self._uncorrected = LatencyCounts()
+        """Open loop: latencies from each request's actual start rather than from its due time."""
+        self._redirects = LatencyCounts()
+        self._redirected = 0
+        self._failures: dict[FailureKey, int] = {}
+        self._schedule_lag_s = 0.0
+        """Open loop: the longest time that a request was overdue."""
         self._opening_ends = started + (warmup_s or OPENING_S)
         self._opening_counted_until = started
         self._open_loop = False
@@ -158,7 +128,7 @@ class RunTotals:
 
     @property
     def requests(self) -> int:
-        return self._opening_sums.nodes.requests + self._after_opening.nodes.requests
+        return self._opening.requests + self._after_opening.requests
 
     @property
     def warmup_over(self) -> bool:
@@ -169,13 +139,23 @@ class RunTotals:
         return at < self._opening_ends - 0.0005
 
     def _add_to_totals(self, second: SecondCounts, *, opening: bool) -> None:
-        (self._opening_sums if opening else self._after_opening).add(second)
+        (self._opening if opening else self._after_opening).add(second.by_node)
         if opening:
             self._opening_counted_until = second.end
         self._open_loop = self._open_loop or second.rate > 0 or bool(second.uncorrected)
         self._not_started = second.not_started
-        if not (opening and self._warmup_s):
-            self._record_stalled_users(second)
+        if opening and self._warmup_s:
+            return
+        self._members.add(second.by_member)
+        self._named.add({name: {_ANY_KIND: counts} for name, counts in second.named.items()})
+        self._uncorrected.add(second.uncorrected)
+        self._redirects.add(second.redirects)
+        self._redirected += second.redirected
+        add_counts(self._failures, second.failures)
+        self._schedule_lag_s = max(self._schedule_lag_s, second.schedule_lag_s)
+        self._stall_s = max(self._stall_s, second.client_stall_s)
+        if len(self._stalled) < MAX_USERS:
+            self._stalled.update(second.stalled)
 
     def add(self, second: SecondCounts) -> SecondSample:
         """Add the next second and return its sample. A second that begins in the warm-up belongs to the warm-up."""
@@ -232,25 +212,20 @@ class RunTotals:
             stalled_count=len(set(second.stalled)),
         )
 
-    def _record_stalled_users(self, second: SecondCounts) -> None:
-        self._stall_s = max(self._stall_s, second.client_stall_s)
-        if len(self._stalled) < MAX_USERS:
-            self._stalled.update(second.stalled)
-
     def outcome(self, ended: float, *, stopped_early: bool) -> RunOutcome:
         """Return the run's totals so far, with an empty list of result files for the caller to fill in."""
         left_out = self._warmup_s > 0
-        sums = self._after_opening if left_out else self._opening_sums.merged(self._after_opening)
+        sums = self._after_opening if left_out else self._opening.merged(self._after_opening)
         started = self._opening_counted_until if left_out else self._started
-        reads, writes, whole = map(sums.nodes.latencies_of, (READ_KINDS, WRITE_KINDS, tuple(OperationKind)))
-        by_node = sums.nodes.outcomes()
-        (reads_ok, reads_failed), (writes_ok, writes_failed) = map(sums.nodes.counts_of, (READ_KINDS, WRITE_KINDS))
-        causes, texts = _failures_by_cause_and_text(sums.failures)
+        reads, writes, whole = map(sums.latencies_of, (READ_KINDS, WRITE_KINDS, tuple(OperationKind)))
+        by_node = sums.outcomes()
+        (reads_ok, reads_failed), (writes_ok, writes_failed) = map(sums.counts_of, (READ_KINDS, WRITE_KINDS))
+        causes, texts = _failures_by_cause_and_text(self._failures)
         return RunOutcome(
             started=started,
             ended=max(ended, started),
-            requests=sums.nodes.requests,
-            failures=sums.nodes.failed.total(),
+            requests=sums.requests,
+            failures=sums.failed.total(),
             failures_by_cause=causes,
             error_texts=texts,
             reads_ok=reads_ok,
@@ -260,41 +235,38 @@ class RunTotals:
             read_histogram=encode(reads.histogram()),
             write_histogram=encode(writes.histogram()),
             per_node={node_outcome.node: node_outcome.requests for node_outcome in by_node},
-            redirected=sums.redirected,
+            redirected=self._redirected,
             files=(),
             stopped_early=stopped_early,
             reads_failed=reads_failed,
             writes_failed=writes_failed,
-            redirect_p50_us=percentiles_us(sums.redirects, (50.0,))[50.0],
-            redirect_max_us=sums.redirects.max_us,
+            redirect_p50_us=percentiles_us(self._redirects, (50.0,))[50.0],
+            redirect_max_us=self._redirects.max_us,
             opening=self._opening_metrics(ended, is_warmup=left_out),
-            uncorrected=_uncorrected_latencies(sums.uncorrected) if self._open_loop else None,
+            uncorrected=_uncorrected_latencies(self._uncorrected) if self._open_loop else None,
             not_started=self._not_started,
-            schedule_lag_s=sums.schedule_lag_s,
+            schedule_lag_s=self._schedule_lag_s,
             by_node=by_node,
-            by_member=sums.members.outcomes(),
+            by_member=self._members.outcomes(),
             client_stall_s=round(self._stall_s, 6),
             stalled_users=len(self._stalled),
-            operations=sums.nodes.by_operation(),
-            named={
-                name: _operation_outcome(sums.named[name], sums.named_ok[name], sums.named_failed[name])
-                for name in sorted(sums.named)
-            },
+            operations=sums.by_operation(),
+            named={name: self._named.operation_outcome(kind, name) for name, kind in sorted(self._named.latencies)},
         )
 
     def _opening_metrics(self, ended: float, *, is_warmup: bool) -> OpeningSeconds | None:
         seconds, rest_s = self._opening_counted_until - self._started, ended - self._opening_counted_until
         if seconds <= 0 or rest_s <= 0 or (not is_warmup and seconds > MAX_OPENING_SHARE * (seconds + rest_s)):
             return None
-        first, rest = self._opening_sums.nodes.latencies_of(), self._after_opening.nodes.latencies_of()
+        first, rest = self._opening.latencies_of(), self._after_opening.latencies_of()
         rest_percents = percentiles_us(rest, (50.0, 99.0))
         return OpeningSeconds(
             seconds=seconds,
-            ok=self._opening_sums.nodes.ok.total(),
-            failures=self._opening_sums.nodes.failed.total(),
+            ok=self._opening.ok.total(),
+            failures=self._opening.failed.total(),
             **_percentiles(OpeningSeconds, first),
             left_out=is_warmup,
-            rest_rps=self._after_opening.nodes.ok.total() / rest_s,
+            rest_rps=self._after_opening.ok.total() / rest_s,
             rest_p50_us=rest_percents[50.0],
             rest_p99_us=rest_percents[99.0],
         )
@@ -302,10 +274,6 @@ class RunTotals:
 
 def _percentiles(kind: type[MedianAndTail], counts: LatencyCounts) -> PercentileFields:
     return kind.percentiles_from(counts.nearest_ranks) if counts.total else kind.no_percentiles()
-
-
-def _operation_outcome(counts: LatencyCounts, ok: int, failed: int) -> OperationOutcome:
-    return OperationOutcome(ok, failed, encode(counts.histogram()), **_percentiles(OperationOutcome, counts))
 
 
 def _operation_sample(counts: OperationCounts, known: PercentileFields | None) -> OperationSample:

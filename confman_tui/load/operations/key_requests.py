@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from confman_tui.history.operation import NO_VALUE, Kind
 from confman_tui.history.write_outcome import WriteOutcome
-from confman_tui.load.operations.reads_and_writes import Mutation, WriteMaker
+from confman_tui.load.operations.reads_and_writes import Mutation, Write, WriteMaker
 from confman_tui.load.run_model import RunPlan
 from confman_tui.settings.workload import OperationKind
 from confman_tui.systems import SYSTEMS
-from confman_tui.systems.interface import Entry, HttpRequest, Listing, Meaning, Read, ResponseOutcome, System, Writer
+from confman_tui.systems.interface import Entry, Listing, Meaning, Read, ResponseOutcome, System
 from confman_tui.workloads.keyspace import KeySpace, key_chooser
 
 
@@ -31,7 +31,7 @@ class KeyRequests:
     def overwrite(self) -> Mutation:
         """Return a write of a unique value, so that verification can tell which write a key holds."""
         namespace, key = self._keys.key(self._choose_key_number())
-        return _Overwrite(namespace, key, self._writers[namespace], *self._writes.next_value())
+        return Write(Kind.OVERWRITE, namespace, key, key, self._writers[namespace], *self._writes.next_value())
 
     def delete(self) -> Mutation:
         return _Delete(self._system, *self._keys.key(self._choose_key_number()))
@@ -60,19 +60,6 @@ class _OptionalRead:
     def expects(self, outcome: ResponseOutcome, body: bytes) -> bool:
         """Return whether an error response means that the key is missing, which counts as a success."""
         return outcome.meaning is Meaning.MISSING
-
-
-class _Overwrite(Mutation):
-    kind = Kind.OVERWRITE
-
-    def __init__(self, namespace: str, key: str, writer: Writer, value: bytes, digest: int) -> None:
-        path, body, self._confirmation = writer(key, value)
-        self._writer = writer
-        super().__init__(namespace, key, HttpRequest(writer.method, path, body, writer.headers), digest)
-
-    def is_in(self, body: bytes | None) -> bool:
-        """Return whether the body of a 200 response confirms the write."""
-        return self._writer.is_done(body, self._confirmation)
 
 
 class _Delete(Mutation):

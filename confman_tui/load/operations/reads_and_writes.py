@@ -88,28 +88,36 @@ class Mutation:
         self, ended: float, node: str, failure: RequestFailure | None, due: float | None, user: int
     ) -> Operation:
         """Return the history's record of this request. ``due`` is an open loop's intended start."""
-        outcome, rejected = (self.outcome, False) if failure is None else (failure.write_outcome, failure.rejected)
-        request = self.kind, self.namespace, self.key, self.digest, self.started
-        return Operation(*request, ended, node, outcome, due, user, self.revision, rejected)
+        return Operation(
+            self.kind,
+            self.namespace,
+            self.key,
+            self.digest,
+            self.started,
+            ended,
+            node,
+            self.outcome if failure is None else failure.write_outcome,
+            due,
+            user,
+            self.revision,
+            failure is not None and failure.rejected,
+        )
 
 
 class Write(Mutation):
-    """A put of a new key. ``value`` is already encoded for the system."""
+    """A put of a new key, or an overwrite. ``key_suffix`` is the part of the key that ``writer`` does not know, and
+    ``value`` is already encoded for the system."""
 
-    kind = Kind.PUT
-
-    def __init__(self, namespace: str, key_suffix: str, writer: Writer, value: bytes, digest: int) -> None:
+    def __init__(
+        self, kind: Kind, namespace: str, key: str, key_suffix: str, writer: Writer, value: bytes, digest: int
+    ) -> None:
         path, body, self._confirmation = writer(key_suffix, value)
-        self._writer = writer
-        super().__init__(namespace, f"key-{key_suffix}", HttpRequest(writer.method, path, body, writer.headers), digest)
+        self.kind, self._writer = kind, writer
+        super().__init__(namespace, key, HttpRequest(writer.method, path, body, writer.headers), digest)
 
     def is_in(self, body: bytes | None) -> bool:
         """Return whether the body of a 200 response confirms the write."""
         return self._writer.is_done(body, self._confirmation)
-
-
-class _WarmupWrite(Write):
-    kind = Kind.OVERWRITE
 
 
 class WriteMaker:
@@ -120,7 +128,9 @@ class WriteMaker:
         system = SYSTEMS[plan.access.system]
         self._writers = tuple((name, system.writer(name, "key-")) for name in plan.namespaces)
         writer_of = dict(self._writers)
-        self._warmup_keys = cycle([(name, key.removeprefix("key-"), writer_of[name]) for name, key in plan.warmup_keys])
+        self._warmup_keys = cycle(
+            [(name, key, key.removeprefix("key-"), writer_of[name]) for name, key in plan.warmup_keys]
+        )
         self.warmup_ends = 0.0
         """When the warm-up ends, on the program's clock."""
         self._token = new_key_token((*plan.keys, *plan.warmup_keys))
@@ -144,7 +154,8 @@ class WriteMaker:
         self._sequence = number + 1
         unique = f"{self._token}{number:07x}"
         namespace, writer = self._writers[number % len(self._writers)]
-        return Write(namespace, unique, writer, *(self._constant_value or self._value_and_digest(unique.encode())))
+        value, digest = self._constant_value or self._value_and_digest(unique.encode())
+        return Write(Kind.PUT, namespace, f"key-{unique}", unique, writer, value, digest)
 
     @property
     def is_warming_up(self) -> bool:
@@ -152,7 +163,7 @@ class WriteMaker:
 
     def next_in_warmup(self) -> Write:
         """Return a write to the next of `RunPlan.warmup_keys`."""
-        return _WarmupWrite(*next(self._warmup_keys), *(self._constant_value or self.next_value()))
+        return Write(Kind.OVERWRITE, *next(self._warmup_keys), *(self._constant_value or self.next_value()))
 
     def next_value(self) -> tuple[bytes, int]:
         """Return an encoded value that no other write has, and its digest."""

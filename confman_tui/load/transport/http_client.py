@@ -15,6 +15,7 @@ from typing import Any
 
 import httptools
 from geventhttpclient.response import HTTPConnectionClosed, HTTPParseError
+from msgspec import Struct
 
 from confman_tui.load.transport.node_socket import ClientOptions, NodeSocket
 from confman_tui.systems.interface import HttpRequest
@@ -28,14 +29,11 @@ class ResponseTooLarge(HTTPParseError):
     """A response exceeds one of its bounds; the text says which."""
 
 
-class RawResponse:
-    __slots__ = ("content", "fields", "status_code")
-
-    def __init__(self, status_code: int, content: bytes, fields: Mapping[bytes, bytes]) -> None:
-        self.status_code = status_code
-        self.content = content
-        self.fields = fields
-        """The headers by lower-case name; the values of a repeated header are joined by newlines."""
+class RawResponse(Struct, gc=False):
+    status_code: int
+    content: bytes
+    fields: Mapping[bytes, bytes]
+    """The headers by lower-case name; the values of a repeated header are joined by newlines."""
 
     def header(self, name: bytes) -> str:
         """Return a header by its lower-case name; empty if it is missing or repeated."""

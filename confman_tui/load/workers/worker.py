@@ -17,6 +17,7 @@ from locust.stats import RequestStats
 
 from confman_tui.core.clock import now
 from confman_tui.core.signals import schedule_forced_exit, unignored_exit_signals
+from confman_tui.load.locust_support.batched_stats import BatchedStats
 from confman_tui.load.run import LONGEST_REQUEST_S, STOP_GRACE_S, USER_CLASSES, new_environment
 from confman_tui.load.workers.locust_worker import LocustWorker
 from confman_tui.load.workers.plan import NoMasterError, WorkerConfig, WorkerInterruptedError
@@ -31,7 +32,7 @@ def _make_locust_environment() -> Any:
     runners.WORKER_REPORT_INTERVAL = STATS_REPORT_EVERY_S
     runners.WORKER_LOG_REPORT_INTERVAL = -1
     environment = new_environment(USER_CLASSES)
-    environment.stats = RequestStats(use_response_times_cache=False)
+    environment.stats = BatchedStats(use_response_times_cache=False)
     # otherwise Locust would read them from its own settings files
     environment.parsed_options = argparse.Namespace(web_base_path="")
     return environment

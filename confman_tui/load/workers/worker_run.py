@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import threading
 import time
 from typing import Any, Protocol
 
@@ -16,8 +15,9 @@ from confman_tui.history.operation import Operation
 from confman_tui.load import context
 from confman_tui.load.gil_tuning import tuned_gil_and_gc
 from confman_tui.load.locust_support import locust_hacks
-from confman_tui.load.metrics.cpu_wait import run_queue_wait_s
+from confman_tui.load.metrics.cpu_wait import WorkerCpu
 from confman_tui.load.metrics.recorder import Recorder
+from confman_tui.load.metrics.stalls import oldest_s
 from confman_tui.load.run import SHORTEST_SAMPLE_S, Run, user_class
 from confman_tui.load.run_model import RunPlan
 from confman_tui.load.targets import TargetBoard
@@ -73,26 +73,24 @@ class WorkerRun(Run):
         self._share = prepared.share
         self._worker = worker
         self._runner = worker
-        self._greenlets: list[Any] = []
         self._second_number = 0
-        self._began = 0.0
         self._offset_s = 0.0
         """The clock offset to the master, fixed for the whole run so that second boundaries don't move."""
-        self._last_process_cpu_s = 0.0
-        self._last_cpu_wait_s: float | None = None
         self._requests = 0
         self.warmup_over = plan.warmup_s <= 0
         self.requests_in_locust_stats = 0
         """The number of requests in the Locust statistics sent to the master, without the warm-up."""
         environment: Any = worker.environment
         environment.user_classes = [user_class(plan.write_share)]
-        environment.events.user_error.add_listener(self._on_user_error)
         context.attach_context(environment, self._context)
         self.in_progress = False
         self.finished = Event()
         """Set when the run's last request has ended and was reported."""
-        self._gil_tuning = contextlib.ExitStack()
-        self._gil_tuning.enter_context(tuned_gil_and_gc())
+        self._undo = contextlib.ExitStack()
+        self._undo.enter_context(tuned_gil_and_gc())
+        self._undo.callback(environment.events.user_error.remove_listener, self._fail)
+        environment.events.user_error.add_listener(self._fail)
+        self._take_over_request_event(environment)
 
     # -- the observer of the users' writes
 
@@ -118,25 +116,18 @@ class WorkerRun(Run):
         self._greenlets.append(gevent.spawn(self._run_and_clean_up, started_at - self._offset_s))
 
     def abort(self) -> None:
-        self._context.stopping = True
+        self._context.stop()
         gevent.killall([greenlet for greenlet in self._greenlets if greenlet is not gevent.getcurrent()])
         self._clean_up()
 
     def _clean_up(self) -> None:
-        events = self._worker.environment.events
-        for event, listener in (
-            (events.user_error, self._on_user_error),
-            (events.request, self._recorder.on_request if self._recorder is not None else None),
-        ):
-            with contextlib.suppress(ValueError):
-                event.remove_listener(listener)
         if self._worker.run is self:
             self._worker.run = None
         if self._context.schedule is not None:
             self._context.schedule.close()
         self.in_progress = False
         self.finished.set()
-        self._gil_tuning.close()
+        self._undo.close()
 
     def _run_and_clean_up(self, started: float) -> None:
         self.in_progress = True
@@ -150,18 +141,15 @@ class WorkerRun(Run):
 
     def _run_to_end(self, started: float) -> None:
         plan = self._plan
-        self._began = started
+        self.began = started
         recorder = self._recorder = Recorder(started)
         environment: Any = self._worker.environment
-        environment.events.request.add_listener(recorder.on_request)
         # the workers' requests are due in turn, not all at the same moment
         turn = self._share.index / (self._share.count * plan.rate) if plan.rate else 0.0
         self._context.begin(started + turn, None if plan.duration_s is None else plan.warmup_s + plan.duration_s - turn)
-        self._last_thread_cpu_s, self._last_process_cpu_s = time.thread_time(), time.process_time()
-        self._last_cpu_wait_s = run_queue_wait_s(threading.get_native_id())
+        self._last_thread_cpu_s, self._cpu = time.thread_time(), WorkerCpu(self._share.name)
         sampling = [self._spawn(self._tick), self._spawn(self._sample_each_second, started)]
         reporting = [self._spawn(self._report_writes), self._spawn(self._report_status)]
-        self._greenlets += sampling + reporting
         left = None if plan.duration_s is None else started + plan.warmup_s + plan.duration_s - now()
         self._stop_requested.wait(left)
         cpu, ended = self._drain_and_stop(environment, sampling, self._worker.stop)
@@ -179,21 +167,10 @@ class WorkerRun(Run):
         )
 
     def _take_sample(self, at: float, thread_cpu_s: float, *, last: bool = False) -> None:
-        recorder = self._recorder
-        assert recorder is not None
-        seconds = max(at - recorder.second_start, 1e-9)
-        process_cpu = time.process_time()
-        process_share = (process_cpu - self._last_process_cpu_s) / seconds
-        self._last_process_cpu_s = process_cpu
         second = self._close_second(at, thread_cpu_s)
-        second.worker_cpu = {self._share.name: process_share}
-        wait = run_queue_wait_s(threading.get_native_id())
-        if wait is not None and self._last_cpu_wait_s is not None:
-            # the kernel counts a wait when it ends, also the part of it that lay in the second before
-            second.worker_wait = {self._share.name: min(1.0, (wait - self._last_cpu_wait_s) / seconds)}
-        self._last_cpu_wait_s = wait
+        self._cpu.measure(second)
         self._requests += second.requests
-        started = self._began
+        started = self.began or 0.0
         self._second_number = (
             self._second_number + 1 if last else max(self._second_number + 1, int(at - started + 0.0005))
         )
@@ -221,5 +198,5 @@ class WorkerRun(Run):
     def _report_status(self) -> None:
         while True:
             in_flight = self._context.in_flight
-            self._worker.send(Pulse(self.number, self._user_count, len(in_flight), self._context.oldest_s(now())))
+            self._worker.send(Pulse(self.number, self._user_count, len(in_flight), oldest_s(in_flight, now())))
             gevent.sleep(STATUS_REPORT_EVERY_S)

@@ -8,12 +8,11 @@ from dataclasses import replace
 from typing import Any
 
 import gevent
-from gevent.event import Event
 
 from confman_tui.core.clock import now
 from confman_tui.history.operation import OperationSink
+from confman_tui.load.base_run import BaseRun
 from confman_tui.load.gil_tuning import tuned_gil_and_gc
-from confman_tui.load.locust_support.locust_csv import CsvFiles
 from confman_tui.load.metrics.totals import RunTotals
 from confman_tui.load.operations.reads_and_writes import new_key_token
 from confman_tui.load.run import STOP_GRACE_S, TICK_S, EngineDefect, longest_request_s, spawn_rate, user_class
@@ -48,7 +47,7 @@ STOP_USERS_TIMEOUT_S = 5.0
 _MAX_RECORDED_PROBLEMS = 50
 
 
-class DistributedRun:
+class DistributedRun(BaseRun):
     """A load run in workers. `execute` is called once, in a greenlet; other methods from greenlets of its thread."""
 
     def __init__(
@@ -59,6 +58,7 @@ class DistributedRun:
         observer: OperationSink | None,
         master: Master,
     ) -> None:
+        super().__init__()
         self._plan = plan
         self._board = target_board
         self._on_sample = on_sample
@@ -70,15 +70,11 @@ class DistributedRun:
         self._first_worker_bug = ""
         """The first error in a worker's own code; empty without any."""
         self._report_checkers: dict[str, WorkerReportChecker] = {}
-        self._stop_requested = Event()
         self._stopped_early = False
         self._end_message = EndRun()
         self._stopping = False
-        self._fatal_error: BaseException | None = None
         self._problems: list[str] = []
         self._emitter: SampleEmitter | None = None
-        self.began: float | None = None
-        """The start time that was sent to the workers; None before the start. Read by other threads."""
 
     @property
     def health(self) -> EngineHealth:
@@ -173,23 +169,15 @@ class DistributedRun:
         self._workers = master.begin_run(self)
         runner.stats.clear_all()
         runner.exceptions = {}
-        files = CsvFiles(environment, plan.csv_prefix, full_history=plan.full_history)
-        greenlets: list[Any] = []
         with tuned_gil_and_gc():
             try:
-                greenlets.append(self._spawn(files.write_each_second))
-                gevent.sleep(0)
-                outcome = self._run_to_end(environment, runner, greenlets)
-                gevent.killall(greenlets)
-                return replace(outcome, files=files.finish(), file_error=files.error)
+                return self._run_with_csv_files(environment, lambda: self._run_to_end(environment, runner))
             finally:
-                gevent.killall(greenlets)
                 for worker in self._workers:
                     if worker.drained is None:
                         master.send(worker, self._end_message)
                 self._stop_users(runner)
                 master.end_run()
-                files.discard()
 
     def _stop_users(self, runner: Any) -> None:
         """Stop the users, and drop workers that take too long: Locust would wait a minute for them."""
@@ -240,7 +228,7 @@ class DistributedRun:
     def _rate_for_users(self, rate: float, users: int) -> float:
         return rate * users / max(self._plan.users, 1)
 
-    def _run_to_end(self, environment: Any, runner: Any, greenlets: list[Any]) -> RunOutcome:
+    def _run_to_end(self, environment: Any, runner: Any) -> RunOutcome:
         plan, master = self._plan, self._master
         self._prepare_workers()
         started = now()
@@ -252,7 +240,7 @@ class DistributedRun:
         # the targets may have changed while the workers got ready
         self.set_targets(self._board.current)
         ticking = self._spawn(self._emit_samples_periodically, emitter)
-        greenlets += [ticking, self._spawn(runner.start, plan.users, spawn_rate(plan.users))]
+        self._spawn(runner.start, plan.users, spawn_rate(plan.users))
         left = None if plan.duration_s is None else started + plan.warmup_s + plan.duration_s - now()
         if self._workers:
             self._stop_requested.wait(left)
@@ -318,13 +306,3 @@ class DistributedRun:
             # this thread was held up: first read what the workers sent meanwhile
             if lag < TICK_S:
                 emitter.emit_complete()
-
-    def _spawn(self, function: Callable[..., None], *arguments: Any) -> Any:
-        greenlet = gevent.spawn(function, *arguments)
-        greenlet.link_exception(lambda dead: self._fail(dead.exception))
-        return greenlet
-
-    def _fail(self, error: BaseException) -> None:
-        if self._fatal_error is None:
-            self._fatal_error = error
-        self._stop_requested.set()

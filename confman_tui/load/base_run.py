@@ -1,0 +1,49 @@
+"""What all runs have in common, whether their users are in this process, in workers or in a locustfile."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import replace
+from typing import Any
+
+import gevent
+from gevent.event import Event
+
+from confman_tui.load.locust_support.locust_csv import CsvFiles
+from confman_tui.load.run_model import RunOutcome, RunPlan
+
+
+class BaseRun:
+    """Owns a run's helper greenlets, and stops the run at the first error in one of them."""
+
+    _plan: RunPlan
+
+    def __init__(self) -> None:
+        self.began: float | None = None
+        """When the users started; None before. Read by other threads."""
+        self._stop_requested = Event()
+        self._fatal_error: BaseException | None = None
+        self._greenlets: list[Any] = []
+
+    def _spawn(self, function: Callable[..., None], *arguments: Any) -> Any:
+        greenlet = gevent.spawn(function, *arguments)
+        greenlet.link_exception(lambda dead: self._fail(dead.exception))
+        self._greenlets.append(greenlet)
+        return greenlet
+
+    def _fail(self, exception: BaseException, **_: Any) -> None:
+        self._fatal_error = self._fatal_error or exception
+        self._stop_requested.set()
+
+    def _run_with_csv_files(self, environment: Any, run_to_end: Callable[[], RunOutcome]) -> RunOutcome:
+        """Write Locust's CSV files while ``run_to_end`` runs, and return its outcome with their paths."""
+        files = CsvFiles(environment, self._plan.csv_prefix, full_history=self._plan.full_history)
+        try:
+            self._spawn(files.write_each_second)
+            gevent.sleep(0)
+            outcome = run_to_end()
+            gevent.killall(self._greenlets)
+            return replace(outcome, files=files.finish(), file_error=files.error)
+        finally:
+            gevent.killall(self._greenlets)
+            files.discard()
