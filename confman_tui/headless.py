@@ -24,6 +24,7 @@ from confman_tui.presentation.renderers.plain_text import render_text
 from confman_tui.presentation.tables.terminal import terminal_of
 from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.comparison.experiment_text import sample_text
+from confman_tui.session.cleanup import leftover_data_text
 from confman_tui.session.cluster_access.connection import MakeDemo
 from confman_tui.session.event_printer import PLAIN_PROGRESS_INTERVAL_S as PLAIN_PROGRESS_INTERVAL_S
 from confman_tui.session.event_printer import PROGRESS_UNITS as PROGRESS_UNITS
@@ -76,7 +77,7 @@ def _handling_signals(session: Session, printer: Printer) -> Iterator[None]:
 
     def leave(name: str) -> None:
         # printed in the handler itself, since the loop may be busy
-        left = session.leftover_data_text()
+        left = leftover_data_text(session.connection)
         with contextlib.suppress(RuntimeError):  # it may have interrupted the writing of a line
             printer.print_line(f"{name} again: quitting immediately" + (f"; {left}" if left else ""))
         session.abandon()

@@ -14,9 +14,10 @@ from contextlib import aclosing, suppress
 from heapq import nsmallest
 from itertools import count
 
-from confman_tui.checks.run_history import RunHistory, after_fault_text, fault_bars, without_scheme
+from confman_tui.checks.run_history import RunHistory, after_fault_text, fault_bars
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.leader_requests import LeaderRequests, StoppedError
+from confman_tui.clients.node_names import full_name
 from confman_tui.core.clock import now
 from confman_tui.core.errors import ClusterError
 from confman_tui.history.finding import Bar, Evidence, Finding, FindingStatus
@@ -149,6 +150,6 @@ def _evidence(history: RunHistory, key: str, value: int, why: str) -> Evidence:
         bars.append(Bar(f"user {swap.client}", swap.start, swap.end, label, swap.ok and swap.value == value))
         if bars[-1].violation:
             when = f"{swap.end - history.started:.2f} s into the run{after_fault_text(history.faults, swap.end)}"
-            notes.append(f"{without_scheme(swap.node)} acknowledged it to user {swap.client} {when}.")
+            notes.append(f"{full_name(swap.node)} acknowledged it to user {swap.client} {when}.")
     faults = fault_bars(history.faults, bars[0].start, history.ended) if bars else []
     return Evidence(tuple(notes), (*bars, *faults))

@@ -7,7 +7,8 @@ from collections import Counter
 from dataclasses import dataclass
 from enum import StrEnum
 
-from confman_tui.checks.run_history import RunHistory, after_fault_text, fault_bars, without_scheme
+from confman_tui.checks.run_history import RunHistory, after_fault_text, fault_bars
+from confman_tui.clients.node_names import full_name
 from confman_tui.core.percentiles import histogram_percentiles
 from confman_tui.history.finding import Bar, Evidence, Finding, FindingStatus
 from confman_tui.history.operation import Kind, Operation
@@ -172,8 +173,8 @@ def _evidence(audit: LeaseAudit, history: RunHistory) -> Evidence:
         verb = "granted" if promise.kind is Kind.LEASE_GRANT else "renewed"
         failed = f" Failed renewals in between: {lease.failed}." if lease.failed else ""
         notes.append(
-            f"{promise.key}: {verb} for {promise.revision} s through {without_scheme(promise.node)} at "
-            f"{promise.start - history.started:.2f} s; {without_scheme(denial.node)} reported it gone "
+            f"{promise.key}: {verb} for {promise.revision} s through {full_name(promise.node)} at "
+            f"{promise.start - history.started:.2f} s; {full_name(denial.node)} reported it gone "
             f"{denial.end - promise.start:.2f} s later{after_fault_text(history.faults, denial.end)}.{failed}"
         )
         bars += [

@@ -6,6 +6,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
+from confman_tui.clients.node_names import full_name
 from confman_tui.cluster.elections import Fault
 from confman_tui.history.finding import Bar
 from confman_tui.history.log import OperationLog
@@ -25,10 +26,6 @@ class RunHistory:
     """(start time, old leader) for each election."""
 
 
-def without_scheme(node: str) -> str:
-    return node.rpartition("://")[2]
-
-
 def fault_bars(faults: Sequence[Fault], start: float, end: float) -> list[Bar]:
     """Return timeline bars for the last four faults and recoveries between ``start`` and ``end``."""
     return [Bar(fault.node, fault.at, fault.at, str(fault.kind)) for fault in faults if start <= fault.at <= end][-4:]
@@ -37,4 +34,4 @@ def fault_bars(faults: Sequence[Fault], start: float, end: float) -> list[Bar]:
 def after_fault_text(faults: Sequence[Fault], at: float) -> str:
     """Return a clause like ", 1.20 s after kill host:6100" on the last fault or recovery before ``at``, or ""."""
     latest = next((fault for fault in reversed(faults) if fault.at <= at), None)
-    return f", {at - latest.at:.2f} s after {latest.kind} {without_scheme(latest.node)}" if latest else ""
+    return f", {at - latest.at:.2f} s after {latest.kind} {full_name(latest.node)}" if latest else ""

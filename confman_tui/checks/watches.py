@@ -7,7 +7,8 @@ from bisect import bisect_left, bisect_right
 from collections import Counter, defaultdict
 from dataclasses import dataclass, field
 
-from confman_tui.checks.run_history import RunHistory, after_fault_text, fault_bars, without_scheme
+from confman_tui.checks.run_history import RunHistory, after_fault_text, fault_bars
+from confman_tui.clients.node_names import full_name
 from confman_tui.core.percentiles import histogram_percentiles
 from confman_tui.history.finding import Bar, Evidence, Finding, FindingStatus
 from confman_tui.history.operation import Kind, Operation
@@ -185,11 +186,11 @@ def check_watches(history: RunHistory) -> Finding | None:
     notes = []
     for node, latencies in sorted(times.latencies.items()):
         p50, p99, worst = (rank / BUCKETS_PER_MS for rank in histogram_percentiles(latencies, (50, 99, 100)))
-        suffix = f"@{without_scheme(node)}" if node else ""
+        suffix = f"@{full_name(node)}" if node else ""
         metrics |= {f"p50_ms{suffix}": p50, f"p99_ms{suffix}": p99, f"max_ms{suffix}": worst}
         if node:
             notes.append(
-                f"{without_scheme(node)}: write-to-event p50 {p50:,.1f} ms, p99 {p99:,.1f} ms, max {worst:,.1f} ms."
+                f"{full_name(node)}: write-to-event p50 {p50:,.1f} ms, p99 {p99:,.1f} ms, max {worst:,.1f} ms."
             )
         else:
             summary += f"; write-to-event p99 {p99:,.1f} ms; longest silence {silence_s:.2f} s"
@@ -224,7 +225,7 @@ def _delivery_verdict(delivery: _DeliveryAudit) -> tuple[FindingStatus, str, str
 
 def _violation_evidence(delivery: _DeliveryAudit, history: RunHistory) -> Evidence:
     notes = [
-        f"Watcher {event.client} on {without_scheme(event.node)} {text} "
+        f"Watcher {event.client} on {full_name(event.node)} {text} "
         f"(at {event.end - history.started:.2f} s{after_fault_text(history.faults, event.end)})."
         for event, text in delivery.examples
     ]
@@ -241,7 +242,7 @@ def _silence_evidence(silence: Bar, notes: list[str], history: RunHistory) -> Ev
     if not faults:
         return Evidence(tuple(notes))
     note = (
-        f"The longest silence, {silence.end - silence.start:.2f} s, was of a watcher on {without_scheme(silence.lane)} "
-        f"around {faults[0].label} {without_scheme(faults[0].lane)}."
+        f"The longest silence, {silence.end - silence.start:.2f} s, was of a watcher on {full_name(silence.lane)} "
+        f"around {faults[0].label} {full_name(faults[0].lane)}."
     )
     return Evidence((*notes, note), (*faults, silence))

@@ -3,58 +3,48 @@
 from __future__ import annotations
 
 import asyncio
-import ssl
-from collections.abc import AsyncGenerator, Callable, Iterator, Mapping, Sequence
-from contextlib import aclosing, asynccontextmanager, contextmanager, suppress
+from collections.abc import AsyncGenerator, Callable, Sequence
+from contextlib import aclosing, suppress
 from dataclasses import astuple, replace
-from typing import Any, Final, TypeVar
+from typing import Final
 
 import httpx
 
 from confman_tui.clients import bounds
+from confman_tui.clients.base_client import BaseClient, translate_parse_errors
 from confman_tui.clients.errors import (
     DeniedError,
     GenericRejectionError,
     KeyReadOnlyError,
     NoLeaderError,
-    OversizedError,
     RejectedError,
     ThrottledError,
     UnknownSystemError,
     UnreachableError,
     WriteAttempt,
 )
-from confman_tui.clients.exchange import OpenResponse, RequestSender
 from confman_tui.clients.http_failures import PROXY_ERROR_STATUSES, classify, printable_line
 from confman_tui.clients.metrics.exposition import ExpositionError, gauge
-from confman_tui.clients.node_names import short_names
 from confman_tui.clients.policy import RequestPolicy
 from confman_tui.clients.poll_kind import PollKind
-from confman_tui.clients.responses import NodeResponse, error_of, unknown_system_error
-from confman_tui.clients.throttle import WhenThrottled
+from confman_tui.clients.responses import NodeResponse, unknown_system_error
 from confman_tui.core.errors import ClusterError
 from confman_tui.core.machine.local_limits import LocalLimit, local_limit_of
 from confman_tui.history.write_outcome import WriteOutcome
-from confman_tui.plugin import Response
 from confman_tui.settings.tiers import SHARED_NAMESPACES, TIERS, namespaces_of, owner_namespace, workload_namespaces
 from confman_tui.settings.values import MAX_PAYLOAD
-from confman_tui.systems import CONFMANS_ACCESS, SYSTEMS
 from confman_tui.systems.cas import LimitsValues
 from confman_tui.systems.interface import (
     BATCH_BYTES,
     BATCH_ENTRIES,
-    Access,
-    Account,
     Entry,
     ForwardsReads,
     HttpRequest,
-    Listing,
     Meaning,
     Namespace,
     Refusal,
     Status,
     StatusError,
-    System,
 )
 from confman_tui.systems.members import MAX_MEMBERS, ListsMembers, MemberList
 from confman_tui.systems.plugins.adapter import PluginSystem, member_list
@@ -75,79 +65,16 @@ _OUTCOME_WITHOUT_RESPONSE: Final = {
     PollKind.UNTRUSTED: WriteOutcome.REFUSED,  # TLS fails before any request is sent
     PollKind.NOT_SENT: WriteOutcome.NOT_SENT,
 }
-_T = TypeVar("_T")
 
 
-class ClusterClient:
+class ClusterClient(BaseClient):
     """An asyncio client for any supported system, bound to the event loop that first uses it. Methods take the base URL
     of the node to send to, and raise subclasses of `ClusterError`."""
 
     key_by_key = False
     """Whether the keys of a namespace must be read and deleted one by one."""
-
-    def __init__(
-        self,
-        api_key: str,
-        *,
-        timeout_s: float = 5.0,
-        connect_s: float = 1.0,
-        concurrency: int = 16,
-        nodes: Sequence[str] = (),
-        tls: ssl.SSLContext | None = None,
-        light: bool = False,
-        access: Access = CONFMANS_ACCESS,
-        when_throttled: WhenThrottled = WhenThrottled.WAIT,
-    ) -> None:
-        """Create a client. ``api_key``, which may be a token, never appears in an error or a repr. Large responses get
-        more than ``timeout_s`` (`bounds.transfer_time_s`). ``concurrency`` limits the requests in flight to all nodes
-        together. With ``tls`` None, no certificate is trusted. ``light`` selects `LightTransport`, which needs less CPU
-        but reads only small responses."""
-        self.concurrency = concurrency
-        self.system = SYSTEMS[access.system]
-        self._max_batch = BATCH_ENTRIES
-        self._consistency = access.consistency
-        self._sender = RequestSender(
-            access,
-            api_key,
-            nodes,
-            timeout_s=timeout_s,
-            connect_s=connect_s,
-            concurrency=concurrency,
-            tls=tls,
-            light=light,
-            when_throttled=when_throttled,
-        )
-        self.renew_headers = self._sender.renew_headers
-        self._short_names = short_names(nodes)
-        self._member_list_forbidden = False
-
-    @property
-    def nodes(self) -> tuple[str, ...]:
-        """The configured nodes. Redirects to others are not followed, because they would get the API key."""
-        return self._sender.nodes
-
-    @nodes.setter
-    def nodes(self, nodes: Sequence[str]) -> None:
-        self._sender.nodes = tuple(nodes)
-        self._short_names = short_names(nodes)
-
-    @property
-    def account(self) -> Account | None:
-        """The login account with its latest token. Other clients can reuse the token, so that no login is measured."""
-        return self._sender.credentials.account
-
-    def set_aliases(self, aliases: Mapping[str, str]) -> None:
-        """Set the map from the nodes' other names to their configured URLs, for redirects."""
-        self._sender.aliases = aliases
-
-    async def aclose(self) -> None:
-        await self._sender.aclose()
-
-    async def __aenter__(self) -> ClusterClient:
-        return self
-
-    async def __aexit__(self, *_: object) -> None:
-        await self.aclose()
+    _max_batch = BATCH_ENTRIES
+    _member_list_forbidden = False
 
     def __repr__(self) -> str:
         return f"<ClusterClient for {', '.join(self.nodes) or 'any node'}>"
@@ -326,7 +253,7 @@ class ClusterClient:
             raise KeyReadOnlyError(f"{response.outcome.text}: it needs {self.system.members_permission}")
         if response.outcome.meaning is not Meaning.DONE:
             raise self._error_from_response(response)
-        with _translate_parse_errors(node, self.system):
+        with translate_parse_errors(node, self.system):
             listed = parse_list(response.body)
         if len(listed.members) > MAX_MEMBERS or not any(member.voter for member in listed.members):
             raise RejectedError(f"{node} lists no voter, or more than {MAX_MEMBERS} members")
@@ -388,137 +315,3 @@ class ClusterClient:
         outcome = outcome if response.sent else WriteOutcome.NOT_SENT
         attempt = WriteAttempt(outcome, detail, response.node, response.status, response.redirected, response.refusal)
         return replace(attempt, plugin_failed=response.outcome.meaning is Meaning.PLUGIN_ERROR)
-
-    # Sending requests
-
-    async def invoke(
-        self, node: str, request: HttpRequest, limit: int | None = None, *, bulk: bool = False
-    ) -> NodeResponse:
-        """Send any request and return the response, whatever its status. ``limit`` is the largest allowed response in
-        bytes. A ``bulk`` request does not count towards the ``concurrency`` limit."""
-        if limit is None:
-            limit = bounds.value_response_limit(len(request.body or b""))
-        try:
-            return await self._sender.send(node, request, limit, bulk=bulk)
-        except (httpx.HTTPError, TimeoutError) as error:
-            raise self._transport_error(node, error) from None
-
-    async def run_plugin_method(
-        self,
-        node: str,
-        method: str,
-        convert: Callable[[Any], _T],
-        *arguments: object,
-        limit: int = bounds.MAX_HEALTH_BYTES,
-    ) -> _T:
-        """Send the requests that a plug-in's method yields, and convert its result. A failed request raises."""
-        assert isinstance(self.system, PluginSystem)
-        steps = self.system.guard.steps(method, convert, *arguments)
-        try:
-            step = next(steps)
-            while True:
-                response = await self._request(node, step.request, missing_ok=True, limit=limit)
-                step = steps.send(Response(response.status, response.body))
-        except StopIteration as end:
-            result: _T = end.value
-            return result
-
-    async def stream_lines(
-        self, node: str, request: HttpRequest, max_line_bytes: int = bounds.MAX_BUFFERED_BYTES
-    ) -> AsyncGenerator[bytes]:
-        """Send a request and yield the lines of its response as they arrive, as for a watch."""
-        try:
-            async with self._sender.stream_lines(node, request, max_line_bytes) as (opened, lines):
-                if opened.response.status_code != 200:
-                    raise self._error_from_response(await self._sender.read_error_response(opened))
-                async for line in lines:
-                    yield line
-        except (httpx.HTTPError, TimeoutError) as error:
-            raise self._transport_error(node, error) from None
-
-    async def _request(
-        self, node: str, request: HttpRequest, *, missing_ok: bool = False, limit: int | None = None, bulk: bool = False
-    ) -> NodeResponse:
-        response = await self.invoke(node, request, limit, bulk=bulk)
-        if response.outcome.meaning is Meaning.DONE or (missing_ok and response.outcome.meaning is Meaning.MISSING):
-            return response
-        raise self._error_from_response(response)
-
-    @asynccontextmanager
-    async def _stream(
-        self, node: str, request: HttpRequest, max_bytes: int
-    ) -> AsyncGenerator[tuple[OpenResponse, AsyncGenerator[bytes, None] | None], None]:
-        """Yield (response, iterator over its body's blocks or None if not found), holding one ``concurrency`` slot."""
-        try:
-            async with self._sender.stream(node, request, max_bytes) as (opened, blocks):
-                if opened.response.status_code != 200:
-                    response = await self._sender.read_error_response(opened)
-                    if response.outcome.meaning is not Meaning.MISSING:
-                        raise self._error_from_response(response)
-                    yield opened, None
-                else:
-                    yield opened, blocks
-        except (httpx.HTTPError, TimeoutError) as error:
-            raise self._transport_error(node, error) from None
-
-    async def _stream_list(self, node: str, listing: Listing[_T], max_bytes: int) -> AsyncGenerator[_T, None]:
-        first, any_item = b"", False
-        while listing.request is not None:
-            async with self._stream(node, listing.request, max_bytes) as (opened, blocks):
-                if blocks is None:
-                    return
-                try:
-                    with _translate_parse_errors(opened.node, self.system):
-                        async for block in blocks:
-                            first = first or block[:1024]
-                            for item in listing.feed(block):
-                                any_item = True
-                                yield item
-                        for item in listing.end():
-                            yield item
-                except OversizedError:
-                    raise
-                except UnknownSystemError:
-                    if any_item:
-                        raise
-                    outcome = self.system.outcome(200, first)
-                    raise unknown_system_error(
-                        NodeResponse(opened.node, 200, first, opened.redirected, outcome), self.system
-                    ) from None
-
-    async def _collect_list(self, node: str, listing: Listing[_T], max_items: int | None = None) -> list[_T]:
-        made: list[_T] = []
-        async with aclosing(self._stream_list(node, listing, bounds.MAX_BUFFERED_BYTES)) as items:
-            async for item in items:
-                if len(made) >= bounds.MAX_BUFFERED_ITEMS:
-                    raise OversizedError(
-                        f"{node} lists more than {bounds.MAX_BUFFERED_ITEMS:,} items, which is the limit"
-                    )
-                made.append(item)
-                if len(made) == max_items:
-                    break
-        return made
-
-    def _short_name(self, node: str) -> str:
-        return self._short_names.get(node, node)
-
-    def _error_from_response(self, response: NodeResponse) -> ClusterError:
-        return error_of(response, self._short_name(response.node), self.system)
-
-    def _transport_error(self, node: str, error: httpx.HTTPError | TimeoutError) -> ClusterError:
-        kind, detail = classify(error)
-        if kind is PollKind.NOT_CONFMAN:
-            title = self.system.facts.title
-            return UnknownSystemError(f"{node} answers with something that is not {title}'s: {detail}")
-        return UnreachableError(f"{self._short_name(node)} can't be reached: {detail}", kind)
-
-
-@contextmanager
-def _translate_parse_errors(node: str, system: System) -> Iterator[None]:
-    try:
-        yield
-    except (KeyError, TypeError, ValueError, AttributeError, OverflowError, RecursionError) as error:
-        text = printable_line(str(error), 60)
-        raise UnknownSystemError(
-            f"{node} answers 200 with something that is not {system.facts.title}'s: {text}"
-        ) from None

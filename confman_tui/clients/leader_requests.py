@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable, Iterable
-from typing import TypeVar
+from typing import Concatenate, ParamSpec, TypeVar
 
 from confman_tui.clients.errors import RETRYABLE, NoLeaderError
 from confman_tui.core.errors import ClusterError
 from confman_tui.core.event_loop import sleep_or_until_set
 
 T = TypeVar("T")
+_P = ParamSpec("_P")
 
 LeaderGetter = Callable[[], str | None]
 ProgressCallback = Callable[[int, int], None]
@@ -66,8 +67,10 @@ class LeaderRequests:
         if at - self._stopped_at >= self._continue_after_stop_s + grace_s:
             raise StoppedError
 
-    async def run_on_leader(self, action: Callable[[str], Awaitable[T]]) -> T:
-        """Run an action on the leader, retrying through elections. Raise StoppedError or ClusterError."""
+    async def run_on_leader(
+        self, action: Callable[Concatenate[str, _P], Awaitable[T]], *arguments: _P.args, **keywords: _P.kwargs
+    ) -> T:
+        """Call ``action(leader, ...)``, retrying through elections. Raise StoppedError or ClusterError."""
         loop = asyncio.get_running_loop()
         pause, why = _FIRST_BACKOFF_S, "no leader is known"
         while True:
@@ -75,7 +78,7 @@ class LeaderRequests:
             leader = self._leader_of()
             if leader is not None:
                 try:
-                    result = await self._run_while_leader(action, leader)
+                    result = await self._run_while_leader(action(leader, *arguments, **keywords), leader)
                 except RETRYABLE as error:
                     why = str(error)
                 else:
@@ -87,9 +90,9 @@ class LeaderRequests:
             await self._sleep_unless_stopped(pause)
             pause = min(2 * pause, _MAX_BACKOFF_S)
 
-    async def _run_while_leader(self, action: Callable[[str], Awaitable[T]], leader: str) -> T:
+    async def _run_while_leader(self, action: Awaitable[T], leader: str) -> T:
         """Run the action, but abandon it after a stop or a leader change: a paused leader never responds."""
-        task = asyncio.ensure_future(action(leader))
+        task = asyncio.ensure_future(action)
         try:
             while not (await asyncio.wait({task}, timeout=_LEADER_CHECK_INTERVAL_S))[0]:
                 self._raise_if_stopped(_IN_FLIGHT_REQUEST_GRACE_S)

@@ -35,7 +35,6 @@ from confman_tui.systems.interface import (
     Meaning,
     Status,
     StatusError,
-    StatusReader,
     System,
 )
 from confman_tui.systems.refusals import StatusRefusedError, read_status
@@ -49,17 +48,6 @@ MIN_LOGIN_INTERVAL_S = 2.0
 
 LogIn = Callable[[Mapping[str, str], str, Meaning], Awaitable[Mapping[str, str]]]
 """Takes the rejected headers, the node and the rejection's meaning; logs in, and returns new auth headers."""
-
-
-def parse_response(
-    node: str, sent: float, received: float, status: int, body: bytes, system: StatusReader = CONFMAN
-) -> Poll | None:
-    """Make a `Poll` from an HTTP response; None if the node's status takes a further request to read. Never raises."""
-    try:
-        said = system.status(status, body)
-    except StatusError as error:
-        return _failed_poll(node, sent, received, status, error)
-    return None if said is None else _poll_from_status(node, sent, received, said)
 
 
 def _failed_poll(node: str, sent: float, received: float, status: int, error: StatusError) -> Poll:

@@ -66,11 +66,6 @@ class ViewMachine:
         self._short_names = short_names(membership.endpoints)
 
     @property
-    def last_led_at(self) -> float | None:
-        """When a poll last showed the current or last leader leading; None before the first leader."""
-        return self._record.last_led_at
-
-    @property
     def leader_term(self) -> int | None:
         """The term of the present leader. `ClusterView.term` may be higher, if a node starts elections alone."""
         return self._record.leader_term if self._record.leader is not None and self._has_terms else None

@@ -80,7 +80,7 @@ checks.durability.slices: paced>iterate_cooperatively choose>sample_writes SLICE
   CHUNK>ITEMS_PER_YIELD Slice>KeySlice
 checks.durability.verification: Standing>CatchUpStatus
 checks.end_state: UNRECOVERED_S>MIN_FINAL_OUTAGE_S
-checks.fault_context > checks.run_history: after_fault>after_fault_text host>without_scheme
+checks.fault_context > checks.run_history: after_fault>after_fault_text
 checks.leases: Ending>LeaseLoss
 checks.reads.availability: Stretch>Period
 checks.reads.evidence: unexplained>violation_evidence
@@ -137,12 +137,11 @@ cluster.health.rules: blind_spots>unobserved_findings
 cluster.leadership: ELECTED_S>MAX_ELECTION_TO_SERVING_S ClusterRecord>LeaderTracker
 cluster.light_transport > clients.light_transport
 cluster.member_changes: changes>membership_changes
-cluster.metrics.history: KEPT>MAX_SPANS_PER_NODE Strain>SlowdownCauses
+cluster.metrics.history: KEPT>MAX_SPANS_PER_NODE
 cluster.node_logs: LogLine>NodeLogLine
 cluster.observer > observer
 cluster.open_election > cluster.election_analysis.open_election: Step>ElectionStep
-cluster.polling: parse_answer>parse_response HANDSHAKES>MAX_HANDSHAKE_ROUND_TRIPS IDENTIFY_EVERY_S>MIN_LOGIN_INTERVAL_S
-  Identify>LogIn
+cluster.polling: HANDSHAKES>MAX_HANDSHAKE_ROUND_TRIPS IDENTIFY_EVERY_S>MIN_LOGIN_INTERVAL_S Identify>LogIn
 cluster.recovery: span_of>measuring_span_s back_at>recovered_at BEFORE_S>BASELINE_S LEAST_BEFORE_S>MIN_BASELINE_S
   EXPECTED_WRITES>MIN_WRITES_PER_MEASUREMENT MOST_SPAN_S>MAX_MEASURING_SPAN_S
 cluster.states: WELL_STATES>HEALTHY_STATES NO_ANSWER_STATES>NO_RESPONSE_STATES STATE_WORDS>STATE_TEXT
@@ -373,9 +372,9 @@ results.comparison.metrics: LEAST>results.metrics.MIN_CHANGE LEAST_OF_TAIL>resul
 results.comparison.model: Verdict>ComparisonVerdict Unit>ComparisonUnit Method>SignificanceTest Metric>ComparedMetric
 results.comparison.table > results.comparison.text: NOT_COMPARABLE>NOT_COMPARABLE_WARNING
   paragraph>presentation.renderers.plain_text.paragraph
-results.comparison.words > results.comparison.text: metric_words>metric_label_with_unit figure>format_value
-  change_words>change_text interval_words>interval_text side_words>side_text worse_words>worse_metrics_text
-  UNIT_WORDS>DISPLAY_UNITS ABOUT>LEGEND summary>summary_line
+results.comparison.words > results.comparison.text: figure>format_value change_words>change_text
+  interval_words>interval_text side_words>side_text worse_words>worse_metrics_text UNIT_WORDS>DISPLAY_UNITS ABOUT>LEGEND
+  summary>summary_line
 results.contents > presentation.commands.results_only: Loaded>FolderResults
 results.election_causes > cluster.elections
 results.files > storage.files
@@ -648,8 +647,7 @@ settings.settings_file > settings.sources.settings_file
 settings.shell_words > settings.local_cluster.shell_words
 settings.sources: origins_of>settings.sources.precedence.origins_of Flags>settings.sources.precedence.Flags
 settings.themes: chosen_last>last_chosen_theme remember>save_chosen_theme
-settings.tiers: namesakes>case_collisions tier_and_rest>split_tier_prefix
-  is_ours>is_benchmark_namespace
+settings.tiers: namesakes>case_collisions tier_and_rest>split_tier_prefix is_ours>is_benchmark_namespace
 settings.values: MOST_STEPS>settings.values.numbers.MAX_SERIES_STEPS plain>replace_lookalikes shown>quote_input
   size_words>format_size tidy>normalise_input host_port>format_host_port server_name>parse_server_name
   terminal_size>parse_terminal_size integer>integer_parser per_second>rate_parser Verify>VerifyMode label>parse_label
@@ -725,7 +723,7 @@ tui.kept_runs > tui.saved_runs
 tui.kept_runs.asks > tui.saved_runs.prompts: removal>delete_confirmation MOST>MAX_LABEL_LENGTH
 tui.kept_runs.comparison > tui.saved_runs.comparison: MOST_BARS>MAX_ELECTIONS_PER_SIDE
 tui.kept_runs.course > tui.saved_runs.reading: Course>GraphData course>load_graph_data
-tui.kept_runs.history_screen > tui.saved_runs.history_screen: Host>HistoryCallbacks Done>T
+tui.kept_runs.history_screen > tui.saved_runs.history_screen: Host>HistoryCallbacks
 tui.kept_runs.keys > tui.saved_runs.keys: RUNS>RUN_HISTORY_KEYS hints>key_bar_hints
 tui.kept_runs.listing > tui.saved_runs.listing: Mood>RunMarker verdict_mood>verdict_marker Column>RunColumn
   Order>SortOrder found>filter_rows about>details_line MARK_WIDTH>MARKER_COLUMN_WIDTH BY_TITLE>COLUMNS_BY_TITLE

@@ -3,12 +3,9 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
-
-from confman_tui.core.errors import UsageError
 
 FOLDER = Path(__file__).parent
 INDEX, GLOSSARY = "index", "glossary"
@@ -61,14 +58,6 @@ def read_page(topic: str) -> str:
 
 def topics() -> list[str]:
     return list(dict.fromkeys([INDEX, *(topic for _, topic, _ in _LINK.findall(read_page(INDEX)) if topic)]))
-
-
-def topic_of(words: Sequence[str]) -> str:
-    """Return the topic that the words name; raises UsageError. `search.look_up` also finds sections."""
-    topic = "-".join(words).lower().removesuffix(".md") or INDEX
-    if topic not in topics():
-        raise UsageError(f"the manual has no such topic; the topics are {', '.join(topics())}")
-    return topic
 
 
 def plain_text(topic: str) -> str:

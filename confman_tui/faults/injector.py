@@ -33,13 +33,10 @@ class FaultPlan:
 
     node: str
     kind: FaultKind
-    target: str
-    """The command that would be run if `by_command` is set; otherwise the pid and command line of the process."""
     needs_confirmation: bool
     """True on any cluster but the demo, and for a fault that would leave no quorum."""
     warning: str
     """The risks to show to the user; may be empty."""
-    by_command: bool = False
     removes_quorum: bool = False
     commands: tuple[str, ...] = ()
     """The command lines of the fault and its undo, in order."""
@@ -54,22 +51,23 @@ class FaultInjector:
         control: NodeControl,
         fault_methods: FaultInjectionMethods,
         *,
-        exited_nodes: Callable[[], Sequence[str]] = tuple,
         clock: Clock = now,
         local: DemoControl | None = None,
     ) -> None:
-        """``exited_nodes`` returns the nodes whose process has exited; these may always be restarted. ``local`` is the
-        demo or launched cluster, which injects the faults that have no command."""
+        """``local`` is the demo or launched cluster, which injects the faults that have no command."""
         self.local = local
         self.log = log
         self.fault_methods = fault_methods
         self._control = control
-        self._exited_nodes = exited_nodes
         self.clock = clock
         self._lock = RLock()
 
     def short_name(self, node: str) -> str:
         return short_names(self.log.view.membership.endpoints)[node]
+
+    def _exited_nodes(self) -> Sequence[str]:
+        """Return the local nodes whose process has exited; these may always be restarted."""
+        return () if self.local is None else self.local.ended
 
     def _control_for(self, kind: FaultKind) -> NodeControl:
         return self._control if self.local is None or kind in self.fault_methods.commands else self.local
@@ -99,7 +97,7 @@ class FaultInjector:
                 if hurts
                 else ()
             )
-            return FaultPlan(node, kind, target, confirm, " ".join(warnings), by_command, bool(risk), lines)
+            return FaultPlan(node, kind, confirm, " ".join(warnings), bool(risk), lines)
 
     def quorum_risk(self, kind: FaultKind, node: str, peer: str = "") -> str:
         """Return why the fault may leave no quorum, or "". A partition is safe if either end can safely be isolated."""

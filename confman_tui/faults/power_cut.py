@@ -15,7 +15,7 @@ def preview_power_cut(injector: FaultInjector, kind: FaultKind) -> FaultPlan:
     names = ", ".join(map(injector.short_name, _nodes_to_hit(injector, kind)))
     warning = "No request will succeed until the nodes are back, and what they hold only in memory is at stake."
     lines = (f"{kind} {names} at once", f"{UNDONE_BY[kind]} them")
-    return FaultPlan(ALL, kind, names, True, warning, removes_quorum=True, commands=lines)
+    return FaultPlan(ALL, kind, True, warning, removes_quorum=True, commands=lines)
 
 
 def cut_power(injector: FaultInjector, kind: FaultKind, by: str) -> list[FaultCycle]:

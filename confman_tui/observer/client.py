@@ -140,17 +140,10 @@ class Observer:
             process = start(OBSERVER_MODULE, inherit=(write_times,), command=self._command)
         except OSError as error:
             raise ClusterError(f"the polling process can't be started: {error.strerror}") from None
-        assert process.stdin is not None
-        assert process.stdout is not None
         ended = self._process_ended = asyncio.Event()
         self._process = process
-        self._pipe = MessagePipe(
-            asyncio.get_running_loop(),
-            process.stdout.fileno(),
-            process.stdin.fileno(),
-            ToProgram,
-            self._on_message,
-            lambda: self._on_process_ended(process, ended),
+        self._pipe = process.message_pipe(
+            asyncio.get_running_loop(), ToProgram, self._on_message, lambda: self._on_process_ended(process, ended)
         )
         self._pipe.send(options)
 

@@ -14,13 +14,14 @@ from confman_tui.clients.addresses import port_of
 from confman_tui.clients.errors import UnknownSystemError
 from confman_tui.clients.leader_requests import StoppedError, unless_stopped
 from confman_tui.core.clock import Clock, now
-from confman_tui.core.errors import EXIT_DATA_LEFT_BEHIND, ClusterError
+from confman_tui.core.errors import ClusterError
 from confman_tui.core.event_loop import threadsafe
 from confman_tui.core.secret import Secret
 from confman_tui.load.engine import Engine
 from confman_tui.load.workers.plan import WorkerError
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.thresholds.selection import planned_scenarios, runnable_scenario_names, workload_of
+from confman_tui.session.cleanup import clean_up
 from confman_tui.session.cluster_access.connect_errors import environment_hint
 from confman_tui.session.cluster_access.connection import ClusterConnection, MakeDemo, start_demo
 from confman_tui.session.cluster_access.data_hashes import compare_and_describe, with_data_compared
@@ -47,9 +48,6 @@ STOP_WITHIN_S = 3.5
 """How long to wait for requests in flight when a run is stopped: slightly longer than their timeouts."""
 STOP_ON_QUIT_WITHIN_S = 0.7
 """Replaces `STOP_WITHIN_S` when the program ends, because the outcome of the requests no longer matters."""
-CLEAN_KEY_BY_KEY_WITHIN_S = 86_400.0
-"""The time limit of the cleanup if keys must be deleted one by one, which takes as long as writing them did. The
-cleanup ends earlier if it makes no progress."""
 CLEANUP_TIMEOUT_S = 60.0
 PROBE_STOP_TIMEOUT_ON_QUIT_S = 0.7
 """How long to wait for the probe's writes in flight when the user quits."""
@@ -382,19 +380,6 @@ class Session:
         self.stop_verifying.set()
         self.stop()
 
-    def leftover_data_text(self) -> str:
-        """Return a sentence on the data that would stay on the cluster if the program ended now, or ""."""
-        connection = self.connection
-        if connection is None or not connection.dataset.dirty or connection.data_is_temporary:
-            return ""
-        if not connection.system.facts.lists_keys:
-            return "keys that begin with bench- stay on the cluster; remove them with the system's own tools"
-        return (
-            f"{len(connection.dataset.namespaces)} namespaces "
-            f"bench-{connection.dataset.tier.name}-… stay on the cluster; "
-            "`confman-tui clean` removes them"
-        )
-
     async def close(self, *, within_s: float = CLEANUP_TIMEOUT_S) -> None:
         """Remove the data (reporting any left after ``within_s``); close the demo cluster, engine and connections."""
         if self._closed:
@@ -419,7 +404,9 @@ class Session:
                         self._shutdown_deadline.quit_during_shutdown,
                         0.0,
                     )
-                await self._clean_up(self.connection, within_s, interrupted=interrupted)
+                self.what_stays_text = self.connection.dataset.permanent_space.what_stays_text
+                deadline, keep = self._shutdown_deadline, self.settings.no_cleanup
+                await clean_up(self.connection, self.emit, deadline, within_s, keep=keep, interrupted=interrupted)
         finally:
             await self._close_connection()
             await asyncio.to_thread(self.engine.close, STOP_WITHIN_S)
@@ -430,29 +417,6 @@ class Session:
         """Re-read all rejected writes before the cleanup, and add any that were applied to the results and files."""
         if self.late_check is not None:
             await self.late_check.check_at_shutdown(self.settings.late_s)
-
-    async def _clean_up(self, cluster: ClusterConnection, within_s: float, *, interrupted: bool) -> None:
-        dataset = cluster.dataset
-        self.what_stays_text = dataset.permanent_space.what_stays_text
-        if not dataset.dirty:
-            return
-        if self.settings.no_cleanup:
-            await self._shutdown_deadline.run_until_stalled(dataset.release_tier(), within_s, interrupted=interrupted)
-            self.notice(f"the data stays on the cluster, as asked: {len(dataset.namespaces)} namespaces")
-            return
-        if cluster.data_is_temporary:
-            return  # it is removed with the demo cluster's folder
-        self.report_phase(Phase.CLEANING, f"tier {dataset.tier.name}")
-        if cluster.client.key_by_key:
-            within_s = CLEAN_KEY_BY_KEY_WITHIN_S
-        try:
-            why = await self._shutdown_deadline.run_until_stalled(dataset.clean(), within_s, interrupted=interrupted)
-        except ClusterError as error:
-            why = str(error)
-        if why:
-            self.notice(
-                f"cleaning failed ({why}): {self.leftover_data_text()}", Level.ERROR, exit_code=EXIT_DATA_LEFT_BEHIND
-            )
 
     async def _close_connection(self) -> None:
         connection, self.connection = self.connection, None

@@ -18,6 +18,7 @@ from confman_tui.faults.confirmation import preview_drill
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.injector import FaultInjector, FaultPlan
 from confman_tui.faults.power_cut import preview_power_cut
+from confman_tui.session.cleanup import leftover_data_text
 from confman_tui.session.cluster_access.connection import ClusterConnection, MakeDemo
 from confman_tui.session.cluster_access.data_hashes import compare_and_publish_result
 from confman_tui.session.events import Event, Phase, PhaseChanged, Sink
@@ -267,7 +268,7 @@ class SessionThread:
 
     def leftover_data_text(self) -> str:
         """Return a sentence on the data that would stay on the cluster if the program ended now, or ""."""
-        return self._session.leftover_data_text() if self._session is not None else ""
+        return leftover_data_text(self._connection)
 
     # -- commands: the end
 

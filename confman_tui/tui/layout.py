@@ -69,7 +69,6 @@ class LayoutPlan:
     framed: bool = False
     """Whether the timeline has a border."""
     term_lane: bool = True
-    reads_lane: bool = False
     cards: int = 0
     card_style: CardStyle = CardStyle.NONE
     card_columns: int = 1
@@ -145,7 +144,6 @@ def _fixed_panes(width: int, height: int, nodes: int, contents: Contents) -> Lay
         key_bar=1 if height < 32 or width >= SIDE_BY_SIDE_WIDTH else 2,
         timeline=lanes + 1 + (2 if framed else 0),
         framed=framed,
-        reads_lane=contents.reads_lane,
         cards=contents.members + 3 if contents.members else card_lines * ceil(nodes / columns),
         card_style=style,
         card_columns=columns,

@@ -13,6 +13,7 @@ from confman_tui.clients.errors import RefusalError, UnreachableError
 from confman_tui.cluster.states import PollKind
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import ClusterError
+from confman_tui.core.event_loop import cancel_and_wait
 from confman_tui.history.operation import NO_VALUE, Kind, Operation
 from confman_tui.history.register import INVALID_VALUE, READER, WRITER, RegisterPace
 from confman_tui.history.write_outcome import WriteOutcome
@@ -84,9 +85,7 @@ class RegisterWorkload:
     async def stop(self) -> None:
         """Cancel the operations in flight. A cancelled write is reported as indeterminate."""
         tasks, self._tasks = self._tasks, []
-        for task in tasks:
-            task.cancel()
-        await asyncio.gather(*tasks, return_exceptions=True)
+        await cancel_and_wait(tasks)
 
     async def _sleep_until_due(self, rate_per_s: float, due_at: float) -> float:
         """Sleep until the time ``due_at`` or until the rate changes, and return the time of the next operation."""

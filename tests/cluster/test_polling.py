@@ -13,12 +13,13 @@ from hypothesis import example, given
 from hypothesis import strategies as st
 
 from confman_tui.clients.discovery.detection import find_system
-from confman_tui.cluster.polling import Poller, _NodePoller, parse_response
+from confman_tui.cluster.polling import Poller, _NodePoller
 from confman_tui.cluster.states import FactKind, NodeState, Poll, PollKind
 from confman_tui.core.clock import now
 from tests.support.odd_servers import OddServer, answering, free_port, http, serving
 from tests.support.polls import poll_once
 from tests.support.stepped_loop import run_stepped
+from tests.support.timelines import parse_response
 from tests.support.waiting import DEADLINE_S
 from tests.support.watched_cluster import Watch
 

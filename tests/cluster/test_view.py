@@ -81,7 +81,6 @@ def test_a_fact_says_when_it_was_asked_seen_and_how_sure_that_is(settled):
         assert fact.detail == "timed out"
         assert fact.uncertainty_s == pytest.approx(0.1)
         assert fact.seen == pytest.approx(10.49)
-    assert settled.last_led_at == 10.0
 
 
 @pytest.mark.parametrize(

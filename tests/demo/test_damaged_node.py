@@ -126,9 +126,7 @@ def test_a_node_that_died_by_itself_is_reported_and_revived():
         wait_agreed(cluster)
         dead, alive, _ = cluster.urls
         means = FaultInjectionMethods(demo=True)
-        injector = FaultInjector(
-            FaultLog(view_of(cluster.urls, cluster.urls)), cluster, means, exited_nodes=lambda: cluster.ended
-        )
+        injector = FaultInjector(FaultLog(view_of(cluster.urls, cluster.urls)), cluster, means, local=cluster)
         with pytest.raises(FaultRefusedError, match="nothing to undo"):
             injector.inject(FaultKind.RESTART, dead)
         injector.inject(FaultKind.PAUSE, alive)

@@ -44,7 +44,8 @@ def local(allow=True, restart=True, nodes=NODES):
 def test_on_the_demo_cluster_at_once():
     injector, control = demo()
     plan = injector.preview(KILL, A)
-    assert (plan.needs_confirmation, plan.warning, plan.target) == (False, "", f"pid 7: {A}")
+    assert (plan.needs_confirmation, plan.warning) == (False, "")
+    assert f"(pid 7: {A})" in plan.commands[0]
     fault = injector.inject(KILL, A)
     assert (fault.kind, fault.node, fault.at, fault.by) == (KILL, A, 100.0, "you")
     assert control.did == [("kill", A)]

@@ -87,7 +87,7 @@ class FakeSession:
             raise FaultRefusedError(self.refusal)
         process = "pid 4711: confman [red]--port 6100"
         commands = (f"{kind} it ({process})", "undo it")
-        return FaultPlan(node, kind, process, self.needs_confirmation, self.warning, commands=commands)
+        return FaultPlan(node, kind, self.needs_confirmation, self.warning, commands=commands)
 
     def preview_drill(self, kind: str, rounds: int) -> FaultPlan:
         return self.preview_fault(FaultKind.KILL, "")

@@ -27,7 +27,7 @@ async def main(tier: str, folder: Path, nodes: tuple[str, ...]) -> None:
 
 
 async def release(lease: TierLease, client: ClusterClient, leader: str | None) -> None:
-    say(f"released: {await lease.release(client, lambda: leader)}")
+    say(f"released: {await lease.release()}")
 
 
 def say(text: str) -> None:

@@ -11,8 +11,10 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
-from confman_tui.cluster.polling import POLL_TIMEOUT_S, parse_response
+from confman_tui.cluster.polling import POLL_TIMEOUT_S, _failed_poll, _poll_from_status
 from confman_tui.cluster.states import Fact, Poll, PollKind
+from confman_tui.systems import CONFMAN
+from confman_tui.systems.interface import StatusError
 
 DATA = Path(__file__).parent.parent / "data"
 A, B, C = NODES = tuple(f"http://127.0.0.1:{port}" for port in (6100, 6200, 6300))
@@ -32,6 +34,14 @@ def answer(node: str, sent: float, role: str, leader: str | None, term: int, *, 
 def failure(node: str, sent: float, kind: PollKind, detail: str = "") -> Poll:
     """A poll without an answer."""
     return Poll(node, sent, sent + (POLL_TIMEOUT_S if kind is PollKind.TIMEOUT else FAST), kind, detail=detail)
+
+
+def parse_response(node: str, sent: float, received: float, status: int, body: bytes) -> Poll:
+    """The poll that Confman's response to a status request gives."""
+    try:
+        return _poll_from_status(node, sent, received, CONFMAN.status(status, body))
+    except StatusError as error:
+        return _failed_poll(node, sent, received, status, error)
 
 
 def _poll(node: str, sent: float, recorded: Any) -> Poll:

@@ -81,12 +81,6 @@ async def test_a_generator_bottleneck_is_shown_at_once(tmp_path, size):
         assert not any("generator-bound" in line for line in board.lines() if "read-10u  " in line)
 
 
-async def without_toasts(board):
-    """Take the notes away that lie over the panes."""
-    board.app.clear_notifications()
-    await board.pilot.pause()
-
-
 async def test_a_second_over_a_limit_makes_it_busy(tmp_path):
     async with open_screen(tmp_path, (160, 40)) as board:
         now = board.clock.now

@@ -31,7 +31,7 @@ def test_essential_panes_are_shown_from_the_minimum_size(width, height, shown):
     assert made.rows == height
     assert min(made.cards, made.graph_count, made.key_bar, made.elections) >= 1
     assert made.log or made.last_event
-    assert (made.thresholds, made.reads_lane) == (shown.thresholds, shown.reads_lane)
+    assert made.thresholds == shown.thresholds
 
 
 @given(st.integers(MIN_WIDTH, 300), st.integers(MIN_HEIGHT, 120), st.integers(1, 9))

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from confman_tui.checks.run_history import RunHistory, without_scheme
+from confman_tui.checks.run_history import RunHistory
+from confman_tui.clients.node_names import full_name
 from confman_tui.history.finding import Bar, Evidence
 from confman_tui.history.operation import Operation
 from confman_tui.history.write_verdict import Breach
@@ -43,7 +44,7 @@ class Violations:
             how = "refused" if one.breach is Breach.PHANTOM else "acknowledged"
             when = f"{one.start - history.started:.2f} to {one.end - history.started:.2f} s into the run"
             cause = _nearest_cause(one, history)
-            notes.append(f"{what}: {how} by {without_scheme(one.node)} {when}; {_time_from_cause_text(one, cause)}.")
+            notes.append(f"{what}: {how} by {full_name(one.node)} {when}; {_time_from_cause_text(one, cause)}.")
             bars += [Bar(one.node, one.start, one.end, what, violation=True), *filter(None, [cause])]
         if more := periods[_MAX_PERIODS:]:
             notes.append(f"{sum(one.count for one in more):,} more in {len(more):,} later periods.")
@@ -76,4 +77,4 @@ def _time_from_cause_text(period: _ViolationPeriod, cause: Bar | None) -> str:
         return "no fault was injected and no election seen"
     gap_s = cause.start - period.end
     side = "before" if gap_s >= 0 else "after"
-    return f"the last {abs(gap_s):.2f} s {side} the {cause.label} of {without_scheme(cause.lane)}"
+    return f"the last {abs(gap_s):.2f} s {side} the {cause.label} of {full_name(cause.lane)}"

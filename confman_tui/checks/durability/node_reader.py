@@ -17,6 +17,7 @@ from confman_tui.checks.durability.slices import KeySlice
 from confman_tui.clients.errors import RETRYABLE, NoLeaderError, NotReplicatedError, RejectedError, UnreachableError
 from confman_tui.clients.leader_requests import StoppedError, unless_stopped
 from confman_tui.core.errors import ClusterError
+from confman_tui.core.event_loop import sleep_or_until_set
 from confman_tui.history.operation import NO_VALUE
 from confman_tui.history.write_outcome import value_digest
 from confman_tui.systems.interface import Entry
@@ -170,5 +171,4 @@ class NodeReader:
         return True
 
     async def sleep_unless_stopped(self, seconds: float) -> None:
-        with suppress(TimeoutError):
-            await asyncio.wait_for(self._stop.wait(), seconds)
+        await sleep_or_until_set(seconds, self._stop)

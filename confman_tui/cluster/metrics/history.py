@@ -4,31 +4,17 @@ from __future__ import annotations
 
 from collections import Counter, defaultdict, deque
 from collections.abc import Iterable
-from dataclasses import dataclass
 from functools import partial
 from itertools import takewhile
 from math import inf
 from typing import Final
 
-from confman_tui.clients.metrics.activity import Durations, NodeActivity, NodeScrape, sum_of
+from confman_tui.clients.metrics.activity import NodeActivity, NodeScrape, sum_of
 
 MAX_SPANS_PER_NODE: Final = 1200
 """Enough for 20 minutes of history at one scrape a second, or an hour and a half at the slower scrape rate."""
 SLOW_MS: Final = 250.0
 """A heartbeat round or WAL fsync is slow from this duration on: a quarter of Confman's shortest election timeout."""
-
-
-@dataclass(frozen=True, slots=True)
-class SlowdownCauses:
-    """Slow heartbeats, slow WAL fsyncs and snapshots that may have delayed a node. The object is falsy without any."""
-
-    slow_heartbeats: Durations | None = None
-    slow_flushes: Durations | None = None
-    snapshot_bytes: int = 0
-    """Bytes removed by log compaction; 0 if there was no snapshot."""
-
-    def __bool__(self) -> bool:
-        return bool(self.slow_heartbeats or self.slow_flushes or self.snapshot_bytes)
 
 
 class MetricsHistory:
@@ -78,14 +64,3 @@ class MetricsHistory:
 
     def _spans_ending_after(self, node: str, since: float) -> Iterable[NodeActivity]:
         return takewhile(lambda span: span.until > since, reversed(self._spans.get(node, ())))
-
-    def slowdown_causes(self, node: str, since: float, until: float) -> SlowdownCauses | None:
-        """Return what may have slowed the node in the spans that overlap the period; None if there are no spans."""
-        found = self.activity(node, since, until)
-        if found is None:
-            return None
-        return SlowdownCauses(
-            slow_heartbeats=found.heartbeats if found.heartbeats.slowest_over_ms >= SLOW_MS else None,
-            slow_flushes=found.flushes if found.flushes.slowest_over_ms >= SLOW_MS else None,
-            snapshot_bytes=found.deleted_bytes,
-        )

@@ -23,12 +23,15 @@ from collections.abc import Callable, Sequence
 from concurrent.futures import Future
 from pathlib import Path
 from queue import SimpleQueue
-from typing import IO, cast
+from typing import IO, TYPE_CHECKING, Any, cast
 
 import confman_tui
 from confman_tui.core.child_process import pipes
 from confman_tui.core.environment import SECRET_VARIABLES
 from confman_tui.core.machine.local_limits import LocalLimit
+
+if TYPE_CHECKING:
+    from asyncio import AbstractEventLoop
 
 EXCLUDED_ENV_PREFIXES = ("CONFMAN", "LOCUST_")
 """Variables that children don't inherit: CONFMAN… includes the API key, and LOCUST_… would reconfigure a worker."""
@@ -47,6 +50,14 @@ class ChildProcess(subprocess.Popen[bytes]):
         """Write a message to the child's standard input, blocking while the pipe is full. Raises OSError."""
         assert self.stdin is not None
         pipes.send(self.stdin.fileno(), message)
+
+    def message_pipe(
+        self, loop: AbstractEventLoop, message_type: Any, on_message: Callable[[Any], None], on_end: Callable[[], None]
+    ) -> pipes.MessagePipe:
+        """Return a `MessagePipe` to the child's standard input and from its standard output."""
+        assert self.stdin is not None
+        assert self.stdout is not None
+        return pipes.MessagePipe(loop, self.stdout.fileno(), self.stdin.fileno(), message_type, on_message, on_end)
 
     def exit_status_text(self) -> str:
         with contextlib.suppress(subprocess.TimeoutExpired):

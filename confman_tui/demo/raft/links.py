@@ -8,7 +8,6 @@ node for its own messages, so each direction keeps its order. Nothing polls: a m
 from __future__ import annotations
 
 import asyncio
-import logging
 import pickle
 import struct
 from collections.abc import Callable
@@ -20,8 +19,6 @@ from pysyncobj.transport import Transport
 
 from confman_tui.demo.raft.impairment import Impairment
 from confman_tui.demo.raft.log_matching import Message, plain_loads
-
-log = logging.getLogger(__name__)
 
 SOCKET_NAME = "raft.sock"
 RECONNECT_INTERVAL_S = 0.1

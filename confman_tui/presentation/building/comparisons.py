@@ -76,7 +76,7 @@ def _metrics_section(comparison: RunComparison, lead: tuple[str, ...], *, with_g
     shown = [title not in omitted for title in titles]
     rows = [
         (
-            words.metric_label_with_unit(one),
+            words.metric_title(one.metric),
             *(words.format_value(value, one.metric.unit) for value in (one.old, one.new)),
             *(words.change_text(one), words.interval_text(one), str(one.verdict)),
         )

@@ -10,6 +10,8 @@ from confman_tui.results.comparison.model import SMALL_CHANGE, ComparisonVerdict
 from confman_tui.results.comparison.text import overall_verdict, summary_line
 from confman_tui.results.formatting import iso, rounded
 
+_ESTIMATES = ("old", "new", "shift", "shift_low", "shift_high", "change", "change_low", "change_high")
+
 
 def comparisons_document(comparisons: Sequence[RunComparison], problems: Sequence[str] = ()) -> dict[str, Any]:
     """Return the output of ``--json``: each comparison, and the ``problems`` that explain why runs were left out."""
@@ -57,14 +59,7 @@ def _metric_json(compared: MetricComparison) -> dict[str, Any]:
         "metric": compared.metric.name,
         "unit": str(compared.metric.unit),
         "method": str(compared.metric.method),
-        "old": rounded(compared.old),
-        "new": rounded(compared.new),
-        "shift": rounded(compared.shift),
-        "shift_low": rounded(compared.shift_low),
-        "shift_high": rounded(compared.shift_high),
-        "change": rounded(compared.change),
-        "change_low": rounded(compared.change_low),
-        "change_high": rounded(compared.change_high),
+        **{name: rounded(getattr(compared, name)) for name in _ESTIMATES},
         "least_change": compared.metric.min_change,
         "detectable": rounded(compared.detectable),
         "pairs_for_5_percent": compared.pairs_needed if compared.metric.small_change == SMALL_CHANGE else None,

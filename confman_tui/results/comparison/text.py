@@ -44,10 +44,6 @@ _CHANGED = (ComparisonVerdict.BETTER, ComparisonVerdict.WORSE)
 NOT_COMPARABLE_WARNING = "NOT COMPARABLE, compared anyway"
 
 
-def metric_label_with_unit(compared: MetricComparison) -> str:
-    return metric_title(compared.metric)
-
-
 def metric_title(metric: ComparedMetric) -> str:
     return f"{metric.label} {DISPLAY_UNITS[metric.unit]}"
 

@@ -66,13 +66,9 @@ class PairedResult:
         """Half the width of the mean's 95 % interval, corrected for all metrics."""
         return self.critical_t * self.deviation / math.sqrt(self.pairs)
 
-    @property
-    def detectable(self) -> float:
-        """The smallest true difference that another such experiment finds with `POWER`."""
-        return self.detectable_above(0.0)
-
     def detectable_above(self, min_difference: float) -> float:
-        """Return `detectable` for a test that also ignores measured differences below ``min_difference``."""
+        """Return the smallest true difference that another such experiment finds with `POWER`, if its test ignores
+        measured differences below ``min_difference``."""
         return _detectable(self.deviation, self.pairs, self.needed_t, min_difference)
 
     def pairs_to_detect(self, difference: float, min_difference: float = 0.0) -> int:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from confman_tui.results.formatting import one_line
-from confman_tui.results.model import ScenarioResult, ThresholdOutcome, ThresholdState, Unit
+from confman_tui.results.model import ThresholdOutcome, ThresholdState, Unit
 
 THRESHOLD_GLYPHS = {
     ThresholdState.PASSED: "✔",
@@ -96,12 +96,3 @@ def pass_fail_count_text(thresholds: Sequence[ThresholdOutcome]) -> str:
         return ", ".join(parts)
     passed = sum(threshold.state is ThresholdState.PASSED for threshold in thresholds)
     return f"{passed} {many} passed" if passed == whole else f"{passed} of {whole} {many} passing"
-
-
-def threshold_lines(results: Sequence[ScenarioResult]) -> list[str]:
-    lines = [
-        f"  {one_line(result.name, 40)}: {threshold_line(threshold)}"
-        for result in results
-        for threshold in result.thresholds
-    ]
-    return ["thresholds:", *lines] if lines else []

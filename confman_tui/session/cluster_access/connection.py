@@ -228,15 +228,13 @@ class ClusterConnection:
         if demo is not None:
             monitor.view_machine.is_powered_off = log.has_all_processes_down
         if demo is not None and not means.commands:
-            return FaultInjector(log, demo, means, exited_nodes=lambda: demo.ended, clock=clock, local=demo)
+            return FaultInjector(log, demo, means, clock=clock, local=demo)
         logs = paths.writable_folder_or_fallback(paths.state_dir())
         external = partial(
             ExternalNodes, self.nodes, means, logs, monitor.view_machine.names.own_name, clock, log.member_name
         )
         self._external_nodes = control = external() if demo is None else external(demo.placeholder_values)
-        return FaultInjector(
-            log, control, means, exited_nodes=lambda: demo.ended if demo else (), clock=clock, local=demo
-        )
+        return FaultInjector(log, control, means, clock=clock, local=demo)
 
     # -- what the monitor calls
 

@@ -282,11 +282,9 @@ class Dataset:
             text = f"{path} can't be written: {os_error_text(error)}"
             self._emit(NoticeGiven(Level.ERROR, text, self._clock(), EXIT_SAVE_FAILED))
 
-    async def reset(self) -> None:
+    async def reset(self, stop: asyncio.Event | None = None) -> None:
         """Restore the state after `seed`, or after `seed_extra_keys`, by removing what scenarios have written."""
-        await self._reset(self._stop)
-
-    async def _reset(self, stop: asyncio.Event) -> None:
+        stop = stop or self._stop
         (await self.fetch_free_quota()).check("restoring the seeded keys", len(self.keys), self.seeded_value_bytes)
         await self._prepare_removal()
         try:
@@ -329,7 +327,7 @@ class Dataset:
         """Remove the keys written by `seed_extra_keys`, even after a stop."""
         if self._keys_before_fill:
             self.keys, self._keys_before_fill = self._keys_before_fill, ()
-            await self._reset(self._program_exiting)
+            await self.reset(self._program_exiting)
 
     async def seed_workload_keys(self, workload: Workload, payload_bytes: int) -> KeySpace:
         """Create a workload's own keys for one run; fewer after a stop. Raises UsageError if they would not fit."""
@@ -382,11 +380,11 @@ class Dataset:
                 await self._remove_seeded_and_workload_data(self.namespaces, self._stop)
                 await self.remove_spent_probe_keys()
                 if self._stop.is_set():
-                    await other.release(self._client, self._leader, timeout_s=RELEASE_TIMEOUT_AFTER_STOP_S)
+                    await other.release(timeout_s=RELEASE_TIMEOUT_AFTER_STOP_S)
                     return
                 await self.release_tier()
             except BaseException:
-                await asyncio.shield(other.release(self._client, self._leader))
+                await asyncio.shield(other.release())
                 raise
             self._lease = other
             self.settings = replace(self.settings, tier=name)
@@ -427,7 +425,7 @@ class Dataset:
     async def release_tier(self) -> None:
         lease, self._lease = self._lease, None
         if lease is not None:
-            await lease.release(self._client, self._leader)
+            await lease.release()
 
     def close(self) -> None:
         """Release the local lock that reserves the tier on this machine; the reservation on the cluster stays."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
 from collections.abc import Sequence
 
@@ -70,7 +71,7 @@ class ExistingData(Dataset):
     async def remove_leftovers(self) -> None:
         raise UsageError("--read-only: nothing is removed from this cluster")
 
-    async def reset(self) -> None:
+    async def reset(self, stop: asyncio.Event | None = None) -> None:
         raise UsageError("--read-only: the data stays as it is")
 
     async def reseed(self, payload_bytes: int) -> None:

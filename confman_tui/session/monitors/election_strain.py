@@ -51,25 +51,23 @@ class ElectionOverloadExplainer:
         return tuple(ready)
 
     def _overload_text(self, node: str, node_label: str, term_advanced_at: float) -> str:
-        strain = self._metrics.slowdown_causes(node, term_advanced_at - LOOK_BACK_S, term_advanced_at)
         span = self._metrics.activity(node, term_advanced_at - LOOK_BACK_S, term_advanced_at)
-        if strain is None or span is None:
+        if span is None:
             return ""
-        # an abandoned heartbeat round is in no histogram, but the late response that it waited for is
-        late = span.appends if span.appends.slowest_over_ms >= SLOW_MS else None
         parts = [
-            *(_slow_duration_texts("a heartbeat round", strain.slow_heartbeats)),
-            *(_slow_duration_texts("a follower's heartbeat response", late)),
-            *(_slow_duration_texts("a WAL fsync", strain.slow_flushes)),
-            *(["a snapshot was taken"] if strain.snapshot_bytes else []),
+            *(_slow_duration_texts("a heartbeat round", span.heartbeats)),
+            # an abandoned heartbeat round is in no histogram, but the late response that it waited for is
+            *(_slow_duration_texts("a follower's heartbeat response", span.appends)),
+            *(_slow_duration_texts("a WAL fsync", span.flushes)),
+            *(["a snapshot was taken"] if span.deleted_bytes else []),
         ]
         return (
             f"on {node_label} {' and '.join(parts)}, in the {span.until - span.since:.0f} s around it" if parts else ""
         )
 
 
-def _slow_duration_texts(operation: str, durations: Durations | None) -> list[str]:
-    if durations is None:
+def _slow_duration_texts(operation: str, durations: Durations) -> list[str]:
+    if durations.slowest_over_ms < SLOW_MS:
         return []
     if durations.p99_ms is not None:
         return [f"{operation} took {durations.p99_ms:,.0f} ms (p99)"]

@@ -52,10 +52,7 @@ class NodeMonitor:
         except OSError as error:
             self._warn_of_missing_reader(str(error.strerror))
             return
-        assert process.stdout is not None
-        assert process.stdin is not None
-        descriptors = (process.stdout.fileno(), process.stdin.fileno())
-        pipe = MessagePipe(asyncio.get_running_loop(), *descriptors, NodeReading, self._on_reading, self._on_reader_end)
+        pipe = process.message_pipe(asyncio.get_running_loop(), NodeReading, self._on_reading, self._on_reader_end)
         self._reader = (process, pipe)
         pipe.send(ReaderOptions(folders, self._nodes.marks, self._secrets, self._clock() - time.monotonic()))
         await self.read_now()

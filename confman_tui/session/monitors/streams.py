@@ -150,11 +150,8 @@ class StreamMonitor:
             process = start(STREAM_PROCESS_MODULE)
         except OSError as error:
             raise ClusterError(f"the process of the {self.kinds_text} can't be started: {error.strerror}") from None
-        assert process.stdin is not None
-        assert process.stdout is not None
-        ends = (process.stdout.fileno(), process.stdin.fileno())
-        pipe = MessagePipe(
-            asyncio.get_running_loop(), *ends, StreamReport, self._on_process_report, self._on_process_exit
+        pipe = process.message_pipe(
+            asyncio.get_running_loop(), StreamReport, self._on_process_report, self._on_process_exit
         )
         self._process_and_pipe, self._members = (process, pipe), self._ready_members()
         target = (self._members, plan.api_key, plan.access, plan.tls, plan.namespaces[0], self._watched_key)
@@ -176,7 +173,7 @@ class StreamMonitor:
             if self.leases:
                 await revoke_registered(client, requests, namespace)
             if self.watchers:
-                await requests.run_on_leader(lambda node: client.delete_entry(node, namespace, self._watched_key))
+                await requests.run_on_leader(client.delete_entry, namespace, self._watched_key)
         except (ClusterError, StoppedError):
             if self.leases:
                 self._emit_notice(Level.INFO, "not all leases are revoked yet: they go with the cleanup, or expire")

@@ -5,14 +5,10 @@ from __future__ import annotations
 
 import contextlib
 import shutil
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import replace
 from pathlib import Path
 
-from confman_tui.clients.metrics.activity import NodeActivity
-from confman_tui.cluster.node_usage import NodeUsage
-from confman_tui.cluster.states import ClusterView
-from confman_tui.load.metrics.saturation import GeneratorSample
 from confman_tui.load.run_model import RunOutcome, RunPlan, SecondSample
 from confman_tui.settings import Settings
 from confman_tui.settings.workload import READ_KINDS, WRITE_KINDS
@@ -55,12 +51,12 @@ class RunFiles:
                 LatencyLog(directory / WRITE_LOG, started) if plan.write_share > 0 else None,
             )
         self.locust_csv_prefix = directory / f"{settings.tier}-{name}"
-        self._timeline = TimelineWriter(path_of(directory, settings.tier, name, "timeline.csv"), nodes)
+        self.timeline = TimelineWriter(path_of(directory, settings.tier, name, "timeline.csv"), nodes)
         self._timeline_file: Path | None = None
-        self._report_write_errors()
+        self.report_write_errors()
 
-    def _report_write_errors(self) -> None:
-        for one in (self._timeline, *self._latency_logs):
+    def report_write_errors(self) -> None:
+        for one in (self.timeline, *self._latency_logs):
             if one is not None:
                 self._report_write_error(one.write_error)
 
@@ -69,24 +65,11 @@ class RunFiles:
             if log is not None:
                 log.append_interval(sample.start, sample.end, sample.combined(kinds).latencies)
 
-    def write_timeline_row(
-        self,
-        sample: SecondSample,
-        view: ClusterView,
-        annotations: Sequence[str],
-        had_write_downtime: bool,
-        generator: GeneratorSample | None,
-        metrics: Mapping[str, NodeActivity],
-        usage: Sequence[NodeUsage] = (),
-    ) -> None:
-        self._timeline.append_row(sample, view, annotations, had_write_downtime, generator, metrics, usage)
-        self._report_write_errors()
-
     def close(self) -> None:
-        self._timeline_file = self._timeline.close()
+        self._timeline_file = self.timeline.close()
         for log in filter(None, self._latency_logs):
             log.close()
-        self._report_write_errors()
+        self.report_write_errors()
 
     def publish(self, outcome: RunOutcome) -> RunOutcome:
         """Put the finished files into the output folder, and return the outcome with their paths there."""

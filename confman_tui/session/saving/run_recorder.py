@@ -117,7 +117,8 @@ class ScenarioRun:
         self._monitor = cluster.monitor
         self._emit = emit
         self._clock = clock
-        self._record_sample_on_loop = threadsafe(self.record_sample)
+        self.post_sample = threadsafe(self.record_sample)
+        """Hands a second's sample to the session's loop. Called on the engine's thread; returns at once."""
         self._pending_timeline_notes: list[str] = []
         self._in_write_downtime = False
         self._reported_errors: set[str] = set()
@@ -191,10 +192,6 @@ class ScenarioRun:
         self._pending_timeline_notes.append(rate_change_text(rate))
         self._emit(RateChanged(self.plan.scenario, at, rate, before))
         return True
-
-    def post_sample(self, sample: SecondSample) -> None:
-        """Hand a second's sample to the session's loop. Called on the engine's thread; must return at once."""
-        self._record_sample_on_loop(sample)
 
     def record_sample(self, sample: SecondSample) -> None:
         view = self._monitor.view
@@ -279,9 +276,10 @@ class ScenarioRun:
         self._pending_timeline_notes.clear()
         self._in_write_downtime = self._monitor.ongoing_downtime is not None
         if self._files is not None:
-            self._files.write_timeline_row(
+            self._files.timeline.append_row(
                 sample, view, marks, without, cpu_sample, self._scrapes_since_last_row(), self.nodes.latest
             )
+            self._files.report_write_errors()
 
     def _scrapes_since_last_row(self) -> dict[str, NodeActivity]:
         metrics, new = self._monitor.metrics, dict[str, NodeActivity]()

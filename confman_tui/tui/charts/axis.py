@@ -44,10 +44,6 @@ class TimeAxis:
         """A key that changes when the user zooms or scrolls, but not as time passes."""
         return self.span, self.origin if self.live else self.end
 
-    def column(self, at: float, width: int) -> int:
-        """Return the column of a time in a graph of this width; the column may lie outside the graph."""
-        return math.floor((at - self.start) * width / self.span)
-
 
 def whole_run_axis(start: float, end: float, now: float, *, live: bool = False) -> TimeAxis:
     """Return an axis that fits a run, plus a margin. ``live`` means that its right edge follows the clock."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass
 from functools import partial
-from typing import ClassVar, TypeVar
+from typing import ClassVar
 
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
@@ -32,8 +32,6 @@ from confman_tui.tui.screens.help import HelpDialog
 from confman_tui.tui.text import clean
 from confman_tui.tui.textual_hacks import ScreenUnderDialogs
 from confman_tui.tui.widgets.keybar import KeyBar
-
-T = TypeVar("T")
 
 
 @dataclass(frozen=True, slots=True)

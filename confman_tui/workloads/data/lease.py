@@ -155,16 +155,14 @@ class TierLease:
             stopped = isinstance(error, asyncio.CancelledError)
             with contextlib.suppress(ClusterError, TimeoutError):
                 async with asyncio.timeout(RELEASE_TIMEOUT_AFTER_STOP_S if stopped else _RELEASE_TIMEOUT_S):
-                    await self._delete_own_claim(client, requests)
+                    await self._delete_own_claim(requests)
             raise
 
     async def _write_claim(self, requests: LeaderRequests) -> None:
         client, space, owner = self._client, self.namespace, self._owner
-        await requests.run_on_leader(
-            lambda leader: client.put_namespace(leader, space, f"in use by {owner}", str(owner))
-        )
+        await requests.run_on_leader(client.put_namespace, space, f"in use by {owner}", str(owner))
         text = json.dumps(asdict(owner))
-        await requests.run_on_leader(lambda leader: client.put_entry(leader, space, self._key, text))
+        await requests.run_on_leader(client.put_entry, space, self._key, text)
         self._seen_at = now()
 
     async def _other_claims(self, requests: LeaderRequests) -> dict[str, TierOwner | None]:
@@ -182,7 +180,7 @@ class TierLease:
             if owner is None or not (owner in expired or owner.has_exited or owner.is_this_program):
                 raise _tier_in_use_error(self._tier, owner)
         for key in others:
-            await self._delete_claim(self._client, requests, key)
+            await requests.run_on_leader(self._client.delete_entry, self.namespace, key)
 
     async def _renew_regularly(self) -> None:
         while True:
@@ -196,14 +194,12 @@ class TierLease:
             if self._taken_by is None:
                 self._renewals += 1
                 text = json.dumps({**asdict(self._owner), "renewals": self._renewals})
-                await requests.run_on_leader(
-                    lambda leader: self._client.put_entry(leader, self.namespace, self._renewal_key, text)
-                )
+                await requests.run_on_leader(self._client.put_entry, self.namespace, self._renewal_key, text)
 
     async def _look_for_claim(self, requests: LeaderRequests) -> None:
         """Record it if the claim is gone, and claim the tier again unless another program has."""
         asked_at = now()
-        if await requests.run_on_leader(lambda leader: self._client.get_entry(leader, self.namespace, self._key)):
+        if await requests.run_on_leader(self._client.get_entry, self.namespace, self._key):
             self._seen_at, self._taken_by = asked_at, None
             return
         others = (await self._other_claims(requests)).values()
@@ -227,23 +223,18 @@ class TierLease:
         if self._taken_by is not None:
             raise _tier_in_use_error(self._tier, self._taken_by)
 
-    async def _delete_claim(self, client: ClusterClient, requests: LeaderRequests, key: str) -> None:
-        await requests.run_on_leader(lambda leader: client.delete_entry(leader, self.namespace, key))
-
-    async def _delete_own_claim(self, client: ClusterClient, requests: LeaderRequests) -> None:
-        await self._delete_claim(client, requests, self._key)
+    async def _delete_own_claim(self, requests: LeaderRequests) -> None:
+        await requests.run_on_leader(self._client.delete_entry, self.namespace, self._key)
         if self._renewals:
-            await self._delete_claim(client, requests, self._renewal_key)
-        if not await requests.run_on_leader(lambda leader: client.list_entries(leader, self.namespace)):
-            await requests.run_on_leader(lambda leader: client.delete_namespace(leader, self.namespace))
+            await requests.run_on_leader(self._client.delete_entry, self.namespace, self._renewal_key)
+        if not await requests.run_on_leader(self._client.list_entries, self.namespace):
+            await requests.run_on_leader(self._client.delete_namespace, self.namespace)
 
-    async def release(
-        self, client: ClusterClient, leader_of: LeaderGetter, *, timeout_s: float = _RELEASE_TIMEOUT_S
-    ) -> bool:
+    async def release(self, *, timeout_s: float = _RELEASE_TIMEOUT_S) -> bool:
         """Release the tier; return False if the claim stays on the cluster, where it will expire."""
         try:
             async with asyncio.timeout(timeout_s), self._busy:  # a renewal in flight must not outlast the deletion
-                await self._delete_own_claim(client, LeaderRequests(leader_of, stall_timeout_s=_RELEASE_RETRY_FOR_S))
+                await self._delete_own_claim(LeaderRequests(self._leader_of, stall_timeout_s=_RELEASE_RETRY_FOR_S))
         except (ClusterError, TimeoutError):
             return False
         finally:

@@ -21,7 +21,7 @@ from confman_tui.settings.tiers import (
     owner_namespace,
     workload_namespaces,
 )
-from confman_tui.systems.interface import Entry, ForwardsReads
+from confman_tui.systems.interface import ForwardsReads
 from confman_tui.workloads.data.claims import TierOwner, tier_owners
 from confman_tui.workloads.streams.lease_registry import revoke_registered
 
@@ -145,7 +145,7 @@ async def remove_namespaces(
 
     async def delete(name: str) -> None:
         await revoke_registered(client, requests, name)
-        await requests.run_on_leader(lambda leader: client.delete_namespace(leader, name))
+        await requests.run_on_leader(client.delete_namespace, name)
         await empty(name)
 
     async def empty(name: str) -> None:
@@ -174,25 +174,19 @@ async def _empty_namespace(
     client: ClusterClient, requests: LeaderRequests, name: str, on_deleted: Callable[[], None]
 ) -> None:
     for _ in range(MAX_PASSES):
-        strays = await requests.run_on_leader(
-            lambda leader: client.list_entries(leader, name, first=_MAX_KEYS_DELETED_ONE_BY_ONE + 1)
-        )
+        strays = await requests.run_on_leader(client.list_entries, name, first=_MAX_KEYS_DELETED_ONE_BY_ONE + 1)
         if not strays:
             return
         if client.key_by_key:
             await delete_keys(client, requests, name, lambda key: True, on_deleted)
         elif len(strays) <= _MAX_KEYS_DELETED_ONE_BY_ONE:
             for stray in strays:
-                await delete_entry(client, requests, stray)
+                await requests.run_on_leader(client.delete_entry, stray.namespace, stray.key)
         else:
             # Deleting removes entries only if the namespace exists.
-            await requests.run_on_leader(lambda leader: client.put_namespace(leader, name))
-            await requests.run_on_leader(lambda leader: client.delete_namespace(leader, name))
+            await requests.run_on_leader(client.put_namespace, name)
+            await requests.run_on_leader(client.delete_namespace, name)
     raise ClusterError(f"the namespace {name} does not stay empty: something still writes to it")
-
-
-async def delete_entry(client: ClusterClient, requests: LeaderRequests, entry: Entry) -> None:
-    await requests.run_on_leader(lambda leader: client.delete_entry(leader, entry.namespace, entry.key))
 
 
 async def remove_keys(
@@ -219,12 +213,12 @@ async def delete_keys(
     """Delete the chosen keys one by one. Raises StoppedError or ClusterError."""
 
     async def delete(key: str) -> None:
-        await requests.run_on_leader(lambda leader: client.delete_entry(leader, namespace, key))
+        await requests.run_on_leader(client.delete_entry, namespace, key)
         on_deleted()
 
     async def check_deleted(key: str) -> None:
         # Without a listing, nothing else would notice a plug-in whose delete has no effect.
-        if await requests.run_on_leader(lambda leader: client.get_entry(leader, namespace, key)) is not None:
+        if await requests.run_on_leader(client.get_entry, namespace, key) is not None:
             raise ClusterError(f"{namespace}/{key} is still there after it was deleted")
 
     for _ in range(_MAX_DELETE_BATCHES):

@@ -94,7 +94,7 @@ async def _create_namespaces(
     client: ClusterClient, requests: LeaderRequests, names: Collection[str], description: str
 ) -> None:
     async def create(name: str) -> None:
-        await requests.run_on_leader(lambda leader: client.put_namespace(leader, name, description))
+        await requests.run_on_leader(client.put_namespace, name, description)
 
     await requests.for_each(names, create, client.concurrency)
 
@@ -127,7 +127,7 @@ async def _write(
     async def write(first: int) -> None:
         some = keys[first : first + size]
         entries = [Entry(*key, seeded_value(*key, value_bytes)) for key in some]
-        await requests.run_on_leader(lambda leader: client.put_entries(leader, entries))
+        await requests.run_on_leader(client.put_entries, entries)
         on_written(some)
 
     small = size * value_bytes <= _MAX_SMALL_REQUEST_BYTES and not client.system.facts.connection_limit
@@ -178,7 +178,7 @@ async def _reset_namespace(
     client: ClusterClient, requests: LeaderRequests, namespace: str, seeded_keys: set[str], value_bytes: int
 ) -> None:
     async def delete(key: str) -> None:
-        await requests.run_on_leader(lambda leader: client.delete_entry(leader, namespace, key))
+        await requests.run_on_leader(client.delete_entry, namespace, key)
 
     for _ in range(MAX_PASSES):
         missing, extra = await requests.run_on_leader(
@@ -189,8 +189,8 @@ async def _reset_namespace(
         if client.key_by_key:
             await delete_keys(client, requests, namespace, lambda key: key not in seeded_keys)
         elif len(extra) > len(seeded_keys) + _RESEED_MARGIN_KEYS:
-            await requests.run_on_leader(lambda leader: client.delete_namespace(leader, namespace))
-            await requests.run_on_leader(lambda leader: client.put_namespace(leader, namespace))
+            await requests.run_on_leader(client.delete_namespace, namespace)
+            await requests.run_on_leader(client.put_namespace, namespace)
             missing = seeded_keys
         else:
             await requests.for_each(extra, delete, client.concurrency)

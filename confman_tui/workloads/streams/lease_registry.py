@@ -25,7 +25,7 @@ async def revoke_registered(client: ClusterClient, requests: LeaderRequests, nam
     system = STREAMS.get(client.system.facts.name)
     if system is None or not namespace.endswith("-000"):
         return
-    entry = await requests.run_on_leader(lambda node: client.get_entry(node, namespace, LEASE_RANGE_KEY))
+    entry = await requests.run_on_leader(client.get_entry, namespace, LEASE_RANGE_KEY)
     found = re.fullmatch(r"([0-3][0-9a-f]{15})\+([0-9]{1,6})", entry.value) if entry else None
     if found is None:
         return
@@ -38,4 +38,4 @@ async def revoke_registered(client: ClusterClient, requests: LeaderRequests, nam
         lambda node: send_call(client, node, system.granted(run, serials), bounds.MAX_BUFFERED_BYTES)
     )
     await requests.for_each(leases, revoke, MAX_REQUESTS_IN_FLIGHT)
-    await requests.run_on_leader(lambda node: client.delete_entry(node, namespace, LEASE_RANGE_KEY))
+    await requests.run_on_leader(client.delete_entry, namespace, LEASE_RANGE_KEY)

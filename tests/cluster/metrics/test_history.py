@@ -6,7 +6,7 @@ from hypothesis import strategies as st
 
 from confman_tui.clients.metrics.activity import Durations, NodeActivity, NodeScrape
 from confman_tui.clients.metrics.totals import NodeTotals
-from confman_tui.cluster.metrics.history import MetricsHistory
+from confman_tui.cluster.metrics.history import SLOW_MS, MetricsHistory
 from tests.support.node_metrics import histogram, totals
 
 durations = st.lists(st.floats(0.01, 9000), max_size=20)
@@ -49,7 +49,7 @@ def span(since, until, *heartbeats_ms, deleted_bytes=0):
 
 def test_it_knows_what_a_node_did_in_any_stretch_of_time():
     history = MetricsHistory()
-    assert history.slowdown_causes("a", 0, 100) is None, "nothing is known"
+    assert history.activity("a", 0, 100) is None, "nothing is known"
     history.add(NodeScrape("a", 10.0))
     history.add(span(10, 15, 2, 3))
     history.add(NodeScrape("a", 20.0, "timed out"))
@@ -58,17 +58,12 @@ def test_it_knows_what_a_node_did_in_any_stretch_of_time():
     assert history.last_span_end("a") == 30
     assert history.activity("a", 30, 40) is None, "nothing is known of that time"
 
-    calm = history.slowdown_causes("a", 11, 12)
-    assert calm is not None
-    assert not calm
-    slow = history.slowdown_causes("a", 14, 16)
-    assert slow
-    assert slow.slow_heartbeats is not None
-    assert 500 <= slow.slow_heartbeats.slowest_over_ms <= 640 <= slow.slow_heartbeats.slowest_at_most_ms
-    assert slow.slow_flushes is None
-    cut = history.slowdown_causes("a", 26, 27)
-    assert cut
-    assert (cut.snapshot_bytes, cut.slow_heartbeats) == (4096, None)
+    assert history.activity("a", 11, 12).heartbeats.slowest_over_ms < SLOW_MS
+    slow = history.activity("a", 14, 16)
+    assert 500 <= slow.heartbeats.slowest_over_ms <= 640 <= slow.heartbeats.slowest_at_most_ms
+    assert not slow.flushes.count
+    cut = history.activity("a", 26, 27)
+    assert (cut.deleted_bytes, cut.heartbeats.count) == (4096, 1)
     whole = history.activity("a", 0, 100)
     assert whole is not None
     assert (whole.since, whole.until, whole.heartbeats.count) == (10, 30, 5)

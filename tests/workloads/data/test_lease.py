@@ -90,7 +90,7 @@ async def test_the_second_program_refuses_and_names_the_first(demo, tmp_path, sa
         go_on = asyncio.Event()
         await removal.remove_namespaces(client, watch.leader, (PROBE_NAMESPACE,), lambda *_: None, go_on)
         assert len(await client.list_entries(leader, PROBE_NAMESPACE)) == 1
-        assert await mine.release(client, watch.leader)
+        assert await mine.release()
         assert not await present(client, watch, "large")
 
         assert other.stdin is not None
@@ -98,7 +98,7 @@ async def test_the_second_program_refuses_and_names_the_first(demo, tmp_path, sa
         assert await line(other) == "released: True"
         assert await other.wait() == 0
         mine = await TierLease.acquire(client, watch.leader, demo.urls, "small", tmp_path)
-        assert await mine.release(client, watch.leader)
+        assert await mine.release()
         assert not await present(client, watch, "small")
         found = (await removal.take_inventory(client, leader)).unclaimed_namespaces
         assert found == (PROBE_NAMESPACE, "bench-small-000")
@@ -117,7 +117,7 @@ async def test_a_killed_programs_lease_is_a_leftover(demo, tmp_path):
         assert leader is not None
         assert (await removal.take_inventory(client, leader)).unclaimed_namespaces == (owner_namespace("small"),)
         mine = await TierLease.acquire(client, watch.leader, demo.urls, "small", tmp_path)
-        assert await mine.release(client, watch.leader)
+        assert await mine.release()
         assert (await removal.take_inventory(client, leader)).unclaimed_namespaces == ()
 
 
@@ -135,9 +135,7 @@ async def test_an_earlier_version_on_another_machine_is_refused_with_a_way_out(d
         assert (await removal.take_inventory(client, leader)).unclaimed_namespaces == ()
         assert (await removal.take_inventory(client, leader, force=True)).unclaimed_namespaces == (space,)
         await removal.remove_namespaces(client, watch.leader, (space,), lambda *_: None, asyncio.Event())
-        await (await TierLease.acquire(client, watch.leader, demo.urls, "small", tmp_path)).release(
-            client, watch.leader
-        )
+        await (await TierLease.acquire(client, watch.leader, demo.urls, "small", tmp_path)).release()
 
 
 async def acquire_in_a_container(client, watch, folder, monkeypatch):
@@ -174,7 +172,7 @@ async def test_a_claim_from_another_container_lives_while_it_is_renewed(demo, tm
         with pytest.raises(LeaseHeldError):
             await theirs.require_not_taken()
         await until(lambda: mine._renewals > 1)
-        assert await mine.release(client, watch.leader)
+        assert await mine.release()
         assert not await present(client, watch, "small")
 
 
@@ -189,7 +187,7 @@ async def test_renewals_do_not_hide_a_removed_claim_and_claim_the_tier_again(dem
         await mine.require_not_taken()
         assert [one.taken_by for one in mine.removals] == [None]
         assert set(await tier_owners(client, watch.leader(), ["small"])) == {"small"}
-        assert await mine.release(client, watch.leader)
+        assert await mine.release()
         assert not await present(client, watch, "small")
 
 
@@ -224,7 +222,7 @@ async def test_of_two_that_begin_at_once_at_most_one_stays(demo, tmp_path, monke
             assert all(isinstance(result, TierLease | LeaseHeldError) for result in results)
             kept += len(leases)
             for lease in leases:
-                assert await lease.release(client, watch.leader)
+                assert await lease.release()
             assert not await present(client, watch, "small")
         leader = watch.leader()
         assert leader is not None
@@ -234,8 +232,10 @@ async def test_of_two_that_begin_at_once_at_most_one_stays(demo, tmp_path, monke
 async def test_a_lease_is_given_back_here_even_when_the_cluster_is_gone(demo, tmp_path, monkeypatch):
     monkeypatch.setattr(lease_module, "_RELEASE_RETRY_FOR_S", 0.1)
     async with watched_client(demo.urls) as (client, watch):
-        mine = await TierLease.acquire(client, watch.leader, demo.urls, "small", tmp_path)
-        assert not await mine.release(client, lambda: None)
+        leaders = [watch.leader]
+        mine = await TierLease.acquire(client, lambda: leaders[-1](), demo.urls, "small", tmp_path)
+        leaders.append(lambda: None)
+        assert not await mine.release()
         assert locks(tmp_path) == []
         mine.release_local_lock()
         leader = watch.leader()

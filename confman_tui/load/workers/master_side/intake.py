@@ -3,7 +3,6 @@ message is dropped and reported once, and the run goes on with the others."""
 
 from __future__ import annotations
 
-import logging
 from typing import Any
 
 from locust.runners import STATE_RUNNING, STATE_SPAWNING
@@ -14,8 +13,6 @@ from confman_tui.load.workers.protocol import messages
 from confman_tui.load.workers.protocol.envelope import Hello
 from confman_tui.load.workers.protocol.messages import ClockRequest, ClockResponse, MessageKind, sanitize_text
 from confman_tui.load.workers.protocol.plausibility import Implausible
-
-log = logging.getLogger(__name__)
 
 _MAX_REPORTED_WORKERS = 20
 """How many refused or dropped workers are reported by name; further ones are only counted."""

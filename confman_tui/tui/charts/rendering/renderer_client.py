@@ -169,13 +169,8 @@ class ChartRenderer:
             self._consecutive_crashes += 1
             self._on_notice(f"the graph renderer can't be started: {error.strerror or error}")
             return
-        assert process.stdin is not None
-        assert process.stdout is not None
-        responses = GraphDrawn | GraphNotDrawn
-        source, sink = process.stdout.fileno(), process.stdin.fileno()
-        self._child = _RendererProcess(
-            process, MessagePipe(loop, source, sink, responses, self._on_response, self._on_child_lost)
-        )
+        pipe = process.message_pipe(loop, GraphDrawn | GraphNotDrawn, self._on_response, self._on_child_lost)
+        self._child = _RendererProcess(process, pipe)
         self.start_count += 1
 
     def _on_response(self, message: GraphDrawn | GraphNotDrawn) -> None:

@@ -1,0 +1,58 @@
+"""Removes the benchmark's data when a session ends, and says what stays on the cluster."""
+
+from __future__ import annotations
+
+from confman_tui.core.clock import now
+from confman_tui.core.errors import EXIT_DATA_LEFT_BEHIND, ClusterError
+from confman_tui.session.cluster_access.connection import ClusterConnection
+from confman_tui.session.events import Level, NoticeGiven, Phase, PhaseChanged, Sink
+from confman_tui.session.shutdown_deadline import ShutdownDeadline
+
+CLEAN_KEY_BY_KEY_WITHIN_S = 86_400.0
+"""The time limit of the cleanup if keys must be deleted one by one, which takes as long as writing them did. The
+cleanup ends earlier if it makes no progress."""
+
+
+async def clean_up(
+    cluster: ClusterConnection,
+    emit: Sink,
+    deadline: ShutdownDeadline,
+    within_s: float,
+    *,
+    keep: bool,
+    interrupted: bool,
+) -> None:
+    """Remove the benchmark's data and report a failure; with ``keep``, only release the tier."""
+    dataset = cluster.dataset
+    if not dataset.dirty:
+        return
+    if keep:
+        await deadline.run_until_stalled(dataset.release_tier(), within_s, interrupted=interrupted)
+        text = f"the data stays on the cluster, as asked: {len(dataset.namespaces)} namespaces"
+        emit(NoticeGiven(Level.INFO, text, now()))
+        return
+    if cluster.data_is_temporary:
+        return  # it is removed with the demo cluster's folder
+    emit(PhaseChanged(Phase.CLEANING, now(), f"tier {dataset.tier.name}"))
+    if cluster.client.key_by_key:
+        within_s = CLEAN_KEY_BY_KEY_WITHIN_S
+    try:
+        why = await deadline.run_until_stalled(dataset.clean(), within_s, interrupted=interrupted)
+    except ClusterError as error:
+        why = str(error)
+    if why:
+        text = f"cleaning failed ({why}): {leftover_data_text(cluster)}"
+        emit(NoticeGiven(Level.ERROR, text, now(), EXIT_DATA_LEFT_BEHIND))
+
+
+def leftover_data_text(connection: ClusterConnection | None) -> str:
+    """Return a sentence on the data that would stay on the cluster if the program ended now, or ""."""
+    if connection is None or not connection.dataset.dirty or connection.data_is_temporary:
+        return ""
+    if not connection.system.facts.lists_keys:
+        return "keys that begin with bench- stay on the cluster; remove them with the system's own tools"
+    return (
+        f"{len(connection.dataset.namespaces)} namespaces "
+        f"bench-{connection.dataset.tier.name}-… stay on the cluster; "
+        "`confman-tui clean` removes them"
+    )
