@@ -184,3 +184,9 @@ def test_each_parameter_of_a_run_can_be_varied(name):
 
 def test_each_of_several_scenarios_starts_from_the_seeded_data():
     assert all(side.fresh for side in sides(plan_of("--demo --scenario write-10u --scenario read-10u")))
+
+
+@pytest.mark.parametrize(("vary", "has_relay"), [("demo-rtt=0,20", True), ("users=1,2", False)])
+def test_both_sides_have_the_relay_or_neither(vary, has_relay):
+    plan = plan_of(f"--demo --system etcd --etcd own.py --vary {vary}")
+    assert [side.settings.demo_relay for side in plan.sides.values()] == [has_relay] * 2

@@ -81,6 +81,9 @@ def plan_experiment(resolved: ResolvedSettings, flags: Flags, environ: Mapping[s
     _refuse_without_effect([side.settings for side in sides.values()], varied)
     warmup_s = None if "warmup" in (*flags, *varied) else max(map(_warmup_of, sides.values()))
     sides = {side: replace(one, settings=_for_one_sample(one.settings, warmup_s)) for side, one in sides.items()}
+    if "demo-rtt" in varied and any(one.settings.demo_relay for one in sides.values()):
+        # otherwise the relay's own cost would count as an effect of the latency
+        sides = {side: replace(one, settings=replace(one.settings, demo_relay=True)) for side, one in sides.items()}
     first, second = (side.settings for side in sides.values())
     digests = FileDigests(settings.output_dir)
     a, b = SideIdentity(first, digests), SideIdentity(second, digests)
