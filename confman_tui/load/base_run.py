@@ -2,15 +2,41 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from dataclasses import replace
 from typing import Any
 
 import gevent
 from gevent.event import Event
 
+from confman_tui.core.clock import now
 from confman_tui.load.locust_support.locust_csv import CsvFiles
 from confman_tui.load.run_model import RunOutcome, RunPlan
+
+TICK_S = 0.05
+"""The period of the timer that measures the event-loop lag and detects stalled requests."""
+LAST_SECOND_EXTENSION_S = 0.25
+"""A run's last second is extended by up to this much, rather than followed by a very short one."""
+
+
+def ticks() -> Iterator[tuple[float, float]]:
+    """Yield the time and the event-loop lag in seconds, every `TICK_S`."""
+    due = now() + TICK_S
+    while True:
+        gevent.sleep(max(0.0, due - now()))
+        at = now()
+        yield at, max(0.0, at - due)
+        due = at + TICK_S
+
+
+def wait_until(timeout_s: float, condition: Callable[[], bool]) -> bool:
+    """Wait until ``condition`` holds, yielding to gevent; return False on timeout."""
+    until = now() + timeout_s
+    while not condition():
+        if now() >= until:
+            return False
+        gevent.sleep(0.005)
+    return True
 
 
 class BaseRun:

@@ -27,11 +27,12 @@ from confman_tui.load.metrics.stalls import StallMeter
 from confman_tui.load.operations.mix import request_factories, weighted_mix
 from confman_tui.load.operations.reads_and_writes import WriteMaker, seeded_key_reads
 from confman_tui.load.routing import Balancer
-from confman_tui.load.run_model import RunPlan
+from confman_tui.load.run_model import CAUSE_TEXT, RunPlan
 from confman_tui.load.schedule import Schedule
 from confman_tui.load.targets import ROUTES, TargetBoard, Targets
-from confman_tui.load.transport.client_pool import ClientPool, RequestClient
-from confman_tui.load.transport.http_client import Http1Client
+from confman_tui.load.transport.client_pool import ClientPool
+from confman_tui.load.transport.failures import RequestFailure
+from confman_tui.load.transport.http_client import Http1Client, RawResponse
 from confman_tui.load.transport.node_socket import ClientOptions
 from confman_tui.settings.scenarios import ReadRouting, Routing, Target
 from confman_tui.settings.values import MAX_PAYLOAD, quote_input
@@ -62,12 +63,12 @@ class RunContext:
         self.observer = observer
         self.stock = stock
         self.credentials = Credentials(plan.access, plan.api_key)
-        self.make_client: Callable[[ClientOptions], RequestClient] = Http1Client
+        self.make_client: type[ClientPool[RawResponse]] = Http1Client
         if plan.access.protocol == GRPC:
             from confman_tui.load.transport import grpc_client  # only now: protobuf costs each process memory
 
             self.make_client = grpc_client.GrpcClient
-        self._pool: ClientPool | None = None
+        self._pool: ClientPool[RawResponse] | None = None
         self.login_lock = BoundedSemaphore()
         self._ssl_context: Any = None
         self.read_route = ROUTES[ReadRouting.LEADER if plan.target is Target.LEADER else plan.reads]
@@ -171,11 +172,10 @@ class RunContext:
         self._responder_ids.add(member_id)
         return self.board.current.member_names.get(member_id, member_id)
 
-    def client_for_user(self, options: ClientOptions) -> RequestClient:
-        """Return a new client in a closed loop. In an open loop, return the pool of clients that all users share."""
-        if self.schedule is None:
-            return self.make_client(options)
-        self._pool = self._pool or ClientPool(self.make_client, options)
+    def client_for_user(self, options: ClientOptions) -> ClientPool[RawResponse]:
+        """Return a new client in a closed loop. In an open loop, return the one that all users share."""
+        if self.schedule is None or self._pool is None:
+            self._pool = self.make_client(options)
         return self._pool
 
     def allocate_user_number(self) -> int:
@@ -183,14 +183,12 @@ class RunContext:
         self._next_user_number = number + 1
         return number
 
-    def admit_error_text(self, text: str) -> bool:
-        """Remember an error text and return True; return False for a new text beyond the limit on distinct texts."""
-        if text in self._error_texts:
-            return True
-        if len(self._error_texts) >= _MAX_ERROR_TEXTS:
-            return False
-        self._error_texts.add(text)
-        return True
+    def limit_error_text(self, failure: RequestFailure) -> None:
+        """Replace a failure's text if it is a new one beyond the limit on distinct texts."""
+        if len(self._error_texts) < _MAX_ERROR_TEXTS:
+            self._error_texts.add(failure.text)
+        elif failure.text not in self._error_texts:
+            failure.text = f"{CAUSE_TEXT[failure.cause]}: further texts"
 
 
 def context_from_variables(variables: Mapping[str, str], host: str, *, reads: bool, writes: bool) -> RunContext:

@@ -264,7 +264,21 @@ class Engine:
     def _begin_run(
         self, plan: RunPlan, on_sample: Callable[[SecondSample], None], observer: OperationSink | None
     ) -> Callable[[], RunOutcome]:
-        self._run = self._make_run(plan, on_sample, observer)
+        if plan.workload.locustfile:
+            assert self._locustfile_run is not None, "load_locustfile comes first"
+            self._locustfile_run.attach(plan, on_sample, observer)
+            self._run = self._locustfile_run
+        elif plan.workers == 0:
+            from confman_tui.load.run import Run
+
+            self._run = Run(plan, self._target_board, on_sample, observer)
+        else:
+            from confman_tui.load.workers.master_side.master_run import DistributedRun
+
+            master = self._master
+            if master is None or master.plan.size != plan.workers:
+                master = self._get_or_create_master(WorkerPlan(plan.workers))
+            self._run = DistributedRun(plan, self._target_board, on_sample, observer, master)
         return cast(Callable[[], RunOutcome], self._run.execute)
 
     def _spawn_for_future(self, function: Callable[[], Any], future: Future[Any]) -> None:
@@ -281,21 +295,3 @@ class Engine:
 
         # wrapped, so that gevent does not also log the error that the future raises
         gevent.spawn(wrap_errors(BaseException, function)).link(end)
-
-    def _make_run(
-        self, plan: RunPlan, on_sample: Callable[[SecondSample], None], observer: OperationSink | None
-    ) -> Any:
-        if plan.workload.locustfile:
-            assert self._locustfile_run is not None, "load_locustfile comes first"
-            self._locustfile_run.attach(plan, on_sample, observer)
-            return self._locustfile_run
-        if plan.workers == 0:
-            from confman_tui.load.run import Run
-
-            return Run(plan, self._target_board, on_sample, observer)
-        from confman_tui.load.workers.master_side.master_run import DistributedRun
-
-        master = self._master
-        if master is None or master.plan.size != plan.workers:
-            master = self._get_or_create_master(WorkerPlan(plan.workers))
-        return DistributedRun(plan, self._target_board, on_sample, observer, master)

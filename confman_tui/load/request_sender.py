@@ -17,7 +17,7 @@ from confman_tui.load.operations.reads_and_writes import Mutation
 from confman_tui.load.routing import NO_RESPONSE_CAUSES
 from confman_tui.load.run_model import Cause
 from confman_tui.load.transport import failures
-from confman_tui.load.transport.client_pool import RequestClient
+from confman_tui.load.transport.client_pool import ClientPool
 from confman_tui.load.transport.failures import RequestFailure
 from confman_tui.load.transport.http_client import RawResponse
 from confman_tui.load.transport.locust_response import LocustResponse
@@ -46,7 +46,7 @@ class UserRequestSender:
         context: RunContext,
         options: ClientOptions,
         check_body: Callable[[bytes], bool] | None = None,
-        client: RequestClient | None = None,
+        client: ClientPool[RawResponse] | None = None,
     ) -> None:
         """``check_body`` replaces the request's own check of a 200 response; ``client`` defaults to a new client."""
         self._context = context
@@ -61,14 +61,10 @@ class UserRequestSender:
         self._policy: RequestPolicy | None = None
         self.node = ""
         self.redirect: Redirect | None = None
-        self.redirect_us: int | None = None
-        """How long it took until the request was redirected; None when it was not."""
-        self.body_bytes = 0
 
     def send(self, node: str, prepared: PreparedRequest, limit_s: float = inf) -> RequestFailure | None:
         """Send a request, and return its failure or None. ``limit_s`` replaces the usual timeout if it is shorter."""
-        self.node, self.prepared, self.redirect, self.redirect_us = node, prepared, None, None
-        self._policy = None
+        self.node, self.prepared, self.redirect, self._policy = node, prepared, None, None
         try:
             failure = self._send_following_redirects_and_login(
                 prepared, limit_s if limit_s < self._timeout_s else self._timeout_s
@@ -77,7 +73,6 @@ class UserRequestSender:
             failure = failures.failure_from_error(error)
         finally:
             response = self._raw_response
-            self.body_bytes = 0 if response is None else len(response.content)
             self.response = LocustResponse(self.node, prepared.request, self._credentials.headers, response)
         if self._policy is not None:
             _keep_only_proven_outcome(self._policy, prepared, failure)
@@ -104,8 +99,8 @@ class UserRequestSender:
             match policy.next_action(sent_headers, status, location, body):
                 case NextAction.FOLLOW:
                     took_s, url = perf_counter() - begun, self.node + prepared.request.path
-                    self.node, self.redirect_us = policy.node, int(took_s * 1_000_000)
-                    self.redirect = Redirect(policy.node, self.redirect_us, time() - took_s, url)
+                    self.node = policy.node
+                    self.redirect = Redirect(policy.node, int(took_s * 1_000_000), time() - took_s, url)
                 case NextAction.LOG_IN:
                     if refusal := self._log_in(sent_headers, deadline):
                         return failures.failure_from_response(

@@ -15,7 +15,7 @@ from confman_tui.cluster.polling_mode import late_write_s
 from confman_tui.core.clock import now
 from confman_tui.history.operation import OperationSink
 from confman_tui.load import context, users
-from confman_tui.load.base_run import BaseRun
+from confman_tui.load.base_run import LAST_SECOND_EXTENSION_S, BaseRun, ticks
 from confman_tui.load.gil_tuning import tuned_gil_and_gc
 from confman_tui.load.locust_support.batched_stats import BatchedStats
 from confman_tui.load.metrics.recorder import Recorder
@@ -27,8 +27,6 @@ from confman_tui.load.targets import TargetBoard
 from confman_tui.load.transport.node_socket import CONNECTION_TIMEOUT_S
 from confman_tui.settings.scenarios import REQUEST_TIMEOUT_S
 
-TICK_S = 0.05
-"""Period of the timer whose delay measures the event-loop lag."""
 STOP_GRACE_S = 0.5
 LONGEST_REQUEST_S = CONNECTION_TIMEOUT_S + REQUEST_TIMEOUT_S
 """The default time limit of a request that is not redirected. Stopping a run waits this long, plus `STOP_GRACE_S`."""
@@ -36,8 +34,6 @@ SHORTEST_SAMPLE_S = 0.001
 """A run's last sample is left out if it is shorter than this and has no requests."""
 _MAX_SPAWN_RATE = 5000
 """The most users that are started per second: creating one takes some 30 µs on gevent's event loop."""
-_LAST_SECOND_EXTENSION_S = 0.25
-"""How much a run's last one-second sample is extended, to include requests that end just after it."""
 
 
 def longest_request_s(plan: RunPlan) -> float:
@@ -198,7 +194,7 @@ class Run(BaseRun):
             gevent.sleep(max(0.0, started + number - now()))
             if self._plan.duration_s is not None and number == self._plan.warmup_s + self._plan.duration_s:
                 # the last requests end within milliseconds as a rule: part of this second, not a sample of their own
-                gevent.sleep(_LAST_SECOND_EXTENSION_S)
+                gevent.sleep(LAST_SECOND_EXTENSION_S)
             self._take_sample(now(), time.thread_time())
 
     def _close_second(self, at: float, thread_cpu_s: float) -> SecondCounts:
@@ -220,14 +216,9 @@ class Run(BaseRun):
         self._on_sample(sample)
 
     def _tick(self) -> None:
-        """Every `TICK_S`, measure the event-loop lag, flush the observer's write queue, and report stalled requests."""
-        due = now() + TICK_S
-        while True:
-            gevent.sleep(max(0.0, due - now()))
-            at = now()
-            lag = max(0.0, at - due)
-            self._lag_s = max(self._lag_s, lag)
-            due = at + TICK_S
+        """At each tick, note the event-loop lag, flush the observer's write queue, and report stalled requests."""
+        for at, lag_s in ticks():
+            self._lag_s = max(self._lag_s, lag_s)
             if not self._context.stopping:
                 self._user_count = self._runner.user_count
             self._recorder.mark_reads(at)

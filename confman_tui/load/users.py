@@ -36,7 +36,7 @@ from confman_tui.load.locust_support import locust_hacks
 from confman_tui.load.operations.mix import weighted_mix
 from confman_tui.load.operations.reads_and_writes import Mutation
 from confman_tui.load.request_sender import Redirect, UserRequestSender, ping
-from confman_tui.load.run_model import CAUSE_TEXT, LOCUST_ROWS, NOT_THE_CLUSTERS_CAUSES, Cause
+from confman_tui.load.run_model import LOCUST_ROWS, NOT_THE_CLUSTERS_CAUSES, Cause
 from confman_tui.load.schedule import Schedule
 from confman_tui.load.targets import Route
 from confman_tui.load.transport.failures import RequestFailure, failure_from_error
@@ -193,8 +193,7 @@ class ConfmanUser(FastHttpUser):
     def _report_unbuilt_request(self, failure: RequestFailure) -> None:
         """Count a request that the plug-in could not build as failed, and back off."""
         shared = self.shared
-        if not shared.admit_error_text(failure.text):
-            failure.text = f"{CAUSE_TEXT[failure.cause]}: further texts"
+        shared.limit_error_text(failure)
         if (node := self._wait_for_node(shared.write_route)) is None:
             return
         request_type, name = LOCUST_ROWS[OperationKind.PUT if shared.plan.write_share else OperationKind.GET]
@@ -234,12 +233,9 @@ class ConfmanUser(FastHttpUser):
         if failure is None:
             shared.stalls.on_success(self.number, ended, self.node)
         else:
-            if failure.cause in NOT_THE_CLUSTERS_CAUSES:
-                shared.stalls.on_refusal(self.number, ended, failure.cause)
-            else:
-                shared.stalls.on_failure(self.number)
-            if failure.cause in _CAUSES_WITH_SERVER_TEXT and not shared.admit_error_text(failure.text):
-                failure.text = f"{CAUSE_TEXT[failure.cause]}: further texts"
+            shared.stalls.on_failure(self.number, ended, failure.cause)
+            if failure.cause in _CAUSES_WITH_SERVER_TEXT:
+                shared.limit_error_text(failure)
             if failure.cause in _OUTAGE_CAUSES:
                 shared.report_trouble(ended, f"a request failed: {failure}")
         if write is not None and shared.observer is not None:
@@ -250,14 +246,14 @@ class ConfmanUser(FastHttpUser):
             name=name,
             start_time=start_time,
             response_time=took_s * 1000,
-            response_length=sender.body_bytes,
+            response_length=len(sender.response.content or b""),
             response=sender.response,
             context=self.context(),
             exception=failure,
             url=self.node + sender.prepared.request.path,
             node=self.node,
             late_us=None if due is None else int(self.late_s * 1e6),
-            redirect_us=sender.redirect_us,
+            redirect_us=sender.redirect and sender.redirect.took_us,
         )
 
     def _wait_until_due(self, schedule: Schedule) -> float:

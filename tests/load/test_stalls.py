@@ -4,7 +4,7 @@ import pytest
 
 from confman_tui.load.metrics.stalls import StallMeter
 from confman_tui.load.metrics.totals import RunTotals
-from confman_tui.load.run_model import SecondSample
+from confman_tui.load.run_model import Cause, SecondSample
 from confman_tui.load.workers.master_side.merge import SecondsMerger
 from confman_tui.session.monitors.stall_log import StallLog
 from tests.support.load_runs import plan, second_of
@@ -22,7 +22,7 @@ def test_think_time_is_no_stall():
 def test_failures_and_back_off_add_up_but_think_time_between_them_does_not():
     meter = StallMeter()
     meter.on_request_sent(3, 0)
-    meter.on_failure(3)
+    meter.on_failure(3, 2, Cause.TIMEOUT)
     meter.begin_think_time(3, 2.25)
     assert meter.close_interval(30) == (2.25, [3], 1)
     meter.on_request_sent(3, 60)
@@ -40,7 +40,7 @@ def test_a_request_in_flight_counts_before_it_ends():
 def test_in_an_open_loop_a_failed_user_waits_until_its_node_serves_anyone():
     meter = StallMeter()
     meter.on_request_sent(0, 0)
-    meter.on_failure(0)
+    meter.on_failure(0, 0, Cause.REFUSED)
     meter.mark_idle(0, lambda node: node == "a")
     for at, node in ((1, "b"), (4, "a")):
         meter.on_request_sent(1, at)

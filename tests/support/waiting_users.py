@@ -45,6 +45,6 @@ def samples_of_users(start: float, seconds: int, server: Server, users=10, think
             if cause is None:
                 context.stalls.on_success(user, now, NODES[0])
             else:
-                context.stalls.on_failure(user)
+                context.stalls.on_failure(user, now, cause)
                 context.stalls.begin_think_time(user, now)
             recorder.on_request("PUT", took_s * 1000, cause and RequestFailure(cause), node=NODES[0])

@@ -135,10 +135,9 @@ class Meter:
         self.stalls.on_request_sent(number, at - (took_ms or 0.0) / 1000)
         if failure is None:
             self.stalls.on_success(number, at, node)
-        elif failure.cause in REFUSAL_CAUSES:
-            self.stalls.on_refusal(number, at, failure.cause)
-        else:
-            self.stalls.on_failure(number)
+            return
+        self.stalls.on_failure(number, at, failure.cause)
+        if failure.cause not in REFUSAL_CAUSES:
             self.stalls.begin_think_time(number, at)
 
     def _system_reads(self, request_type: Any, path: Any, response: Any) -> bool:

@@ -9,19 +9,13 @@ from typing import Any
 from locust.runners import STATE_CLEANUP, STATE_STOPPED
 
 from confman_tui.core.clock import now
+from confman_tui.load.base_run import LAST_SECOND_EXTENSION_S, TICK_S
 from confman_tui.load.locustfiles.meter import Meter
 from confman_tui.load.locustfiles.protocol import Message, RemarkReport, SecondReport, TaskErrorsReport, UsersStopping
 from confman_tui.load.locustfiles.task_errors import TaskErrorCounter
 from confman_tui.load.metrics.cpu_wait import WorkerCpu
-from confman_tui.load.metrics.stalls import oldest_s
+from confman_tui.load.metrics.stalls import STALL_THRESHOLD_S, oldest_s
 from confman_tui.load.workers.protocol.messages import TroubleSeen, sanitize_text
-
-TICK_S = 0.05
-"""The period of the timer that measures the event-loop lag and detects stalled requests."""
-STALL_THRESHOLD_S = 1.0
-"""A request that is in flight for longer is reported as stalled, which makes the program check the nodes more often."""
-_LAST_SECOND_EXTENSION_S = 0.25
-"""A run's last second is extended by up to this much, rather than followed by a very short one."""
 
 
 class Reporter:
@@ -86,7 +80,7 @@ class Reporter:
         recorder = self._meter.recorder
         end = max(self._stopped_at, self._meter.last_request_at, recorder.second_start)
         if end > recorder.second_start or recorder.pending_requests:
-            self._report(end, max(self._second_number + 1, ceil(end - self._started - _LAST_SECOND_EXTENSION_S)))
+            self._report(end, max(self._second_number + 1, ceil(end - self._started - LAST_SECOND_EXTENSION_S)))
         self._report_errors()
 
     def _report(self, at: float, number: int) -> None:

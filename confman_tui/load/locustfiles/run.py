@@ -15,7 +15,7 @@ from locust.stats import setup_distributed_stats_event_listeners
 
 from confman_tui.core.clock import now
 from confman_tui.history.operation import OperationSink
-from confman_tui.load.base_run import BaseRun
+from confman_tui.load.base_run import BaseRun, wait_until
 from confman_tui.load.locustfiles.process import WorkerProcess, start_processes
 from confman_tui.load.locustfiles.protocol import (
     LocustfileFinished,
@@ -28,7 +28,6 @@ from confman_tui.load.locustfiles.protocol import (
 )
 from confman_tui.load.run_model import EngineHealth, RunOutcome, RunPlan, SecondSample, TaskError
 from confman_tui.load.targets import TargetBoard, Targets
-from confman_tui.load.workers.master_side.master import wait_until
 from confman_tui.load.workers.master_side.merge import SampleEmitter
 from confman_tui.load.workers.protocol.messages import EndRun, TroubleSeen, UseTargets
 

@@ -39,16 +39,10 @@ class LatencyCounts:
             return
         self.total += sum(counts_by_us.values())
         self._max_us = max(self._max_us, max(counts_by_us))
-        # _bucket_width_log2, inlined: this loop holds up the users at each second's end
-        counts, bits = self._counts, _EXACT_BELOW_US.bit_length() - 1
-        count_of = counts.get
-        for value, count in counts_by_us.items():
-            if value < _EXACT_BELOW_US:
-                counts[value] = count_of(value, 0) + count
-            else:
-                shift = value.bit_length() - bits
-                bucket = value >> shift << shift
-                counts[bucket] = count_of(bucket, 0) + count
+        counts, count_of = self._counts, self._counts.get
+        for value, count in counts_by_us.items():  # without calls of our own: this holds up the users every second
+            bucket = value & _BUCKET_MASKS[value.bit_length()]
+            counts[bucket] = count_of(bucket, 0) + count
 
     @property
     def max_us(self) -> int | None:
@@ -77,6 +71,10 @@ def _bucket_width_log2(value: int) -> int:
     """Return log2 of the width of the value's bucket, which begins at a multiple of that width. With 3 digits,
     HdrHistogram has a bucket for each value below 2,048, and 1,024 buckets for each doubling from there on."""
     return max(0, value.bit_length() - _EXACT_BELOW_US.bit_length() + 1)
+
+
+_BUCKET_MASKS = tuple(-1 << _bucket_width_log2((1 << bits) - 1) for bits in range(64))
+"""By a value's length in bits, the mask that leaves the lowest value of its bucket."""
 
 
 def histogram_of(latencies: Mapping[int, int]) -> HdrHistogram:

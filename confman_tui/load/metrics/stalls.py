@@ -7,7 +7,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from typing import NamedTuple
 
-from confman_tui.load.run_model import Cause
+from confman_tui.load.run_model import NOT_THE_CLUSTERS_CAUSES, Cause
 
 STALL_THRESHOLD_S = 1.0
 """A user counts as stalled after a failed request, or after waiting this long."""
@@ -58,13 +58,12 @@ class StallMeter:
             for other in [other for other, would_use in self._would_use_by_idle_user.items() if would_use(node)]:
                 self.end_wait(other, at)
 
-    def on_failure(self, user: int) -> None:
-        self._failing.add(user)
-
-    def on_refusal(self, user: int, at: float, cause: Cause) -> None:
-        """End the wait of a user whose request was refused, which is no stall. An earlier stall goes on while the
-        user is throttled, because the cluster may still be failing."""
-        if cause is not Cause.THROTTLED or user not in self._failing:
+    def on_failure(self, user: int, at: float, cause: Cause) -> None:
+        """Begin or continue a stall, or end the wait if the request was refused, which is no stall. An earlier stall
+        goes on while the user is throttled, because the cluster may still be failing."""
+        if cause not in NOT_THE_CLUSTERS_CAUSES:
+            self._failing.add(user)
+        elif cause is not Cause.THROTTLED or user not in self._failing:
             self.end_wait(user, at)
 
     def begin_think_time(self, user: int, at: float) -> None:

@@ -1,44 +1,48 @@
-"""Connections shared by the users of an open loop (fixed request rate), most of whom are idle at any time. With
-connections per user, hundreds of requests would include a TCP and TLS handshake that a real client does not make. Here
-a connection is opened only if all others to that node are busy."""
+"""Persistent connections, of which another is opened only if all to that node are busy. A user of a closed loop has a
+pool of its own, and so one connection to each node. The users of an open loop (fixed request rate), most of whom are
+idle at any time, share one: otherwise hundreds of requests would include a TCP and TLS handshake that a real client
+does not make."""
 
 from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Callable, Mapping
-from typing import Protocol
+from typing import Generic, Protocol, TypeVar
 
-from confman_tui.load.transport.http_client import RawResponse
 from confman_tui.load.transport.node_socket import ClientOptions
 from confman_tui.systems.interface import HttpRequest
 
+_Response_co = TypeVar("_Response_co", covariant=True)
 
-class RequestClient(Protocol):
-    """Sends requests over HTTP or gRPC. ``node`` is a base URL, and ``deadline`` a `time.perf_counter` value."""
 
-    def send_request(
-        self, node: str, request: HttpRequest, auth_headers: Mapping[str, str], deadline: float
-    ) -> RawResponse: ...
+class RequestClient(Protocol[_Response_co]):
+    """Sends one request at a time to one node, over HTTP or gRPC."""
+
+    def send_request(self, request: HttpRequest, auth_headers: Mapping[str, str], deadline: float) -> _Response_co: ...
 
     def close(self) -> None: ...
 
 
-class ClientPool:
-    """A `RequestClient` that many greenlets of one thread share."""
+class ClientPool(Generic[_Response_co]):
+    """Sends the requests of one thread's greenlets."""
 
-    def __init__(self, make_client: Callable[[ClientOptions], RequestClient], options: ClientOptions) -> None:
-        self._make_client, self._options = make_client, options
-        self._idle = defaultdict[str, list[RequestClient]](list)
+    _connect: Callable[[str, ClientOptions], RequestClient[_Response_co]]
+
+    def __init__(self, options: ClientOptions) -> None:
+        self._options = options
+        self._idle = defaultdict[str, list[RequestClient[_Response_co]]](list)
 
     def send_request(
         self, node: str, request: HttpRequest, auth_headers: Mapping[str, str], deadline: float
-    ) -> RawResponse:
+    ) -> _Response_co:
+        """Send a request once to a base URL and read the response by ``deadline`` (`time.perf_counter`). Without a
+        response within the limits, close the connection and raise OSError, HTTPParseError or GrpcError."""
         idle = self._idle[node]
-        client = idle.pop() if idle else self._make_client(self._options)
+        connection = idle.pop() if idle else self._connect(node, self._options)
         try:
-            return client.send_request(node, request, auth_headers, deadline)
+            return connection.send_request(request, auth_headers, deadline)
         finally:
-            idle.append(client)
+            idle.append(connection)
 
     def close(self) -> None:
         """Close the idle connections. Each user calls this when it stops, so none is left after the last user."""

@@ -11,6 +11,7 @@ from confman_tui.clients.grpc.errors import GrpcError, NotProcessedError
 from confman_tui.clients.grpc.framing import Channel
 from confman_tui.clients.grpc.gateway import Route
 from confman_tui.clients.tls import http2_context
+from confman_tui.load.transport.client_pool import ClientPool
 from confman_tui.load.transport.http_client import RawResponse
 from confman_tui.load.transport.node_socket import ClientOptions, NodeSocket
 from confman_tui.systems.interface import HttpRequest
@@ -21,7 +22,7 @@ _IDLE_READ_TIMEOUT_S = 0.1
 
 class _GrpcConnection(NodeSocket):
     def __init__(self, node: str, options: ClientOptions) -> None:
-        super().__init__(node, options)
+        super().__init__(node, replace(options, tls=lambda: http2_context(options.tls())))
         self._max_body_bytes = options.max_body_bytes
         self._channel = Channel(self._max_body_bytes)
         self._routes: dict[tuple[str, int, int], tuple[Route, object]] = {}
@@ -82,21 +83,5 @@ class _GrpcConnection(NodeSocket):
         return self._routes.setdefault((path, id(auth_headers), id(headers)), (route, (auth_headers, headers)))
 
 
-class GrpcClient:
-    """Sends one user's requests over gRPC, one at a time."""
-
-    def __init__(self, options: ClientOptions) -> None:
-        self._options = replace(options, tls=lambda: http2_context(options.tls()))
-        self._connections: dict[str, _GrpcConnection] = {}
-
-    def send_request(
-        self, node: str, request: HttpRequest, auth_headers: Mapping[str, str], deadline: float
-    ) -> RawResponse:
-        connection = self._connections.get(node)
-        if connection is None:
-            connection = self._connections[node] = _GrpcConnection(node, self._options)
-        return connection.send_request(request, auth_headers, deadline)
-
-    def close(self) -> None:
-        for connection in self._connections.values():
-            connection.close()
+class GrpcClient(ClientPool[RawResponse]):
+    _connect = _GrpcConnection

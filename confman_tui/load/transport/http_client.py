@@ -17,6 +17,7 @@ import httptools
 from geventhttpclient.response import HTTPConnectionClosed, HTTPParseError
 from msgspec import Struct
 
+from confman_tui.load.transport.client_pool import ClientPool
 from confman_tui.load.transport.node_socket import ClientOptions, NodeSocket
 from confman_tui.systems.interface import HttpRequest
 
@@ -65,9 +66,14 @@ class _HttpConnection(NodeSocket):
         self._keep_alive = False
         self._parsed_head: tuple[bytes, int, RawResponse] | None = None
         """The previous response's status line and headers, its whole size, and what the parser made of it."""
+        self._default_headers = options.headers
+        self._header_lines: dict[tuple[int, int], tuple[bytes, object]] = {}
+        """Cached encoded headers, keyed by the ``id()`` of both header mappings. Each value also holds those mappings,
+        so that Python can't reuse their ids."""
 
-    def send_request(self, request: HttpRequest, header_lines: bytes, deadline: float) -> RawResponse:
-        method, path, body, _ = request
+    def send_request(self, request: HttpRequest, auth_headers: Mapping[str, str], deadline: float) -> RawResponse:
+        method, path, body, headers = request
+        lines, _ = self._header_lines.get((id(auth_headers), id(headers))) or self._encode(auth_headers, headers)
         start = f"{method} {self._origin}{path} HTTP/1.1\r\nHost: {self.host}".encode("ascii")
         end = b"\r\n\r\n" if body is None else b"\r\nContent-Length: %d\r\n\r\n%b" % (len(body), body)
         self._response, self._status, self._keep_alive = None, 0, False
@@ -76,7 +82,7 @@ class _HttpConnection(NodeSocket):
             if self.socket is None or self.is_readable():
                 self.open()
                 self._parser = httptools.HttpResponseParser(self)
-            self.send(start + header_lines + end, deadline)
+            self.send(start + lines + end, deadline)
             return self._read_response(deadline)
         except (httptools.HttpParserError, httptools.HttpParserUpgrade):
             self._keep_alive = False
@@ -85,6 +91,17 @@ class _HttpConnection(NodeSocket):
             self._body.clear()
             if not self._keep_alive:
                 self.close()
+
+    def _encode(self, auth_headers: Mapping[str, str], request_headers: Mapping[str, str]) -> tuple[bytes, object]:
+        """Cache and return (the encoded header lines, the header mappings whose ``id()`` is their cache key)."""
+        headers = {**self._default_headers, **auth_headers, **request_headers}
+        text = "".join(f"\r\n{name}: {value}" for name, value in headers.items())
+        if text.count("\n") != len(headers) or text.count("\r") != len(headers):
+            raise ValueError("a header with a line break")
+        if len(self._header_lines) >= _MAX_CACHED_HEADER_SETS:
+            self._header_lines.clear()
+        entry = text.encode("latin-1"), (auth_headers, request_headers)
+        return self._header_lines.setdefault((id(auth_headers), id(request_headers)), entry)
 
     def _read_response(self, deadline: float) -> RawResponse:
         received_bytes = 0
@@ -141,45 +158,5 @@ class _HttpConnection(NodeSocket):
             self._keep_alive = self._parser.should_keep_alive()
 
 
-class Http1Client:
-    """Sends one user's requests, one at a time."""
-
-    def __init__(self, options: ClientOptions) -> None:
-        self._options = options
-        self._connections: dict[str, _HttpConnection] = {}
-        self._header_lines: dict[tuple[int, int], tuple[bytes, object]] = {}
-        """Cached encoded headers, keyed by the ``id()`` of both header mappings. Each value also holds those mappings,
-        so that Python can't reuse their ids."""
-
-    def send_request(
-        self, node: str, request: HttpRequest, auth_headers: Mapping[str, str], deadline: float
-    ) -> RawResponse:
-        """Send a request once to a base URL and read the response by ``deadline`` (`time.perf_counter`). Without a
-        response within the limits, close the connection and raise OSError or HTTPParseError."""
-        connection = self._connections.get(node)
-        if connection is None:
-            connection = self._connections[node] = _HttpConnection(node, self._options)
-        lines = self._header_lines.get((id(auth_headers), id(request.headers))) or self._encode_headers(
-            auth_headers, request.headers
-        )
-        return connection.send_request(request, lines[0], deadline)
-
-    def _encode_headers(
-        self, auth_headers: Mapping[str, str], request_headers: Mapping[str, str]
-    ) -> tuple[bytes, object]:
-        """Cache and return (the encoded header lines, the header mappings whose ``id()`` is their cache key)."""
-        headers = {**self._options.headers, **auth_headers, **request_headers}
-        text = "".join(f"\r\n{name}: {value}" for name, value in headers.items())
-        if text.count("\n") != len(headers) or text.count("\r") != len(headers):
-            raise ValueError("a header with a line break")
-        if len(self._header_lines) >= _MAX_CACHED_HEADER_SETS:
-            self._header_lines.clear()
-        lines = self._header_lines[id(auth_headers), id(request_headers)] = (
-            text.encode("latin-1"),
-            (auth_headers, request_headers),
-        )
-        return lines
-
-    def close(self) -> None:
-        for connection in self._connections.values():
-            connection.close()
+class Http1Client(ClientPool[RawResponse]):
+    _connect = _HttpConnection

@@ -21,6 +21,7 @@ from locust.runners import WorkerRunner
 from confman_tui.clients.tls import TlsOptions, describe_tls_failure, make_context, needs_tls
 from confman_tui.core.clock import now
 from confman_tui.core.errors import ClusterError, ConfmanTuiError, UsageError
+from confman_tui.load.base_run import wait_until
 from confman_tui.load.locust_support import locust_hacks
 from confman_tui.load.open_files import raise_open_file_limit
 from confman_tui.load.targets import Targets
@@ -128,9 +129,7 @@ class LocustWorker(WorkerRunner):
             except RPCError:
                 self._on_handshake_failed()
                 self.reset_connection()
-            hello_sent_at = now()
-            while now() < hello_sent_at + _JOIN_RETRY_S and not self.connection_event.is_set() and not self.refusal:
-                gevent.sleep(0.01)
+            wait_until(_JOIN_RETRY_S, lambda: self.connection_event.is_set() or bool(self.refusal))
         self.connected = True
         self.last_message_at = now()
 

@@ -11,19 +11,18 @@ import time
 from dataclasses import dataclass, field
 from pathlib import Path
 
-import gevent
-
 from confman_tui.core import paths
 from confman_tui.core.child_process.start import ChildProcess, start
 from confman_tui.core.machine.processes import exists
 from confman_tui.core.secret import Secret
+from confman_tui.load.base_run import wait_until
 from confman_tui.load.workers.clock_offset import clock_anchor
 from confman_tui.load.workers.plan import WorkerConfig, WorkerError
+from confman_tui.load.workers.protocol.messages import sanitize_text
 
 WORKER_MODULE = "confman_tui.load.workers.local_worker"
 CONNECT_TIMEOUT_S = 20.0
 EXIT_TIMEOUT_S = 2.0
-_EXIT_POLL_S = 0.005
 _MAX_LINE_LENGTH = 200
 
 
@@ -46,17 +45,10 @@ class LocalWorker:
             return ""
         if code < 0:
             return f"ended by signal {-code}"
-        line = self._last_log_line()
-        return f"ended with code {code}{': ' + line if line else ''}"
-
-    def _last_log_line(self) -> str:
-        try:
-            text = self.log.read_text(encoding="utf-8", errors="replace")
-        except OSError:
-            return ""
-        lines = [line.strip() for line in text.splitlines() if line.strip()]
-        printable = "".join(letter for letter in lines[-1] if letter.isprintable()) if lines else ""
-        return printable[:_MAX_LINE_LENGTH]
+        line = ""
+        with contextlib.suppress(OSError):
+            line = self.log.read_text(encoding="utf-8", errors="replace").strip().rpartition("\n")[2].strip()
+        return f"ended with code {code}{': ' + sanitize_text(line, _MAX_LINE_LENGTH) if line else ''}"
 
 
 class Launcher:
@@ -103,12 +95,11 @@ class Launcher:
     def end_all(self) -> None:
         """Wait for the workers that were told to quit, kill any that don't, and remove the logs if all exited cleanly.
         Yields to gevent meanwhile, so that the quit messages are sent."""
-        until = time.monotonic() + EXIT_TIMEOUT_S
-        for worker in list(self.workers_by_pid.values()):
-            # closing its standard input would end it too, but without time to leave properly
-            while worker.process.poll() is None and time.monotonic() < until:
-                gevent.sleep(_EXIT_POLL_S)
-            self._all_exited_cleanly = self._all_exited_cleanly and worker.process.returncode == 0
+        workers = list(self.workers_by_pid.values())
+        # closing their standard input would end them too, but without time to leave properly
+        wait_until(EXIT_TIMEOUT_S, lambda: all(worker.process.poll() is not None for worker in workers))
+        for worker in workers:
+            self._all_exited_cleanly = self._all_exited_cleanly and worker.process.poll() == 0
             self._kill_and_forget(worker)
         folder, self._folder = self._folder, None
         if folder is not None and self._all_exited_cleanly:

@@ -6,7 +6,6 @@ import contextlib
 import hmac
 import logging
 import socket
-import time
 from collections.abc import Callable
 from typing import Any
 
@@ -16,6 +15,7 @@ from locust.rpc.protocol import Message
 from locust.runners import STATE_INIT, STATE_MISSING
 
 from confman_tui.core.clock import now
+from confman_tui.load.base_run import wait_until
 from confman_tui.load.locust_support import locust_hacks
 from confman_tui.load.run import USER_CLASSES, new_environment
 from confman_tui.load.workers.master_side import locust_master
@@ -135,9 +135,7 @@ class Master:
 
     def begin_run(self, run: RunListener) -> list[WorkerRecord]:
         """Return the ready workers, and pass their reports to ``run`` until `end_run`. Raises WorkerError if none."""
-        until = now() + _READY_FOR_NEXT_RUN_TIMEOUT_S
-        while len(self.ready_workers()) < len(self.workers) and now() < until:
-            gevent.sleep(0.01)
+        wait_until(_READY_FOR_NEXT_RUN_TIMEOUT_S, lambda: len(self.ready_workers()) >= len(self.workers))
         workers = self.ready_workers()
         if not workers:
             raise WorkerError("no worker is left to generate load")
@@ -255,13 +253,3 @@ class Master:
                 "%d connections without the token were turned away at %s, %d messages were dropped",
                 *(self.intake.refused_connections, self.address, self.intake.dropped_messages),
             )
-
-
-def wait_until(timeout_s: float, condition: Callable[[], bool]) -> bool:
-    """Wait until ``condition`` holds, yielding to gevent; return False on timeout."""
-    until = time.monotonic() + timeout_s
-    while not condition():
-        if time.monotonic() >= until:
-            return False
-        gevent.sleep(0.005)
-    return True

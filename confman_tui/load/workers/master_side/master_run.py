@@ -11,14 +11,14 @@ import gevent
 
 from confman_tui.core.clock import now
 from confman_tui.history.operation import OperationSink
-from confman_tui.load.base_run import BaseRun
+from confman_tui.load.base_run import TICK_S, BaseRun, ticks, wait_until
 from confman_tui.load.gil_tuning import tuned_gil_and_gc
 from confman_tui.load.metrics.totals import RunTotals
 from confman_tui.load.operations.reads_and_writes import new_key_token
-from confman_tui.load.run import STOP_GRACE_S, TICK_S, EngineDefect, longest_request_s, spawn_rate, user_class
+from confman_tui.load.run import STOP_GRACE_S, EngineDefect, longest_request_s, spawn_rate, user_class
 from confman_tui.load.run_model import EngineHealth, RunOutcome, RunPlan, SecondSample
 from confman_tui.load.targets import TargetBoard, Targets
-from confman_tui.load.workers.master_side.master import Master, wait_until
+from confman_tui.load.workers.master_side.master import Master
 from confman_tui.load.workers.master_side.merge import SampleEmitter
 from confman_tui.load.workers.master_side.worker_record import WorkerRecord
 from confman_tui.load.workers.plan import WorkerError, WorkerShare
@@ -297,12 +297,7 @@ class DistributedRun(BaseRun):
         return self._problems[0] + (f" (and {more} more)" if more else "")
 
     def _emit_samples_periodically(self, emitter: SampleEmitter) -> None:
-        due = now() + TICK_S
-        while True:
-            gevent.sleep(max(0.0, due - now()))
-            at = now()
-            lag = max(0.0, at - due)
-            due = at + TICK_S
+        for _, lag in ticks():
             # this thread was held up: first read what the workers sent meanwhile
             if lag < TICK_S:
                 emitter.emit_complete()
