@@ -66,7 +66,7 @@ def drill(screen: TerminalProgram, target: Path) -> None:
 
 
 def launched_drill(screen: TerminalProgram, target: Path) -> None:
-    """``drill --launch etcd``, some seconds into its last round."""
+    """``drill --launch etcd``, some seconds after its second kill."""
     wait_for(lambda: screen.shows("term 4"), screen.said, deadline_s=180.0)
     time.sleep(7.0)
     picture(screen, target)
