@@ -10,6 +10,7 @@ from bisect import bisect_right
 from collections import deque
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
+from itertools import pairwise
 from math import inf
 from operator import itemgetter, sub
 from typing import TypeVar
@@ -199,34 +200,32 @@ class WriteStream:
         return max((acked for acked in reported if acked <= at), default=self.last_processed_ack)
 
     def _process_until(self, horizon: float) -> Iterator[Gap]:
-        starts, acks = self._pending_starts, self._pending_acks
-        start_count = bisect_right(starts, horizon)
-        ack_count = bisect_right(acks, (horizon, inf))
-        position = 0
-        ready = acks[:ack_count]
-        if self._can_batch(ready, times := [*map(itemgetter(0), ready)]):
-            position = bisect_right(starts, ready[-1][0], hi=start_count)
-            self._process_batch(ready, times, starts[:position])
-            ready = []
-        for at, begun, intended, node in ready:
-            while position < start_count and starts[position] <= at:
-                self._on_start(starts[position])
-                position += 1
-            gap = self._on_ack(at, begun, intended, node)
-            if gap is not None:
-                yield gap
-        for start in starts[position:start_count]:
+        starts = self._pending_starts[: bisect_right(self._pending_starts, horizon)]
+        acks = self._pending_acks[: bisect_right(self._pending_acks, (horizon, inf))]
+        del self._pending_starts[: len(starts)], self._pending_acks[: len(acks)]
+        times, position = [*map(itemgetter(0), acks)], 0
+        after_gaps = [
+            index for index, gap_s in enumerate(map(sub, times[1:], times), 1) if gap_s >= _MIN_RECORDED_GAP_S
+        ]
+        for first, end in pairwise((0, *after_gaps, len(acks))):
+            for index in range(first, end):
+                while position < len(starts) and starts[position] <= times[index]:
+                    self._on_start(starts[position])
+                    position += 1
+                if (gap := self._on_ack(*acks[index])) is not None:
+                    yield gap
+                if index == first and self._can_batch(rest := acks[first + 1 : end]):
+                    since, position = position, bisect_right(starts, times[end - 1])
+                    self._process_batch(rest, times[first + 1 : end], starts[since:position])
+                    break
+        for start in starts[position:]:
             self._on_start(start)
-        del starts[:start_count]
-        del acks[:ack_count]
 
-    def _can_batch(self, acks: list[_Ack], times: list[float]) -> bool:
-        """Return whether these sorted acknowledgements affect no gap or downtime window, and so can be batched.
-        Processing thousands a second one by one would take several per cent of the load's CPU time."""
+    def _can_batch(self, acks: list[_Ack]) -> bool:
+        """Return whether these sorted acknowledgements, which have no gaps, affect no downtime window and so can be
+        batched. Processing thousands a second one by one would take several per cent of the load's CPU time."""
         before = self.last_processed_ack
         if before is None or len(acks) < _MIN_ACKS_PER_BATCH or not 0 < acks[0][0] - before < _MIN_RECORDED_GAP_S:
-            return False
-        if max(map(sub, times[1:], times)) >= _MIN_RECORDED_GAP_S:
             return False
         ended = next((gap.end for gap in reversed(self._windows) if gap.end is not None), None)
         return ended is None or min(map(itemgetter(2), acks)) >= ended

@@ -247,6 +247,24 @@ def test_batched_acks_give_the_same_result_as_single_acks(first, second):
         assert seen_by(writes) == at_once
 
 
+def test_a_pause_among_many_acks_is_found_while_those_around_it_are_batched(monkeypatch):
+    def longest_gap():
+        stream = WriteStream()
+        for write in [*steady(EPOCH, EPOCH + 0.2, 0.001), *steady(EPOCH + 0.25, EPOCH + 0.45, 0.001)]:
+            stream.started(write.start)
+            stream.acknowledged(write.ack, write.start)
+        stream.drain(EPOCH + 1)
+        return stream.history.longest_gap(EPOCH, EPOCH + 1)[0], stream.history.count_between(EPOCH, EPOCH + 1)
+
+    single, on_ack = [], WriteStream._on_ack
+    monkeypatch.setattr(WriteStream, "_on_ack", lambda self, *ack: single.append(ack) or on_ack(self, *ack))
+    gap, count = longest_gap()
+    assert (len(single), count) == (2, 400)
+    assert gap.end - gap.start == pytest.approx(0.051, abs=1e-4)
+    monkeypatch.setattr("confman_tui.cluster.downtime.gaps._MIN_ACKS_PER_BATCH", 10**9)
+    assert longest_gap() == (gap, count)
+
+
 def steady(start, end, every, wait=0.005):
     count = round((end - start) / every)
     return [Write(start + n * every, start + n * every + wait) for n in range(count)]
