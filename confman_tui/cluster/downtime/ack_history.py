@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from bisect import bisect_right
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Iterable
 from dataclasses import dataclass
 from math import floor
 
@@ -15,9 +15,9 @@ BINS_PER_SECOND = 10
 _HISTORY_S = 180.0
 
 
-def count_by_bin(times: Sequence[float], bins_per_second: int) -> dict[int, int]:
-    """Return how many of the sorted times fall into each bin, by its number since the epoch and in order."""
-    counts, first = {}, 0
+def count_by_bin(times: Iterable[float], bins_per_second: int) -> dict[int, int]:
+    """Return how many of the times fall into each bin, by its number since the epoch and in order."""
+    counts, first, times = {}, 0, sorted(times)
     while first < len(times):
         index = floor(times[first] * bins_per_second)
         end = bisect_right(times, index, first, key=lambda at: floor(at * bins_per_second))
@@ -64,8 +64,8 @@ class AckHistory:
         self._counts: Counter[int] = Counter()
         self._longest_gap_by_bin: dict[int, Gap] = {}
 
-    def add(self, sorted_times: Sequence[float]) -> None:
-        self._counts.update(count_by_bin(sorted_times, BINS_PER_SECOND))
+    def add(self, times: Iterable[float]) -> None:
+        self._counts.update(count_by_bin(times, BINS_PER_SECOND))
 
     def add_gap(self, gap: Gap) -> None:
         """Record a gap, unless a longer gap ended in the same bin."""

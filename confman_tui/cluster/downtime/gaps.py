@@ -147,7 +147,7 @@ class WriteStream:
         acks = take_all(self._ack_queue)
         latest = dict(zip(map(itemgetter(3), acks), acks, strict=True))
         self.latest_write_by_node = {node: (started, at) for at, started, _, node in latest.values()}
-        slots = count_by_bin(sorted(map(itemgetter(0), acks)), SLOTS_PER_SECOND)
+        slots = count_by_bin(map(itemgetter(0), acks), SLOTS_PER_SECOND)
         self._pending_acks += acks
         self._pending_starts += take_all(self._start_queue)
         retracted = False
