@@ -20,7 +20,7 @@ from confman_tui.core.errors import (
     Reason,
     exit_code_of,
 )
-from confman_tui.load.run_model import Cause
+from confman_tui.load.run_model import Cause, RunOutcome
 from confman_tui.results.capacity import Capacity
 from confman_tui.results.findings import LOCUSTFILE_CHECK as LOCUSTFILE
 from confman_tui.results.findings import findings_of
@@ -162,6 +162,18 @@ def not_steady_text(trend: Trend) -> str:
     if trend.piled_up_keys:
         text += f" as the run's own {trend.piled_up_keys:,} keys piled up; --workload ycsb-a overwrites keys instead"
     return text
+
+
+def run_note(outcome: RunOutcome, abort_reason: str, trend: Trend | None) -> str:
+    """Return the text of `ScenarioResult.note`."""
+    notes: list[str] = [Reason.STOPPED_EARLY] if outcome.stopped_early else []
+    if abort_reason:
+        notes.append(abort_reason)
+    if outcome.invalid:
+        notes.append(f"INVALID: {outcome.invalid}")
+    if trend is not None:
+        notes.append(not_steady_text(trend))
+    return "; ".join(notes)
 
 
 def generator_bound_reasons(result: ScenarioResult) -> Iterator[ExitReason]:

@@ -19,7 +19,7 @@ from confman_tui.presentation.tables import result_notes
 from confman_tui.results.findings import LOCUSTFILE_CHECK
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.shown_names import NO_NAMES, NodeNames
-from confman_tui.results.verdict import label_of, short_reason, text_without_drill_prefix
+from confman_tui.results.verdict import label_of, run_note, short_reason, text_without_drill_prefix
 
 _BRIEF_EVIDENCE_LINES, _BRIEF_TRACEBACK_LINES = 2, 33
 _TILE_CHECKS = (DURABILITY, DOWNTIME, STALL)
@@ -117,7 +117,7 @@ def _reason_remark(reason: ExitReason, names: NodeNames, run: ScenarioResult | N
 def run_notes(run: ScenarioResult, names: NodeNames = NO_NAMES) -> Iterator[Remark]:
     """Yield what is worth knowing of a run, and is neither a finding nor a reason of its verdict."""
     # the note repeats reasons of the verdict, unless something else stopped the run
-    is_said = run.aborted or run.outcome.invalid or run.trend or run.note == Reason.STOPPED_EARLY
+    is_said = run.aborted or run.note == run_note(run.outcome, "", run.trend)
     faulted = {fault.node for fault in run.faults}
     unserved = [one for one in run.availability if one.node not in faulted]
     notes = [

@@ -24,12 +24,12 @@ from confman_tui.load.metrics.failure_rows import texts_of_cause
 from confman_tui.load.metrics.generator_use import GeneratorUseTotals
 from confman_tui.load.metrics.saturation import GeneratorBoundDetector, GeneratorSample
 from confman_tui.load.run_model import NOT_THE_CLUSTERS_CAUSES, Cause, RunOutcome, RunPlan, SecondSample
-from confman_tui.results.model import NodeMetrics, RateChange, ScenarioResult, Trend
+from confman_tui.results.model import NodeMetrics, RateChange, ScenarioResult
 from confman_tui.results.shown_names import display_names
 from confman_tui.results.statistics.trend import TrendDetector
 from confman_tui.results.thresholds.grammar import Threshold
 from confman_tui.results.timeline.run_timeline import RunTimeline, fault_text, generator_bound_text, rate_change_text
-from confman_tui.results.verdict import not_steady_text
+from confman_tui.results.verdict import run_note
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.events import (
     ElectionAdvanced,
@@ -373,7 +373,7 @@ class ScenarioRun:
             generator=self._generator_use.summary(),
             watch=self._monitoring_overhead,
             generator_bound=self._generator_bound_rule.verdict,
-            note=_note_on(outcome, aborted, trend),
+            note=run_note(outcome, aborted, trend),
             faults=self.faults.as_results(began),
             fault_schedule=format_schedule(self.faults.schedule),
             node_metrics=self._node_metrics(outcome),
@@ -435,14 +435,3 @@ def saved_parameters_of(plan: RunPlan) -> dict[str, Any]:
         "writes": plan.writes_to if plan.write_share > 0 else None,
         "keepalive_s": None if plan.routing is Routing.HEALTHY else plan.keepalive_s,
     }
-
-
-def _note_on(outcome: RunOutcome, abort_reason: str, trend: Trend | None) -> str:
-    notes: list[str] = [Reason.STOPPED_EARLY] if outcome.stopped_early else []
-    if abort_reason:
-        notes.append(abort_reason)
-    if outcome.invalid:
-        notes.append(f"INVALID: {outcome.invalid}")
-    if trend is not None:
-        notes.append(not_steady_text(trend))
-    return "; ".join(notes)

@@ -11,6 +11,8 @@ from confman_tui.history.write_verdict import Verification
 from confman_tui.load.run_model import Cause
 from confman_tui.presentation.building.run_pages import scenarios_page
 from confman_tui.presentation.tables.results_table import peak_throughput_lines
+from confman_tui.results.model import Trend
+from confman_tui.results.verdict import run_note
 from tests.support import result_samples
 from tests.support.pages import in_pipe, unwrapped
 
@@ -128,6 +130,15 @@ def test_writes_of_the_probe_and_of_the_warm_up_are_listed_separately():
     assert "1,700 acknowledged writes and 7 probe writes and 35 warm-up writes" in table
     page = scenarios_page([result_samples.result(outcome=outcome, verification=verified, warmup_s=1.0)])
     assert any(("acknowledged", "1,700 + 35 warm-up") in one.table.rows for one in page.sections)
+
+
+@pytest.mark.parametrize("trend", [None, Trend(300.0, 700.0)])
+@pytest.mark.parametrize("cause", ["", "its writes were about to use up the cluster's quota"])
+def test_what_stopped_a_run_is_said_beside_other_warnings(cause, trend):
+    outcome = result_samples.outcome(stopped_early=True)
+    page = scenarios_page([result_samples.result(outcome=outcome, trend=trend, note=run_note(outcome, cause, trend))])
+    notes = [one.cause for one in page.notes if one.kind == "stopped early"]
+    assert [cause in text for text in notes] == [True] * bool(cause)
 
 
 def test_a_leader_stall_is_not_counted_as_an_election():
