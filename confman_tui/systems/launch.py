@@ -92,6 +92,7 @@ DEFAULT_MARKS: Mapping[str, tuple[str, ...]] = {
         r'"level":"(error|panic|fatal)"',
         r'"msg":"(saved snapshot( to disk)?|applied snapshot|sent merged snapshot|compacted Raft logs)"',
         r'"msg":"finished (scheduled compaction|defragmenting directory)"',
+        r"I \| etcdserver: (saved snapshot|compacted raft log)",  # etcd 3.4 logs plain text
     ),
 }
 """The marks of a system whose launch names none, by the system's name."""

@@ -12,6 +12,7 @@ from confman_tui.launch.etcd import EtcdCluster
 from tests.support.etcd_members import etcd_members
 from tests.support.hanging_disk import hanging
 from tests.support.health import events_of, status_of
+from tests.support.needed_programs import skip_on_etcd_3_4
 from tests.support.program import StartedProgram, run
 from tests.support.waiting import DEADLINE_S, wait_for
 
@@ -72,6 +73,7 @@ def test_a_single_member_whose_disk_hangs_is_still_etcd(tmp_path):
 
 
 def test_a_leader_that_is_defragmented_still_leads(tmp_path):
+    skip_on_etcd_3_4("responds to no status request while it is defragmented")
     with etcd_members(steady=True) as cluster:
         leader = cluster.leader()
         watch = StartedProgram(["watch", "--json", "--nodes", ",".join(cluster.urls)], tmp_path)
@@ -88,6 +90,7 @@ def test_a_leader_that_is_defragmented_still_leads(tmp_path):
 
 
 def test_diverged_data_is_found_by_hashes_and_by_revisions(tmp_path):
+    skip_on_etcd_3_4("has no hash of its keys on the JSON gateway")
     key = b64encode(b"setting-1").decode()
     with etcd_members(steady=True) as cluster:
         leader, odd = cluster.leader(), cluster.followers()[0]
@@ -159,6 +162,7 @@ def test_members_whose_gateway_has_no_free_stream_still_make_a_quorum(tmp_path, 
 
 
 def test_a_hash_from_the_last_compaction_does_not_hide_diverged_data(tmp_path):
+    skip_on_etcd_3_4("has no hash of its keys on the JSON gateway")
     with etcd_members(steady=True) as cluster:
         leader, odd = cluster.leader(), cluster.followers()[0]
         put = cluster.call(leader, "kv/put", key="YQ==", value=b64encode(b"colour-green").decode())
@@ -174,6 +178,7 @@ def test_a_hash_from_the_last_compaction_does_not_hide_diverged_data(tmp_path):
 
 
 def test_a_large_database_is_hashed_only_on_request(tmp_path):
+    skip_on_etcd_3_4("has no hash of its keys on the JSON gateway")
     with etcd_members(2, steady=True) as cluster:
         for _ in range(76):
             cluster.call(cluster.members[0], "kv/put", key="YQ==", value=b64encode(bytes(1_400_000)).decode())

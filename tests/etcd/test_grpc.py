@@ -19,6 +19,7 @@ from confman_tui.load.transport.grpc_client import GrpcClient
 from confman_tui.load.transport.node_socket import ClientOptions
 from confman_tui.systems.interface import Access, HttpRequest
 from tests.support.etcd_members import STEADY_MS, etcd_members
+from tests.support.needed_programs import skip_on_etcd_3_4
 from tests.support.program import SUITE, run
 from tests.support.server_ports import server_port
 from tests.support.waiting import DEADLINE_S, wait_for
@@ -191,6 +192,7 @@ def test_auto_keeps_the_gateway_for_the_default_scenarios_only(tmp_path):
 
 
 async def test_ports_with_only_one_protocol_are_told_apart():
+    skip_on_etcd_3_4("has no --listen-client-http-urls")
     gateway = f"http://127.0.0.1:{server_port()}"
     with running(1, {"listen-client-http-urls": gateway}) as cluster:
         assert (await etcd_protocols(cluster.urls, None)).unsupported == {"http": cluster.urls[0]}

@@ -24,6 +24,7 @@ def test_etcd_behind_the_relay_passes_isolations_and_a_power_cut(tmp_path):
         missing("no etcd on the PATH")
     faults = "isolate leader @1s for 4s; isolate leader @6s for 4s; kill all @11s for 500ms"
     line = f"--headless --scenario write-1u --duration 16 --late 0 --faults '{faults}'"
+    line += " --launch-env ETCD_PRE_VOTE=true"  # off in etcd 3.4, where a healed node then forces another election
     code, result = run_manual_file(tmp_path, "store.toml", line)
     (run,) = result["scenarios"]
     assert code == 0, run["findings"]
@@ -45,5 +46,5 @@ def test_a_variable_replaces_our_flag_and_a_snapshot_is_marked(monkeypatch):
         for _ in range(5):
             httpx.post(f"{url}/v3/kv/put", json={"key": "YQ==", "value": "YQ=="}, trust_env=False).raise_for_status()
         log = folder / "node.log"
-        assert '"heartbeat-interval":"77ms"' in log.read_text()
+        assert re.search('"heartbeat-interval":"77ms"|heartbeat = 77ms', log.read_text())
         wait_for(lambda: "saved snapshot" in str(re.findall("|".join(cluster.marks), log.read_text())))

@@ -9,6 +9,7 @@ import pytest
 
 from confman_tui.launch.etcd import EtcdCluster
 from tests.support.etcd_members import STEADY_MS
+from tests.support.needed_programs import skip_on_etcd_3_4
 from tests.support.program import StartedProgram, run
 from tests.support.server_ports import server_port
 from tests.support.waiting import wait_for
@@ -82,6 +83,7 @@ def test_the_server_decides_on_large_values(tmp_path):
 
 
 def test_discovery_from_a_port_that_serves_only_http(tmp_path):
+    skip_on_etcd_3_4("has no --listen-client-http-urls")
     http_urls = {}
     options = {
         "listen-client-http-urls": lambda node: http_urls.setdefault(node.name, f"http://127.0.0.1:{server_port()}")

@@ -1,7 +1,9 @@
 """A test that lacks a program of others is skipped on a developer's machine, and fails in CI, which installs them."""
 
 import os
+import re
 import shutil
+import subprocess
 
 import pytest
 
@@ -15,3 +17,11 @@ def missing(reason):
 def need(program):
     if shutil.which(program) is None:
         missing(f"no {program} on the PATH")
+
+
+def skip_on_etcd_3_4(lacks):
+    """Debian's and Ubuntu's etcd is 3.4, which the program supports too."""
+    need("etcd")
+    version = subprocess.run(["etcd", "--version"], capture_output=True, text=True, check=True).stdout
+    if re.search(r"etcd Version: 3\.4\.", version):
+        pytest.skip(f"etcd 3.4 {lacks}")
