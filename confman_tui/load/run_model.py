@@ -398,7 +398,8 @@ class RunOutcome(AllPercentiles):
     operations: Mapping[OperationKind, OperationOutcome] = field(default_factory=dict)
     """The totals by kind of operation, which add up to the read and write totals. Empty in runs saved by 0.2.0."""
     client_stall_s: float | None = None
-    """The longest that one user went without a success, think time excluded. None in runs saved by 0.2.0."""
+    """The longest that one user went without a success, think time excluded. None if no request was sent, and in
+    runs saved by 0.2.0."""
     stalled_users: int = 0
     """How many users had a failed request or waited for at least a second."""
     named: Mapping[str, OperationOutcome] = field(default_factory=dict)

@@ -86,3 +86,7 @@ def test_requests_that_fail_at_once_are_a_stall_as_long_as_the_outage(engine, se
     outcome = running.result(DEADLINE_S)
     assert second.end - first.end <= outcome.client_stall_s <= outcome.ended - outcome.started
     assert outcome.stalled_users > 0
+
+
+def test_a_run_without_a_request_has_no_stall_rather_than_one_of_zero():
+    assert RunTotals(0.0).outcome(0.01, stopped_early=True).client_stall_s is None

@@ -248,7 +248,7 @@ class RunTotals:
             schedule_lag_s=self._schedule_lag_s,
             by_node=by_node,
             by_member=self._members.outcomes(),
-            client_stall_s=round(self._stall_s, 6),
+            client_stall_s=round(self._stall_s, 6) if sums.requests or self._stall_s else None,
             stalled_users=len(self._stalled),
             operations=sums.by_operation(),
             named={name: self._named.operation_outcome(kind, name) for name, kind in sorted(self._named.latencies)},
