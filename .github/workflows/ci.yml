@@ -35,7 +35,7 @@ jobs:
         with:
           init-shell: none
       # As root, which installs packages and makes network namespaces.
-      - run: sudo env "PATH=$PATH" CI=true .ci/run $TESTS
+      - run: sudo env "PATH=$PATH" CI=true .ci/run "$TESTS"
         env:
           TESTS: ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && 'slow' || '' }}
 

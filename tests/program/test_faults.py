@@ -51,7 +51,7 @@ def test_each_outage_has_its_own_cause_and_time_in_all_views(tmp_path):
     arguments = ["--scenario", "write-10u", "--duration", "4s", "--faults", schedule, "--report", "markdown"]
     # elections that take long enough to count
     slower = ["600-900" if word == "150-300" else word for word in HEADLESS_DEMO]
-    done = run([*slower, *arguments], tmp_path)
+    done = run([*slower, *arguments, "--verbose"], tmp_path)  # a brief result has room for only a few events
     assert done.returncode == 0, done.stderr
     [held] = RunStore(tmp_path / "results").runs()
     data = load_run_data(RunStore(tmp_path / "results").find(held.id))
