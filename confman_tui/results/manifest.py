@@ -70,7 +70,7 @@ class ClusterInfo(msgspec.Struct, frozen=True, kw_only=True):
     def name(self) -> str:
         """The name in run lists: the launch, ``demo``, ``demo etcd``, the context, or the first endpoint."""
         if self.demo:
-            return self.launch or ("demo" if self.system == "Confman" else f"demo {self.system}")
+            return self.launch or ("demo" if self.system == "Confman" else f"demo {self.system}".strip())
         return self.context or min(self.nodes, default="").partition("://")[2]
 
 

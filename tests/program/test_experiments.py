@@ -56,6 +56,7 @@ def test_the_live_view_stops_by_key_and_keeps_the_finished_pairs(tmp_path):
     try:
         wait_for(lambda: saved(tmp_path).get("pairs"), program.said, LONG_S)
         program.wait_shows("●")
+        assert RunStore(tmp_path / "results").find("latest").manifest.cluster.name == "demo"
         program.press("s")
         assert program.wait_end() == 0
         program.wait_restored()

@@ -111,17 +111,22 @@ def _reason_remark(reason: ExitReason, names: NodeNames, run: ScenarioResult | N
     cause = names.resolve(text_without_drill_prefix(reason))
     if reason.word == Reason.GENERATOR_BOUND and run is not None and (bound := run.generator_bound) is not None:
         advice = f"try {bound.advice}" if bound.advice else advice
+    if reason.word == Reason.STOPPED_EARLY and run is not None and _note_on_stop(run):
+        advice = "remove the cause that the note names, or run for less time"
     return Remark(kind, _status_of(reason), cause, advice)
+
+
+def _note_on_stop(run: ScenarioResult) -> str:
+    """Return the run's note if it names a cause, such as the quota. Otherwise it only repeats the verdict's reasons."""
+    return "" if run.aborted or run.note == run_note(run.outcome, "", run.trend) else run.note
 
 
 def run_notes(run: ScenarioResult, names: NodeNames = NO_NAMES) -> Iterator[Remark]:
     """Yield what is worth knowing of a run, and is neither a finding nor a reason of its verdict."""
-    # the note repeats reasons of the verdict, unless something else stopped the run
-    is_said = run.aborted or run.note == run_note(run.outcome, "", run.trend)
     faulted = {fault.node for fault in run.faults}
     unserved = [one for one in run.availability if one.node not in faulted]
     notes = [
-        ("stopped early", "" if is_said else run.note),
+        ("stopped early", _note_on_stop(run)),
         ("latency", result_notes.slower_failures_note(run)),
         ("not verified", result_notes.unverified_writes_note(run)),
         ("redirected", result_notes.unfollowed_redirects_note(run)),

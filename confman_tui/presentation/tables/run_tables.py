@@ -14,6 +14,7 @@ from confman_tui.presentation.tables.table import NO_TABLE, NameValueRow, Table,
 from confman_tui.results.formatting import (
     UNKNOWN_TEXT,
     count,
+    counted,
     format_target_rate,
     milliseconds,
     node_display_name,
@@ -251,7 +252,8 @@ def verification_table(v: Verification | None, name_of: NodeNames = NO_NAMES, in
         ("probe writes", v.by_probe and f"{v.by_probe:,} acknowledged, and read back with the others"),
         (
             "read back",
-            f"{v.checked:,} in {seconds(v.seconds)}" + f", from {v.nodes_read} of {v.nodes} nodes" * bool(v.nodes),
+            f"{counted(v.checked, 'key')} in {seconds(v.seconds)}"
+            + f", from {v.nodes_read} of {v.nodes} nodes" * bool(v.nodes),
         ),
         ("rejected", count(v.refused)),
         ("indeterminate", f"{v.unknown:,}, {v.recovered:,} applied"),

@@ -34,6 +34,7 @@ class ExperimentFolder:
             warmup_s=plan.experiment.warmup_s,
             versions=here.versions,
             machine=here.machine,
+            cluster=_common_cluster([]),
             git_commit=here.git_commit,
             git_branch=here.git_branch,
             writer_pid=here.pid,
@@ -46,16 +47,18 @@ class ExperimentFolder:
     def save(self, result: ExperimentResult, *, ended: float | None) -> None:
         """Save the samples so far, so that they outlast a kill, and with ``ended`` mark the experiment complete."""
         write_json(self._folder.path / FILE_NAME, result.document())
-        if ended is None:
-            return
         experiment, runs = result.experiment, self._sample_manifests(result)
+        cluster = _common_cluster([run.cluster for run in runs])
+        if ended is None:
+            self._folder.update(cluster=cluster)
+            return
         self._folder.update(
             complete=True,
             ended=ended,
             duration_s=ended - self._folder.manifest.started,
             stopped_early=len(experiment.pairs) < experiment.planned_pairs,
             metrics=_listed_metrics(result, [run.metrics for run in runs]),
-            cluster=_common_cluster([run.cluster for run in runs]),
+            cluster=cluster,
         )
 
     def discard(self) -> None:
