@@ -24,7 +24,7 @@ SHORTEST = {
 """Module and arguments, and words of its last figures."""
 
 
-@pytest.mark.heavy
+@pytest.mark.slow
 @pytest.mark.parametrize("command", SHORTEST, ids=lambda command: command.split()[0])
 def test_a_benchmark_comes_to_its_figures(command):
     arguments = [sys.executable, "-m", *f"tests.benchmarks.{command}".split()]

@@ -19,7 +19,9 @@ from tests.support.waiting import wait_for
 pytestmark = pytest.mark.consul
 
 
-@pytest.mark.parametrize(("role", "health"), [("leader", "unavailable"), ("follower", "degraded")])
+@pytest.mark.parametrize(
+    ("role", "health"), [("leader", "unavailable"), pytest.param("follower", "degraded", marks=pytest.mark.slow)]
+)
 def test_a_hanging_disk(tmp_path, role, health):
     with consul_cluster(config=STEADY) as cluster:
         leader = cluster.leader()
@@ -48,7 +50,8 @@ def test_voters_are_counted_without_the_permission_to_list_them(tmp_path):
 
 def test_a_server_recovered_alone_contradicts_the_one_left_without_a_quorum(tmp_path):
     with consul_cluster() as cluster:
-        rogue, dead = cluster.leader(), cluster.followers()[0]
+        rogue = cluster.leader()
+        dead, left = (server for server in cluster.servers if server is not rogue)
         rogue.kill()
         dead.kill()
         config = json.loads(rogue.config_file.read_text())
@@ -66,5 +69,6 @@ def test_a_server_recovered_alone_contradicts_the_one_left_without_a_quorum(tmp_
                 return cluster.http.put(f"{rogue.url}/v1/kv/app").is_success
 
         wait_for(serves)
+        wait_for(lambda: cluster.http.get(f"{left.url}/v1/status/leader").json() == "")
         code, status = status_of(cluster.urls, tmp_path)
-    assert (code, status["findings"][0]["kind"]) == (14, "members_disagree"), status
+    assert (code, status["findings"][0]["kind"]) == (14, "members_disagree"), json.dumps(status)

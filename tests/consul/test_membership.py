@@ -30,6 +30,7 @@ def run_through(agent, cluster, home):
     return done.stderr
 
 
+@pytest.mark.slow
 def test_a_follower_is_enough(consul, tmp_path):
     assert "no endpoint for 2 of 3 members" in run_through(consul.followers()[0], consul, tmp_path)
 

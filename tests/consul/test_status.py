@@ -29,6 +29,7 @@ def test_a_healthy_cluster(consul, tmp_path):
         assert (member["db_size_bytes"], member["alarms"]) == (None, None)
 
 
+@pytest.mark.slow
 def test_missing_metrics_and_a_dead_server_seen_through_a_client_agent(tmp_path):
     autopilot = {"cleanup_dead_servers": False, "server_stabilization_time": "1s"}
     with consul_cluster(clients=1, config={**STEADY, "autopilot": autopilot}) as cluster:

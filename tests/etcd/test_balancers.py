@@ -39,7 +39,7 @@ def test_each_response_counts_for_the_member_that_gave_it(cluster, tmp_path, pro
     assert "balancer" in [finding["kind"] for finding in health["findings"]]
 
 
-@pytest.mark.parametrize("scenario", ["mixed-10u", "watch-10u"])
+@pytest.mark.parametrize("scenario", ["mixed-10u", pytest.param("watch-10u", marks=pytest.mark.slow)])
 def test_a_benchmark_runs_through_it(cluster, tmp_path, scenario):
     with balancer(cluster.urls) as url:
         done = run(
@@ -60,7 +60,9 @@ def handled(cluster, method):
     )
 
 
-@pytest.mark.parametrize("flags", ["--protocol http", "--protocol grpc", "--workers 2"])
+@pytest.mark.parametrize(
+    "flags", ["--workers 2", *(pytest.param(f"--protocol {one}", marks=pytest.mark.slow) for one in ("http", "grpc"))]
+)
 def test_the_load_counts_for_the_members_that_served_it(cluster, tmp_path, flags):
     before = handled(cluster, "Put")
     with balancer(cluster.urls) as url:

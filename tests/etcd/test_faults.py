@@ -44,6 +44,7 @@ def test_after_a_failed_restart_the_next_node_is_left_alone(cluster, service, sc
     assert "to restart it, run: false n2" in row["reasons"][0]["text"]
 
 
+@pytest.mark.slow
 def test_a_slow_kill_is_ours_and_the_dead_node_has_not_caught_up(service, scheduled):
     row = scheduled("kill leader @200ms for 1s", 7, 4, f"sh -c 'sleep 3; {service} KILL {{member}}'", "true {member}")
     kill, restart = row["faults"]
@@ -67,7 +68,10 @@ def test_a_graceful_kill_and_an_early_return_are_warnings(service, scheduled):
     assert "returned early" in finding["summary"]
 
 
-@pytest.mark.parametrize(("how", "cause"), [("terminate", "transfer"), ("move", "transfer"), ("kill", "node_gone")])
+@pytest.mark.parametrize(
+    ("how", "cause"),
+    [pytest.param("terminate", "transfer", marks=pytest.mark.slow), ("move", "transfer"), ("kill", "node_gone")],
+)
 def test_a_watch_tells_a_transfer_from_a_crash(cluster, tmp_path, how, cause):
     watch = program.StartedProgram(["watch", "--nodes", ",".join(cluster.urls), "--headless", "--json"], tmp_path)
 
@@ -95,6 +99,7 @@ def test_a_drill_on_two_voters_and_a_learner_is_refused_before_any_write(tmp_pat
         assert "has 2 and 1 without a vote" in done.stderr
 
 
+@pytest.mark.slow
 def test_a_schedule_works_from_one_endpoint_with_discovery(cluster, tmp_path):
     flags = ["--headless", "--scenario", "write-1u", "--duration", "3", "--nodes", cluster.urls[0], "--discover"]
     document = document_of([*flags, "--allow-faults", "--faults", "pause node:3 @500ms for 1s"], tmp_path)

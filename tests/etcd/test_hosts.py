@@ -51,7 +51,7 @@ def started(hosts, tool, *arguments):
     return program.StartedProgram(flags, home, PATH=f"{hosts.folder}:{os.environ['PATH']}")
 
 
-@pytest.mark.parametrize("how", ["ssh isolate", "kubectl kill", *FURTHER])
+@pytest.mark.parametrize("how", ["ssh isolate", pytest.param("kubectl kill", marks=pytest.mark.slow), *FURTHER])
 @pytest.mark.alone
 def test_a_drill_over_slow_links_is_judged_and_loses_nothing(hosts, how):
     assert CUT in PAGE

@@ -73,6 +73,7 @@ def test_a_node_of_another_cluster_that_comes_up_late_gets_no_write(trio, other,
     assert other.revision() == 1
 
 
+@pytest.mark.slow
 def test_the_default_scenarios_run_through_one_follower(trio, tmp_path):
     follower = trio.followers()[0]
     done = run([*BENCH, "--duration", "1s", "--nodes", follower.url], tmp_path)

@@ -34,6 +34,7 @@ def test_every_command_that_writes_refuses_a_split_brain(tmp_path):
         assert [cluster.call(one, "kv/range", key="AA==")["header"]["revision"] for one in (alone, other)] == ["1", "1"]
 
 
+@pytest.mark.slow
 def test_one_listed_member_and_a_dead_one(tmp_path):
     with etcd_members(steady=True) as cluster:
         cluster.move_leader(cluster.members[0])

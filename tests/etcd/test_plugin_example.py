@@ -20,6 +20,7 @@ def document(arguments, flags, folder):
     return json.loads(done.stdout)
 
 
+@pytest.mark.slow
 def test_status_and_the_default_scenarios(tmp_path):
     with etcd_members(steady=True) as cluster:
         flags = plugin_flags(tmp_path, EXAMPLE, cluster.urls)

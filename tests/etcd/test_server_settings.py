@@ -98,7 +98,7 @@ def test_discovery_from_a_port_that_serves_only_http(tmp_path):
         assert "does not serve http" in refused.stderr
 
 
-@pytest.mark.parametrize("scenario", ["watch-10u", "lease-10u"])
+@pytest.mark.parametrize("scenario", [pytest.param("watch-10u", marks=pytest.mark.slow), "lease-10u"])
 def test_streams_pass_a_grpc_proxy(tmp_path, scenario):
     address = f"127.0.0.1:{server_port()}"
     with etcd({}) as cluster:

@@ -102,6 +102,7 @@ def first_sample_of(home, *words):
     return sample, RunStore(home / "results").find(sample["measurements"][0]["run_id"])
 
 
+@pytest.mark.slow
 def test_every_parameter_of_a_run_is_in_the_samples_saved_run(tmp_path):
     given = {"users": 3, "rate": 40, "payload": 77, "payload-kind": "json", "warmup": 1, "reads": "all"}
     given |= {"writes": "all", "routing": "pinned", "keepalive": 3, "duration": 1}

@@ -176,6 +176,7 @@ class Client(HttpUser):
 DISTRIBUTED_NOTES = ["init MasterRunner", "init WorkerRunner", "init WorkerRunner", "prepared", "used 0", "used 1"]
 
 
+@pytest.mark.slow
 def test_several_workers_have_one_master_that_prepares_sends_messages_and_sees_all_requests(node, tmp_path):
     write(tmp_path, DISTRIBUTED)
     done, row = headless(node.urls[0], tmp_path, "--users", "2", "--workers", "2", "--duration", "4")
@@ -369,6 +370,7 @@ def test_a_file_that_deletes_seeded_keys_does_not_fail_the_next_scenario(tmp_pat
     assert (own["writes_ok"], own["stopped_early"], reads["failures"], done.returncode) == (20, True, 0, 0), done.stderr
 
 
+@pytest.mark.slow
 def test_compare_notices_a_changed_import(node, tmp_path):
     write(tmp_path, "import beside\n" + IDLE)
     ids = []

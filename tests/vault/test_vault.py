@@ -47,7 +47,9 @@ def test_without_a_token_nothing_shows_that_it_is_healthy(vault, tmp_path):
     assert json.loads(run(["status", "--json", *vault.flags], tmp_path).stdout)["health"] != "healthy"
 
 
-@pytest.mark.parametrize("options", ["", "--system vault --system-option mount=old"], ids=["v2", "v1"])
+@pytest.mark.parametrize(
+    "options", ["", pytest.param("--system vault --system-option mount=old", marks=pytest.mark.slow)], ids=["v2", "v1"]
+)
 def test_the_default_scenarios_fail_nothing_and_lose_nothing(vault, tmp_path, options):
     rows = document(vault, tmp_path, f"--headless --duration 1s {options}")["scenarios"]
     assert {row["name"]: row["failures"] for row in rows} == dict.fromkeys(SUITE, 0)

@@ -81,7 +81,7 @@ def test_more_pairs_hold_the_5_per_cent(pairs, trials):
     assert false <= stats.binom.ppf(0.95, trials, 0.05)
 
 
-@pytest.mark.parametrize("pairs", [6, 7, 8, *(pytest.param(pairs, marks=pytest.mark.slow) for pairs in (10, 12, 30))])
+@pytest.mark.parametrize("pairs", [6, *(pytest.param(pairs, marks=pytest.mark.slow) for pairs in (7, 8, 10, 12, 30))])
 def test_the_stated_detectable_change_is_found_in_75_to_90_per_cent_of_experiments(pairs):
     chance = random.Random(pairs)
     stated = [result_on_drift(chance, pairs).document()["detectable"] for _ in range(250)]
