@@ -108,6 +108,27 @@ def test_a_launch_file_of_0_5_0(tmp_path, monkeypatch):
     assert (spec.system, spec.nodes, spec.ports, dict(spec.env)) == ("consul", 3, ("raft", "serf"), {"GOGC": "100"})
 
 
+def test_a_power_cut_an_isolation_a_watch_and_an_experiment_of_0_6_0(tmp_path, said):
+    where = ("--output-dir", str(shutil.copytree(STORED / "results-7", tmp_path / "results")))
+    listed = json.loads(said("runs", "--json", *where))
+    assert "problems" not in listed
+    assert {run["kind"] for run in listed["runs"]} == {"drill", "scenario", "watch", "experiment", "step"}
+    for run, shown in (("drill", "2.31 ± 0.04 s"), ("mixed-10u", "isolate node-1"), ("1u-ab", "users=2")):
+        assert shown in said("report", run, "--format", "markdown", *where)
+    assert "never without a leader" in said("runs", "show", "watch", *where)
+    for run in ("drill", "mixed-10u"):
+        assert "durability passed: 0 lost" in said("check", run, *where)
+
+
+def test_a_launch_file_of_0_6_0(tmp_path, monkeypatch):
+    for program in ("etcd", "curl"):
+        (tmp_path / program).touch(0o755)
+    monkeypatch.setenv("PATH", str(tmp_path))
+    spec = load_launch(str(STORED / "launch-2.toml"))
+    assert (spec.system, spec.ports, spec.warmup_s) == ("etcd", ("peer",), 2)
+    assert spec.after_start
+
+
 def test_settings_of_0_2_0_may_bind_keys_that_later_versions_use(tmp_path, said):
     file = tmp_path / "config" / "confman-tui" / "config.toml"
     file.parent.mkdir(parents=True)
