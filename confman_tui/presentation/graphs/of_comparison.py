@@ -29,9 +29,11 @@ def comparison_graphs(comparison: RunComparison, bins: int = 60) -> list[Graph]:
         for one in filter(None, map(comparison.metric, names))
         if is_drill or max(*one.old_values, *one.new_values, 0.0) > one.metric.floor
     ]
+    last_words = [one_line(side.label, 35).rpartition(" ")[2] for _, _, side in sides]
+    short_names = last_words if len(set(last_words)) > 1 else comparison.side_names
     latencies = [
-        Latencies(_merged_histogram(side), role, name, one_line(side.label, 35).rpartition(" ")[2])
-        for role, name, side in sides
+        Latencies(_merged_histogram(side), role, name, short)
+        for (role, name, side), short in zip(sides, short_names, strict=True)
     ]
     return [*bars, *filter(None, (percentile_graph(latencies), histogram_graph(latencies, bins)))]
 

@@ -75,10 +75,11 @@ def tick_rows(scale: RowScale, margin: int, width: int) -> list[Cells]:
 
 
 def axis_row(ticks: Sequence[tuple[int, str]], width: int) -> Cells:
-    """Return a horizontal axis with each (column, label) that has room. The last label matters most."""
+    """Return a horizontal axis with each (column, label) that has room. The last label matters most. Of only
+    two, the first stands left of its tick if it would touch the second."""
     row, free = [BLANK] * width, width
     for column, label in reversed(ticks):
-        fits_right = column + len(label) < width
+        fits_right = column + len(label) < (free if len(ticks) == 2 else width)
         start = column if fits_right else column - len(label)
         if start >= 0 and start + len(label) < free:
             write_text(row, start, f"╵{label}" if fits_right else f"{label}╵", "dim")

@@ -1,5 +1,6 @@
 """``report A..B``: two labels on one page."""
 
+from collections import Counter
 from dataclasses import replace
 
 import msgspec
@@ -17,6 +18,7 @@ from confman_tui.settings import resolve
 from confman_tui.settings.command_line import parse
 from confman_tui.storage.runs.manifest_file import write_manifest
 from tests.support.compared_runs import in_turn, keep, keep_drill, result_of_seed, rounds_of
+from tests.support.report_runs import figures
 from tests.support.result_samples import NODES
 
 
@@ -119,3 +121,12 @@ def test_an_interval_excludes_zero_exactly_if_the_verdict_shows_a_difference(run
     for one in compare_metrics(METRICS[:6], side(1.0), side(factor)):
         excludes_zero = one.shift_low is not None and one.shift_high is not None and one.shift_low * one.shift_high > 0
         assert excludes_zero == (one.verdict in (ComparisonVerdict.BETTER, ComparisonVerdict.WORSE))
+
+
+@pytest.mark.parametrize(("label", "names"), [("busy disk", ["machine", "disk"]), ("busy machine", ["old", "new"])])
+def test_the_two_curves_have_different_short_names(tmp_path, label, names):
+    measured = figures(Counter({1_000: 900, 2_000: 90, 9_000: 10}), 0, 1_000)
+    old = keep(tmp_path, "old", measured, label="quiet machine")
+    new = keep(tmp_path, "new", measured, label=label)
+    percentiles = comparison_graphs(compare_runs([old], [new]))[-2]
+    assert [line.short_name for line in percentiles.lines if line.short_name] == names

@@ -4,6 +4,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from confman_tui.tui.charts.axis import whole_run_axis
+from confman_tui.tui.charts.plot_rows import axis_row
 from confman_tui.tui.charts.ticks import time_ticks
 
 
@@ -12,3 +13,8 @@ def test_a_run_of_any_length_has_ticks_within_it(seconds, columns):
     """A run that was stopped after a second once ended the screen."""
     axis = whole_run_axis(1_000.0, 1_000.0 + seconds, 2_000.0)
     assert all(0 <= at <= axis.span for at, _ in time_ticks(axis, columns))
+
+
+def test_both_sides_of_a_comparison_keep_their_label():
+    row = axis_row([(19, "mean 129 req/s"), (44, "mean 126 req/s")], 57)
+    assert "".join(glyph for glyph, _ in row).strip() == "mean 129 req/s╵          mean 126 req/s╵"
