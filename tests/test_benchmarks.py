@@ -26,7 +26,7 @@ SHORTEST = {
 
 @pytest.mark.slow
 @pytest.mark.parametrize("command", SHORTEST, ids=lambda command: command.split()[0])
-def test_a_benchmark_comes_to_its_figures(command):
+def test_a_benchmark_comes_to_its_metrics(command):
     arguments = [sys.executable, "-m", *f"tests.benchmarks.{command}".split()]
     done = subprocess.run(arguments, cwd=ROOT, capture_output=True, text=True, check=False)
     assert "Traceback" not in done.stderr, done.stderr

@@ -53,7 +53,7 @@ def started(hosts, tool, *arguments):
 
 @pytest.mark.parametrize("how", ["ssh isolate", pytest.param("kubectl kill", marks=pytest.mark.slow), *FURTHER])
 @pytest.mark.alone
-def test_a_drill_over_slow_links_is_judged_and_loses_nothing(hosts, how):
+def test_a_drill_over_slow_links_is_checked_and_loses_nothing(hosts, how):
     assert CUT in PAGE
     tool, fault = how.split()
 

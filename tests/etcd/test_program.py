@@ -67,7 +67,7 @@ def test_a_run_is_compared_with_the_previous_one_only_at_the_same_consistency(tm
 
 @pytest.mark.parametrize("fault", ["kill", pytest.param("pause", marks=pytest.mark.slow)])
 @pytest.mark.alone
-def test_a_drill_is_judged_and_loses_nothing(tmp_path, fault):
+def test_a_drill_is_checked_and_loses_nothing(tmp_path, fault):
     document = document_of(["drill", "--rounds", "1", "--fault", fault, *STEADY], tmp_path)
     (row,) = document["rounds"]
     assert row["judged"]

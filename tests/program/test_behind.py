@@ -76,7 +76,7 @@ def waiting_for(name):
 
 
 @pytest.mark.slow
-def test_writes_missing_on_a_node_that_stays_not_ready_are_not_judged(
+def test_writes_missing_on_a_node_that_stays_not_ready_are_inconclusive(
     tmp_path,
 ):
     rule = FallsBehind()

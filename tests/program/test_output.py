@@ -114,7 +114,7 @@ os.execv(sys.argv[1], sys.argv[1:])
 
 
 @pytest.mark.heavy
-def test_results_that_find_no_room_are_exit_12_and_the_figures_are_printed(url, tmp_path):
+def test_results_that_find_no_room_are_exit_12_and_the_result_is_printed(url, tmp_path):
     arguments = [*PROGRAM, "--headless", "--json", "--nodes", url, "--scenario", "write-1u", "--duration", "300ms"]
     ended = subprocess.run(
         [sys.executable, "-c", _LIMITED, *arguments],
@@ -136,7 +136,7 @@ def test_results_that_find_no_room_are_exit_12_and_the_figures_are_printed(url, 
 
 
 @pytest.mark.heavy
-def test_a_folder_that_is_gone_when_a_run_begins_costs_no_figures(url, tmp_path):
+def test_a_folder_that_is_gone_when_a_run_begins_costs_no_result(url, tmp_path):
     names = ("write-1u", "read-1u")
     arguments = ["--headless", "--json", "--nodes", url, "--duration", "700ms"]
     started = StartedProgram([*arguments, *(word for name in names for word in ("--scenario", name))], tmp_path)

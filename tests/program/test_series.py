@@ -168,7 +168,7 @@ async def test_a_sweep_on_a_cluster_with_leftovers_reads_and_writes_at_the_same_
 
 
 @pytest.mark.slow
-async def test_a_sweep_that_is_stopped_keeps_its_figures_and_takes_its_entries_away(node, tmp_path):
+async def test_a_sweep_that_is_stopped_keeps_its_results_and_takes_its_entries_away(node, tmp_path):
     async with benchmark(node, tmp_path, entries=(200, 400), duration_s=0.4) as (session, recorded):
         recorded.when(lambda event: isinstance(event, SeriesStepEnded), session.stop)
         await run_sweep(session)
@@ -251,7 +251,7 @@ def test_a_sweep_and_a_warm_up_as_json(server, tmp_path):
     assert server.control(values=True)["values"] == {}
 
 
-def test_a_run_that_is_ended_in_its_warm_up_leaves_no_figures_and_no_data(server, tmp_path):
+def test_a_run_that_is_ended_in_its_warm_up_leaves_no_result_and_no_data(server, tmp_path):
     flags = ["--headless", "--nodes", server.url, "--scenario", "mixed-10u", "--warmup", "60", "--json"]
     program = StartedProgram(flags, tmp_path)
     program.wait_said("warming up")

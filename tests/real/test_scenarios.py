@@ -43,7 +43,7 @@ def test_the_five_scenarios_fail_and_lose_nothing(cluster, tmp_path):
             assert (judged["lost"], judged["phantom"], judged["stale"]) == (0, 0, 0)
 
 
-def test_a_drill_by_pause_is_judged_and_loses_nothing(cluster, tmp_path):
+def test_a_drill_by_pause_is_checked_and_loses_nothing(cluster, tmp_path):
     """The drill pauses a process that it did not start, and resumes it."""
     before = cluster.wait_agreed()
     arguments = ["drill", "--json", "--rounds", "1", "--fault", "pause", "--allow-faults", "--wait", "60s"]

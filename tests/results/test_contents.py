@@ -42,7 +42,7 @@ def test_a_broken_file_costs_its_own_row_only(tmp_path):
     assert json.loads(results_only(tmp_path, as_json=True))["problems"] == [f"{broken} is broken, so it is left out"]
 
 
-def test_writes_that_were_not_judged_do_not_pass_when_they_are_shown_again(tmp_path):
+def test_writes_that_were_not_checked_do_not_pass_when_they_are_shown_again(tmp_path):
     verification = Verification(
         acknowledged=12_339, checked=80, unread=12_259, note="stopped after 80 of 12,339 writes"
     )

@@ -34,7 +34,7 @@ def open_loop(**changes):
     return replace(base, **changes)
 
 
-def test_json_holds_the_corrected_figures_and_the_others_apart():
+def test_json_holds_the_corrected_metrics_and_the_others_apart():
     document = scenario_document(open_loop())
     assert (document["p50_us"], document["p99_us"], document["max_us"]) == (34_120, 110_400, 1_630_123)
     assert document["uncorrected"] == {

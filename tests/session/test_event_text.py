@@ -108,7 +108,7 @@ def test_events_without_news_have_no_line():
     assert log_line_of(screen_story.acknowledgements(100.0, 20), port, (), 160.0) is None
 
 
-def test_a_result_states_the_reasons_against_its_figures():
+def test_a_result_states_the_reasons_against_its_metrics():
     outcome = result_samples.outcome(requests=100, failures=4, not_started=45)
     bound = GeneratorBound(5, "no core was free", "fewer users")
     ended = line(ScenarioEnded(result_samples.result(outcome=outcome, generator_bound=bound, note="INVALID: lost")))

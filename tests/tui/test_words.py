@@ -139,7 +139,7 @@ async def test_the_header_shows_the_polling_interval(tmp_path):
         assert "polling every 50 ms" in board.text()
 
 
-async def test_writes_are_judged_by_acknowledgements_not_by_readiness(tmp_path):
+async def test_writes_are_checked_by_acknowledgements_not_by_readiness(tmp_path):
     async with open_screen(tmp_path) as board:
         assert "no write traffic" in board.text()
         now = board.clock.now

@@ -372,7 +372,7 @@ async def test_writes_that_a_stop_kept_from_being_reread_are_not_lost():
         assert result.unread == 30 - result.checked > 0
 
 
-async def test_many_writes_are_judged_in_slices_from_a_listing_each(monkeypatch):
+async def test_many_writes_are_checked_in_slices_from_a_listing_each(monkeypatch):
     monkeypatch.setattr(slices, "MAX_SLICE_KEYS", 10)
     async with Trio() as trio, ClusterClient("confman_dev_abc123", nodes=trio.urls) as http:
         book = await load(trio, http, writes=50)

@@ -257,7 +257,7 @@ def test_a_message_of_endless_parts_costs_its_sender_the_place_and_the_master_no
 
 
 @pytest.mark.heavy
-def test_a_worker_whose_report_contradicts_its_requests_makes_the_figures_invalid(port, server):
+def test_a_worker_whose_report_contradicts_its_requests_makes_the_metrics_invalid(port, server):
     with port.joined(1) as (fake,):
         port.engine.set_targets(server.url, (server.url,))
         future = port.engine.run(replace(plan(users=2, seconds=0.5), workers=2), on_sample=lambda sample: None)

@@ -245,7 +245,7 @@ def test_timeouts_are_named_with_the_setting_that_makes_them():
     assert "--request-timeout" not in in_pipe(result_samples.result())
 
 
-def test_the_durability_of_the_demo_clusters_writes_is_stated_below_its_figures():
+def test_the_durability_of_the_demo_clusters_writes_is_stated_below_its_metrics():
     kernels, disks = "not fsynced", "on a majority (--demo-fsync)"
     for fsync, expected, absent in ((False, kernels, disks), (True, disks, kernels)):
         table = in_pipe(result_samples.result(fsync=fsync))

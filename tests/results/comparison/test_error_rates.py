@@ -137,7 +137,7 @@ def test_one_run_a_side_says_nothing():
     assert all(one.change is not None for one in compared)
 
 
-def test_no_interval_says_that_a_figure_falls_below_zero():
+def test_no_interval_says_that_a_metric_falls_below_zero():
     old = [{"p99_us": value} for value in (10.0, 40.0, 12.0, 90.0)]
     new = [{"p99_us": value} for value in (9.0, 11.0, 70.0, 8.0)]
     (found,) = compare_metrics((OVERALL_LATENCIES[3],), old, new)

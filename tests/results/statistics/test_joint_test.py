@@ -64,7 +64,7 @@ def test_negligible_differences_are_ignored():
     assert adjusted_p_values([shares], 5) == [1.0]
 
 
-def test_runs_without_a_figure_and_figures_without_spread():
+def test_runs_without_a_metric_and_metrics_without_spread():
     gaps = MetricSamples((1.0, None, 1.1, 0.9, None, 2.0, 2.1, 1.9, None, 2.2), 0.05)
     none = MetricSamples((None,) * 10, 0.05)
     equal = MetricSamples((7.0,) * 10, 0.05)

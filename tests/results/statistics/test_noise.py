@@ -106,7 +106,7 @@ def test_a_welch_test_by_hand():
     assert not found.within_noise
 
 
-def test_a_single_run_is_judged_by_the_spread_of_the_others():
+def test_a_single_run_is_compared_with_the_spread_of_the_others():
     found = difference([100.0, 104.0, 96.0], [103.0])
     assert found is not None
     assert found.noise == pytest.approx(4.3027 * 4 * math.sqrt(4 / 3) / 100, rel=1e-4)

@@ -152,7 +152,7 @@ def test_a_threshold_without_data_is_unknown_and_fails(text, result, why):
     assert reason.text.startswith(f"threshold {text} is unknown: ")
 
 
-def test_a_lost_write_is_known_even_where_not_all_could_be_judged():
+def test_a_lost_write_is_known_even_where_not_all_could_be_checked():
     broken = replace(RESULT, verification=replace(KEPT, unread=3, lost=2))
     assert judged("lost.count==0", broken).state is ThresholdState.FAILED
 
@@ -217,7 +217,7 @@ def test_of_repeated_runs_the_worst_counts():
         assert whole.thresholds[0].value == 110_400
 
 
-def test_late_phantoms_are_judged_again():
+def test_late_phantoms_are_checked_again():
     result = replace(RESULT, thresholds=(judged("phantom.count==0"), judged("write.p(99)<50ms")))
     late = result_with_phantoms(result, [BrokenKey("bench-small-000/key-a", Breach.LATE_PHANTOM)])
     assert [one.state for one in late.thresholds] == [ThresholdState.FAILED, ThresholdState.FAILED]
@@ -296,7 +296,7 @@ def test_elections_count_by_cause(text, state, value):
     assert (ended.state, ended.value) == (state, value)
 
 
-def test_undetermined_causes_leave_a_threshold_unjudged():
+def test_undetermined_causes_leave_a_threshold_inconclusive():
     ended = judged("elections.spurious==0")
     assert (ended.state, ended.why) == (ThresholdState.UNKNOWN, "the causes of its elections were not checked")
     assert judged("elections.spurious==0", replace(RESULT, elections=())).state is ThresholdState.PASSED

@@ -98,7 +98,7 @@ def test_the_warm_up_counts_for_nothing():
     assert run.second([10_000]) == [HELD, HELD]
 
 
-def test_a_window_is_judged_when_it_is_full_and_each_second_anew():
+def test_a_window_is_checked_when_it_is_full_and_each_second_anew():
     run = Run("write.p(99)[3s]<50ms")
     assert run.second([90_000]) == [OPEN]
     assert run.second([10_000] * 9) == [OPEN]
@@ -148,7 +148,7 @@ def test_a_throughput_of_none_breaks_a_window():
     st.integers(1, 5),
     st.sampled_from([50.0, 90.0, 99.0, 99.9]),
 )
-def test_a_windows_figures_are_exact(seconds, window_s, percent):
+def test_a_windows_metrics_are_exact(seconds, window_s, percent):
     figures = (f"p({percent:g})", "max", "min", "avg")
     run = Run(*(f"{kind}.{what}[{window_s}s]>0us" for kind in ("write", "read", "requests") for what in figures))
     for number, (writes, reads) in enumerate(seconds, start=1):

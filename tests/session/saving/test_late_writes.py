@@ -111,7 +111,7 @@ async def test_the_end_waits_as_long_as_was_asked_for_unless_the_program_is_to_e
     assert Phase.CLEANING in phases, "the data goes all the same"
 
 
-async def test_the_writes_of_an_interrupted_run_are_not_judged(tmp_path):
+async def test_the_writes_of_an_interrupted_run_are_inconclusive(tmp_path):
     recorded = RecordedEvents()
     with LyingCluster(lambda *_: None) as cluster:
         session = Session(settings_for(cluster.nodes, tmp_path, ("duration", "60s")), recorded, make_demo)

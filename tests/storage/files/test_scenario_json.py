@@ -214,7 +214,7 @@ def test_a_verdict_of_an_early_version_is_read_with_its_keys():
     assert (verification.conclusive, verification.failed, verification.nodes) == (True, True, 0)
 
 
-def test_elections_of_a_version_that_judged_no_causes_are_read_and_counted_by_none():
+def test_elections_of_a_version_that_determined_no_causes_are_read_and_counted_by_none():
     document = scenario_document(result_samples.result())
     assert document["election_causes"] is None
     for election in document["elections"]:

@@ -32,7 +32,7 @@ def _rows(path):
         return list(csv.DictReader(stream))
 
 
-def test_a_row_has_the_seconds_figures(tmp_path):
+def test_a_row_has_the_seconds_metrics(tmp_path):
     path = tmp_path / "small-write-10u_timeline.csv"
     writer = TimelineWriter(path, result_samples.NODES)
     fault = result_samples.election().fault
@@ -160,7 +160,7 @@ def test_a_missing_folder_ends_the_timeline_but_not_the_run(tmp_path):
     assert writer.close() is None
 
 
-def test_a_node_that_is_not_configured_adds_no_column(tmp_path):
+def test_a_node_that_is_not_conmetricd_adds_no_column(tmp_path):
     writer = TimelineWriter(tmp_path / "a.csv", result_samples.NODES[:1])
     writer.append_row(replace(result_samples.sample(), per_node={"http://elsewhere:1": 3}), result_samples.view())
     path = writer.close()

@@ -67,7 +67,7 @@ def test_a_damaged_manifest_gives_a_one_sentence_error(folder, text, why):
     assert str(folder / FILE_NAME) in str(caught.value)
 
 
-def test_figures_that_are_no_numbers_stay_out_of_the_file(folder):
+def test_metrics_that_are_no_numbers_stay_out_of_the_file(folder):
     figures = msgspec.structs.replace(manifest().metrics, rps=float("inf"))
     write_manifest(folder, manifest(metrics=figures))
     assert read_manifest(folder).metrics.rps is None
