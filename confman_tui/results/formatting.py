@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+from collections.abc import Iterable
 from datetime import datetime
 from textwrap import wrap
 from typing import Any
@@ -100,6 +101,12 @@ def count(number: int | None) -> str:
 def counted(number: int, noun: str) -> str:
     """Return the number with its noun in singular or plural, such as ``1 node`` or ``3 nodes``."""
     return f"{number:,} {noun}{'' if number == 1 else 's'}"
+
+
+def name_list(names: Iterable[str]) -> str:
+    """Join names as in a sentence: ``a, b and c``."""
+    parts = list(names)
+    return " and ".join(filter(None, (", ".join(parts[:-1]), *parts[-1:])))
 
 
 def rate(per_second: float | None) -> str:

@@ -118,3 +118,8 @@ def test_infinite_and_undefined_values_are_not_written():
 @given(st.text())
 def test_wrapped_lines_fit(text):
     assert all(len(line) <= 100 for line in formatting.wrap_for_terminal(text).splitlines())
+
+
+@pytest.mark.parametrize(("names", "text"), [("", ""), ("a", "a"), ("ab", "a and b"), ("abcd", "a, b, c and d")])
+def test_a_list_of_names_has_one_and(names, text):
+    assert formatting.name_list(names) == text

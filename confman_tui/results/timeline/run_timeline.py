@@ -18,7 +18,7 @@ from confman_tui.core.text.plural import plural_s
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.stream_records import StreamSample, append_bounded
 from confman_tui.load.metrics.saturation import GeneratorBound
-from confman_tui.results.formatting import node_display_name
+from confman_tui.results.formatting import name_list, node_display_name
 from confman_tui.results.model import Outage, ScenarioResult, downtime_events
 from confman_tui.results.number import duration, format_number
 from confman_tui.results.shown_names import NodeNames, display_names
@@ -324,7 +324,7 @@ def election_text(election: Election, name_of: NodeNamer = node_display_name) ->
 
 def stalled_writes_text(election: Election, name_of: NodeNamer = node_display_name) -> str:
     some = "1 write was" if election.stuck_writes == 1 else f"{election.stuck_writes:,} writes were"
-    nodes = " and ".join(map(name_of, (election.stuck_on or "").split()))
+    nodes = name_list(map(name_of, (election.stuck_on or "").split()))
     return f"{some} stalled for {election.stuck_s:.1f} s on {nodes}"
 
 

@@ -23,6 +23,7 @@ from confman_tui.faults.report import FAULTS_CHECK_NAME as FAULTS
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.run_model import RunOutcome
+from confman_tui.results.formatting import name_list
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.thresholds.text import pass_fail_count_text
 from confman_tui.results.verdict import drill_load_reasons, generator_bound_reasons, verdict_from_reasons, verdict_of
@@ -112,7 +113,7 @@ async def _plan_drill(session: Session) -> DrillPlan:
     if leader is None or session.stopping():
         return plan
     if down := nodes_down(monitor.view):
-        which = " and ".join(f"{node.node} ({STATE_TEXT[node.state]})" for node in down)
+        which = name_list(f"{node.node} ({STATE_TEXT[node.state]})" for node in down)
         raise ClusterError(f"a drill needs every node, and it lacks {which}: bring it back first")
     if settings.fault == ROLLING_RESTART:
         members = tuple(restart_order(injector))

@@ -19,6 +19,7 @@ from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.lifecycle import FaultCycle
 from confman_tui.faults.quorum import unavailable_endpoints
+from confman_tui.results.formatting import name_list
 from confman_tui.session.events import Level, Phase
 from confman_tui.session.monitors.fault_tracker import COMMAND_LIMIT_S, FaultTracker
 from confman_tui.session.saving.run_faults import BY_SCHEDULE, RunFaults
@@ -327,7 +328,7 @@ async def wait_for_recovery(session: Session) -> None:
     """Wait until the nodes have recovered from all faults, the wait times out, or the user stops the verification."""
     tracker, stop = session.cluster.incidents.fault_tracker, session.stop_verifying
     if (unsettled := tracker.faults_in_progress()) and not stop.is_set():
-        names = " and ".join(dict.fromkeys(tracker.injector.short_name(cycle.node) for cycle in unsettled))
+        names = name_list(dict.fromkeys(tracker.injector.short_name(cycle.node) for cycle in unsettled))
         session.report_phase(Phase.VERIFYING, f"waiting for {names} to recover")
         limit_s = COMMAND_LIMIT_S + 2 * session.settings.wait_s
         await session.cluster.monitor.wait_for(lambda view: stop.is_set() or not tracker.faults_in_progress(), limit_s)

@@ -8,6 +8,7 @@ from dataclasses import replace
 from typing import Any
 
 from confman_tui.core.errors import ClusterError, UsageError
+from confman_tui.results.formatting import name_list
 from confman_tui.results.late_phantoms import step_file_stem
 from confman_tui.results.model import RunSeries, ScenarioResult, SeriesKind, SeriesPoint
 from confman_tui.results.series_text import step_value_text
@@ -225,8 +226,7 @@ async def _run_sweep_steps(session: Session) -> None:
                     too_many = f"keys are skipped: the tier has {held:,} already"
                     continue
                 if left_out:
-                    which = " and ".join(filter(None, (", ".join(left_out[:-1]), left_out[-1])))
-                    session.notice(f"{which} {too_many}", Level.WARNING)
+                    session.notice(f"{name_list(left_out)} {too_many}", Level.WARNING)
                     left_out.clear()
                 results = await _measure_sweep_step(session, _step_label(number, len(sizes)), size, length)
                 saver.add_step(size, results)

@@ -18,6 +18,7 @@ from confman_tui.cluster.states import ClusterView
 from confman_tui.history.finding import Evidence
 from confman_tui.history.write_verdict import UnreadNode, Verification
 from confman_tui.results.findings import UNVERIFIED_WRITES_NOTE
+from confman_tui.results.formatting import name_list
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.cluster_access.dataset import ProgressReporter
 from confman_tui.session.events import Phase, VerificationEnded
@@ -106,7 +107,7 @@ async def _wait_for_all_caught_up(session: Session, status: _CatchUpStatus, phas
     def over(view: ClusterView) -> bool:
         nonlocal announced
         left = status.update(view)
-        text = " and ".join(f"{monitor.short_node_names[one.node]} ({one.why})" for one in left)
+        text = name_list(f"{monitor.short_node_names[one.node]} ({one.why})" for one in left)
         if left and text != announced and not stop.is_set():
             announced = text
             session.report_phase(Phase.VERIFYING, f"waiting for {text}")

@@ -9,6 +9,7 @@ from confman_tui.core.text.plural import plural_s
 from confman_tui.load.metrics.saturation import CPU_LIMIT, GeneratorLimit, exceeded_limit
 from confman_tui.load.run_model import REFUSAL_CAUSES, SecondSample
 from confman_tui.presentation.tables.result_notes import read_routing_text
+from confman_tui.results.formatting import name_list
 from confman_tui.session.events import Phase
 from confman_tui.settings.options.demo import timeout_range_text, timing_text
 from confman_tui.settings.options.run_parameters import NextRuns
@@ -166,8 +167,7 @@ def no_leader_reason(view: ClusterView, state: UiState) -> str:
     away = [node for node in view.nodes if node.state in UNREACHABLE_STATES]
     membership = view.membership
     if away and len(membership.voters) - membership.votes(node.node for node in away) < membership.quorum:
-        names = [name_of(node.node, state.names) for node in away]
-        listed = names[0] if len(names) == 1 else f"{', '.join(names[:-1])} and {names[-1]}"
+        listed = name_list(name_of(node.node, state.names) for node in away)
         return f"{term}, no quorum: {listed} unreachable"
     elected = next((node for node in view.nodes if node.state is NodeState.ELECTED), None)
     if elected is not None:
