@@ -484,6 +484,7 @@ results.store.families > results.related_runs: distinct>without_copies Families>
 results.store.git > storage.runs.process_info
 results.store.listing > presentation.commands.run_listing: shown>run_details_text shown_as_json>run_details_json
   kept_table>run_details_table FIGURES>METRIC_COLUMNS state_of>run_state_text
+results.store.loader > storage.runs.loader: SampleRecorded>_ReportedSecond
 results.store.manifest > results.manifest: Watch>MonitoringInfo Cluster>ClusterInfo Figures>ManifestMetrics
   corrected>fix_legacy_drill_reason Kind>RunKind
 results.store.measured > results.manifest: judged>verdict_fields_of_result fields_of>verdict_fields

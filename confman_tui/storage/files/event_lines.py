@@ -53,10 +53,13 @@ class UnknownEventError(EventLineError):
 class LineDecoder:
     """Decodes event log lines into instances of the given event classes."""
 
-    def __init__(self, event_classes: Iterable[type]) -> None:
+    def __init__(self, event_classes: Iterable[type], **classes_by_event: type) -> None:
+        """A class decodes the event of its own name, or that of its keyword."""
+        classes_by_event |= {kind.__name__: kind for kind in event_classes}
         self._decode_envelope = msgspec.json.Decoder(tuple[float, str, msgspec.Raw]).decode
         self._decoders: dict[str, Callable[..., Any]] = {
-            kind.__name__: msgspec.json.Decoder(kind, dec_hook=_decode_path_field).decode for kind in event_classes
+            name: msgspec.json.Decoder(kind, dec_hook=_decode_path_field).decode
+            for name, kind in classes_by_event.items()
         }
 
     def split(self, line: bytes) -> tuple[float, str, msgspec.Raw]:

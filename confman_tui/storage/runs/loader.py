@@ -22,8 +22,8 @@ _MAX_SLICED_SECONDS = 1_000
 
 
 @dataclass(frozen=True, slots=True)
-class SampleRecorded:
-    """Decodes only what a report needs of the session's event of this name."""
+class _ReportedSecond:
+    """What a report needs of the session's event `SampleRecorded`."""
 
     sample: SlicedSecond
 
@@ -65,10 +65,10 @@ class OpenedRun:
         return self.read_or_default(self._read_events, RunTimeline())
 
     def _read_events(self) -> RunTimeline:
-        decoder = LineDecoder((*get_args(ClusterEvent), SampleRecorded))
+        decoder = LineDecoder(get_args(ClusterEvent), SampleRecorded=_ReportedSecond)
         events, lines = RunTimeline(), EventLines(self.stored.path(EVENT_LOG_NAME), decoder)
         for _, event in lines:
-            if not isinstance(event, SampleRecorded):
+            if not isinstance(event, _ReportedSecond):
                 events.add_event(event)
                 continue
             events.waits.add(event.sample)
