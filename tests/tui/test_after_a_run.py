@@ -217,6 +217,12 @@ def test_leaving_prints_the_summary_table(farewell):
     assert re.findall(r"(?m)^(#\d \S+)  ", text) == ["#1 read-1u", "#2 write-10u"]
 
 
+def test_leaving_after_one_run_gives_the_command_that_shows_it(tmp_path):
+    app = make_app(tmp_path, FakeSession(), TestClock())
+    app.state.ended_runs = ((replace(ended().result, run_id="the-run", files=(tmp_path / "a.json",)), None),)
+    assert app.summary().endswith("details: confman-tui runs show the-run")
+
+
 def test_leaving_names_the_data_that_could_not_be_removed(farewell):
     left = "cleaning failed (no leader): 5 namespaces stay on the cluster"
     assert farewell(ran=False, left=left) == f"confman-tui: {left}\n"

@@ -43,7 +43,9 @@ class QuitActions(BaseApp):
         """Return what a headless run would print: every run of the session, numbered."""
         state = self.state
         pages = session_pages(state.ended_runs, list(state.exit_reasons), numbered=len(state.ended_runs) > 1)
-        return brief_text(pages, f"{PROGRAM} runs show ID", terminal_of(sys.stdout) or PLAIN)
+        ids = [getattr(load or result, "run_id", "") for result, load in state.ended_runs]
+        run_id = ids[0] if len(ids) == 1 and ids[0] else "ID"
+        return brief_text(pages, f"{PROGRAM} runs show {run_id}", terminal_of(sys.stdout) or PLAIN)
 
     def exit_message(self) -> str:
         """Return a line to print after the summary: the ``watch`` command's result, and shutdown problems, if any."""
