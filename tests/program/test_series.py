@@ -186,7 +186,7 @@ async def test_repeats_start_from_the_same_data_and_are_compared_with_the_kept_r
     async with benchmark(node, tmp_path, repeat=2, duration_s=0.5, warmup_s=1.0) as (session, recorded):
         (first,) = await run_scenarios_in_turn(session, ["write-10u"])
         assert session.results == (first,)
-        assert [run.entries_before for run in first.repeats] == pytest.approx([100, 100], abs=1)
+        assert [run.entries_before for run in first.repeats] == pytest.approx([110, 110], abs=1), "10 for the warm-up"
         assert [event.run for event in recorded.events if isinstance(event, ScenarioStarted)] == [1, 2]
         ended = [event.result for event in recorded.events if isinstance(event, ScenarioEnded)]
         assert [len(result.repeats) for result in ended] == [0, 2]
@@ -226,7 +226,8 @@ def test_a_series_without_a_screen_prints_its_table_and_its_files(server, tmp_pa
     flags = ["--headless", "--nodes", server.url, "--scenario", "read-1u", "--users", "1,2,4", "--step", "500ms"]
     ended = run(flags, tmp_path)
     assert ended.returncode == 0, ended.stderr
-    assert "read-1u against users · 0.5 s each · tier small" in ended.stdout
+    assert "\nSteps of read-1u\nusers " in ended.stdout
+    assert "files in results/ · tier small" in ended.stdout
     assert "█" in ended.stdout
     assert "knee" in ended.stdout
     assert "step 3 of 3" in ended.stderr
