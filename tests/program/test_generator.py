@@ -62,7 +62,7 @@ def test_a_saturated_generator_is_exit_6_where_that_is_wanted(node, tmp_path):
     assert bound["reason"].rpartition("cores: ")[2].startswith(("the load thread used", "event-loop lag"))
     assert "fewer users" in bound["advice"]
     assert ended.stderr.count("read-10u: generator-bound, not the cluster's limit: ") == 1
-    assert "read-100u: generator-bound for" in ended.stdout
+    assert "✗ generator-bound for" in ended.stdout
     marks = [row["marks"] for row in rows]
     assert marks[0] == marks[1] == ""
     assert (

@@ -60,7 +60,7 @@ def test_one_reader_reads_from_the_entry_and_the_table_names_it(demo, tmp_path):
             sent = [int(row["sent " + turned[0].removeprefix("http://")]) for row in csv.DictReader(stream)]
         assert sum(sent) == outcome["requests"]
         table = run(["--results-only"], tmp_path).stdout
-        assert "read-1u: reads from " + turned[0].removeprefix("http://") in table
+        assert "read-1u: reads from :" + turned[0].rpartition(":")[2] in table
 
 
 @pytest.mark.slow
