@@ -386,7 +386,8 @@ class DrillRound:
     rolling: bool = False
     """Whether the round is part of a rolling restart."""
     downtime: tuple[float, float] | None = None
-    """In a rolling restart: the round's total write downtime and its uncertainty, in seconds."""
+    """The round's write downtime and its uncertainty in seconds, where that is not the election's: the total in a
+    rolling restart, or else a longer outage."""
     client_stall_s: float | None = None
     """The longest time that a user went without a successful request."""
     stalled_users: int = 0

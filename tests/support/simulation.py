@@ -46,6 +46,8 @@ class SimulatedHost:
     """Implements `DrillHost`, `NodeControl` and what a `FaultTracker` needs of a monitor. An election takes
     ``outage_s``, a node's return ``return_s``; ``write_s`` is the interval between writes."""
 
+    writes_fail_until = 0.0
+
     def __init__(
         self,
         outage_s: float = 1.0,
@@ -198,7 +200,7 @@ class SimulatedHost:
             act()
         while self._next_write <= self.clock:
             self.writes.started(self._next_write)
-            if self.leader is not None:
+            if self.leader is not None and self.clock >= self.writes_fail_until:
                 self.writes.acknowledged(self._next_write + 0.004, self._next_write)
             self._next_write += self.write_s
         if self.steps % 10 == 0:

@@ -11,7 +11,7 @@ from confman_tui.checks.downtime import downtime_finding
 from confman_tui.checks.reads.finding import CHECK as READS
 from confman_tui.clients.leader_requests import StoppedError, unless_stopped
 from confman_tui.cluster.downtime.gaps import WriteStream
-from confman_tui.cluster.elections import Election, Fault
+from confman_tui.cluster.elections import Election, Fault, WriteWindow
 from confman_tui.cluster.states import STATE_TEXT
 from confman_tui.core.errors import EXIT_WORKER_FAILED, ClusterError, UsageError
 from confman_tui.core.event_loop import sleep_or_until_set
@@ -169,6 +169,10 @@ class SessionDrillHost:
     @property
     def writes(self) -> WriteStream:
         return self._monitor.recorder.stream
+
+    @property
+    def ongoing_downtime(self) -> WriteWindow | None:
+        return self._monitor.ongoing_downtime
 
     @property
     def stopping(self) -> bool:

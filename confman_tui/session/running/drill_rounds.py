@@ -11,7 +11,7 @@ from typing import Protocol
 
 from confman_tui.checks.client_stall import ClientStall
 from confman_tui.cluster.downtime.gaps import WriteStream
-from confman_tui.cluster.elections import Election, Fault
+from confman_tui.cluster.elections import Election, Fault, WriteWindow
 from confman_tui.cluster.states import STATE_TEXT
 from confman_tui.core.errors import ClusterError
 from confman_tui.faults.control import FaultRefusedError
@@ -63,6 +63,9 @@ class DrillHost(Protocol):
     @property
     def writes(self) -> WriteStream:
         """The record of all writes, updated several times a second."""
+
+    @property
+    def ongoing_downtime(self) -> WriteWindow | None: ...
 
     @property
     def stopping(self) -> bool: ...
@@ -148,6 +151,8 @@ class _RoundRunner:
         await self._wait_for(lambda: not any(one.recovering for one in others), 2 * cycle.limits.recovery_s)
         harmful = cycle.leaderless_s is not None or (bool(self._plan.members) and not resumed)
         self.halted = harmful or any(one.recovered_at is None for one in cycles)
+        if resumed and not self.halted:  # an outage that has begun again is part of this round
+            await self._wait_for(lambda: self._host.ongoing_downtime is None, self._plan.recovery_limit_s)
         stall = await self._host.stall_since(cycle.fault.at, wait=not self.halted)
         result = self._round_result(number, cycle, resumed, back)
         return replace(result, client_stall_s=stall.seconds, stalled_users=stall.users) if stall else result
@@ -299,7 +304,16 @@ class _RoundRunner:
             result = replace(result, return_s=return_s, votes_s=votes_s)
         if self._plan.members and writes_resumed:
             result = replace(result, downtime=self._downtime_since_last_round(cycle))
+        elif writes_resumed:
+            result = replace(result, downtime=self._outage_longer_than(election, cycle.fault.at))
         return result
+
+    def _outage_longer_than(self, election: Election | None, since: float) -> tuple[float, float] | None:
+        """Return the length and uncertainty of the longest outage ``since`` the fault, unless the election's is as
+        long. Writes may stop again after the election, for example when the node returns."""
+        windows = [one for one in self._host.writes.windows if (one.end or 0.0) > since]
+        seconds, uncertainty = max(((one.seconds or 0.0, one.uncertainty_s) for one in windows), default=(0.0, 0.0))
+        return (seconds, uncertainty) if seconds > ((election and election.without_writes_s) or 0.0) else None
 
     def _downtime_since_last_round(self, cycle: FaultCycle) -> tuple[float, float]:
         """Return a rolling restart's new write downtime and its uncertainty, in seconds. An outage between two rounds

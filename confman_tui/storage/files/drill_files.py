@@ -136,6 +136,8 @@ def read_drill(path: Path) -> DrillEnded:
 
 def _round_fields(row: Mapping[str, Any], is_rolling_restart: bool) -> dict[str, Any]:
     fault, election = None, row["election"]
+    gap, election_gap = row.get("without_writes_s"), rounded((election or {}).get("without_writes_s"))
+    has_own_downtime = gap is not None and (is_rolling_restart or gap > (election_gap or 0.0))
     if row["fault"] is not None:
         at = from_iso(row["fault_at"])
         fault = {"kind": row["fault"], "node": row["node"], "at": at, "by": row["fault_by"] or ""}
@@ -143,9 +145,7 @@ def _round_fields(row: Mapping[str, Any], is_rolling_restart: bool) -> dict[str,
         **row,
         **{name: from_iso(row[name]) for name in ("began", "ended") if row.get(name)},
         "rolling": is_rolling_restart,
-        "downtime": (gap, row["uncertainty_s"])
-        if is_rolling_restart and (gap := row["without_writes_s"]) is not None
-        else None,
+        "downtime": (gap, row["uncertainty_s"]) if has_own_downtime else None,
         "number": row["round"],
         "fault": fault,
         "election": election_fields(election) if election is not None else None,

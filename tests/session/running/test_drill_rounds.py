@@ -14,6 +14,7 @@ from confman_tui.session.events import DrillRound
 from confman_tui.session.running.drill_rounds import run_rounds
 from confman_tui.session.running.drill_rules import DrillPlan, drill_verdict
 from confman_tui.settings.faults.injection import FaultInjectionMethods
+from confman_tui.storage.files.drill_files import read_drill, save_drill
 from tests.support.operations import register_read
 from tests.support.simulation import NODES, Command, SimulatedHost
 
@@ -63,6 +64,22 @@ async def test_the_downtime_limit_passes_or_fails():
     host.outages = lambda number: 3.0 if number == 2 else 1.0
     ended = await run_rounds(await warmed(host), replace(PLAN, max_unavailable_s=2.0))
     assert (ended.exit_code, "exceeded in 1 of 3" in ended.verdict) == (4, True)
+
+
+@pytest.mark.parametrize(("second_outage_s", "downtime_s", "code"), [(4.0, 4.0, 4), (0.5, 1.0, 0)])
+async def test_an_outage_after_the_election_counts_against_the_limit(second_outage_s, downtime_s, code, tmp_path):
+    class StopsWritesOnReturn(SimulatedHost):
+        def _answers_again(self, node):
+            super()._answers_again(node)
+            self.writes_fail_until = self.clock + second_outage_s
+
+    host = StopsWritesOnReturn(outage_s=1.0)
+    host.clock = host._next_write = 40_000_000.0  # saved times are from 1971 on
+    ended = await run_rounds(await warmed(host), replace(PLAN, max_unavailable_s=2.0))
+    assert ended.exit_code == code, ended.verdict
+    assert downtimes(ended.rounds) == pytest.approx([downtime_s] * 3, abs=0.1)
+    _, saved = save_drill(ended, tmp_path, "small")
+    assert downtimes(read_drill(saved).rounds) == downtimes(ended.rounds)
 
 
 async def test_without_a_leader_there_is_nothing_to_drill_on():
