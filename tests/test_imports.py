@@ -68,10 +68,9 @@ def test_no_file_name_stands_in_three_rooms():
 
 
 def test_no_class_name_is_defined_twice():
-    """The exception decodes a part of the saved event of that name, and is found by it."""
     trees = (ast.parse(path.read_text(encoding="utf-8")) for path in PACKAGE.rglob("*.py"))
     names = Counter(node.name for tree in trees for node in tree.body if isinstance(node, ast.ClassDef))
-    assert [name for name, count in names.items() if count > 1] == ["SampleRecorded"]
+    assert [name for name, count in names.items() if count > 1] == []
 
 
 def test_what_belongs_to_a_system_stands_in_its_module():
