@@ -14,7 +14,7 @@ import pytest
 
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.launch.links.link_states import Entrance, RelayPlan
-from confman_tui.launch.links.relayed_connection import MAX_BUFFERED_BYTES
+from confman_tui.launch.links.relayed_connection import _WAKE_UP_S, MAX_BUFFERED_BYTES
 from confman_tui.launch.links.relayed_links import RelayedLinks
 from confman_tui.launch.ports import HOST, free_ports
 from tests.support.waiting import DEADLINE_S, wait_for
@@ -22,6 +22,8 @@ from tests.support.waiting import DEADLINE_S, wait_for
 pytestmark = pytest.mark.heavy
 A, B, C = NODES = ("node-1", "node-2", "node-3")
 RTT_S = 0.05
+ONE_WAY_S = RTT_S / 2 - _WAKE_UP_S
+"""The least time in transit: the relay sends early by the time that it takes to wake up."""
 CALLER = """
 import socket, sys
 input()
@@ -96,12 +98,12 @@ def is_readable(end):
 
 def test_each_direction_takes_half_the_round_trip_and_slow_adds_to_one(net):
     a, b = net.connect(A, B)
-    assert min(transit_s(a, b), transit_s(b, a)) >= RTT_S / 2
+    assert min(transit_s(a, b), transit_s(b, a)) >= ONE_WAY_S
     net.links.slow(B, 0.3)
-    assert transit_s(b, a) >= 0.3 + RTT_S / 2
+    assert transit_s(b, a) >= 0.3 + ONE_WAY_S
     wait_for(lambda: transit_s(a, b) < 0.3, "the other direction at its usual speed")
     net.links.heal(B)
-    wait_for(lambda: RTT_S / 2 <= transit_s(b, a) < 0.3, "only the round-trip time left")
+    wait_for(lambda: ONE_WAY_S <= transit_s(b, a) < 0.3, "only the round-trip time left")
 
 
 def test_a_cut_holds_both_directions_and_new_connections_of_one_link_until_it_is_healed(net):
