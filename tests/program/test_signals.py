@@ -140,7 +140,9 @@ def test_the_second_ends_a_worker(tmp_path):
     homes = [tmp_path / name for name in ("master", "worker")]
     with Server() as server:
         node = ["--nodes", server.url, "--host", server.url, "--scenario", "write-10u"]
-        expecting = ["--headless", *node, "--expect-workers", "1", "--master-bind", address]
+        # only the worker's users write, and neither their requests nor the run end by themselves
+        lasting = ["--probe", "off", "--request-timeout", "60s", "--duration", "10m"]
+        expecting = ["--headless", *node, *lasting, "--expect-workers", "1", "--master-bind", address]
         programs = []
         try:
             for home, arguments in zip(homes, (expecting, ["worker", "--master", address]), strict=True):
@@ -148,8 +150,7 @@ def test_the_second_ends_a_worker(tmp_path):
                 programs.append(StartedProgram(arguments, home, **given))
             master, worker = programs
             master.wait_said("write-10u started")
-            server.control(delay_s=3600.0)
-            served = server.control()["put"]
+            served = server.control(delay_s=3600.0)["put"]
             wait_for(lambda: server.control()["put"] >= served + 10, "a request in flight of each user")
             worker.process.send_signal(signal.SIGTERM)
             worker.wait_said("repeat to quit immediately")

@@ -119,7 +119,7 @@ class StartedProgram:
             lambda: f"{text!r} in {self.said()}",
             deadline_s,
         )
-        assert text in self.said()
+        assert text in self.said(), self.said()
 
     def family(self) -> list[psutil.Process]:
         """Every live process that was started by it, at any depth, also those that were orphaned since."""
