@@ -29,6 +29,7 @@ def finish(program):
     return code, row
 
 
+@pytest.mark.alone  # on a busy machine this burst can slow writes enough to count as downtime
 def test_a_run_that_starts_under_a_quota_and_exceeds_it_loses_no_leader_and_leaves_nothing(vault, tmp_path):
     vault.call(vault.leader(), "PUT", "sys/quotas/rate-limit/all", {"rate": 100})
     try:
