@@ -166,6 +166,10 @@ def _round_notes(round_: DrillRound, name_of: NodeNames) -> Iterator[str]:
     yield from _round_problems(round_, name_of)
     if election is not None and election.transfer and not round_.rolling:
         yield f"{head}: the leader handed over (leadership transfer), so no election timeout had to pass"
+    if election is not None and round_.downtime is not None and not round_.rolling:
+        own, longest = two_decimals(election.without_writes_s or 0.0), two_decimals(round_.downtime[0])
+        if own != longest:
+            yield f"{head}: the election's own write downtime was {own} s; another outage lasted {longest} s"
     if election is not None and election.stuck_writes:
         yield f"{head}: {stalled_writes_text(election, name_of)}"
 

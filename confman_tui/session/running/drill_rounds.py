@@ -44,6 +44,7 @@ from confman_tui.settings.scenarios import DRILL_NAME
 
 _ONLY_REFUSED_S = 12.0
 """Longer than a probe write can hang, so that a cluster which fails shows at least one real failure in this time."""
+_REFUSED_TEXT = "the writes were throttled or denied, which says nothing about the cluster"
 _CHECK_EVERY_S = 0.05
 IMPAIRED_LINK_ELECTION_WAIT_S = 10.0
 """After a fault that only impairs network links, no election is expected once the leader has lasted this long."""
@@ -103,12 +104,13 @@ async def run_rounds(host: DrillHost, plan: DrillPlan) -> DrillEnded:
     while len(drill.results) < plan.rounds and not (host.stopping or drill.halted):
         drill.results.append(replace(await drill.run(len(drill.results) + 1), rolling=bool(plan.members)))
         host.round_ended(drill.results[-1])
+    rounds, unrecovered, between_s = drill.results, drill.unrecovered_rounds, drill.longest_outage_between_rounds_s
     verification, faults = await host.finish(drill.skipped)
     verdict, reasons = drill_verdict(
-        drill.results, verification, plan, drill.lost_node_text, drill.unrecovered_rounds, host.stopping, faults
+        rounds, verification, plan, drill.lost_node_text, unrecovered, host.stopping, faults, between_s
     )
-    limit = downtime_limit_finding(drill.results, plan, drill.unrecovered_rounds)
-    return DrillEnded(tuple(drill.results), verification, verdict, tuple(reasons), findings=(limit,) if limit else ())
+    limit = downtime_limit_finding(rounds, plan, unrecovered, between_s)
+    return DrillEnded(tuple(rounds), verification, verdict, tuple(reasons), findings=(limit,) if limit else ())
 
 
 class _RoundRunner:
@@ -123,6 +125,7 @@ class _RoundRunner:
         """A sentence about a node that went down without an injected fault and stayed down; None if there is none."""
         self.unrecovered_rounds = 0
         """Number of rounds in which writes did not resume within the limit."""
+        self.longest_outage_between_rounds_s = 0.0
         self._host = host
         self._log = host.tracker.log
         self._plan = plan
@@ -137,6 +140,9 @@ class _RoundRunner:
                 self.skipped.append(f"round {number} was skipped: {error}")
             self.halted = self.halted or bool(self._plan.members)
             return DrillRound(number, self._plan.rounds, None, False, str(error), None)
+        if self.results and (last_ended := self.results[-1].ended) is not None:
+            outage_s, _ = self._longest_outage_since(last_ended)
+            self.longest_outage_between_rounds_s = max(self.longest_outage_between_rounds_s, outage_s)
         try:
             await self._wait_for(lambda: not cycle.effect_pending, COMMAND_LIMIT_S)
             if self._plan.power_cut:
@@ -151,10 +157,11 @@ class _RoundRunner:
         await self._wait_for(lambda: not any(one.recovering for one in others), 2 * cycle.limits.recovery_s)
         harmful = cycle.leaderless_s is not None or (bool(self._plan.members) and not resumed)
         self.halted = harmful or any(one.recovered_at is None for one in cycles)
-        if resumed and not self.halted:  # an outage that has begun again is part of this round
-            await self._wait_for(lambda: self._host.ongoing_downtime is None, self._plan.recovery_limit_s)
+        still_down = await self._why_writes_are_down_again() if resumed else ""
         stall = await self._host.stall_since(cycle.fault.at, wait=not self.halted)
         result = self._round_result(number, cycle, resumed, back)
+        if still_down:
+            result = replace(result, judged=False, reason=still_down)
         return replace(result, client_stall_s=stall.seconds, stalled_users=stall.users) if stall else result
 
     async def _inject_when_steady(self) -> list[FaultCycle]:
@@ -245,6 +252,20 @@ class _RoundRunner:
             await self._wait_for(lambda: election_has("recover90_s"), plan.throughput_limit_s)
         return True
 
+    async def _why_writes_are_down_again(self) -> str:
+        """Wait for one more acknowledged write, so that an outage that has begun again ends within the round. Return
+        an empty text if there is none or it ends."""
+        host, limit_s, since = self._host, self._plan.recovery_limit_s, self._host.now()
+        if await self._wait_for(lambda: (host.writes.last_processed_ack or 0.0) > since, limit_s):
+            return ""
+        if host.stopping:
+            return "stopped" if host.ongoing_downtime else ""
+        if self._writes_are_refused():
+            return _REFUSED_TEXT
+        self.unrecovered_rounds += 1
+        self.halted = True
+        return f"writes stopped again, and none was acknowledged within {limit_s:g} s"
+
     async def _undo(self, cycle: FaultCycle) -> None:
         """Undo the fault, even after a stop. Wait for its command first, so that a restart can't overtake the kill."""
         deadline = self._host.now() + COMMAND_LIMIT_S
@@ -305,15 +326,16 @@ class _RoundRunner:
         if self._plan.members and writes_resumed:
             result = replace(result, downtime=self._downtime_since_last_round(cycle))
         elif writes_resumed:
-            result = replace(result, downtime=self._outage_longer_than(election, cycle.fault.at))
+            # Writes may stop again after the election, for example when the node returns.
+            longest = self._longest_outage_since(cycle.fault.at)
+            if longest[0] > ((election and election.without_writes_s) or 0.0):
+                result = replace(result, downtime=longest)
         return result
 
-    def _outage_longer_than(self, election: Election | None, since: float) -> tuple[float, float] | None:
-        """Return the length and uncertainty of the longest outage ``since`` the fault, unless the election's is as
-        long. Writes may stop again after the election, for example when the node returns."""
+    def _longest_outage_since(self, since: float) -> tuple[float, float]:
+        """Return its length and uncertainty in seconds, or zeros. Only outages that have ended are known."""
         windows = [one for one in self._host.writes.windows if (one.end or 0.0) > since]
-        seconds, uncertainty = max(((one.seconds or 0.0, one.uncertainty_s) for one in windows), default=(0.0, 0.0))
-        return (seconds, uncertainty) if seconds > ((election and election.without_writes_s) or 0.0) else None
+        return max(((one.seconds or 0.0, one.uncertainty_s) for one in windows), default=(0.0, 0.0))
 
     def _downtime_since_last_round(self, cycle: FaultCycle) -> tuple[float, float]:
         """Return a rolling restart's new write downtime and its uncertainty, in seconds. An outage between two rounds
@@ -341,7 +363,7 @@ class _RoundRunner:
         if election is None and plan.kind.is_partial:
             return f"no election within {IMPAIRED_LINK_ELECTION_WAIT_S:g} s: the leader was kept despite impaired links"
         if self._writes_are_refused():
-            return "the writes were throttled or denied, which says nothing about the cluster"
+            return _REFUSED_TEXT
         missing = "election was seen" if election is None and cycle.was_leader else "write was acknowledged"
         return f"no {missing} within {plan.recovery_limit_s:g} s of the fault"
 

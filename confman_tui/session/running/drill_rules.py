@@ -113,11 +113,13 @@ def drill_verdict(
     unrecovered_rounds: int = 0,
     stopped: bool = False,
     faults_finding: Finding | None = None,
+    between_rounds_s: float = 0.0,
 ) -> tuple[str, list[ExitReason]]:
     """Return (the verdict as one sentence, its exit reasons). ``lost_node_text`` describes a node that failed without
-    an injected fault and stayed down; ``unrecovered_rounds`` counts the rounds in which writes did not resume."""
+    an injected fault and stayed down; ``unrecovered_rounds`` counts the rounds in which writes did not resume;
+    ``between_rounds_s`` is the longest outage between two rounds."""
     progress, *parts = (metric.text for metric in drill_headline_metrics(rounds))
-    limit = downtime_limit_finding(rounds, plan, unrecovered_rounds)
+    limit = downtime_limit_finding(rounds, plan, unrecovered_rounds, between_rounds_s)
     reasons = [
         finding.exit_reason
         for finding in (faults_finding, limit)
@@ -139,7 +141,9 @@ def drill_verdict(
     return sentence, [replace(reason, text=f"{DRILL_NAME}: {reason.text}") for reason in reasons]
 
 
-def downtime_limit_finding(rounds: Sequence[DrillRound], plan: DrillPlan, unrecovered_rounds: int) -> Finding | None:
+def downtime_limit_finding(
+    rounds: Sequence[DrillRound], plan: DrillPlan, unrecovered_rounds: int, between_rounds_s: float = 0.0
+) -> Finding | None:
     """Check that writes resumed within ``--max-unavailable`` (inconclusive rounds fail); None if nothing to report."""
     limit, gaps, brief = plan.max_unavailable_s, downtimes(rounds), Reason.DOWNTIME_OVER_LIMIT
     of_all = f"of {len(rounds)} rounds"
@@ -149,6 +153,8 @@ def downtime_limit_finding(rounds: Sequence[DrillRound], plan: DrillPlan, unreco
         text = f"writes did not come back within {plan.recovery_limit_s:g} s in {unrecovered_rounds} {of_all}"
     elif exceeded := sum(gap > limit for gap in gaps) + unrecovered_rounds:
         text = f"the limit of {limit:g} s was exceeded in {exceeded} {of_all}"
+    elif between_rounds_s > limit:
+        text = f"the limit of {limit:g} s was exceeded between two rounds ({between_rounds_s:.2f} s)"
     elif len(gaps) < len(rounds) or not gaps:
         text = f"the limit of {limit:g} s could not be checked in {len(rounds) - len(gaps)} {of_all}"
         brief = Reason.DOWNTIME_NOT_CHECKED

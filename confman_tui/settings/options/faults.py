@@ -96,6 +96,6 @@ class FaultOptions:
     max_unavailable_s: float | None = _option(
         "--max-unavailable TIME",
         BENCH_OR_DRILL,
-        "exit with 4 if write downtime exceeds this in any round",
+        "exit with 4 if write downtime exceeds this in a round or between two",
         values.seconds(0.0, 3600.0, "more than 0 and at most 1 h"),
     )

@@ -8,6 +8,7 @@ from confman_tui.cluster.elections import Election, Fault, FaultKind
 from confman_tui.core.errors import ClusterError, exit_code_of
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.history.write_verdict import Verification
+from confman_tui.presentation.tables.drill_table import rounds_table
 from confman_tui.results.statistics.drill_rounds import downtimes
 from confman_tui.results.verdict import verdict_of
 from confman_tui.session.events import DrillRound
@@ -66,20 +67,63 @@ async def test_the_downtime_limit_passes_or_fails():
     assert (ended.exit_code, "exceeded in 1 of 3" in ended.verdict) == (4, True)
 
 
-@pytest.mark.parametrize(("second_outage_s", "downtime_s", "code"), [(4.0, 4.0, 4), (0.5, 1.0, 0)])
-async def test_an_outage_after_the_election_counts_against_the_limit(second_outage_s, downtime_s, code, tmp_path):
-    class StopsWritesOnReturn(SimulatedHost):
-        def _answers_again(self, node):
-            super()._answers_again(node)
-            self.writes_fail_until = self.clock + second_outage_s
+class StopsWritesOnReturn(SimulatedHost):
+    def __init__(self, second_outage_s):
+        super().__init__(outage_s=1.0)
+        self.second_outage_s = second_outage_s
 
-    host = StopsWritesOnReturn(outage_s=1.0)
+    def _answers_again(self, node):
+        super()._answers_again(node)
+        self.writes_fail_until = self.clock + self.second_outage_s
+
+
+@pytest.mark.parametrize(("second_outage_s", "downtime_s", "code"), [(4.0, 4.0, 4), (45.0, 45.0, 4), (0.5, 1.0, 0)])
+async def test_an_outage_after_the_election_counts_against_the_limit(second_outage_s, downtime_s, code, tmp_path):
+    host = StopsWritesOnReturn(second_outage_s)
     host.clock = host._next_write = 40_000_000.0  # saved times are from 1971 on
     ended = await run_rounds(await warmed(host), replace(PLAN, max_unavailable_s=2.0))
     assert ended.exit_code == code, ended.verdict
     assert downtimes(ended.rounds) == pytest.approx([downtime_s] * 3, abs=0.1)
     _, saved = save_drill(ended, tmp_path, "small")
     assert downtimes(read_drill(saved).rounds) == downtimes(ended.rounds)
+    assert any("another outage" in note for note in rounds_table(ended.rounds).notes) == bool(code)
+
+
+@pytest.mark.parametrize("members", [(), NODES])
+@pytest.mark.parametrize(("limit_s", "words"), [(2.0, "exceeded in 1 of 1"), (None, "did not come back within 60 s")])
+async def test_an_outage_after_the_election_that_never_ends_fails_the_drill(members, limit_s, words):
+    host = await warmed(StopsWritesOnReturn(1e6))
+    ended = await run_rounds(host, replace(PLAN, max_unavailable_s=limit_s, members=members))
+    assert (ended.exit_code, downtimes(ended.rounds), len(host.faults)) == (4, [], 1)
+    assert words in ended.verdict
+    assert ended.rounds[0].reason == "writes stopped again, and none was acknowledged within 60 s"
+
+
+async def test_a_round_that_is_stopped_during_a_second_outage_is_not_within_the_limit():
+    host = await warmed(StopsWritesOnReturn(1e6))
+    host.due.append((host.clock + 20.0, lambda: setattr(host, "stop", True)))
+    ended = await run_rounds(host, replace(PLAN, max_unavailable_s=2.0))
+    assert [(one.judged, one.reason) for one in ended.rounds] == [(False, "stopped")]
+    assert "could not be checked in 1 of 1" in ended.verdict
+
+
+@pytest.mark.parametrize(
+    ("outage_s", "code", "words"), [(4.0, 4, "exceeded between two"), (1.5, 0, "within the limit")]
+)
+async def test_an_outage_between_two_rounds_counts_against_the_limit(outage_s, code, words):
+    host = await warmed(SimulatedHost(outage_s=1.0))
+    prepare = host.tracker.prepare
+
+    async def stop_writes_before_the_second(*arguments, **options):
+        if len(host.rounds) == 1 and not host.writes_fail_until:
+            host.writes_fail_until = host.clock + outage_s
+            await host.sleep(outage_s)
+        await prepare(*arguments, **options)
+
+    host.tracker.prepare = stop_writes_before_the_second
+    ended = await run_rounds(host, replace(PLAN, max_unavailable_s=2.0))
+    assert (ended.exit_code, words in ended.verdict) == (code, True), ended.verdict
+    assert downtimes(ended.rounds) == pytest.approx([1.0] * 3, abs=0.1)
 
 
 async def test_without_a_leader_there_is_nothing_to_drill_on():
