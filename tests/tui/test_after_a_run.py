@@ -2,6 +2,7 @@
 
 import re
 from dataclasses import replace
+from pathlib import Path
 
 import pytest
 
@@ -217,10 +218,11 @@ def test_leaving_prints_the_summary_table(farewell):
     assert re.findall(r"(?m)^(#\d \S+)  ", text) == ["#1 read-1u", "#2 write-10u"]
 
 
-def test_leaving_after_one_run_gives_the_command_that_shows_it(tmp_path):
-    app = make_app(tmp_path, FakeSession(), TestClock())
+@pytest.mark.parametrize(("folder", "flag"), [("results", ""), ("my runs", " '--output-dir=my runs'")])
+def test_leaving_after_one_run_gives_the_command_that_shows_it(folder, flag, tmp_path):
+    app = make_app(Path(folder), FakeSession(), TestClock())
     app.state.ended_runs = ((replace(ended().result, run_id="the-run", files=(tmp_path / "a.json",)), None),)
-    assert app.summary().endswith("details: confman-tui runs show the-run")
+    assert app.summary().endswith(f"details: confman-tui runs show the-run{flag}")
 
 
 def test_leaving_names_the_data_that_could_not_be_removed(farewell):

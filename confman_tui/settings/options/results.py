@@ -23,6 +23,7 @@ from confman_tui.settings.setting import (
     setting,
 )
 
+DEFAULT_OUTPUT_DIR = "results"
 REPORT_FORMATS = ("html", "markdown", "junit")
 EXPORT_FORMATS = ("asciicast", "history")
 _FORMAT_BY_SUFFIX = {
@@ -64,7 +65,7 @@ class ResultOptions:
         LOAD_OR_WATCH | SAVED_RUN_COMMANDS,
         "results directory; saved runs are in its runs/",
         values.parse_folder_path,
-        "results",
+        DEFAULT_OUTPUT_DIR,
     )
     label: str | None = _option(
         "--label TEXT", LOAD_OR_WATCH | {RUNS}, "label for these runs in the run history", values.parse_label

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import shlex
 import sys
+from pathlib import Path
 
 from confman_tui.core.errors import EXIT_NO_CLUSTER
 from confman_tui.presentation.building.run_pages import session_pages
@@ -12,6 +14,7 @@ from confman_tui.results.monitoring_text import monitoring_headline_text
 from confman_tui.session.commands import SessionCommands
 from confman_tui.session.events import Phase, ProgressMade
 from confman_tui.session.experiment.plan import ExperimentPlan
+from confman_tui.settings.options.results import DEFAULT_OUTPUT_DIR
 from confman_tui.settings.setting import PROGRAM
 from confman_tui.tui.base_app import BaseApp
 from confman_tui.tui.lag import LagMeter
@@ -44,8 +47,10 @@ class QuitActions(BaseApp):
         state = self.state
         pages = session_pages(state.ended_runs, list(state.exit_reasons), numbered=len(state.ended_runs) > 1)
         ids = [getattr(load or result, "run_id", "") for result, load in state.ended_runs]
-        run_id = ids[0] if len(ids) == 1 and ids[0] else "ID"
-        return brief_text(pages, f"{PROGRAM} runs show {run_id}", terminal_of(sys.stdout) or PLAIN)
+        command = [PROGRAM, "runs", "show", ids[0] if len(ids) == 1 and ids[0] else "ID"]
+        if self.options.output_dir != Path(DEFAULT_OUTPUT_DIR):
+            command.append(f"--output-dir={self.options.output_dir}")
+        return brief_text(pages, shlex.join(command), terminal_of(sys.stdout) or PLAIN)
 
     def exit_message(self) -> str:
         """Return a line to print after the summary: the ``watch`` command's result, and shutdown problems, if any."""
