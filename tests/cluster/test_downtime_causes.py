@@ -73,6 +73,23 @@ def test_reason(failures, leaders, text):
     assert reason_of(failures, leaders).text == text
 
 
+@pytest.mark.parametrize(
+    ("before", "after", "text"),
+    [
+        ((), [(0.02, "b")], "no leader"),
+        ((), [(0.02, None), (0.1, "b")], "no leader"),
+        ([(10.4, NodeState.FOLLOWER_OF_DEAD)], [(0.02, "b")], "no leader"),
+        ((), [(0.02, None), (0.1, "a")], "writes were slow"),
+        ((), [(0.9, "b")], "writes were slow"),
+    ],
+)
+def test_a_new_leader_may_acknowledge_a_write_before_a_poll_shows_it(before, after, text):
+    made = explainer((), before)
+    for delay_s, leader in after:
+        made.record_view(view(END + delay_s, leader))
+    assert made.explain(WriteWindow(START, END, 0.1), END + 1.0).reason.text == text
+
+
 def test_writes_that_hang_on_a_silent_follower_are_not_called_slow():
     assert reason_of(TIMED_OUT, node=NodeState.SILENT) is None
 

@@ -22,6 +22,8 @@ _NEW_LEADER_GRACE_S = 2.0
 """Writes may fail for this long after an election, while the new leader takes up its work."""
 _LATE_POLL_S = 1.0
 """A leader that is out of sight for less than this, and for a small part of the downtime, has only responded late."""
+_POLL_LAG_S = 0.5
+"""A new leader may acknowledge a write this long before a poll shows that it leads."""
 
 
 def why_no_leader_is_seen(view: ClusterView) -> DowntimeKind | None:
@@ -67,12 +69,17 @@ class DowntimeExplainer:
     def explain(self, window: WriteWindow, now: float) -> WriteWindow:
         """Return the window with its reason. Pass finished windows in order, so that slow ones can be joined."""
         end = window.end or now
-        reason = window.reason or self._reason(window.start, end)
+        reason = window.reason or self._reason(window.start, self._new_leader_seen_soon_after(end) or end)
         if reason is not None and reason.kind is DowntimeKind.SLOW:
             continues = not reason.after_election and window.start - self._last_slow_end < end - window.start
             reason = replace(reason, continues=continues)
             self._last_slow_end = window.end or self._last_slow_end
         return replace(window, reason=reason)
+
+    def _new_leader_seen_soon_after(self, end: float) -> float | None:
+        leaders = [(at, leader) for at, leader in self._leaders if leader and at <= end + _POLL_LAG_S]
+        known = [leader for at, leader in leaders if at <= end][-1:]
+        return next((at for at, leader in leaders if at > end and leader not in known), None)
 
     def _reason(self, start: float, end: float) -> DowntimeReason | None:
         if not self._leaders:
