@@ -196,6 +196,9 @@ class LeaderTracker:
                     and there.named_leader_and_term == (there.url, node.term)
                 )
                 names.learn(poll.leader, node.url, confirmed=follows and poll.sent - node.claim_since > needed_s)
+                for other in self.nodes.values() if there is None else ():
+                    if other is not node and other.named_leader == poll.leader:  # it responded first
+                        self._refresh_reported_leader(other)
         node.named_leader = self._leader_reported_by(node)
         if node.named_leader_and_term != (node.named_leader, node.term):
             node.named_leader_and_term, node.named_since = (node.named_leader, node.term), poll.sent

@@ -491,3 +491,10 @@ def test_without_terms_a_cluster_is_followed_after_all_its_nodes_were_down():
     feed(machine, *round_of(1, A, None), *(failure(node, 2, PollKind.REFUSED) for node in NODES))
     feed(machine, *round_of(3, C, None), *round_of(4, C, None))
     assert states(machine) == [NodeState.FOLLOWER, NodeState.FOLLOWER, NodeState.LEADER]
+
+
+def test_a_follower_that_responds_before_the_leader_has_told_its_name_follows_no_dead_leader():
+    machine, name = ViewMachine(NODES), "http://node-0:80"
+    facts = feed(machine, answer(B, 10.001, "follower", name, 3), answer(A, 10.0, "leader", name, 3))
+    assert FactKind.FOLLOWS_DEAD_LEADER not in kinds(facts)
+    assert states(machine)[:2] == [NodeState.LEADER, NodeState.FOLLOWER]
