@@ -128,6 +128,23 @@ def test_a_store_that_serves_only_on_the_leader_passes(store, tmp_path, attribut
 
 
 @pytest.mark.heavy
+def test_a_lost_request_at_the_start_does_not_end_the_program(store, tmp_path, monkeypatch):
+    respond, listings = store.respond, []
+
+    def lose_listings(node, path, token, call):
+        """Those that check the credentials and look for leftovers begin with the same prefix."""
+        if "list" in call:
+            listings.append(call["list"])
+            if call["list"] == listings[0] and listings.count(listings[0]) in (1, 3):
+                raise ConnectionError
+        return respond(node, path, token, call)
+
+    monkeypatch.setattr(store, "respond", lose_listings)
+    done = run([*RUN, "write-1u", *plugin_flags(tmp_path, COMPLETE, store.urls)], tmp_path)
+    assert (done.returncode, listings.count(listings[0]) > 3) == (0, True), done.stderr
+
+
+@pytest.mark.heavy
 def test_a_read_after_a_conflict_is_parsed_with_its_own_key(store, tmp_path):
     store.keyed = True
     flags = plugin_flags(tmp_path, f"{COMPLETE}    def get(self, key): return {GET}.json()[key]\n", store.urls)

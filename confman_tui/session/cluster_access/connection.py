@@ -60,6 +60,8 @@ DEMO_READY_TIMEOUT_S, DEMO_STOP_CHECK_INTERVAL_S = 6.0, 0.3
 """How long to wait for the demo cluster before polling anyway, and how often to check for a stop meanwhile."""
 CONTROL_TIMEOUT_S = 5.0
 """Time limit of requests that are not part of the load; ``--request-timeout`` if that is longer."""
+_FIRST_READ_RETRY_S = 8.0
+"""How long the read that checks the credentials is repeated: through an election, or once after a timeout."""
 DATA_TIMEOUT_S = 60.0
 """Timeout of seeding and removal requests, which may queue. A leader change ends the wait earlier."""
 MAX_PROBE_TIMEOUT_S = 10.0
@@ -281,13 +283,15 @@ class ClusterConnection:
                 self._emit(NoticeGiven(Level.WARNING, text, self._clock()))
         if self._settings.command in MONITORING_COMMANDS:
             return
-        leader = await self.wait_for_leader(Phase.FINDING)
-        if leader is not None:
+        if await self.wait_for_leader(Phase.FINDING) is not None:
+            requests = LeaderRequests(
+                lambda: self.monitor.view.write_endpoint, self._stop, stall_timeout_s=_FIRST_READ_RETRY_S
+            )
             # a reader may have no access to the benchmark's keys
             if not self._settings.read_only:
-                await self.client.list_namespaces(leader)
+                await requests.run_on_leader(self.client.list_namespaces)
             elif self.system is CONFMAN:
-                await self.client.get_entry(leader, *UNUSED_KEY)
+                await requests.run_on_leader(self.client.get_entry, *UNUSED_KEY)
             if signs_of(self.system) is None:  # so that a fault's quorum check has the nodes' first reads
                 tracker = self.monitor.health.tracker
                 await self.monitor.wait_for(lambda view: tracker.assess(view).settled, FIRST_POLLS_TIMEOUT_S)

@@ -222,7 +222,10 @@ class Dataset:
         if not (facts := self._client.system.facts).lists_keys:
             self._notice(f"{facts.title} can't list keys: leftovers and benchmarks on other machines are not checked")
             return
-        seen = await self.find_benchmark_data()
+        if self._leader() is None:
+            seen = await self.find_benchmark_data()
+        else:
+            seen = await LeaderRequests(self._leader, self._stop).run_on_leader(lambda _: self.find_benchmark_data())
         if seen.other_data_text:
             prefix = f"bench-{self.tier.name}-…"
             self._notice(f"the cluster holds {seen.other_data_text} of others; the benchmark writes under {prefix}")
