@@ -12,6 +12,9 @@ from confman_tui.core.clock import now
 
 _MAX_READING_AGE_S = 60.0
 """Clocks drift, so older readings are dropped."""
+_SETTLED_WITHIN_S = 0.005
+_SETTLED_AFTER_S = 2.0
+"""A distant worker never gets that close, so it takes the best of the round trips that begin within this long."""
 
 
 def clock_anchor() -> float:
@@ -28,6 +31,8 @@ class ClockOffset:
         self.is_exact = master_anchor is not None
         self.seconds = master_anchor - clock_anchor() if master_anchor is not None else 0.0
         self.uncertainty_s = 0.0 if self.is_exact else float("inf")
+        self.is_settled = self.is_exact
+        """Whether a run can begin. One round trip is not enough: a busy master may have kept it waiting."""
 
     def add_reading(self, sent_at: float, master_time: float, received_at: float) -> None:
         """Update the offset from one round trip. ``sent_at`` and ``received_at`` are on this process's clock."""
@@ -39,3 +44,4 @@ class ClockOffset:
             readings.popleft()
         _at, round_trip, self.seconds = min(readings, key=lambda reading: reading[1])
         self.uncertainty_s = round_trip / 2
+        self.is_settled |= self.uncertainty_s <= _SETTLED_WITHIN_S or sent_at - readings[0][0] >= _SETTLED_AFTER_S

@@ -53,7 +53,6 @@ MASTER_TIMEOUT_S = 3.0
 _JOIN_RETRY_S = 0.5
 _CLOCK_SYNC_EVERY_S = 2.0
 _INITIAL_CLOCK_SYNC_EVERY_S = 0.05
-_INITIAL_CLOCK_SYNCS = 8
 
 log = logging.getLogger(__name__)
 
@@ -165,12 +164,10 @@ class LocustWorker(WorkerRunner):
                 self.run.stop(within_s)
 
     def sync_clock(self) -> None:
-        sent = 0
         while not self.offset.is_exact:
             with contextlib.suppress(RPCError):
                 self.send(ClockRequest(now()))
-            sent += 1
-            gevent.sleep(_INITIAL_CLOCK_SYNC_EVERY_S if sent < _INITIAL_CLOCK_SYNCS else _CLOCK_SYNC_EVERY_S)
+            gevent.sleep(_CLOCK_SYNC_EVERY_S if self.offset.is_settled else _INITIAL_CLOCK_SYNC_EVERY_S)
 
     def _refuse_unlisted_nodes(self, targets: Targets, run_number: int) -> bool:
         """Refuse the run and return True if the targets include a node outside this worker's ``--nodes``."""
@@ -230,7 +227,7 @@ class LocustWorker(WorkerRunner):
             if why:
                 self._refuse_run(prepared.run, messages.sanitize_text(why), ClusterError(why))
                 return
-        while self.offset.uncertainty_s == float("inf"):
+        while not self.offset.is_settled:
             gevent.sleep(0.01)
         self.send(PlanTaken(prepared.run))
 

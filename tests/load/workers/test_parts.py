@@ -365,6 +365,23 @@ def test_a_clock_from_elsewhere_is_wrong_by_half_a_round_trip_at_most(real, trip
     assert abs(offset.seconds - real) <= offset.uncertainty_s + 1e-9
 
 
+def test_no_run_begins_on_the_round_trips_that_a_busy_master_kept_waiting():
+    offset = ClockOffset()
+    for sent in (0.0, 0.05, 0.1):
+        offset.add_reading(sent, 3.0, 3.001)
+    assert (offset.is_settled, offset.seconds > 1) == (False, True)
+    offset.add_reading(3.05, 3.051, 3.052)
+    assert (offset.is_settled, abs(offset.seconds) < 0.001) == (True, True)
+
+
+def test_a_distant_worker_begins_with_the_best_of_two_seconds_of_round_trips():
+    offset, settled = ClockOffset(), []
+    for sent in (0.0, 1.0, 2.0, 3.0):
+        offset.add_reading(sent, sent + 0.1, sent + 0.2)
+        settled.append(offset.is_settled)
+    assert settled == [False, False, False, True]
+
+
 def test_old_clock_readings_are_dropped():
     offset = ClockOffset()
     offset.add_reading(0.0, 5.0, 0.001)
