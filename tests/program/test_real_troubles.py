@@ -132,6 +132,23 @@ def test_a_read_only_run_lists_its_namespace_once_and_nothing_else(tmp_path):
     assert listings == ["/api/v1/namespaces/tiny/config"]
 
 
+def test_a_read_only_run_repeats_a_listing_that_was_lost(tmp_path):
+    class LosesListings(TroubledConfman):
+        losses = 2
+
+        async def _answer(self, node, method, path, body):
+            if path.endswith("/tiny/config") and self.losses:
+                self.losses -= 1
+                return None
+            return await super()._answer(node, method, path, body)
+
+    trio = LosesListings()
+    trio.store("tiny", "k", "v")
+    read = ["--headless", "--scenario", "read-1u", "--duration", "0.5s", "--read-only", "--namespace", "tiny"]
+    done = run_on(trio, read, tmp_path)
+    assert (done.returncode, trio.losses) == (0, 0), done.stderr
+
+
 def test_disk_space_that_stays_is_announced_confirmed_and_reported(tmp_path):
     trio, large = TroubledConfman(), [*WRITE, "--payload", "100KB"]
     trio.store("huge", "k", "v")

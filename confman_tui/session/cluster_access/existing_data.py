@@ -6,7 +6,7 @@ import asyncio
 import contextlib
 from collections.abc import Sequence
 
-from confman_tui.clients.leader_requests import StoppedError, unless_stopped
+from confman_tui.clients.leader_requests import LeaderRequests, StoppedError, unless_stopped
 from confman_tui.core.errors import ClusterError, UsageError
 from confman_tui.session.cluster_access.dataset import Dataset, ProgressReporter
 from confman_tui.session.events import Phase
@@ -49,16 +49,20 @@ class ExistingData(Dataset):
         with contextlib.suppress(StoppedError):
             for number, name in enumerate(self.namespaces):
                 progress(number, len(self.namespaces))
-                found = await unless_stopped(self._list_keys(name, MAX_KEYS // len(self.namespaces)), self._stop)
+                if self._leader() is None:
+                    listing = self._list_keys(self._monitor.responding_or_all_nodes()[0], name)
+                else:
+                    listing = LeaderRequests(self._leader, self._stop).run_on_leader(self._list_keys, name)
+                found = await unless_stopped(listing, self._stop)
                 if not found:
                     raise ClusterError(f"--namespace {name}: the cluster has no keys in it")
                 keys += found
         self.seeded = not self._stop.is_set()
         self.keys = tuple(keys) if self.seeded else ()
 
-    async def _list_keys(self, namespace: str, max_keys: int) -> list[tuple[str, str]]:
-        """Return up to ``max_keys`` (namespace, key) pairs."""
-        node = self._leader() or self._monitor.responding_or_all_nodes()[0]
+    async def _list_keys(self, node: str, namespace: str) -> list[tuple[str, str]]:
+        """Return (namespace, key) pairs, up to this namespace's share of `MAX_KEYS`."""
+        max_keys = MAX_KEYS // len(self.namespaces)
         found: list[tuple[str, str]] = []
         async with contextlib.aclosing(self._client.each_entry(node, namespace, values=False)) as entries:
             async for entry in entries:
