@@ -87,6 +87,7 @@ def test_a_lost_quorum_is_not_spurious(tmp_path):
     ]
 
 
+@pytest.mark.alone
 def test_a_drill_undoes_its_fault_when_no_leader_is_elected(tmp_path):
     with etcd_members() as cluster, services(tmp_path / "services", cluster.members) as service:
         cluster.move_leader(cluster.members[0])

@@ -111,6 +111,7 @@ def test_it_works_on_a_thread_and_in_an_event_loop_and_ignores_the_users_setting
         assert pool.submit(asyncio.run, health()).result() == "healthy"
 
 
+@pytest.mark.alone
 def test_a_drill_and_a_capacity_search_share_one_demo_cluster(tmp_path):
     threads = threading.active_count()
     with api.demo(demo_ports="auto", output_dir=tmp_path) as cluster:

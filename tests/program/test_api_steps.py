@@ -85,7 +85,8 @@ def test_the_environment_is_read_at_each_call(cluster, tmp_path, monkeypatch):
 def test_thresholds_and_requests_by_name(cluster):
     result = cluster.run("write-1u", duration=1, threshold=["write.p(99) < 0.001ms", "lost.count==0"])
     slow = result.thresholds["write.p(99)"]
-    assert (slow.passed, slow.value, slow.limit, slow.unit) == (False, result.requests["put"].p99_ms * 1000, 1, "us")
+    assert (slow.passed, slow.limit, slow.unit) == (False, 1, "us")
+    assert slow.value == round(result.requests["put"].p99_ms * 1000)
     assert result.thresholds["write.p(99) < 0.001ms"] is slow
     assert [one.passed for one in result.thresholds.values()] == [False, True]
     with pytest.raises(KeyError, match="there are: put"):

@@ -419,6 +419,7 @@ def test_an_interrupt_ends_a_stuck_worker_and_its_children_and_none_had_the_key(
         program.process.kill()
 
 
+@pytest.mark.alone
 def test_a_drill_is_measured_by_the_probe_and_fails_with_its_file(tmp_path):
     write(tmp_path, IDLE + "        assert False\n")
     done = run(["drill", *SCREEN_DEMO, "-f", "own.py", "--rounds", "1"], tmp_path, timeout_s=LONG_S)

@@ -11,6 +11,7 @@ pytestmark = pytest.mark.heavy
 LOAD = "--headless --scenario write-1u --tier small --late 0"
 
 
+@pytest.mark.alone
 def test_a_store_without_a_journal_loses_its_writes_in_a_power_cut(tmp_path):
     code, drill = run_manual_file(tmp_path, "mykv.toml", "drill --fault power-cut --rounds 1 --late 0")
     assert (code, statuses_of(drill)["durability"]) == (5, "failed")

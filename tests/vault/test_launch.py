@@ -11,6 +11,7 @@ pytestmark = pytest.mark.vault
 UNSEAL_URL = "{url}/v1/sys/unseal"
 
 
+@pytest.mark.alone
 def test_two_isolations_of_the_leader_leave_two_active_servers(tmp_path):
     """Vault 2.0.1 does that to a server that got its key twice while it joined. Here that is not left to chance."""
     if shutil.which("vault") is None:

@@ -290,7 +290,8 @@ def test_a_defect_of_a_worker_ends_the_run(engine, server):
 
 
 @pytest.mark.heavy
-def test_a_worker_that_dies_is_reported_at_once_and_the_others_go_on(workers, server):
+def test_a_worker_that_dies_is_reported_at_once_and_the_others_go_on(workers, server, monkeypatch):
+    monkeypatch.setattr("confman_tui.load.workers.master_side.master.WORKER_LATE_AFTER_S", DEADLINE_S)
     workers.engine.set_targets(server.url, (server.url,))
     samples: list[SecondSample] = []
     future = workers.engine.run(
