@@ -107,6 +107,7 @@ def assert_returned(document, log, home):
     assert document["verification"]["without"] == []
 
 
+@pytest.mark.alone
 def test_a_drill_measures_what_an_observer_sees_and_says_when_its_node_was_back(tmp_path):
     arguments = ["--rounds", "1", "--demo-election-timeout", "800-1400", "--max-unavailable", "10s"]
 
