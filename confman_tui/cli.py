@@ -177,15 +177,7 @@ def _run(resolved: ResolvedSettings, flags: Flags) -> int:
     ):
         from confman_tui import headless
 
-        front_ends = {
-            CAPACITY: headless.run_capacity,
-            CLEAN: headless.run_clean,
-            DRILL: headless.run_drill,
-            SWEEP: headless.run_sweep,
-            STATUS: headless.run_status,
-            WATCH: headless.run_watch,
-        }
-        return front_ends.get(settings.command, headless.run_headless)(settings, make_demo)
+        return headless.run_command(settings, make_demo)
     if not all(stream.isatty() for stream in (sys.stdin, sys.stdout, sys.stderr)):
         raise errors.UsageError("the dashboard needs a terminal, and this is not one: use --headless")
     check_terminal_supports_tui(os.environ)

@@ -53,7 +53,7 @@ from confman_tui.session.watch.watch_lines import json_lines_of as watch_lines_o
 from confman_tui.session.watch.watch_lines import summary_json_line
 from confman_tui.session.watch.watching import WatchSession, session_for
 from confman_tui.settings import Settings
-from confman_tui.settings.setting import DRILL
+from confman_tui.settings.setting import CAPACITY, CLEAN, DRILL, STATUS, SWEEP, WATCH
 from confman_tui.storage.files.drill_files import drill_document
 from confman_tui.storage.files.series_files import series_document
 from confman_tui.storage.files.summary import json_document
@@ -93,12 +93,12 @@ TaskRunner = Callable[[Settings, MakeDemo, SessionTask, Printer], int]
 """Runs a task on a new session, and returns the exit code."""
 
 
-def _run_task(settings: Settings, make_demo: MakeDemo, task: SessionTask, printer: Printer | None = None) -> int:
-    return event_loop.run(_run_in_session(settings, make_demo, task, printer or Printer(sys.stderr)))
+def _run_task(settings: Settings, make_demo: MakeDemo, task: SessionTask, printer: Printer) -> int:
+    return event_loop.run(run_in_session(session_for(settings, printer, make_demo), task, printer))
 
 
-async def _run_in_session(settings: Settings, make_demo: MakeDemo, task: SessionTask, printer: Printer) -> int:
-    session = session_for(settings, printer, make_demo)
+async def run_in_session(session: Session, task: SessionTask, printer: Printer) -> int:
+    """Run the task until it ends or a signal stops it, close the session, and return the exit code."""
     with _handling_signals(session, printer):
         await run_and_close(session, task, printer)
         printer.print_exit_reasons(session.exit_reasons)
@@ -146,7 +146,7 @@ def _run_measurement(
     make_demo: MakeDemo,
     measure: Callable[[Session], Awaitable[object]],
     printer: Printer | None,
-    run_task: TaskRunner = _run_task,
+    run_task: TaskRunner,
 ) -> int:
     output = printer or _measurement_printer(settings)
     return run_task(settings, make_demo, lambda session: _measure_and_print(session, settings, measure, output), output)
@@ -183,15 +183,17 @@ async def _measure_and_print(
         session.exit_reasons.add(errors.EXIT_NO_SUCCESS, "nothing was run")
 
 
-def run_headless(settings: Settings, make_demo: MakeDemo, printer: Printer | None = None) -> int:
+def run_headless(
+    settings: Settings, make_demo: MakeDemo, printer: Printer | None = None, run_task: TaskRunner = _run_task
+) -> int:
     """Run the selected scenarios in turn. Return the exit code, as all ``run_*`` functions here do."""
     return _run_measurement(
-        settings, make_demo, lambda session: run_scenarios_in_turn(session, settings.scenario_names), printer
+        settings, make_demo, lambda session: run_scenarios_in_turn(session, settings.scenario_names), printer, run_task
     )
 
 
-def run_sweep(settings: Settings, make_demo: MakeDemo) -> int:
-    return _run_measurement(settings, make_demo, run_session_sweep, None)
+def run_sweep(settings: Settings, make_demo: MakeDemo, run_task: TaskRunner = _run_task) -> int:
+    return _run_measurement(settings, make_demo, run_session_sweep, None, run_task)
 
 
 def run_capacity(
@@ -290,7 +292,7 @@ class JsonLinesPrinter(Printer):
             self.output_closed.set()
 
 
-def run_watch(settings: Settings, make_demo: MakeDemo) -> int:
+def run_watch(settings: Settings, make_demo: MakeDemo, run_task: TaskRunner = _run_task) -> int:
     """Monitor the cluster until ``--for`` elapses, a signal arrives or stdout is closed."""
     lines = JsonLinesPrinter() if settings.json else None
 
@@ -310,7 +312,7 @@ def run_watch(settings: Settings, make_demo: MakeDemo) -> int:
         else:
             write_result(render_text([session.page().brief("")], terminal_of(sys.stdout)))
 
-    return _run_task(settings, make_demo, work, lines)
+    return run_task(settings, make_demo, work, lines or Printer(sys.stderr))
 
 
 class WarningsOnlyPrinter(Printer):
@@ -319,13 +321,15 @@ class WarningsOnlyPrinter(Printer):
             super().__call__(event)
 
 
-def run_status(settings: Settings, make_demo: MakeDemo, printer: Printer | None = None) -> int:
+def run_status(
+    settings: Settings, make_demo: MakeDemo, printer: Printer | None = None, run_task: TaskRunner = _run_task
+) -> int:
     output = printer or WarningsOnlyPrinter(sys.stderr)
     show = partial(output.print_result, as_json=settings.json)
-    return _run_task(settings, make_demo, lambda session: print_status(session, show), output)
+    return run_task(settings, make_demo, lambda session: print_status(session, show), output)
 
 
-def run_clean(settings: Settings, make_demo: MakeDemo) -> int:
+def run_clean(settings: Settings, make_demo: MakeDemo, run_task: TaskRunner = _run_task) -> int:
     """List this program's namespaces on the cluster and, with ``--yes``, remove them."""
 
     async def work(session: Session) -> None:
@@ -346,4 +350,17 @@ def run_clean(settings: Settings, make_demo: MakeDemo) -> int:
         if not session.user_quit.is_set():
             write_result(f"{len(namespaces)} namespaces {await cluster.dataset.removal_text(namespaces)}")
 
-    return _run_task(settings, make_demo, work)
+    return run_task(settings, make_demo, work, Printer(sys.stderr))
+
+
+def run_command(settings: Settings, make_demo: MakeDemo, run_task: TaskRunner = _run_task) -> int:
+    """Run the command that the settings name; without one, the selected scenarios."""
+    commands: dict[str, Callable[..., int]] = {
+        CAPACITY: run_capacity,
+        CLEAN: run_clean,
+        DRILL: run_drill,
+        SWEEP: run_sweep,
+        STATUS: run_status,
+        WATCH: run_watch,
+    }
+    return commands.get(settings.command, run_headless)(settings, make_demo, run_task=run_task)

@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import _socket
+import asyncio
 import gc
 import os
+import random
 import signal
 import socket
 import sys
@@ -17,6 +19,7 @@ import pytest
 from hypothesis import HealthCheck, settings
 
 from tests.support.ready_cluster import ready_cluster
+from tests.support.simulation.loop import SimulatedLoop
 
 PROGRAMS = Path(__file__).parent / "program"
 PROGRAMS_WITHIN = 2 / 3
@@ -74,6 +77,10 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
         pytest.skip("needs Linux")
 
 
+def pytest_asyncio_loop_factories(item: pytest.Item):
+    return {"simulated": SimulatedLoop} if "simulation" in item.fixturenames else {"real": asyncio.new_event_loop}
+
+
 def pytest_collection_finish() -> None:
     """What is loaded now stays: no collection of garbage in a test need walk it, a million objects, again."""
     gc.collect()
@@ -102,6 +109,19 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
         ordered.extend(chain.from_iterable([*programs[placed:due], tests]))
         placed = due
     items[:] = ordered if others else items
+
+
+@pytest.fixture
+async def simulation(tmp_path, monkeypatch):
+    """Run the test on a `SimulatedLoop`, with its files in its own folder. It fails for an error that asyncio would
+    only have logged."""
+    monkeypatch.chdir(tmp_path)
+    # All simulated clusters have the same addresses, and so the same lock files.
+    for kind in ("CONFIG_HOME", "STATE_HOME", "CACHE_HOME", "RUNTIME_DIR"):
+        monkeypatch.setenv(f"XDG_{kind}", str(tmp_path / kind.lower()))
+    random.seed(0)
+    yield
+    assert asyncio.get_running_loop().unhandled == []
 
 
 @pytest.fixture(scope="session")

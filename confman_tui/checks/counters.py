@@ -18,7 +18,7 @@ from confman_tui.checks.run_history import RunHistory, after_fault_text, fault_b
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.leader_requests import LeaderRequests, StoppedError
 from confman_tui.clients.node_names import full_name
-from confman_tui.core.clock import now
+from confman_tui.core.clock import Clock, now
 from confman_tui.core.errors import ClusterError
 from confman_tui.history.finding import Bar, Evidence, Finding, FindingStatus
 from confman_tui.history.operation import Kind, Operation
@@ -45,19 +45,21 @@ def parse_count(text: str) -> int:
     return int(text[:_COUNT_DIGITS]) if text[:_COUNT_DIGITS].isdecimal() else 0
 
 
-async def read_counters(client: ClusterClient, requests: LeaderRequests, keys: KeySpace) -> list[Operation]:
+async def read_counters(
+    client: ClusterClient, requests: LeaderRequests, keys: KeySpace, clock: Clock = now
+) -> list[Operation]:
     """Read the final counts linearizably. Return a GET per counter and a LIST as an end marker; [] on failure."""
     namespace, ok = keys.namespaces.counters, WriteOutcome.ACKNOWLEDGED
 
     async def read(node: str) -> list[Operation]:
-        start = now()
+        start = clock()
         async with aclosing(client.each_entry(node, namespace)) as entries:
             reads = [
-                Operation(Kind.GET, namespace, entry.key, parse_count(entry.value), start, now(), node, ok)
+                Operation(Kind.GET, namespace, entry.key, parse_count(entry.value), start, clock(), node, ok)
                 async for entry in entries
                 if keys.contains(namespace, entry.key)
             ]
-        return [*reads, Operation(Kind.LIST, namespace, "", len(reads), start, now(), node, ok)]
+        return [*reads, Operation(Kind.LIST, namespace, "", len(reads), start, clock(), node, ok)]
 
     with suppress(ClusterError, StoppedError):
         return await requests.run_on_leader(read)

@@ -22,6 +22,8 @@ except OSError:
     # From Python 3.13 on, every loop's pool of threads asks for it, and fails where the kernel refuses.
     vars(os)["process_cpu_count"] = os.cpu_count
 
+DAEMON_THREAD_NAME = "may-hang"
+
 _Result = TypeVar("_Result")
 _Arguments = TypeVarTuple("_Arguments")
 
@@ -32,7 +34,7 @@ def run(main: Coroutine[Any, Any, _Result]) -> _Result:
         return runner.run(main)
 
 
-async def in_daemon_thread(work: Callable[[], _Result], thread_name: str = "may-hang") -> _Result:
+async def in_daemon_thread(work: Callable[[], _Result], thread_name: str = DAEMON_THREAD_NAME) -> _Result:
     """Run a slow call like `asyncio.to_thread`, but never wait for it after a cancellation or at the program's exit."""
     ended: Future[_Result] = Future()
     ended.set_running_or_notify_cancel()

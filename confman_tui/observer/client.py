@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import secrets
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 from dataclasses import replace
 
 from msgspec import structs
@@ -13,7 +13,7 @@ from msgspec import structs
 from confman_tui.clients.metrics.activity import NodeScrape
 from confman_tui.cluster.states import Poll
 from confman_tui.core.child_process.pipes import MessagePipe
-from confman_tui.core.child_process.start import ChildProcess, start
+from confman_tui.core.child_process.start import ChildProcess, StartChild, start
 from confman_tui.core.clock import Clock, now
 from confman_tui.core.errors import ClusterError
 from confman_tui.core.event_loop import cancel_and_wait, sleep_or_until_set
@@ -86,14 +86,14 @@ class Observer:
         on_register: Callable[[Operation], None] = lambda operation: None,
         on_scrape: Callable[[NodeScrape], None] = lambda scrape: None,
         on_members: Callable[[MembersRead], None] = lambda read: None,
-        command: Sequence[str] | None = None,
+        start_child: StartChild = start,
     ) -> None:
         """``writes`` receives the probe's writes, which fill the gaps between the load's ``write_times``.
 
         Callbacks must return at once. ``on_trouble`` gets a message when the process ended unexpectedly; ``on_mode``
         whether polling became fast, when and why; ``on_register`` each finished register operation; ``on_scrape`` each
         scrape (every 5 s, or 1 s while polling is fast); ``on_members`` each membership change. The process uses the
-        same ``clock``. Tests replace its command line with ``command``.
+        same ``clock``.
         """
         self._options = options
         self._writes, self._write_times = writes, write_times
@@ -103,7 +103,7 @@ class Observer:
         self._on_register = on_register
         self._registers_stopped = asyncio.Event()
         self._on_scrape = on_scrape
-        self._command = command
+        self._start_child = start_child
         self._run_ids: list[str] = []
         self._polling_started = asyncio.Event()
         self._probe_stopped = asyncio.Event()
@@ -137,7 +137,7 @@ class Observer:
         offset = self._clock() - time.monotonic()
         options = replace(self._options, run_id=run_id, clock_offset=offset, write_times=write_times)
         try:
-            process = start(OBSERVER_MODULE, inherit=(write_times,), command=self._command)
+            process = self._start_child(OBSERVER_MODULE, inherit=(write_times,))
         except OSError as error:
             raise ClusterError(f"the polling process can't be started: {error.strerror}") from None
         ended = self._process_ended = asyncio.Event()

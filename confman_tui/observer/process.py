@@ -65,9 +65,15 @@ EXIT_CRASHED = 1
 class ObserverService:
     """Runs the poller, probe, scraper and member checks, and reports their results to the program."""
 
-    def __init__(self, options: ObserverOptions, send: Callable[..., None]) -> None:
-        offset, monotonic = options.clock_offset, time.monotonic
-        self._clock: Clock = lambda: offset + monotonic()
+    def __init__(
+        self,
+        options: ObserverOptions,
+        send: Callable[..., None],
+        clock: Clock,
+        set_batch_scheduling: Callable[[bool], None],
+    ) -> None:
+        self._clock = clock
+        self._set_batch_scheduling = set_batch_scheduling
         self._outbox = Outbox(send)
         self._pace = options.pace
         self._view_machine = ViewMachine(options.membership or options.nodes)
@@ -149,10 +155,17 @@ class ObserverService:
             run_id=options.run_id,
         )
 
-    def start(self) -> None:
+    async def serve(self, inbox: asyncio.Queue[ToObserver | None]) -> None:
+        """Poll, and handle the program's messages up to a None."""
         self._outbox.put(PollingStarted(), at_once=True)
         self._report_polling_mode()
         self._poller.start()
+        handlers: set[asyncio.Task[None]] = set()
+        while (message := await inbox.get()) is not None:
+            task = asyncio.create_task(self.handle_message(message))
+            handlers.add(task)
+            task.add_done_callback(handlers.discard)
+        await self.close()
 
     async def handle_message(self, message: ToObserver) -> None:
         match message:
@@ -259,7 +272,7 @@ class ObserverService:
         # acknowledgements of probe writes are checked soon after they come
         is_quiet_run = self._run_in_progress and not fast and not probe_s
         self._outbox.max_delay_s = QUIET_REPORT_WITHIN_S if is_quiet_run else REPORT_WITHIN_S
-        _set_batch_scheduling(is_quiet_run)
+        self._set_batch_scheduling(is_quiet_run)
         self._poller.poll_simultaneously = is_quiet_run
         self._poller.set_interval(self._pace.poll_interval_s(fast))
         self._probe.set_interval(probe_s)
@@ -306,14 +319,10 @@ async def serve(options: ObserverOptions, output_fd: int) -> None:
     inbox: asyncio.Queue[ToObserver | None] = asyncio.Queue()
     loop = asyncio.get_running_loop()
     pipe = MessagePipe(loop, STDIN, output_fd, ToObserver, inbox.put_nowait, lambda: inbox.put_nowait(None))
-    service = ObserverService(options, pipe.send)
-    service.start()
-    handlers: set[asyncio.Task[None]] = set()
-    while (message := await inbox.get()) is not None:
-        task = asyncio.create_task(service.handle_message(message))
-        handlers.add(task)
-        task.add_done_callback(handlers.discard)
-    await service.close()
+    service = ObserverService(
+        options, pipe.send, lambda: options.clock_offset + time.monotonic(), _set_batch_scheduling
+    )
+    await service.serve(inbox)
 
 
 def main() -> None:

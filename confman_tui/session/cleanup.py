@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from confman_tui.core.clock import now
+from confman_tui.core.clock import Clock
 from confman_tui.core.errors import EXIT_DATA_LEFT_BEHIND, ClusterError
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.events import Level, NoticeGiven, Phase, PhaseChanged, Sink
@@ -16,6 +16,7 @@ cleanup ends earlier if it makes no progress."""
 async def clean_up(
     cluster: ClusterConnection,
     emit: Sink,
+    clock: Clock,
     deadline: ShutdownDeadline,
     within_s: float,
     *,
@@ -29,11 +30,11 @@ async def clean_up(
     if keep:
         await deadline.run_until_stalled(dataset.release_tier(), within_s, interrupted=interrupted)
         text = f"the data stays on the cluster, as asked: {len(dataset.namespaces)} namespaces"
-        emit(NoticeGiven(Level.INFO, text, now()))
+        emit(NoticeGiven(Level.INFO, text, clock()))
         return
     if cluster.data_is_temporary:
         return  # it is removed with the demo cluster's folder
-    emit(PhaseChanged(Phase.CLEANING, now(), f"tier {dataset.tier.name}"))
+    emit(PhaseChanged(Phase.CLEANING, clock(), f"tier {dataset.tier.name}"))
     if cluster.client.key_by_key:
         within_s = CLEAN_KEY_BY_KEY_WITHIN_S
     try:
@@ -42,7 +43,7 @@ async def clean_up(
         why = str(error)
     if why:
         text = f"cleaning failed ({why}): {leftover_data_text(cluster)}"
-        emit(NoticeGiven(Level.ERROR, text, now(), EXIT_DATA_LEFT_BEHIND))
+        emit(NoticeGiven(Level.ERROR, text, clock(), EXIT_DATA_LEFT_BEHIND))
 
 
 def leftover_data_text(connection: ClusterConnection | None) -> str:

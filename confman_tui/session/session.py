@@ -58,15 +58,24 @@ class Session:
     `stop` ends the current activity, `interrupt` also prevents new ones, and `close` cleans up at any time."""
 
     def __init__(
-        self, settings: Settings, emit: Sink, make_demo: MakeDemo, *, interactive: bool = False, clock: Clock = now
+        self,
+        settings: Settings,
+        emit: Sink,
+        make_demo: MakeDemo,
+        *,
+        interactive: bool = False,
+        clock: Clock = now,
+        engine: Engine | None = None,
+        connection_class: type[ClusterConnection] = ClusterConnection,
     ) -> None:
-        """``interactive``: whether there is a user who can try again after an error."""
+        """``interactive``: whether there is a user who can try again after an error. Tests give a simulated ``clock``,
+        ``engine`` and ``connection_class``, which need no process and no real time."""
         self.settings = settings
         self._sink = emit
         self.exit_reasons = ExitReasons()
         self.clock = clock
         self.interactive = interactive
-        self.engine = Engine()
+        self.engine = engine or Engine()
         self.connection: ClusterConnection | None = None
         """None until a cluster is found."""
         self.run: ScenarioRun | None = None
@@ -96,6 +105,7 @@ class Session:
         self.confirmed_bytes = 0
         """How many bytes the user has agreed to seed into each node."""
         self._make_demo = make_demo
+        self._connection_class = connection_class
         self._worker_wait = WorkerWaiter(self.engine, self.emit, clock)
         self._closed = False
         self._hashes_compared_on: ClusterConnection | None = None
@@ -282,7 +292,7 @@ class Session:
             settings = self.settings = replace(settings, check_reads="strict")
         self._start_engine()
         self.emit(PhaseChanged(Phase.FINDING, self.clock(), ", ".join(found.nodes), found.nodes))
-        cluster = self.connection = ClusterConnection(
+        cluster = self.connection = self._connection_class(
             settings, found, processes, self.engine, self.emit, self.stop_requested, self.clock, self.exiting
         )
         self.late_check = LateWriteCheck(
@@ -406,7 +416,9 @@ class Session:
                     )
                 self.what_stays_text = self.connection.dataset.permanent_space.what_stays_text
                 deadline, keep = self._shutdown_deadline, self.settings.no_cleanup
-                await clean_up(self.connection, self.emit, deadline, within_s, keep=keep, interrupted=interrupted)
+                await clean_up(
+                    self.connection, self.emit, self.clock, deadline, within_s, keep=keep, interrupted=interrupted
+                )
         finally:
             await self._close_connection()
             await asyncio.to_thread(self.engine.close, STOP_WITHIN_S)

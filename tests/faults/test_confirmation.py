@@ -6,7 +6,8 @@ from confman_tui.faults.control import FaultRefusedError
 from confman_tui.session.running.fault_plan import check_faults
 from confman_tui.settings import resolve
 from confman_tui.settings.faults.injection import FAULT_CMD_KINDS, FaultInjectionMethods
-from tests.support.simulation import NODES, SimulatedHost
+from tests.support.simulation.host import SimulatedHost
+from tests.support.simulation.model import NODES
 
 
 async def injector_with(means):

@@ -6,6 +6,7 @@ import signal
 import subprocess
 import sys
 from contextlib import asynccontextmanager
+from functools import partial
 
 import msgspec
 import psutil
@@ -18,6 +19,7 @@ from confman_tui.clients.client import ClusterClient
 from confman_tui.cluster.polling_mode import MonitoringIntervals
 from confman_tui.cluster.states import Poll, PollKind
 from confman_tui.core.child_process.pipes import encode_message
+from confman_tui.core.child_process.start import start
 from confman_tui.core.clock import now
 from confman_tui.core.errors import ClusterError
 from confman_tui.core.secret import Secret, decode_secret
@@ -118,7 +120,7 @@ class Watched:
             self.stamp,
             self.polls.append,
             on_trouble=self.troubles.append,
-            command=command,
+            start_child=partial(start, command=command),
         )
 
 

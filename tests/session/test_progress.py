@@ -1,24 +1,15 @@
 """The rate of a progress, and the time that is left."""
 
-from types import SimpleNamespace
-
 import pytest
 
-from confman_tui.session.cluster_access import dataset
 from confman_tui.session.cluster_access.dataset import ProgressReporter
 from confman_tui.session.events import Event, Phase, ProgressMade
 
 
-@pytest.fixture
-def clock(monkeypatch):
-    at = [100.0]
-    monkeypatch.setattr(dataset, "time", SimpleNamespace(monotonic=lambda: at[0]))
-    return at
-
-
-def test_the_time_left_is_given_once_the_rate_is_known(clock):
+def test_the_time_left_is_given_once_the_rate_is_known():
+    clock = [100.0]
     events: list[Event] = []
-    progress = ProgressReporter(Phase.SEEDING, events.append)
+    progress = ProgressReporter(Phase.SEEDING, events.append, lambda: clock[0])
     progress(0, 100)
     clock[0] += 0.15
     progress(1, 100)

@@ -22,11 +22,12 @@ class _Selector(selectors.DefaultSelector):
     """Never waits for a timer, but says by how much the time has to move for it."""
 
     move: Callable[[float], None]
+    settle_s: Callable[[], float]
 
     def select(self, timeout: float | None = None) -> list[tuple[selectors.SelectorKey, int]]:
         if timeout is None or timeout <= 0:
             return super().select(timeout)
-        ready = super().select(SETTLE_S)
+        ready = super().select(self.settle_s())
         if not ready:
             self.move(timeout)
         return ready
@@ -39,11 +40,16 @@ class SteppedLoop(asyncio.SelectorEventLoop):
         self._seconds = 1000.0
         selector = _Selector()
         selector.move = self._move
+        selector.settle_s = self.settle_s
         super().__init__(selector)
 
     def time(self) -> float:
         """Seconds, which only waiting moves."""
         return self._seconds
+
+    def settle_s(self) -> float:
+        """Return the real seconds to wait for an event before the time moves."""
+        return SETTLE_S
 
     async def getaddrinfo(self, host, port, **hints):
         """Not on a thread, which the time would not wait for."""

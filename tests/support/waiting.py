@@ -30,7 +30,8 @@ def wait_for(
 
 async def until(condition: Callable[[], object], what: str = "the condition", deadline_s: float = DEADLINE_S) -> None:
     """The same on an event loop, which goes on meanwhile."""
-    end = time.monotonic() + deadline_s
+    loop = asyncio.get_running_loop()
+    end = loop.time() + deadline_s
     while not condition():
-        assert time.monotonic() < end, f"not within {deadline_s} s: {what}"
+        assert loop.time() < end, f"not within {deadline_s} s: {what}"
         await asyncio.sleep(0.01)

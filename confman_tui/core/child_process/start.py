@@ -127,6 +127,10 @@ def start(
         raise BlockingIOError(error.errno, LocalLimit.THREADS.value) from None
 
 
+StartChild = Callable[..., ChildProcess]
+"""`start`, or a replacement that takes the same arguments."""
+
+
 def inherited_environment() -> dict[str, str]:
     """Return this process's environment variables, without credentials and `EXCLUDED_ENV_PREFIXES`."""
     return {

@@ -19,6 +19,7 @@ from confman_tui.cluster.member_changes import limitations
 from confman_tui.cluster.polling_mode import PROBE_TIMEOUT_S, MonitoringIntervals
 from confman_tui.cluster.states import ClusterView, NodeState
 from confman_tui.core import paths
+from confman_tui.core.child_process.start import start
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import EXIT_UNAVAILABLE, ClusterError, UsageError
 from confman_tui.core.machine.file_systems import FileSystem, file_system_of
@@ -104,6 +105,9 @@ async def _start_demo(make_demo: MakeDemo, settings: Settings, stop: asyncio.Eve
 class ClusterConnection:
     """Owns the clients, monitors, fault injector, data and demo processes of one cluster. Used on one event loop."""
 
+    start_child = staticmethod(start)
+    """Starts the processes that poll the nodes, and that read their memory, disk and logs."""
+
     def __init__(
         self,
         settings: Settings,
@@ -158,7 +162,7 @@ class ClusterConnection:
             membership=found.membership,
             discover=settings.discover,
         )
-        self.monitor = Monitor(polling, emit, self.on_view, clock)
+        self.monitor = Monitor(polling, emit, self.on_view, clock, self.start_child)
         if demo is not None and settings.sets_raft_timing:
             longest_s = max(self.monitor.facts.longest_election_timeout_s, settings.demo_election_timeout_ms[1] / 1000)
             self.monitor.facts = replace(self.monitor.facts, longest_election_timeout_s=longest_s)
@@ -171,11 +175,15 @@ class ClusterConnection:
             self.monitor.register_listeners.append(lambda operation: written.add_all([operation]))
         for client in (self.client, self.data_client):
             client.set_aliases(self.monitor.view_machine.names.aliases)
-        self.generator_monitor = GeneratorMonitor(self._cpu_meter(), self.monitor.pop_max_loop_lag_s, emit, clock=clock)
+        self.generator_monitor = GeneratorMonitor(
+            self.make_cpu_meter(), self.monitor.pop_max_loop_lag_s, emit, clock=clock
+        )
         self.incidents = IncidentTracker(self.monitor, self._fault_injector(), emit, clock)
         secrets = tuple(filter(None, (settings.api_key, settings.password, settings.worker_token)))
         on_crash = self.incidents.fault_tracker.on_crash
-        self.node_monitor = None if demo is None else NodeMonitor(demo, secrets, on_crash, emit, clock)
+        self.node_monitor = (
+            None if demo is None else NodeMonitor(demo, secrets, on_crash, emit, clock, self.start_child)
+        )
         """None unless this program runs the nodes."""
         self.read_check = ReadCheck(settings, self.monitor, lambda: self.incidents.faults, emit, clock)
         self.dataset = (ExistingData if settings.read_only else Dataset)(
@@ -205,7 +213,7 @@ class ClusterConnection:
     def api_key(self) -> Secret:
         return api_key_for(self.system, self._settings)
 
-    def _cpu_meter(self) -> CpuMeter:
+    def make_cpu_meter(self) -> CpuMeter:
         demo, engine = self.demo, self._engine
         return CpuMeter(
             self.nodes,

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import secrets
-import time
 from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import replace
 from pathlib import Path
@@ -47,14 +46,15 @@ MIN_ELAPSED_FOR_ESTIMATE_S = 0.5
 class ProgressReporter:
     """Turns counts into `ProgressMade` events with a rate and the time left."""
 
-    def __init__(self, activity: Phase, emit: Sink) -> None:
+    def __init__(self, activity: Phase, emit: Sink, clock: Clock) -> None:
+        self._clock = clock
         self._activity = activity
         self._emit = emit
-        self._began = self._emitted_at = time.monotonic()
+        self._began = self._emitted_at = clock()
         self._initial_done_count: int | None = None
 
     def __call__(self, done: int, total: int) -> None:
-        at = time.monotonic()
+        at = self._clock()
         if self._initial_done_count is None:
             self._initial_done_count = done
         if done < total and at - self._emitted_at < PROGRESS_EVERY_S:
@@ -176,7 +176,9 @@ class Dataset:
     async def _acquire_tier_lease(self, tier: str) -> TierLease:
         folder = paths.writable_folder_or_fallback(paths.runtime_dir())
         try:
-            lease = await TierLease.acquire(self._client, self._leader, self._monitor.nodes, tier, folder, self._notice)
+            lease = await TierLease.acquire(
+                self._client, self._leader, self._monitor.nodes, tier, folder, self._notice, self._clock
+            )
         except OSError as error:
             raise UsageError(f"the folder {folder} can't hold a lock: {os_error_text(error)}") from error
         lease.on_removal = self._note_removed_claim
@@ -270,7 +272,7 @@ class Dataset:
         self.permanent_space.add_seeded(self.tier.key_count, {size: 1.0})
         self._keys_before_fill = ()
         self.seeded_value_bytes = size
-        progress = ProgressReporter(Phase.SEEDING, self._emit)
+        progress = ProgressReporter(Phase.SEEDING, self._emit, self._clock)
         self.keys = await seeding.seed(self._client, self._leader, self.tier, size, progress, self._stop)
         self.seeded = not self._stop.is_set()
         if self.seeded:
@@ -292,7 +294,7 @@ class Dataset:
         await self._prepare_removal()
         try:
             await self.remove_workload_keys(stop)
-            progress = ProgressReporter(Phase.CLEANING, self._emit)
+            progress = ProgressReporter(Phase.CLEANING, self._emit, self._clock)
             await seeding.reset_to_seeded(
                 self._client, self._leader, self.namespaces, self.keys, self.seeded_value_bytes, progress, stop
             )
@@ -314,7 +316,7 @@ class Dataset:
         (await self.fetch_free_quota()).check("seeding", count, self.seeded_value_bytes)
         self._keys_before_fill = self._keys_before_fill or self.keys
         self.permanent_space.add_seeded(count, {self.seeded_value_bytes: 1.0})
-        progress = ProgressReporter(Phase.SEEDING, self._emit)
+        progress = ProgressReporter(Phase.SEEDING, self._emit, self._clock)
         more = await seeding.seed_more_keys(
             self._client, self._leader, self.namespaces, count, self.seeded_value_bytes, progress, self._stop
         )
@@ -345,7 +347,10 @@ class Dataset:
                 self._client, self._leader, keys.namespaces, lambda done, total: None, self._stop
             )
         if workload.seeded_key_count:
-            sizes, progress = workload.size_weights(payload_bytes), ProgressReporter(Phase.SEEDING, self._emit)
+            sizes, progress = (
+                workload.size_weights(payload_bytes),
+                ProgressReporter(Phase.SEEDING, self._emit, self._clock),
+            )
             self.permanent_space.add_seeded(workload.seeded_key_count, sizes)
             await seeding.seed_key_space(self._client, self._leader, keys, sizes, progress, self._stop)
         return keys
@@ -401,7 +406,7 @@ class Dataset:
         await self.remove_workload_keys(stop)
 
     async def _remove_namespaces(self, namespaces: Sequence[str], stop: asyncio.Event) -> None:
-        progress = ProgressReporter(Phase.CLEANING, self._emit)
+        progress = ProgressReporter(Phase.CLEANING, self._emit, self._clock)
         await removal.remove_namespaces(self._client, self._leader, namespaces, progress, stop)
 
     async def _prepare_removal(self) -> None:

@@ -45,7 +45,7 @@ class ExistingData(Dataset):
     async def seed(self, payload_bytes: int | None = None) -> None:
         """List the existing keys, but keep none if the user stops this. Raises ClusterError for an empty namespace."""
         keys: list[tuple[str, str]] = []
-        progress = ProgressReporter(Phase.SEEDING, self._emit)
+        progress = ProgressReporter(Phase.SEEDING, self._emit, self._clock)
         with contextlib.suppress(StoppedError):
             for number, name in enumerate(self.namespaces):
                 progress(number, len(self.namespaces))

@@ -22,6 +22,7 @@ from confman_tui.cluster.polling_mode import MonitoringLoad
 from confman_tui.cluster.states import STATE_TEXT, ClusterView, Fact, NodeState, Poll, PollKind
 from confman_tui.cluster.unobserved import Blindness, Unobserved
 from confman_tui.cluster.view import ViewMachine
+from confman_tui.core.child_process.start import StartChild, start
 from confman_tui.core.clock import Clock, now, suspended_s
 from confman_tui.core.errors import ClusterError
 from confman_tui.core.event_loop import cancel_and_wait, sleep_or_until_set, threadsafe
@@ -97,7 +98,12 @@ class Monitor:
     """When a poll was last throttled or denied."""
 
     def __init__(
-        self, options: ObserverOptions, emit: Sink, on_view: Callable[[ClusterView], None], clock: Clock = now
+        self,
+        options: ObserverOptions,
+        emit: Sink,
+        on_view: Callable[[ClusterView], None],
+        clock: Clock = now,
+        start_child: StartChild = start,
     ) -> None:
         """Prepare to poll. ``on_view`` gets the view after each poll, before any other listener."""
         self.short_node_names = short_names(options.nodes)
@@ -130,6 +136,7 @@ class Monitor:
             on_register=self._on_register_operation,
             on_scrape=self._on_scrape,
             on_members=self._on_membership_read,
+            start_child=start_child,
         )
         self.register_listeners = []
         self._certificate_errors_by_node: dict[str, str] = {}

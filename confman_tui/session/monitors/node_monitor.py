@@ -9,7 +9,7 @@ from collections.abc import Callable, Sequence
 from contextlib import suppress
 
 from confman_tui.core.child_process.pipes import MessagePipe
-from confman_tui.core.child_process.start import ChildProcess, start
+from confman_tui.core.child_process.start import ChildProcess, StartChild, start
 from confman_tui.core.clock import Clock
 from confman_tui.core.event_loop import cancel_and_wait, sleep_or_until_set
 from confman_tui.faults.control import DemoControl, EndedNode
@@ -30,11 +30,13 @@ class NodeMonitor:
         on_crash: Callable[[EndedNode], None],
         emit: Sink,
         clock: Clock,
+        start_child: StartChild = start,
     ) -> None:
         """``secrets`` are removed from the logs, besides those that the nodes were given."""
         self.crashes: list[tuple[float, EndedNode]] = []
         """Each node that has ended by itself, with the time at which that was noticed."""
         self._nodes, self._on_crash, self._emit, self._clock = nodes, on_crash, emit, clock
+        self._start_child = start_child
         self._secrets = (*secrets, *nodes.secrets)
         self._reader: tuple[ChildProcess, MessagePipe] | None = None
         self._task: asyncio.Task[None] | None = None
@@ -48,7 +50,7 @@ class NodeMonitor:
         self._task = asyncio.create_task(self._watch_processes(), name="node monitor")
         folders = {node: os.fsencode(folder) for node, folder in self._nodes.node_folders.items()}
         try:
-            process = start("confman_tui.observer.node_reader")
+            process = self._start_child("confman_tui.observer.node_reader")
         except OSError as error:
             self._warn_of_missing_reader(str(error.strerror))
             return

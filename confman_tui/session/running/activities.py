@@ -10,7 +10,6 @@ from typing import Any
 
 from confman_tui.clients.leader_requests import StoppedError
 from confman_tui.cluster.elections import BY_USER, FaultKind
-from confman_tui.core.clock import now
 from confman_tui.core.errors import EXIT_USAGE, ClusterError, ConfmanTuiError, UsageError
 from confman_tui.core.machine.local_limits import exit_reason_of
 from confman_tui.faults.control import FaultRefusedError
@@ -93,7 +92,7 @@ class ActivityRunner:
             return
         self._queued_scenarios += tuple(name for name in names if name not in self._queued_scenarios)
         after = "" if self._latest_activity.prepares_data else self._latest_activity.name
-        self._sink(RunDeferred(self._queued_scenarios, now(), after))
+        self._sink(RunDeferred(self._queued_scenarios, self._session.clock(), after))
 
     def cancel_connect_and_begin(self, activity: Activity) -> None:
         """Start an activity, first stopping the search for a cluster if one is in progress."""
@@ -132,7 +131,7 @@ class ActivityRunner:
 
     def _drop_queued_scenarios(self, why: str) -> None:
         waiting, self._queued_scenarios = self._queued_scenarios, ()
-        self._sink(DeferredRunDropped(waiting, now(), why))
+        self._sink(DeferredRunDropped(waiting, self._session.clock(), why))
 
     def confirm_seeding(self, volume: SeedVolume) -> None:
         """Accept this amount of data to seed, and restart the activity that needed the confirmation."""
@@ -183,10 +182,10 @@ class ActivityRunner:
         if isinstance(error, StoppedError):
             error = ClusterError("stopped while looking for the cluster")
         if isinstance(error, UnconfirmedVolumeError):
-            self._sink(ConfirmationNeeded(error.volume, now()))
+            self._sink(ConfirmationNeeded(error.volume, self._session.clock()))
         elif isinstance(error, ConfmanTuiError):
             if not session.is_open:
-                self._sink(PhaseChanged(Phase.OFFLINE, now(), str(error)))
+                self._sink(PhaseChanged(Phase.OFFLINE, self._session.clock(), str(error)))
                 return
             # A failed preparation can be requested again, and wrong usage was reported: neither affects the exit code.
             missed = not self._latest_activity.prepares_data and error.exit_code != EXIT_USAGE
@@ -200,4 +199,4 @@ class ActivityRunner:
         self._emit_notice(exit_reason_of(error).text, Level.ERROR)
 
     def _emit_notice(self, text: str, level: Level = Level.INFO, exit_code: int = 0) -> None:
-        self._sink(NoticeGiven(level, text, now(), exit_code))
+        self._sink(NoticeGiven(level, text, self._session.clock(), exit_code))

@@ -64,7 +64,7 @@ async def verify_and_build_result(session: Session, run: ScenarioRun, *, open_en
         requests = LeaderRequests(
             lambda: cluster.monitor.view.write_endpoint, session.stop_verifying, stall_timeout_s=session.settings.wait_s
         )
-        log.extend(await read_counters(cluster.client, requests, run.plan.key_space))
+        log.extend(await read_counters(cluster.client, requests, run.plan.key_space, session.clock))
     # checks may compute for seconds, which must not block the session
     findings = await asyncio.to_thread(run_checks, history)
     if not session.stop_verifying.is_set():

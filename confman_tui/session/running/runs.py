@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import time
 from collections.abc import Awaitable, Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
@@ -11,6 +10,7 @@ from dataclasses import dataclass, replace
 from confman_tui.checks.recorder import HistoryRecorder
 from confman_tui.clients.bounds import transfer_time_s
 from confman_tui.clients.tls import TlsOptions
+from confman_tui.core.clock import Clock
 from confman_tui.history.operation import Operation
 from confman_tui.load.run_model import RunPlan
 from confman_tui.load.schedule import default_open_loop_users
@@ -324,7 +324,7 @@ def as_current_run(session: Session, run: ScenarioRun) -> Iterator[None]:
     session.set_run(run)
     cluster.incidents.load_changed()
     cluster.read_check.begin(run.plan.scenario)
-    canaries = asyncio.create_task(write_canaries(cluster, run), name="canaries")
+    canaries = asyncio.create_task(write_canaries(cluster, run, session.clock), name="canaries")
     recount = asyncio.create_task(recount_keys_after_warmup(cluster, run), name="key count")
     try:
         yield
@@ -352,7 +352,7 @@ class _LogOnlyRecorder:
         self._recorder.log_only(operation)
 
 
-async def write_canaries(cluster: ClusterConnection, run: ScenarioRun) -> None:
+async def write_canaries(cluster: ClusterConnection, run: ScenarioRun, clock: Clock) -> None:
     """Write canaries (unique keys that are never overwritten) until the load of a verified run has ended, if its
     workload overwrites or deletes keys. Reading an overwritten key back shows only its last write, which can hide lost
     Raft log entries; a lost canary is always noticed by the durability check. A warm-up overwrites too, and gets
@@ -364,7 +364,7 @@ async def write_canaries(cluster: ClusterConnection, run: ScenarioRun) -> None:
     throughout = (keys is not None and masks_losses) or unprobed
     if not (throughout or (run.plan.warmup_keys and run.faults.schedule)) or run.settings.verify.mode == "off":
         return
-    warmup_ends = time.monotonic() + run.plan.warmup_s
+    warmup_ends = clock() + run.plan.warmup_s
     # Without nodes of its own to try, the probe writes only when it is nudged.
     probe = WriteProbe(
         cluster.client,
@@ -373,11 +373,12 @@ async def write_canaries(cluster: ClusterConnection, run: ScenarioRun) -> None:
         tuple,
         probe_s=CANARY_INTERVAL_S,
         max_in_flight=_MAX_CANARIES_IN_FLIGHT,
+        clock=clock,
         run_id=keys.token if keys is not None else None,
     )
     probe.start()
     try:
-        while run.outcome is None and (throughout or time.monotonic() < warmup_ends):
+        while run.outcome is None and (throughout or clock() < warmup_ends):
             if (endpoint := monitor.view.write_endpoint) is not None:
                 probe.write_now(endpoint)
             await asyncio.sleep(CANARY_INTERVAL_S)

@@ -55,7 +55,7 @@ async def verify_run(session: Session, run: ScenarioRun, history: RunHistory) ->
         sample=settings.verify.sample,
         payload_bytes=run.plan.payload_bytes,
         entries_before=run.entries_before,
-        progress=ProgressReporter(Phase.VERIFYING, session.emit),
+        progress=ProgressReporter(Phase.VERIFYING, session.emit, session.clock),
         stop=session.stop_verifying,
         clock=session.clock,
         skipped_nodes=absent,

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Iterator
 from dataclasses import replace
+from typing import Any
 
 from confman_tui.checks.observed import unobserved_finding
 from confman_tui.cluster.health.model import CONTRADICTIONS, Problem, Severity
@@ -48,10 +49,11 @@ LONGEST_ELECTION_S = 30.0
 """An upper bound for one election: Consul takes over 20 s with its default settings."""
 
 
-def session_for(settings: Settings, emit: Sink, make_demo: MakeDemo, *, interactive: bool = False) -> Session:
-    """Create a `WatchSession` for the commands that only monitor, and a full `Session` for all others."""
+def session_for(settings: Settings, emit: Sink, make_demo: MakeDemo, **options: Any) -> Session:
+    """Create a `WatchSession` for the commands that only monitor, and a full `Session` for all others. ``options``
+    are the keywords of `Session`."""
     kind = WatchSession if settings.command in MONITORING_COMMANDS else Session
-    return kind(settings, emit, make_demo, interactive=interactive)
+    return kind(settings, emit, make_demo, **options)
 
 
 def health_reasons(watched: WatchSummary, now: float) -> Iterator[ExitReason]:
@@ -76,8 +78,8 @@ def health_reasons(watched: WatchSummary, now: float) -> Iterator[ExitReason]:
 class WatchSession(Session):
     """A read-only session: `open` only finds the nodes, whether or not any of them leads."""
 
-    def __init__(self, settings: Settings, emit: Sink, make_demo: MakeDemo, *, interactive: bool = False) -> None:
-        super().__init__(settings, emit, make_demo, interactive=interactive)
+    def __init__(self, settings: Settings, emit: Sink, make_demo: MakeDemo, **options: Any) -> None:
+        super().__init__(settings, emit, make_demo, **options)
         self.watched = WatchSummary()
         """A summary of the elections, leaderless time and health observed so far."""
         self._unlisted_members = UnlistedMembers()

@@ -21,7 +21,7 @@ from typing import Final
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.http_failures import printable_line
 from confman_tui.clients.leader_requests import LeaderGetter, LeaderRequests
-from confman_tui.core.clock import now
+from confman_tui.core.clock import Clock, now
 from confman_tui.core.errors import EXIT_USAGE, ClusterError
 from confman_tui.settings.tiers import case_collisions, owner_namespace
 from confman_tui.workloads.data import claims
@@ -97,8 +97,9 @@ class TierLease:
     """This program's claim to one tier of one cluster, which is renewed until it is released."""
 
     def __init__(
-        self, client: ClusterClient, leader_of: LeaderGetter, tier: str, owner: TierOwner, lock: _FileLock
+        self, client: ClusterClient, leader_of: LeaderGetter, tier: str, owner: TierOwner, lock: _FileLock, clock: Clock
     ) -> None:
+        self._clock = clock
         self.namespace = owner_namespace(tier)
         self.removals: list[ClaimRemoval] = []
         self.on_removal: Callable[[], None] = lambda: None
@@ -106,7 +107,7 @@ class TierLease:
         self._key = f"owner-{secrets.token_hex(6)}"
         self._renewal_key = f"{self._key}-renewed"
         self._renewals = 0
-        self._seen_at = now()
+        self._seen_at = self._clock()
         self._taken_by: TierOwner | None = None
         self._busy = asyncio.Lock()
         self._renewing: asyncio.Task[None] | None = None
@@ -120,13 +121,14 @@ class TierLease:
         tier: str,
         folder: Path,
         say: Callable[[str], None] = lambda _: None,
+        clock: Clock = now,
     ) -> TierLease:
         """Claim a tier. Programs with the same ``nodes`` share a lock file in ``folder``, which must exist. Raises
         LeaseHeldError if the tier is in use, and ClusterError if writes fail or the credentials are rejected."""
         me = TierOwner.this_program()
         cluster = blake2b("\n".join(sorted(nodes)).encode(), digest_size=8).hexdigest()
         lock = _FileLock.acquire(folder / f"lease-{cluster}-{tier}.lock", tier, me)
-        lease = cls(client, leader_of, tier, me, lock)
+        lease = cls(client, leader_of, tier, me, lock, clock)
         try:
             await lease._claim(LeaderRequests(leader_of), say)
         except BaseException:
@@ -163,7 +165,7 @@ class TierLease:
         await requests.run_on_leader(client.put_namespace, space, f"in use by {owner}", str(owner))
         text = json.dumps(asdict(owner))
         await requests.run_on_leader(client.put_entry, space, self._key, text)
-        self._seen_at = now()
+        self._seen_at = self._clock()
 
     async def _other_claims(self, requests: LeaderRequests) -> dict[str, TierOwner | None]:
         found = await requests.run_on_leader(lambda leader: list_claims(self._client, leader, self._tier))
@@ -198,14 +200,14 @@ class TierLease:
 
     async def _look_for_claim(self, requests: LeaderRequests) -> None:
         """Record it if the claim is gone, and claim the tier again unless another program has."""
-        asked_at = now()
+        asked_at = self._clock()
         if await requests.run_on_leader(self._client.get_entry, self.namespace, self._key):
             self._seen_at, self._taken_by = asked_at, None
             return
         others = (await self._other_claims(requests)).values()
         self._taken_by = next((owner for owner in others if owner and not owner.has_exited), None)
         if not self.removals or self.removals[-1].last_seen_at != self._seen_at:
-            self.removals.append(ClaimRemoval(self._seen_at, now(), self._taken_by))
+            self.removals.append(ClaimRemoval(self._seen_at, self._clock(), self._taken_by))
             self.on_removal()
         if self._taken_by is None:
             await self._write_claim(requests)
@@ -218,7 +220,7 @@ class TierLease:
 
     async def require_not_taken(self) -> None:
         """Raise LeaseHeldError if another program has the tier now, so that its keys are no longer ours to change."""
-        if self._taken_by is not None or now() - self._seen_at > 2 * claims.RENEW_EVERY_S:
+        if self._taken_by is not None or self._clock() - self._seen_at > 2 * claims.RENEW_EVERY_S:
             await self.check()
         if self._taken_by is not None:
             raise _tier_in_use_error(self._tier, self._taken_by)

@@ -17,7 +17,8 @@ from confman_tui.session.running.drill_rules import DrillPlan, drill_verdict
 from confman_tui.settings.faults.injection import FaultInjectionMethods
 from confman_tui.storage.files.drill_files import read_drill, save_drill
 from tests.support.operations import register_read
-from tests.support.simulation import NODES, Command, SimulatedHost
+from tests.support.simulation.host import SimulatedHost
+from tests.support.simulation.model import NODES, Command
 
 PLAN = DrillPlan(rounds=3, kind=FaultKind.KILL)
 KEPT = Verification(acknowledged=100, checked=100)
@@ -72,8 +73,8 @@ class StopsWritesOnReturn(SimulatedHost):
         super().__init__(outage_s=1.0)
         self.second_outage_s = second_outage_s
 
-    def _answers_again(self, node):
-        super()._answers_again(node)
+    def answer_again(self, node):
+        super().answer_again(node)
         self.writes_fail_until = self.clock + self.second_outage_s
 
 
@@ -376,8 +377,7 @@ async def test_downtime_between_the_rounds_of_a_rolling_restart_counts():
 
     def lose_leader_after_the_first(round_):
         if round_.number == 1:
-            host.leader = None
-            host.due.append((host.clock + 4.0, host._elect))
+            host.lose_leader(4.0)
             while host.view.leader is not None:
                 host._trial_step()
 

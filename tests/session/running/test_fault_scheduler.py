@@ -13,7 +13,8 @@ from confman_tui.session.running.fault_scheduler import FaultScheduler
 from confman_tui.session.saving.run_faults import RunFaults
 from confman_tui.settings.faults.injection import FAULT_CMD_KINDS, FaultInjectionMethods
 from confman_tui.settings.faults.schedule import parse
-from tests.support.simulation import NODES, Command, SimulatedHost
+from tests.support.simulation.host import SimulatedHost
+from tests.support.simulation.model import NODES, Command
 
 A, B, C = NODES
 FAILS, IDLE, QUICK = Command(0.1, None, "ended with code 1"), Command(0.1, None), Command(0.05, 0.02)

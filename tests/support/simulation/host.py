@@ -3,17 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from functools import partial
 from types import SimpleNamespace
-from typing import Any, NamedTuple, cast
+from typing import Any, cast
 
 from confman_tui.cluster.downtime.gaps import WriteStream
 from confman_tui.cluster.election_analysis.meter import ElectionMeter
-from confman_tui.cluster.elections import Election, Fault, FaultCommand, FaultKind
+from confman_tui.cluster.elections import Election, Fault
 from confman_tui.cluster.states import ClusterView, Poll, PollKind
 from confman_tui.cluster.view import ViewMachine
-from confman_tui.core.link_impairment import Impair
-from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.injector import FaultInjector
 from confman_tui.faults.lifecycle import FaultTimeLimits
@@ -26,27 +23,16 @@ from confman_tui.history.write_verdict import Verification
 from confman_tui.session.events import DrillRound, Event
 from confman_tui.session.monitors.fault_tracker import FaultTracker
 from confman_tui.settings.faults.injection import FaultInjectionMethods
-from confman_tui.settings.faults.kinds import UNDONE_BY
 from tests.support.operations import register_read, register_write
+from tests.support.simulation.model import NODES, ClusterModel
 
-NODES = tuple(f"http://127.0.0.1:{port}" for port in (6100, 6200, 6300))
 STEP = 0.01
 DEMO = FaultInjectionMethods(demo=True)
 
 
-class Command(NamedTuple):
-    """How a user's command behaves, in seconds from its start."""
-
-    finishes: float
-    works: float | None
-    problem: str = ""
-
-
-class SimulatedHost:
-    """Implements `DrillHost`, `NodeControl` and what a `FaultTracker` needs of a monitor. An election takes
-    ``outage_s``, a node's return ``return_s``; ``write_s`` is the interval between writes."""
-
-    writes_fail_until = 0.0
+class SimulatedHost(ClusterModel):
+    """Implements `DrillHost` and what a `FaultTracker` needs of a monitor. ``write_s`` is the interval between
+    writes."""
 
     def __init__(
         self,
@@ -56,25 +42,13 @@ class SimulatedHost:
         wait_s: float = 30.0,
         means: FaultInjectionMethods = DEMO,
     ) -> None:
-        self.outages: Callable[[int], float] = lambda number: outage_s
-        self.return_s = return_s
+        super().__init__(outage_s, return_s)
         self.write_s = write_s
         self.clock = 1000.0
-        self.leader: str | None = NODES[0]
-        self.term = 1
-        self.down: dict[str, FaultKind] = {}
-        self.worse: set[str] = set()
-        """Nodes whose links are worse, and which nobody misses."""
         self.due: list[tuple[float, Callable[[], None]]] = []
         self.elections: list[Election] = []
         self.rounds: list[DrillRound] = []
-        self.faults: list[Fault] = []
         self.stop = False
-        self.refuses = ""
-        self.comes_back = True
-        self.not_ready: dict[str, float] = {}
-        """Nodes that answer 503 for this many seconds once they are back."""
-        self.unready_until: dict[str, float] = {}
         self.verification: Verification | None = Verification(acknowledged=100, checked=100)
         self.finished = 0
         self.writes = WriteStream()
@@ -83,9 +57,7 @@ class SimulatedHost:
         self.meter = ElectionMeter(self.log, self.writes)
         self.returns = RecoveryTimer(self.writes)
         self.node_returns: list[NodeRecovery] = []
-        self.commands: dict[FaultKind, Command] = {FaultKind.STOP: Command(0.1, 0.05)}
         self.events: list[Event] = []
-        self.most_down = 0
         self.ongoing_downtime = None
         self.observer = SimpleNamespace(poll_faster=lambda reason: None, track_recovery=lambda node: None)
         injector = FaultInjector(self.log, cast(Any, self), means, clock=self.now)
@@ -104,6 +76,9 @@ class SimulatedHost:
     def now(self) -> float:
         return self.clock
 
+    def later(self, seconds: float, action: Callable[[], None]) -> None:
+        self.due.append((self.clock + seconds, action))
+
     def election_of(self, fault: Fault) -> Election | None:
         return next((one for one in reversed(self.elections) if one.fault == fault), None)
 
@@ -120,59 +95,6 @@ class SimulatedHost:
     async def start_fast_polling(self, reason: str) -> None:
         """Polls have one interval here."""
 
-    def prepare(self, node: str) -> None:
-        """Nothing takes long."""
-
-    def describe(self, node: str, kind: str, peer: str = "") -> str:
-        return f"{kind}-it {node}"
-
-    def request(self, kind: FaultKind, node: str, amount: float | None = None) -> FaultCommand | None:
-        if self.refuses:
-            raise FaultRefusedError(self.refuses)
-        if (planned := self.commands.get(kind)) is None:
-            self.apply(kind, node)
-            return None
-        command = FaultCommand(self.describe(node, kind))
-
-        def finish() -> None:
-            command.problem, command.returned = planned.problem, self.clock
-
-        if planned.works is not None:
-            self.due.append((self.clock + planned.works, lambda: self.apply(kind, node)))
-        self.due.append((self.clock + planned.finishes, finish))
-        return command
-
-    def impair(self, node: str, impairment: Impair) -> FaultCommand | None:
-        amount = impairment.delay_s or impairment.loss
-        (kind,) = (one for one in FaultKind if one.traits.impairment and one.traits.impairment(amount) == impairment)
-        return self.request(kind, node, amount)
-
-    def __getattr__(self, name: str) -> Any:
-        """The methods of `NodeControl`."""
-        if name not in (*FaultKind, "terminate"):
-            raise AttributeError(name)
-        return partial(self.request, FaultKind.STOP if name == "terminate" else FaultKind(name))
-
-    def apply(self, kind: FaultKind, node: str) -> None:
-        if kind not in UNDONE_BY:
-            self.worse.discard(node)
-            if self.comes_back and node in self.down:
-                self.due.append((self.clock + self.return_s, lambda: self._answers_again(node)))
-            return
-        self.faults.append(Fault(kind, node, self.clock))
-        if kind.takes_amount:
-            self.worse.add(node)
-            return
-        self.down[node] = kind
-        self.most_down = max(self.most_down, len(self.down))
-        if self.leader is not None and (node == self.leader or len(self.down) > 1):
-            self.leader = None
-            self.due.append((self.clock + self.outages(len(self.faults)), self._elect))
-
-    def _answers_again(self, node: str) -> None:
-        self.unready_until[node] = self.clock + self.not_ready.get(node, 0.0)
-        self.down.pop(node, None)
-
     async def stall_since(self, began: float, *, wait: bool) -> None:
         """The simulation has no users."""
 
@@ -184,13 +106,6 @@ class SimulatedHost:
         return self.verification, faults_finding(
             self.log.cycles, skipped, self.elections, self.tracker.injector.recovery_advice
         )
-
-    def _elect(self) -> None:
-        if len(self.down) > 1:
-            self.due.append((self.clock + 0.1, self._elect))
-            return
-        self.leader = next(node for node in NODES if node not in self.down)
-        self.term += 1
 
     def _trial_step(self) -> None:
         self.clock += STEP
@@ -218,7 +133,7 @@ class SimulatedHost:
             poll = Poll(node, at, self.clock, kind, detail="gone")
         else:
             role = "leader" if node == self.leader else "follower"
-            ready = self.leader is not None and at >= self.unready_until.get(node, 0.0)
+            ready = self.is_ready(node, at)
             named = self.leader if ready else None
             poll = Poll(node, at, self.clock, PollKind.ANSWER, ready, role, named, self.term)
         facts = self.machine.apply(poll)

@@ -1,0 +1,122 @@
+"""A demo cluster for a simulated session: the model's elections, behind Confman's HTTP API."""
+
+import asyncio
+from urllib.parse import urlsplit
+
+from confman_tui.cluster.elections import FaultKind
+from tests.support.lying_servers import Whole
+from tests.support.simulation.loop import simulated_now
+from tests.support.simulation.model import NODES, ClusterModel
+
+_FIRST_PID = 2**30
+"""Above the limit of any system, so that it is no process."""
+_NO_LEADER = 503, {"title": "No leader available", "status": 503}, None
+
+
+class _Servers(Whole):
+    """Responds as the model's state says. A write reaches all nodes at once, even one that is down."""
+
+    def __init__(self, model, rule):
+        super().__init__(rule)
+        self._model = model
+
+    async def _answer(self, node, method, path, body):
+        model = self._model
+        await model.running[node.url].wait()
+        is_ready = model.is_ready(node.url, model.now())
+        if path.startswith("/health"):
+            cluster = {
+                "role": "leader" if node.url == model.leader else "follower",
+                "leaderKnown": is_ready,
+                "leader": f"{model.leader}/" if is_ready else None,
+                "term": model.term,
+            }
+            return 200 if is_ready else 503, {"status": "ready" if is_ready else "not_ready", "cluster": cluster}, None
+        if method != "GET":
+            if not is_ready or model.now() < model.writes_fail_until:
+                return _NO_LEADER
+            self.leader = NODES.index(model.leader)
+        return await super()._answer(node, method, path, body)
+
+
+class SimulatedCluster(ClusterModel):
+    """A `DemoControl`; use it as ``async with``. ``rule`` may lie about each write (see `PutRule`)."""
+
+    urls = NODES
+    marks = ()
+    secrets = ()
+    issued_api_key = ""
+    results_folder = None
+    before_stop = None
+
+    def __init__(self, outage_s=1.0, return_s=0.5, rule=None):
+        super().__init__(outage_s, return_s)
+        self.servers = _Servers(self, rule)
+        self.running = {node: asyncio.Event() for node in NODES}
+        """Set unless the node is paused."""
+        self.node_folders = {}
+        self.crashes = []
+
+    async def __aenter__(self):
+        await self.servers.__aenter__()
+        assert self.servers.urls == NODES, "it must be the loop's first cluster"
+        for running in self.running.values():
+            running.set()
+        return self
+
+    async def __aexit__(self, *_):
+        await self.servers.__aexit__()
+
+    def now(self):
+        return simulated_now()
+
+    def later(self, seconds, action):
+        asyncio.get_running_loop().call_later(seconds, action)
+
+    def apply(self, kind, node):
+        super().apply(kind, node)
+        if kind is FaultKind.PAUSE:
+            self.running[node].clear()
+        elif kind.ends_process:
+            self._listener(node).accepts = False
+            self._listener(node).reset_connections()
+
+    def answer_again(self, node):
+        super().answer_again(node)
+        self.running[node].set()
+        self._listener(node).accepts = True
+
+    def _listener(self, node):
+        return asyncio.get_running_loop().listeners[urlsplit(node).port]
+
+    # -- the rest of `DemoControl`
+
+    @property
+    def ended(self):
+        return tuple(node for node, kind in self.down.items() if kind.ends_process)
+
+    @property
+    def pids(self):
+        return {node: _FIRST_PID + number for number, node in enumerate(NODES) if node not in self.ended}
+
+    def signal_together(self, nodes, name):
+        (kind,) = (kind for kind in (FaultKind.KILL, FaultKind.STOP, FaultKind.PAUSE) if kind.traits.signal == name)
+        return [self.request(kind, node) for node in nodes]
+
+    def check_links(self, *nodes):
+        """Every link can be cut."""
+
+    def last_logged_error(self, node):
+        return "nothing"
+
+    def take_ended(self):
+        return ()
+
+    def start(self):
+        """The nodes listen from ``async with`` on."""
+
+    def wait_ready(self, deadline_s):
+        return True
+
+    def stop(self, timeout_s=0.0):
+        """The nodes stay, so that a test can look at their data."""

@@ -1,0 +1,84 @@
+"""Sessions and whole commands in a simulation."""
+
+import io
+import json
+import shlex
+from contextlib import asynccontextmanager, redirect_stderr, redirect_stdout
+from dataclasses import dataclass
+
+from confman_tui import cli, headless
+from confman_tui.session.session import Session
+from confman_tui.session.watch.watching import session_for
+from confman_tui.settings import resolve
+from confman_tui.settings.command_line import parse
+from tests.support.session_events import RecordedEvents
+from tests.support.simulation.cluster import SimulatedCluster
+from tests.support.simulation.connection import SimulatedConnection
+from tests.support.simulation.engine import SimulatedEngine
+from tests.support.simulation.loop import simulated_now
+
+
+def settings_of(line, cluster):
+    """Return the settings of a command line. A `SimulatedCluster` is the demo cluster; any other is in ``--nodes``."""
+    where = ["--demo"] if isinstance(cluster, SimulatedCluster) else ["--nodes", ",".join(cluster.urls)]
+    parsed = parse([*shlex.split(line), *where])
+    resolved = resolve(parsed.command, parsed.flags, {}, arguments=parsed.words)
+    cli.check_settings(resolved)
+    return resolved.settings
+
+
+def simulated_session(settings, emit, cluster, *, interactive=False):
+    return session_for(
+        settings,
+        emit,
+        lambda settings: cluster,
+        interactive=interactive,
+        clock=simulated_now,
+        engine=SimulatedEngine(),
+        connection_class=SimulatedConnection,
+    )
+
+
+@asynccontextmanager
+async def open_session(line, cluster, *, interactive=False):
+    """Yield (an open session with the settings of the command line, its events)."""
+    recorded = RecordedEvents()
+    session = simulated_session(settings_of(line, cluster), recorded, cluster, interactive=interactive)
+    try:
+        await session.open()
+        yield session, recorded
+    finally:
+        await session.close()
+
+
+@dataclass(frozen=True)
+class EndedCommand:
+    exit_code: int
+    stdout: str
+    stderr: str
+    session: Session
+    recorded: RecordedEvents
+
+    @property
+    def document(self):
+        """What ``--json`` printed."""
+        return json.loads(self.stdout)
+
+
+async def run_command(line, cluster, recorded=None):
+    """Run a headless command as the program does, from its settings to its exit code. Its files go to ``results`` in
+    the test's folder. ``recorded`` gets its events."""
+    recorded = recorded or RecordedEvents()
+
+    async def run_task(settings, make_demo, task, printer):
+        def emit(event):
+            printer(event)
+            recorded(event)
+
+        session = simulated_session(settings, emit, cluster)
+        return session, await headless.run_in_session(session, task, printer)
+
+    with redirect_stdout(io.StringIO()) as stdout, redirect_stderr(io.StringIO()) as stderr:
+        # A command returns whatever `run_task` does.
+        session, exit_code = await headless.run_command(settings_of(line, cluster), None, run_task)
+    return EndedCommand(exit_code, stdout.getvalue(), stderr.getvalue(), session, recorded)
