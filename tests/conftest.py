@@ -17,6 +17,7 @@ from pathlib import Path
 import pysyncobj  # noqa: F401 - for what it does to the socket module, which is undone below
 import pytest
 from hypothesis import HealthCheck, settings
+from hypothesis.internal.conjecture import providers
 
 from tests.support.ready_cluster import ready_cluster
 from tests.support.simulation.loop import SimulatedLoop
@@ -68,8 +69,13 @@ def pytest_cmdline_main(config: pytest.Config) -> None:
         config.option.dist = "no"
 
 
+@pytest.hookimpl(trylast=True)
 def pytest_configure(config: pytest.Config) -> None:
     config.addinivalue_line("markers", "linux: needs /proc, /dev/full or the like, and is skipped on other systems")
+    if settings.default.derandomize:
+        # Hypothesis also draws the constants of whichever modules are loaded, so its examples would depend on the tests
+        # that ran before. Collecting them also takes each process ten seconds. The name is that of hypothesis 6.179.
+        providers._get_local_constants = lambda: providers._local_constants
 
 
 def pytest_runtest_setup(item: pytest.Item) -> None:

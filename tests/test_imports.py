@@ -1,7 +1,6 @@
 """What an import brings in at run time, and what tests import; which module of the package may import which is
 import-linter's (``pyproject.toml``)."""
 
-import ast
 import re
 import subprocess
 import sys
@@ -16,7 +15,7 @@ BESIDE_THE_PACKAGE = {"consul", "etcd", "program", "real", "vault"}
 """Folders of tests that mirror no folder of the package."""
 
 
-IN_A_TEXT = re.compile(r"\b(?:from|import) (tests\.[\w.]+)")
+IMPORT = re.compile(r"\b(?:from|import) (tests\b[\w.]*|\.[\w.]*(?= import ))(?: import (\([^)]*|[\w, ]+))?")
 
 
 def test_a_headless_run_loads_no_screen():
@@ -29,15 +28,10 @@ def test_a_headless_run_loads_no_screen():
 
 
 def imported(path):
-    """The modules that this file names in its imports, those inside functions and in the texts of programs too."""
-    for node in ast.walk(ast.parse(path.read_text(encoding="utf-8"))):
-        if isinstance(node, ast.Import):
-            yield from (alias.name for alias in node.names)
-        elif isinstance(node, ast.ImportFrom):
-            assert node.level == 0, f"{path}: a relative import"
-            yield from (f"{node.module}.{alias.name}" for alias in node.names)
-        elif isinstance(node, ast.Constant) and isinstance(node.value, str):
-            yield from (found[1] for found in IN_A_TEXT.finditer(node.value))
+    """The modules of the tests that this file imports, inside functions and in the texts of programs too."""
+    for module, names in IMPORT.findall(path.read_text(encoding="utf-8")):
+        assert not module.startswith("."), f"{path}: a relative import"
+        yield from [f"{module}.{name}" for name in re.findall(r"\w+", names)] if module == "tests" else [module]
 
 
 def test_no_test_imports_another():
@@ -68,8 +62,9 @@ def test_no_file_name_stands_in_three_rooms():
 
 
 def test_no_class_name_is_defined_twice():
-    trees = (ast.parse(path.read_text(encoding="utf-8")) for path in PACKAGE.rglob("*.py"))
-    names = Counter(node.name for tree in trees for node in tree.body if isinstance(node, ast.ClassDef))
+    texts = (path.read_text(encoding="utf-8") for path in PACKAGE.rglob("*.py"))
+    names = Counter(name for text in texts for name in re.findall(r"^class (\w+)", text, re.MULTILINE))
+    assert len(names) > 500
     assert [name for name, count in names.items() if count > 1] == []
 
 

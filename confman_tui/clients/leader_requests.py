@@ -173,6 +173,8 @@ async def unless_stopped(work: Awaitable[T], stop: asyncio.Event, grace_s: float
             await asyncio.wait({task}, timeout=grace_s)
         if not task.done():
             task.cancel()
+            # A cancelled `asyncio.gather` ends with an exception, which asyncio would print unless it is retrieved.
+            task.add_done_callback(lambda task: task.cancelled() or task.exception())
             await asyncio.wait({task}, timeout=CANCEL_TIMEOUT_S)
             raise StoppedError
         return task.result()

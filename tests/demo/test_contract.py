@@ -109,6 +109,7 @@ def test_other_options_requests_are_no_preflight(cluster, path, allow):
         assert "access-control-allow-methods" not in got.headers
 
 
+@pytest.mark.heavy
 def test_a_body_of_more_than_50_mb_is_refused_and_one_below_is_kept(cluster):
     leader = wait_agreed(cluster)
     pids = tuple(cluster.pids.values())

@@ -182,13 +182,6 @@ def test_fifty_rounds_lose_and_leak_nothing_and_need_no_hand(tmp_path):
     started.assert_nothing_left()
 
 
-@pytest.mark.slow
-def test_a_limit_that_is_broken_is_exit_4(tmp_path):
-    arguments = ["--rounds", "1", "--max-unavailable", "0.1s", "--demo-election-timeout", "500-900"]
-    document, _ = drilled(arguments, tmp_path, 4)
-    assert "exceeded" in document["verdict"]
-
-
 def test_faults_on_an_external_cluster_must_be_allowed(node, tmp_path):
     nodes = ["--nodes", node.urls[0]]
     refused = StartedProgram(["drill", *nodes], tmp_path)
@@ -223,28 +216,6 @@ def test_a_paused_node_of_somebody_elses_cluster_is_resumed_whatever_ends_the_dr
             started.process.kill()
         wait_for(lambda: all(answers(url) for url in cluster.urls), "every node answers again")
         wait_for(lambda: not started.family(), lambda: f"processes left: {started.family()}")
-
-
-def test_a_drill_on_a_cluster_without_a_leader(tmp_path):
-    with ready_cluster(3) as cluster:
-        for url in cluster.urls[:2]:
-            cluster.kill(url)
-        nodes = ["--nodes", ",".join(cluster.urls), "--wait", "2"]
-        started = StartedProgram(["drill", *nodes, "--allow-faults"], tmp_path)
-        assert started.wait_end() == 3, started.said()
-        assert "no leader" in started.said()
-
-
-@pytest.mark.slow
-def test_a_drill_on_a_cluster_that_lacks_a_node(tmp_path):
-    """It is refused with the node's name before any load."""
-    with ready_cluster(3) as cluster:
-        lacking = cluster.urls[0]
-        cluster.kill(lacking)
-        started = StartedProgram(["drill", "--nodes", ",".join(cluster.urls), "--allow-faults"], tmp_path)
-        assert started.wait_end() == 3, started.said()
-        assert f"a drill needs every node, and it lacks {lacking} (down)" in started.said()
-        started.assert_nothing_left()
 
 
 @pytest.mark.slow

@@ -47,6 +47,7 @@ def run_after(code, folder):
 
 
 @pytest.mark.parametrize("what", ["all", *(pytest.param(one, marks=pytest.mark.slow) for one in LACKS)])
+@pytest.mark.heavy
 def test_a_run_is_made_without(tmp_path, what):
     done = run_after(LACKS.get(what, "\n".join(LACKS.values())), tmp_path)
     assert done.returncode == 0, done.stderr
@@ -54,6 +55,7 @@ def test_a_run_is_made_without(tmp_path, what):
 
 
 @pytest.mark.parametrize("when", ["threading.active_count() > 3", "thread.name == 'load-engine'"])
+@pytest.mark.heavy
 def test_too_few_threads_are_one_sentence(tmp_path, when):
     done = run_after(FEW_THREADS.format(when), tmp_path)
     assert done.returncode == 2

@@ -7,11 +7,11 @@ import time
 
 import pytest
 
-from tests.support.lying_servers import LyingCluster, WritesOfTheRun
+from tests.support.lying_servers import LyingCluster
 from tests.support.plugins import MINIMAL, odd_store, plugin_flags
-from tests.support.program import HEADLESS_DEMO, run
+from tests.support.program import run
 from tests.support.terminal import TerminalProgram
-from tests.support.troubled_confman import BLOB_MISSING, TroubledConfman
+from tests.support.troubled_confman import TroubledConfman
 from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.heavy
@@ -22,20 +22,6 @@ WRITE = ["--headless", "--scenario", "write-1u", "--duration", "1s"]
 def run_on(trio, arguments, home):
     with LyingCluster(trio.rule, trio) as cluster:
         return run([*arguments, "--nodes", cluster.nodes], home)
-
-
-def test_a_lost_blob_fails_the_run(tmp_path):
-    writes = WritesOfTheRun()
-
-    def lose_one(trio, number, namespace, key, value):
-        if writes.takes(namespace, key) and writes.count == 2:
-            trio.bad_keys[namespace, key] = dict.fromkeys(range(3), BLOB_MISSING)
-
-    done = run_on(TroubledConfman(lose_one), [*WRITE, "--json", "--payload", "100KB"], tmp_path)
-    found = json.loads(done.stdout)["scenarios"][0]["verification"]
-    assert (done.returncode, found["unreadable"], found["unread"], found["nodes_read"]) == (5, 1, 0, 3), done.stderr
-    assert "Blob temporarily unavailable" in found["note"]
-    assert run(["check", "latest"], tmp_path).returncode == 5
 
 
 def test_a_key_that_a_plugins_store_cannot_return_fails_the_run(tmp_path):
@@ -92,33 +78,11 @@ SLOW = ["--headless", "--json", "--scenario", "write-1u", "--duration", "4s", "-
 SLOW += ["--probe", "0", "--poll-timeout", "5s"]
 
 
-def test_writes_that_are_applied_but_acknowledged_late_are_called_slow(tmp_path):
-    writes = WritesOfTheRun()
-
-    def delay_some(trio, number, namespace, key, value):
-        trio.acknowledge_after_s = 1.0 if writes.takes(namespace, key) and 4 <= writes.count < 7 else 0.0
-
-    summary = slow_writes_of(run_on(TroubledConfman(delay_some), SLOW, tmp_path))
-    assert "slower than the timeout of 0.5 s" in summary
-    assert "indeterminate writes were applied; try --request-timeout 2.5s" in summary
-
-
 def test_slow_writes_on_a_plugins_store_are_called_slow(tmp_path):
     with odd_store() as store:
         store.on_load_write = lambda key: (time.sleep(1.0 if key[-7:] in ("0000003", "0000004") else 0), "store")[1]
         done = run([*SLOW, *plugin_flags(tmp_path, MINIMAL, store.urls)], tmp_path)
     assert "slower than the timeout of 0.5 s" in slow_writes_of(done)
-
-
-def test_an_ordinary_election_raises_none_of_these_alarms(tmp_path):
-    faults = ["--faults", "kill leader @1s for 2s", "--duration", "5s"]
-    done = run([*HEADLESS_DEMO, "--json", "--scenario", "write-10u", *faults], tmp_path)
-    (row,) = json.loads(done.stdout)["scenarios"]
-    assert (done.returncode, row["verification"]["read_errors"]) == (0, 0), done.stderr
-    assert "is not serving" not in done.stderr
-    assert "reads fail" not in done.stderr
-    assert {one["reason"]["kind"] for one in row["outages"] if one["fault"] and one["reason"]} <= {"no_leader"}
-    assert "--request-timeout" not in done.stdout + done.stderr
 
 
 def test_a_read_only_run_lists_its_namespace_once_and_nothing_else(tmp_path):

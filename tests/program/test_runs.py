@@ -5,6 +5,7 @@ import signal
 import subprocess
 import sys
 
+import pytest
 from hdrh.histogram import HdrHistogram
 from hdrh.log import HistogramLogReader
 
@@ -33,6 +34,7 @@ def listed(home, *words):
     return run_runs(settings)[0]
 
 
+@pytest.mark.heavy
 def test_the_files_of_a_killed_run_stay_readable_and_are_marked(tmp_path):
     store = RunStore(tmp_path / "results")
 
@@ -76,6 +78,7 @@ os.execv(sys.argv[1], sys.argv[1:])
 """
 
 
+@pytest.mark.heavy
 def test_a_full_disk_is_reported_during_the_run_and_earlier_runs_stay_whole(tmp_path):
     """A limit of the kernel on the size of files stands for it."""
     earlier = kept(tmp_path / "results", 0, result_samples.result())

@@ -23,6 +23,7 @@ def cluster(tmp_path_factory):
 @pytest.mark.parametrize(
     "more", [pytest.param([], marks=pytest.mark.slow), ["--workers", "1"]], ids=["alone", "worker"]
 )
+@pytest.mark.heavy
 def test_a_run_over_tls(cluster, more, tmp_path):
     ended = run(
         [*RUN, *cluster.flags, "--ca-file", str(cluster.authority.file), *more],

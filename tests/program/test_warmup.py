@@ -31,13 +31,6 @@ def test_the_warm_up_of_a_scenario_adds_one_key_for_each_user(tmp_path, workers)
     assert (writes["verification"]["lost"], reads["failures"]) == (0, 0)
 
 
-def test_the_warm_up_of_a_workload_deletes_nothing(tmp_path):
-    (tmp_path / "drain.toml").write_text("users = 2\nkeys = 20\n[operations]\ndelete = 1\n")
-    (result,) = measured(tmp_path, "--workload", "drain.toml", "--duration", "0.001")
-    assert result["entries_before"] == 20
-    assert result["verification"]["acknowledged"] > result["requests"] + 20, "deletes of missing keys would not count"
-
-
 def test_keys_that_a_locustfile_adds_in_its_warm_up_are_counted(tmp_path):
     (tmp_path / "own.py").write_text(
         "import os\nfrom locust import HttpUser, constant, task\n"

@@ -316,6 +316,22 @@ def test_a_worker_sends_to_its_own_nodes_only_and_who_has_another_token_does_not
         assert row["requests"] == written(server) > 0, "the other worker's"
 
 
+async def test_an_interrupt_ends_the_wait_for_workers(tmp_path):
+    recorded = RecordedEvents()
+    with Server() as server:
+        settings = settings_for(server.url, tmp_path, ("expect-workers", "1"), ("wait", "1h"))
+        session = Session(settings, recorded, make_demo)
+        recorded.when(
+            lambda event: isinstance(event, PhaseChanged) and event.phase is Phase.GATHERING, session.interrupt
+        )
+        try:
+            async with asyncio.timeout(DEADLINE_S):
+                await session.open()
+            assert (session.interrupted, session.is_open) == (True, False)
+        finally:
+            await session.close()
+
+
 @pytest.mark.heavy
 async def test_the_cluster_is_shown_even_if_the_workers_do_not_join(tmp_path):
     recorded = RecordedEvents()

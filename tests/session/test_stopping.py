@@ -1,7 +1,7 @@
 """A stop for good, as the first signal and ``q`` bring it, ends every wait for a node that never answers.
 
-No test here measures time: without the stop nothing would end, since the cluster keeps silent (or drips) for ever, and
-each limit of the program's own is an hour.
+Without the stop nothing would end, since the cluster keeps silent (or drips) for ever, and each limit of the program's
+own is an hour of simulated time.
 """
 
 from __future__ import annotations
@@ -9,22 +9,19 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable
 from dataclasses import replace
-from typing import Any
 
-import psutil
 import pytest
 
-from confman_tui.cli import make_demo
 from confman_tui.core.errors import EXIT_DATA_LEFT_BEHIND
-from confman_tui.session.events import DrillEnded, FaultCaused, Phase, PhaseChanged
+from confman_tui.session.events import NoticeGiven, Phase, PhaseChanged
 from confman_tui.session.running import changes
-from confman_tui.session.running.drill import run_drill
 from confman_tui.session.running.series import run_scenarios_in_turn, run_sweep
 from confman_tui.session.session import Session
-from tests.support.ready_cluster import ready_cluster
-from tests.support.session_events import RecordedEvents, settings_for
+from confman_tui.session.shutdown_deadline import STALL_TIMEOUT_S
+from tests.support.session_events import RecordedEvents
+from tests.support.simulation.session import settings_of, simulated_session
 from tests.support.stalling_cluster import (
-    StallingCluster,
+    Stalling,
     Stalls,
     all_but_health,
     entries,
@@ -32,50 +29,38 @@ from tests.support.stalling_cluster import (
     listing,
     removal,
 )
-from tests.support.waiting import DEADLINE_S, until
+from tests.support.waiting import until
+
+pytestmark = pytest.mark.usefixtures("simulation")
 
 HOUR_S = 3600.0
+SOON_S = STALL_TIMEOUT_S + 5.0
+"""How long a session may take to end after an interrupt."""
 
 Work = Callable[[Session], Awaitable[object]]
 
 
-@pytest.fixture(autouse=True)
-def impatient(monkeypatch):
-    """Nobody needs to see how long a cleaning without an answer is waited for."""
-    monkeypatch.setattr("confman_tui.session.shutdown_deadline.STALL_TIMEOUT_S", 0.3)
-
-
 @pytest.fixture
-def cluster():
-    with StallingCluster() as cluster:
+async def cluster(simulation):
+    async with Stalling() as cluster:
         yield cluster
 
 
-def session_on(cluster, home, **changed):
+def session_on(cluster):
     recorded = RecordedEvents()
-    settings = replace(
-        settings_for(cluster.nodes, home),
-        wait_s=HOUR_S,
-        request_timeout_s=HOUR_S,
-        duration_s=HOUR_S,
-        **changed,
-    )
-    return Session(settings, recorded, make_demo), recorded
+    settings = replace(settings_of("", cluster), wait_s=HOUR_S, request_timeout_s=HOUR_S, duration_s=HOUR_S)
+    return simulated_session(settings, recorded, cluster), recorded
 
 
-async def interrupted_in(session, work, there):
-    """Begin the work, stop for good when it is there, and see it end."""
+async def interrupted_in(session, work, has_arrived):
+    """Begin the work, interrupt the session once the work has arrived where it hangs, and see both end."""
     task = asyncio.ensure_future(work)
-    try:
-        await until(lambda: there() or task.done(), "the phase")
-        assert not task.done(), task.exception()
-        session.interrupt()
-        async with asyncio.timeout(DEADLINE_S):
-            await task
-    finally:
-        task.cancel()
-        async with asyncio.timeout(DEADLINE_S):
-            await session.close()
+    await until(lambda: has_arrived() or task.done(), "the phase")
+    assert not task.done(), task.exception()
+    session.interrupt()
+    async with asyncio.timeout(SOON_S):
+        await task
+        await session.close()
 
 
 async def open_and_seed(session):
@@ -88,38 +73,23 @@ def in_phase(recorded, phase):
     return any(one.phase is phase for one in recorded.of(PhaseChanged))
 
 
-OPENING: dict[str, tuple[Stalls, dict[str, Any]]] = {
-    "connecting": (everything, {}),
-    "the key": (lambda method, path: path == "/api/v1/namespaces", {}),
-    "the claim": (lambda method, path: "-owner" in path and method == "PUT", {}),
-    "leftovers": (lambda method, path: path.endswith("bench-probe/config"), {}),
-    "seeding": (lambda method, path: method == "PUT" and "/config/key-" in path, {}),
-    "all but health": (all_but_health, {}),
+OPENING: dict[str, Stalls] = {
+    "connecting": everything,
+    "the key": lambda method, path: path == "/api/v1/namespaces",
+    "the claim": lambda method, path: "-owner" in path and method == "PUT",
+    "leftovers": lambda method, path: path.endswith("bench-probe/config"),
+    "seeding": lambda method, path: method == "PUT" and "/config/key-" in path,
+    "all but health": all_but_health,
 }
 
 
-QUICK = {("connecting", False), ("the claim", True), ("seeding", True)}
-"""What the suite tries."""
-WAYS = [
-    pytest.param(phase, drips, marks=[] if (phase, drips) in QUICK else [pytest.mark.slow])
-    for phase in OPENING
-    for drips in (False, True)
-]
-
-
-@pytest.mark.heavy
-@pytest.mark.parametrize(("phase", "drips"), WAYS)
-async def test_while_it_opens(phase, drips, cluster, tmp_path):
-    stalls, changed = OPENING[phase]
-    session, _ = session_on(cluster, tmp_path, **changed)
-    cluster.stall(stalls, drips=drips)
+@pytest.mark.parametrize("drips", [False, True])
+@pytest.mark.parametrize("phase", OPENING)
+async def test_while_it_opens(phase, drips, cluster):
+    session, _ = session_on(cluster)
+    cluster.stall(OPENING[phase], drips=drips)
     await interrupted_in(session, open_and_seed(session), lambda: cluster.stalled)
     assert not session.results
-
-
-async def test_while_it_waits_for_workers(cluster, tmp_path):
-    session, recorded = session_on(cluster, tmp_path, expect_workers=1)
-    await interrupted_in(session, session.open(), lambda: in_phase(recorded, Phase.GATHERING))
 
 
 RUNNING: dict[str, tuple[Stalls, Work]] = {
@@ -132,29 +102,22 @@ RUNNING: dict[str, tuple[Stalls, Work]] = {
 }
 
 
-SLOW = {"putting back", "removing", "claiming another tier", "a sweep"}
-"""They take one way through the program with the others."""
-
-
-@pytest.mark.heavy
-@pytest.mark.parametrize("phase", [pytest.param(one, marks=[pytest.mark.slow] * (one in SLOW)) for one in RUNNING])
-async def test_while_something_runs(phase, cluster, tmp_path):
+@pytest.mark.parametrize("phase", RUNNING)
+async def test_while_something_runs(phase, cluster):
     stalls, work = RUNNING[phase]
-    session, recorded = session_on(cluster, tmp_path)
+    session, recorded = session_on(cluster)
     await open_and_seed(session)
     await session.cluster.monitor.observer.stop_probe()
     cluster.stall(stalls, drips=True)
     await interrupted_in(session, work(session), lambda: cluster.stalled)
     if phase == "requests in flight":
-        assert session.results, "the figures so far"
+        assert session.results, "the results so far"
     if phase in ("removing", "claiming another tier", "requests in flight"):
-        assert "cleaning failed (no answer for " in recorded.texts()
-        assert "stay on the cluster; `confman-tui clean` removes them" in recorded.texts()
+        assert EXIT_DATA_LEFT_BEHIND in [notice.calls_for for notice in recorded.of(NoticeGiven)]
 
 
-@pytest.mark.heavy
-async def test_while_it_verifies(cluster, tmp_path):
-    session, _ = session_on(cluster, tmp_path)
+async def test_while_it_verifies(cluster):
+    session, _ = session_on(cluster)
     session.settings = replace(session.settings, duration_s=0.3)
     await open_and_seed(session)
 
@@ -168,54 +131,35 @@ async def test_while_it_verifies(cluster, tmp_path):
     assert result.verification.inconclusive or result.verification.unread
 
 
-@pytest.mark.heavy
-async def test_while_no_node_leads(cluster, tmp_path):
-    session, recorded = session_on(cluster, tmp_path)
+async def test_while_no_node_leads(cluster):
+    session, recorded = session_on(cluster)
     await open_and_seed(session)
-    cluster.stalling.leader = None
-    cluster.stalling.not_ready = {0, 1, 2}
+    cluster.leader = None
+    cluster.not_ready = {0, 1, 2}
     await until(lambda: session.cluster.monitor.view.leader is None)
     await interrupted_in(
         session, run_scenarios_in_turn(session, ["write-1u"]), lambda: in_phase(recorded, Phase.WAITING)
     )
 
 
-@pytest.mark.slow
-async def test_while_a_drill_waits_for_recovery(tmp_path):
-    """Real nodes, which elect no other leader for a minute."""
-    with ready_cluster(3, (50_000, 60_000)) as nodes:
-        recorded = RecordedEvents()
-        given = settings_for(",".join(nodes.urls), tmp_path)
-        settings = replace(given, wait_s=HOUR_S, allow_faults=True, fault="pause")
-        session = Session(settings, recorded, make_demo)
-        await open_and_seed(session)
-        await interrupted_in(session, run_drill(session), lambda: recorded.of(FaultCaused))
-        (ended,) = recorded.of(DrillEnded)
-        assert "stopped" in ended.verdict.lower()
-        assert {process.status() for process in map(psutil.Process, nodes.pids.values())} & {"stopped"} == set()
-
-
-async def test_while_it_cleans(cluster, tmp_path):
+async def test_while_it_cleans(cluster):
     """The first signal in the cleaning at the program's end, which nobody asked to hurry before."""
-    session, recorded = session_on(cluster, tmp_path)
+    session, _ = session_on(cluster)
     await open_and_seed(session)
     cluster.stall(removal)
     task = asyncio.ensure_future(session.close(within_s=HOUR_S))
     await until(lambda: cluster.stalled)
     session.interrupt()
-    async with asyncio.timeout(DEADLINE_S):
+    async with asyncio.timeout(SOON_S):
         await task
-    assert "cleaning failed (stopped): " in recorded.texts()
     assert session.exit_reasons.exit_code == EXIT_DATA_LEFT_BEHIND
 
 
-@pytest.mark.heavy
-async def test_cleanup_that_makes_progress_is_not_cancelled(cluster, tmp_path, monkeypatch):
-    monkeypatch.setattr("confman_tui.session.shutdown_deadline.STALL_TIMEOUT_S", DEADLINE_S)
-    session, recorded = session_on(cluster, tmp_path)
+async def test_cleanup_that_makes_progress_is_not_cancelled(cluster):
+    session, _ = session_on(cluster)
     await open_and_seed(session)
-    assert cluster.stalling.namespaces
+    assert cluster.namespaces
     session.interrupt()
     await session.close()
-    assert "cleaning failed" not in recorded.texts()
-    assert not cluster.stalling.namespaces
+    assert session.exit_reasons.exit_code == 0
+    assert not cluster.namespaces

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import json
-import time
 from collections.abc import Awaitable, Callable
 from contextlib import AsyncExitStack, suppress
 from dataclasses import dataclass, field
@@ -13,7 +12,7 @@ from typing import Self
 
 @dataclass
 class CountingNode:
-    """One server, and when it was asked what (monotonic seconds)."""
+    """One server, and when it was asked what (by the event loop's time)."""
 
     url: str = ""
     polls: list[float] = field(default_factory=list)
@@ -89,7 +88,7 @@ class CountingCluster:
 
     def _answer(self, node: CountingNode, method: str, path: str, body: bytes) -> tuple[int, dict[str, object]]:
         if path == "/health/ready":
-            node.polls.append(time.monotonic())
+            node.polls.append(asyncio.get_running_loop().time())
             cluster = {
                 "role": "leader" if node.leads else "follower",
                 "leaderKnown": node.ready,
@@ -101,7 +100,7 @@ class CountingCluster:
         if method != "PUT":
             node.others.append(f"{method} {path}")
             return 404, {"title": "Not found", "status": 404}
-        node.writes.append(time.monotonic())
+        node.writes.append(asyncio.get_running_loop().time())
         if node.refuses_writes:
             return 503, {"title": "No leader available", "status": 503}
         namespace, key = path.split("/")[4], path.split("/")[6]

@@ -2,12 +2,13 @@
 
 import asyncio
 
-from tests.support.lying_servers import LyingCluster, Whole
+from tests.support.lying_servers import Whole
 
 
 class Limited(Whole):
-    def __init__(self, writes_per_s, elects_after_s):
-        super().__init__(lambda *_: None)
+    def __init__(self, writes_per_s, elects_after_s=float("inf")):
+        """``elects_after_s``: the first time that writes queue for this long, another node takes over."""
+        super().__init__()
         self._service_s = 1 / writes_per_s
         self._elects_after_s = elects_after_s
         self._free_at = 0.0
@@ -25,8 +26,3 @@ class Limited(Whole):
         if path.startswith("/health"):
             answer[1]["cluster"]["term"] = self.term
         return answer
-
-
-def limited_cluster(writes_per_s, elects_after_s=float("inf")):
-    """``elects_after_s``: the first time that writes queue for this long, another node takes over."""
-    return LyingCluster(lambda *_: None, Limited(writes_per_s, elects_after_s))

@@ -17,7 +17,7 @@ _STAMP = "2026-02-01T00:00:00Z"
 class Whole(Trio):
     """Adds to `Trio` what the program asks beside entries."""
 
-    def __init__(self, rule: PutRule) -> None:
+    def __init__(self, rule: PutRule | None = None) -> None:
         super().__init__(rule)
         self.namespaces: dict[str, str] = {}
         self.not_ready: set[int] = set()

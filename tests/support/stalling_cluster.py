@@ -26,6 +26,12 @@ class Stalling(Whole):
         self.stalled: list[str] = []
         """Requests without an answer so far."""
 
+    def stall(self, stalls: Stalls, *, drips: bool = False) -> None:
+        """From now on these requests get no whole answer."""
+        self.stalled.clear()
+        self.stalls = stalls
+        self.drips = drips
+
     async def _answer(self, node: Node, method: str, path: str, body: bytes) -> tuple[int, object, str | None] | None:
         if self.stalls(method, path):
             self.stalled.append(f"{method} {path}")
@@ -58,8 +64,7 @@ class StallingCluster(LyingCluster):
         done = threading.Event()
 
         def change() -> None:
-            self.stalling.stalled.clear()
-            self.stalling.stalls, self.stalling.drips = stalls, drips
+            self.stalling.stall(stalls, drips=drips)
             done.set()
 
         self._loop.call_soon_threadsafe(change)

@@ -1,19 +1,23 @@
-"""The probe against real servers: its rhythm, its turns, its bound, and its silence on a busy cluster."""
+"""The probe in a simulation: its rhythm, its turns, its bound, and its silence on a busy cluster."""
 
 import asyncio
+from functools import partial
 
 import pytest
 
 from confman_tui.checks.recorder import HistoryRecorder
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.errors import WriteAttempt
-from confman_tui.core.clock import now
 from confman_tui.history.write_outcome import WriteOutcome, value_digest
 from confman_tui.settings.tiers import PROBE_NAMESPACE
 from confman_tui.workloads.probe import WriteProbe
-from tests.support.stepped_loop import run_stepped
+from tests.support.simulation.loop import simulated_now
 from tests.support.three_servers import Trio
 from tests.support.waiting import until
+
+pytestmark = pytest.mark.usefixtures("simulation")
+
+new_probe = partial(WriteProbe, clock=simulated_now)
 
 
 def client(trio):
@@ -23,14 +27,14 @@ def client(trio):
 async def test_each_node_gets_its_turn_and_every_write_is_recorded():
     async with Trio() as trio, client(trio) as http:
         book = HistoryRecorder()
-        probe = WriteProbe(http, book, lambda: book.stream.last_started, lambda: trio.urls, probe_s=0.02)
-        begun = now()
+        probe = new_probe(http, book, lambda: book.stream.last_started, lambda: trio.urls, probe_s=0.02)
+        begun = simulated_now()
         probe.start()
         await until(lambda: probe.sent_count >= 30 and all(node.puts >= 9 for node in trio.nodes))
-        took = now() - begun
+        took = simulated_now() - begun
         await probe.stop()
         assert probe.in_flight == 0
-        assert took >= 29 * 0.02
+        assert took == pytest.approx(29 * 0.02, abs=0.011)
         writes = list(book.log.writes(PROBE_NAMESPACE))
         assert len(writes) == probe.sent_count
         assert book.log.outcome_counts() == (probe.sent_count, 0, 0)
@@ -44,7 +48,7 @@ async def test_each_node_gets_its_turn_and_every_write_is_recorded():
 async def test_outside_of_runs_the_probe_overwrites_one_key_and_records_nothing():
     async with Trio() as trio, client(trio) as http:
         book = HistoryRecorder()
-        probe = WriteProbe(
+        probe = new_probe(
             http, book, lambda: book.stream.last_started, lambda: trio.urls, probe_s=0.02, recording=False
         )
         probe.start()
@@ -55,31 +59,27 @@ async def test_outside_of_runs_the_probe_overwrites_one_key_and_records_nothing(
         assert book.stream.last_ack is not None
 
 
-def test_it_is_silent_while_others_write_and_wakes_when_they_stop():
-    async def others_write():
-        now = asyncio.get_running_loop().time
-        async with Trio() as trio, client(trio) as http:
-            book = HistoryRecorder()
-            probe = WriteProbe(http, book, lambda: book.stream.last_started, lambda: trio.urls, probe_s=0.5, clock=now)
-            book.started(now())
-            probe.start()
-            for _ in range(120):
-                book.started(now())
-                await asyncio.sleep(0.01)
-            assert probe.sent_count == 0
-            stopped = book.stream.last_started
-            assert stopped is not None
-            await until(lambda: probe.sent_count == 1)
-            assert book.stream.last_started == pytest.approx(stopped + 0.5, abs=0.001)
-            await probe.stop()
-
-    run_stepped(others_write())
+async def test_it_is_silent_while_others_write_and_wakes_when_they_stop():
+    async with Trio() as trio, client(trio) as http:
+        book = HistoryRecorder()
+        probe = new_probe(http, book, lambda: book.stream.last_started, lambda: trio.urls, probe_s=0.5)
+        book.started(simulated_now())
+        probe.start()
+        for _ in range(120):
+            book.started(simulated_now())
+            await asyncio.sleep(0.01)
+        assert probe.sent_count == 0
+        stopped = book.stream.last_started
+        assert stopped is not None
+        await until(lambda: probe.sent_count == 1)
+        assert book.stream.last_started == pytest.approx(stopped + 0.5, abs=0.001)
+        await probe.stop()
 
 
 async def test_it_goes_on_while_earlier_ones_hang_but_not_beyond_its_bound():
     async with Trio(rule=lambda *_: "hang") as trio, client(trio) as http:
         book = HistoryRecorder()
-        probe = WriteProbe(
+        probe = new_probe(
             http,
             book,
             lambda: book.stream.last_started,
@@ -96,11 +96,7 @@ async def test_it_goes_on_while_earlier_ones_hang_but_not_beyond_its_bound():
         assert book.log.outcome_counts() == (0, 0, probe.sent_count)
 
 
-def test_a_node_with_a_write_in_flight_is_skipped():
-    run_stepped(one_owes_an_answer())
-
-
-async def one_owes_an_answer():
+async def test_a_node_with_a_write_in_flight_is_skipped():
     class OneHangs:
         def __init__(self):
             self.asked: list[str] = []
@@ -113,8 +109,7 @@ async def one_owes_an_answer():
 
     book, fake = HistoryRecorder(), OneHangs()
     nodes = tuple(f"http://127.0.0.1:{number}" for number in (1, 2, 3))
-    now = asyncio.get_running_loop().time
-    probe = WriteProbe(fake, book, lambda: book.stream.last_started, lambda: nodes, probe_s=0.02, clock=now)
+    probe = new_probe(fake, book, lambda: book.stream.last_started, lambda: nodes, probe_s=0.02)
     probe.start()
     await until(lambda: probe.sent_count >= 12)
     await probe.stop()
@@ -133,14 +128,14 @@ async def test_no_live_node_no_write_and_off_means_off():
             asked += 1
             return live
 
-        probe = WriteProbe(http, book, lambda: book.stream.last_started, nodes, probe_s=0.01)
+        probe = new_probe(http, book, lambda: book.stream.last_started, nodes, probe_s=0.01)
         probe.start()
         await until(lambda: asked > 5)
         assert probe.sent_count == 0
         live.append(trio.urls[2])
         await until(lambda: probe.sent_count > 2)
         await probe.stop()
-        off = WriteProbe(http, book, lambda: None, lambda: trio.urls, probe_s=0)
+        off = new_probe(http, book, lambda: None, lambda: trio.urls, probe_s=0)
         off.start()
         await off.stop()
         assert off.sent_count == 0
@@ -152,7 +147,7 @@ async def test_a_cancelled_stop_records_the_writes_in_flight():
             return await asyncio.Event().wait()
 
     book = HistoryRecorder()
-    probe = WriteProbe(NeverAnswers(), book, lambda: None, lambda: ("http://127.0.0.1:1",), probe_s=0.1, timeout_s=-0.9)  # type: ignore[arg-type]
+    probe = new_probe(NeverAnswers(), book, lambda: None, lambda: ("http://127.0.0.1:1",), probe_s=0.1, timeout_s=-0.9)  # type: ignore[arg-type]
     probe.start()
     await until(lambda: probe.in_flight > 0)
     await probe.stop()
@@ -164,7 +159,7 @@ async def test_outcomes_are_recorded_as_the_node_reports_them(nobody_leads):
     async with Trio(rule=lambda *_: "unknown") as trio, client(trio) as http:
         trio.leader = None if nobody_leads else 1
         book = HistoryRecorder()
-        probe = WriteProbe(http, book, lambda: book.stream.last_started, lambda: trio.urls, probe_s=0.01)
+        probe = new_probe(http, book, lambda: book.stream.last_started, lambda: trio.urls, probe_s=0.01)
         probe.start()
         await until(lambda: probe.sent_count > 5)
         await probe.stop()
@@ -174,10 +169,10 @@ async def test_outcomes_are_recorded_as_the_node_reports_them(nobody_leads):
 async def test_a_node_that_was_just_seen_to_lead_is_written_to_at_once():
     async with Trio() as trio, client(trio) as http:
         book = HistoryRecorder()
-        probe = WriteProbe(http, book, lambda: book.stream.last_started, lambda: trio.urls, probe_s=30.0)
+        probe = new_probe(http, book, lambda: book.stream.last_started, lambda: trio.urls, probe_s=30.0)
         probe.write_now(trio.urls[0])
         assert probe.sent_count == 0, "it was not started"
-        book.started(now())
+        book.started(simulated_now())
         probe.start()
         probe.write_now(trio.urls[0])
         await until(lambda: book.log.outcome_counts() == (1, 0, 0))

@@ -16,7 +16,10 @@ from confman_tui.history.log import OperationLog
 from confman_tui.history.write_outcome import WriteOutcome, value_digest
 from confman_tui.history.write_verdict import Breach, UnreadNode
 from tests.support.operations import put
+from tests.support.simulation.loop import simulated_now
 from tests.support.troubled_confman import BLOB_MISSING, TroubledConfman
+
+pytestmark = pytest.mark.usefixtures("simulation")
 
 NAMESPACE, WRITES = "bench-small-000", 12
 BAD = NAMESPACE, "key-3"
@@ -37,7 +40,9 @@ async def read_back(trio, *, nodes=3, reread_s=0.05, **options):
             trio.store(NAMESPACE, f"key-{number}", "value")
             log.extend([put(NAMESPACE, f"key-{number}", value_digest("value"), 1, 2, "n", WriteOutcome.ACKNOWLEDGED)])
         down = [UnreadNode(url, "down") for url in trio.urls[nodes:]]
-        found = await verify(client, log, trio.urls[:nodes], skipped_nodes=down, reread_s=reread_s, **options)
+        found = await verify(
+            client, log, trio.urls[:nodes], skipped_nodes=down, reread_s=reread_s, clock=simulated_now, **options
+        )
     again = verify_again(log, found, Violations())
     assert durability_finding(again).status is durability_finding(found).status
     assert again.unreadable == found.unreadable

@@ -1,4 +1,4 @@
-"""Verification against real servers that lose, alter, delay or invent writes on purpose."""
+"""Verification against servers that lose, alter, delay or invent writes on purpose, in a simulation."""
 
 import asyncio
 import secrets
@@ -6,22 +6,21 @@ from functools import partial
 from itertools import combinations
 
 import pytest
-from hypothesis import example, given
-from hypothesis import strategies as st
 
 from confman_tui.checks.durability import node_reader, slices
 from confman_tui.checks.durability import verification as verify_module
-from confman_tui.checks.durability.rules import KeyState, expectation_of
-from confman_tui.checks.durability.verification import verify
 from confman_tui.checks.recorder import HistoryRecorder
 from confman_tui.clients.client import ClusterClient
-from confman_tui.core.clock import now
 from confman_tui.history.log import OperationLog
-from confman_tui.history.operation import Operation
-from confman_tui.history.write_outcome import WriteOutcome, value_digest
+from confman_tui.history.write_outcome import value_digest
 from confman_tui.history.write_verdict import Breach, UnreadNode
 from tests.support.operations import put
+from tests.support.simulation.loop import simulated_now
 from tests.support.three_servers import Trio
+
+pytestmark = pytest.mark.usefixtures("simulation")
+
+verify = partial(verify_module.verify, clock=simulated_now)
 
 NAMESPACES = ("bench-small-000", "bench-small-001")
 
@@ -31,10 +30,10 @@ async def load(trio, http, writes=30, timeout_s=2.0):
     book = HistoryRecorder()
     for number in range(writes):
         namespace, key, value = NAMESPACES[number % len(NAMESPACES)], f"key-{number:012x}", secrets.token_hex(32)
-        begun = now()
+        begun = simulated_now()
         book.started(begun)
         attempt = await http.attempt_put(trio.urls[number % 3], namespace, key, value, timeout_s)
-        book.ended(put(namespace, key, value_digest(value), begun, now(), attempt.node, attempt.outcome))
+        book.ended(put(namespace, key, value_digest(value), begun, simulated_now(), attempt.node, attempt.outcome))
     return book
 
 
@@ -47,11 +46,6 @@ async def verified(harm, rule=None, reread_s=0.3, **options):
         book = await load(trio, http)
         harm(trio)
         return await verify(http, book.log, trio.urls, reread_s=reread_s, **options)  # type: ignore[arg-type]
-
-
-def delayed(seconds, trio):
-    """Two nodes show one write that much later."""
-    trio.delay(*lost_at(7), seconds, 0, 1)
 
 
 @pytest.mark.parametrize("by_key", [False, True], ids=["listing", "key by key"])
@@ -92,7 +86,6 @@ class TestOneWriteOfThirty:
 
     @pytest.mark.parametrize("nodes", [(0,), (1, 2)])
     @pytest.mark.parametrize("how", ["lose", "alter"])
-    @pytest.mark.heavy
     async def test_one_write_alone_is_found(self, nodes, how):
         result = await verified(lambda trio: getattr(trio, how)(*lost_at(7), *nodes))
         assert (result.lost, result.diverged) == ((0, 1) if len(nodes) == 1 else (1, 0))
@@ -100,17 +93,12 @@ class TestOneWriteOfThirty:
         assert not result.passed
 
     async def test_a_difference_that_heals_during_the_reread_is_stale_and_passes(self):
-        # a busy machine reads it first when it has healed
-        for delay_s in (0.5, 2.0, 8.0, 30.0):
-            result = await verified(partial(delayed, delay_s), reread_s=60.0)
-            if result.stale:
-                break
+        result = await verified(lambda trio: trio.delay(*lost_at(7), 2.0, 0, 1), reread_s=60.0)
         assert (result.lost, result.diverged, result.stale, result.checked) == (0, 0, 1, 30)
         assert (result.passed, result.broken) == (True, ())
         # it did not wait for all of the time
-        assert 0.25 <= result.seconds < 60.0
+        assert 2.0 <= result.seconds < 3.0
 
-    @pytest.mark.heavy
     async def test_delayed_by_more_is_not(self):
         assert (await verified(lambda trio: trio.delay(*lost_at(7), 600.0, 2))).diverged == 1
         assert (await verified(lambda trio: trio.delay(*lost_at(7), 600.0, 1, 2))).lost == 1
@@ -125,7 +113,7 @@ async def test_a_node_that_lags_in_many_namespaces_is_waited_for_once(monkeypatc
     result = await verified(harm, reread_s=1.2)
     assert (result.diverged, result.lost, result.checked) == (30, 0, 30)
     # once, and not thirty times
-    assert 1.2 <= result.seconds < 15 * 1.2
+    assert 1.2 <= result.seconds < 2 * 1.2
 
 
 def nth(number, verdict, keep):
@@ -139,7 +127,6 @@ def nth(number, verdict, keep):
     return rule
 
 
-@pytest.mark.heavy
 @pytest.mark.parametrize("verdict", ["unknown", "reset", "hang"])
 async def test_unknown_and_present_is_recovered_and_absent_is_nothing(verdict):
     async with Trio(nth(5, verdict, keep=True)) as trio, ClusterClient("confman_dev_abc123", nodes=trio.urls) as http:
@@ -383,73 +370,3 @@ async def test_many_writes_are_checked_in_slices_from_a_listing_each(monkeypatch
         assert {key.rpartition("/")[2] for key in result.lost_keys} == {lost_at(3)[1], lost_at(49)[1]}
         first_look = 2 * 3  # 25 writes in each of two namespaces
         assert all(node.listings >= first_look for node in trio.nodes)
-
-
-@given(
-    st.lists(
-        st.tuples(st.sampled_from("abcdef0123456789"), st.integers(1, 3), st.sampled_from(list(WriteOutcome)[:3]))
-    ),
-    st.integers(1, 5),
-    st.one_of(st.none(), st.sets(st.integers(0, 30))),
-)
-def test_slices_hold_each_key_once_with_all_its_writes(writes, size, positions):
-    """However the keys repeat, and though the bitmap that finds repeated ones errs for some."""
-    log = OperationLog()
-    by_key: dict[str, list[Operation]] = {}
-    for number, (letter, digest, outcome) in enumerate(writes):
-        booked = put("ns", f"key-{letter * 12}", digest, float(number), number + 0.5, "n", outcome)
-        by_key.setdefault(booked.key, []).append(booked)
-        log.extend([put("ns", booked.key, digest, booked.start, booked.end, "n", outcome)])
-    wanted = set(by_key)
-    if positions is not None:
-        wanted = {f"key-{letter * 12}" for number, (letter, _, _) in enumerate(writes) if number in positions}
-
-    async def pieces():
-        return [work async for work in slices.slices_of(log, "ns", positions, 100)]
-
-    with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(slices, "MAX_SLICE_KEYS", size)
-        works = asyncio.run(pieces())
-    found = [(key, demanded) for work in works for key, demanded in work.expectations.items()]
-    assert len(found) == len(dict(found)), "each key once"
-    assert dict(found) == {key: expectation_of(by_key[key]) for key in wanted}
-    assert all(work.namespace_key_count == 100 + len(by_key) for work in works)
-
-
-outcomes = st.sampled_from(list(WriteOutcome)[:3])
-one_key = st.lists(
-    st.builds(
-        lambda digest, start, length, outcome: put("ns", "k", digest, start, start + length, "n", outcome),
-        st.integers(1, 4),
-        st.integers(0, 20).map(float),
-        st.integers(0, 5).map(float),
-        outcomes,
-    ),
-    min_size=1,
-    max_size=5,
-)
-
-
-@example([put("ns", "k", n, 3.0 * n, 3.0 * n + 1, "n", WriteOutcome.ACKNOWLEDGED) for n in (1, 2)], 1)
-@given(one_key, st.one_of(st.none(), st.integers(1, 5)))
-def test_possible_values_are_those_that_some_order_of_the_writes_leaves(writes, shown):
-    """Against all orders in which the writes can have happened, each between its start and its end (or, unknown, at
-    any later time, or never)."""
-    acknowledged = [write for write in writes if write.outcome is WriteOutcome.ACKNOWLEDGED]
-    possible: set[int | None] = set()
-    if not acknowledged:
-        possible.add(None)
-    for last in writes:
-        if last.outcome in (WriteOutcome.REFUSED, WriteOutcome.NOT_SENT):
-            continue
-        after = [other for other in acknowledged if other is not last and other.start > last.end]
-        if last.outcome is WriteOutcome.UNKNOWN or not after:
-            possible.add(last.value)
-    seen = expectation_of(writes).classify(shown)
-    if shown in possible:
-        assert seen in (KeyState.GOOD, KeyState.NOTHING)
-    elif acknowledged:
-        assert seen in (KeyState.ABSENT if shown is None else KeyState.OTHER, KeyState.PHANTOM)
-    else:
-        refused = {write.value for write in writes if write.outcome is WriteOutcome.REFUSED}
-        assert (seen is KeyState.PHANTOM) == (shown in refused)

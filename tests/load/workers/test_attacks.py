@@ -175,6 +175,7 @@ BAD: dict[str, Bad] = {
 """By what it is."""
 
 
+@pytest.mark.heavy
 def test_a_worker_that_sends_invalid_messages_is_dropped_alone(port, server, monkeypatch):
     # neither being late nor flooding may depend on how fast this machine is
     monkeypatch.setattr("confman_tui.load.workers.master_side.master.WORKER_LATE_AFTER_S", DEADLINE_S)

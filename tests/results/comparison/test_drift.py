@@ -37,7 +37,17 @@ def test_only_taking_turns_makes_samples(order, counts):
     assert tuple(map(len, sides(order, DRIFT[: len(order)]))) == counts
 
 
-@pytest.mark.parametrize("order", ["AAAAABBBBB", "A" * 8 + "B" * 8, "ABABAB", "AB" * 5, "ABBA" * 4, "AAABBB" * 4])
+@pytest.mark.parametrize(
+    "order",
+    [
+        "AAAAABBBBB",
+        "A" * 8 + "B" * 8,
+        "ABABAB",
+        "AB" * 5,
+        pytest.param("ABBA" * 4, marks=pytest.mark.heavy),
+        "AAABBB" * 4,
+    ],
+)
 def test_real_drift_is_called_a_difference_in_at_most_5_per_cent(order):
     windows = [DRIFT[at : at + len(order)] for at in range(len(DRIFT) - len(order) + 1)]
     found = [compare_samples([THROUGHPUT], *sides(order, window))[0].verdict for window in windows]

@@ -5,7 +5,6 @@ import random
 
 import msgspec
 import pytest
-from scipy import stats
 
 from confman_tui.core.errors import EXIT_DATA_LOSS, ExitReason
 from confman_tui.results.comparison.experiment import ExperimentResult
@@ -35,7 +34,8 @@ def test_a_planted_30_per_cent_is_found_in_recorded_drift(factor, verdict):
     assert found.count(verdict) >= 0.98 * len(found)
 
 
-def test_one_metric_agrees_with_scipy():
+@pytest.mark.heavy
+def test_one_metric_agrees_with_scipy(stats):
     a, b = DRIFT[0:16:2], [0.9 * value for value in DRIFT[1:16:2]]
     differences = [y - x for x, y in zip(a, b, strict=True)]
     (found,) = paired_results([PairedDifferences(tuple(differences))])
@@ -44,7 +44,7 @@ def test_one_metric_agrees_with_scipy():
     assert found.adjusted_p == pytest.approx(max(found.p, swapped.pvalue))
 
 
-@pytest.mark.parametrize("pairs", [6, 8])
+@pytest.mark.parametrize("pairs", [6, pytest.param(8, marks=pytest.mark.heavy)])
 def test_of_all_orders_at_most_5_per_cent_show_a_difference_in_any_of_12_metrics(pairs):
     """The guarantee is exact, even for skewed values and metrics that some pairs lack."""
     chance = random.Random(pairs)

@@ -6,7 +6,6 @@ import random
 from statistics import fmean, median
 
 import pytest
-from scipy import stats
 
 from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.comparison.experiment_model import MeasuredLoad
@@ -75,7 +74,7 @@ def test_at_most_5_per_cent_of_all_orders_of_a_drifting_series_show_a_difference
         ),
     ],
 )
-def test_more_pairs_hold_the_5_per_cent(pairs, trials):
+def test_more_pairs_hold_the_5_per_cent(pairs, trials, stats):
     chance = random.Random(pairs)
     false = sum(shows_a_difference(result_on_drift(chance, pairs)) for _ in range(trials))
     assert false <= stats.binom.ppf(0.95, trials, 0.05)

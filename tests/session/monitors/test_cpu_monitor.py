@@ -15,6 +15,7 @@ from confman_tui.load.metrics.cpu_wait import run_queue_wait_s
 from confman_tui.session.events import Event, GeneratorWatched
 from confman_tui.session.monitors import cpu_monitor
 from confman_tui.session.monitors.cpu_monitor import MIN_NODE_SEARCH_INTERVAL_S, CpuMeter, GeneratorMonitor
+from tests.support.simulation.loop import simulated_now
 from tests.support.waiting import DEADLINE_S, wait_for
 
 BURN = "import sys\nprint('burning', flush=True)\nwhile True: pass"
@@ -208,10 +209,13 @@ async def watched(watch, events, count):
     return [event for event in events if isinstance(event, GeneratorWatched)]
 
 
+@pytest.mark.usefixtures("simulation")
 async def test_one_reading_per_second_includes_the_lags():
     events: list[Event] = []
     lags = [0.007, 0.003]
-    watch = GeneratorMonitor(meter(), lambda: lags.pop() if lags else 0.0, events.append)
+    watch = GeneratorMonitor(
+        meter(clock=simulated_now), lambda: lags.pop() if lags else 0.0, events.append, clock=simulated_now
+    )
     watch.start()
     watch.report_tui_lag(0.012)
     try:
@@ -222,26 +226,25 @@ async def test_one_reading_per_second_includes_the_lags():
     assert second.sample.conductor_lag_s == 0.007
     assert first.sample.screen_lag_s == 0.012
     assert watch.latest == second.sample
-    assert second.sample.seconds == pytest.approx(second.sample.at - first.sample.at, abs=0.05)
+    assert [second.sample.seconds, second.sample.at - first.sample.at] == pytest.approx([1.0, 1.0], abs=0.001)
 
 
+@pytest.mark.usefixtures("simulation")
 async def test_a_run_begins_with_a_reading_of_its_own_and_sets_the_pace():
     """What was used before the run does not count for its first second."""
     events: list[Event] = []
-    watch = GeneratorMonitor(meter(), lambda: 0.0, events.append, clock=time.monotonic)
+    watch = GeneratorMonitor(meter(clock=simulated_now), lambda: 0.0, events.append, clock=simulated_now)
     watch.start()
     try:
-        (first,) = await watched(watch, events, 1)
-        before = time.monotonic()
+        await watched(watch, events, 1)
+        await asyncio.sleep(0.1)
         watch.begin_run()
-        began = time.monotonic()
+        began = simulated_now()
         second = (await watched(watch, events, 2))[1]
     finally:
         await watch.stop()
-    # on a busy machine the reading may come later, and is of what passed since: but never of what passed before
-    assert second.sample.at - began > 0.9
-    assert second.sample.at - began - 0.05 < second.sample.seconds < second.sample.at - before + 0.05
-    assert second.sample.at > first.sample.at
+    expected_s = cpu_monitor.PERIOD_S - cpu_monitor.READ_AHEAD_S
+    assert [second.sample.seconds, second.sample.at - began] == pytest.approx([expected_s] * 2, abs=0.001)
 
 
 async def test_a_hung_tui_counts_as_lag():

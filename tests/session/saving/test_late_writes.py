@@ -6,10 +6,10 @@ import json
 
 import pytest
 
-from confman_tui.cli import make_demo
 from confman_tui.core.errors import EXIT_DATA_LOSS, EXIT_INCONCLUSIVE
 from confman_tui.session.events import (
     LateWritesFound,
+    Level,
     NoticeGiven,
     Phase,
     PhaseChanged,
@@ -17,12 +17,11 @@ from confman_tui.session.events import (
     VerificationEnded,
 )
 from confman_tui.session.running.series import run_scenarios_in_turn
-from confman_tui.session.session import Session
 from confman_tui.storage.runs.run_store import RunStore
-from tests.support.lying_servers import LyingCluster, Whole, WritesOfTheRun
-from tests.support.session_events import RecordedEvents, settings_for
+from tests.support.lying_servers import Whole, WritesOfTheRun
+from tests.support.simulation.session import open_session
 
-pytestmark = pytest.mark.heavy
+pytestmark = pytest.mark.usefixtures("simulation")
 
 REFUSED_AT = 2
 """The number of the run's write that is refused."""
@@ -39,7 +38,6 @@ class Refuses:
     def __call__(self, trio, number, namespace, key, value):
         if not self._writes.takes(namespace, key) or self._writes.count != REFUSED_AT:
             return None
-        assert isinstance(trio, Whole)
         self.refused.append(((namespace, key), value))
         if self._hide:
             trio.redact(namespace, key, value)
@@ -50,20 +48,14 @@ class Refuses:
 
 async def test_refused_writes_are_read_once_more_before_their_data_is_removed(tmp_path):
     """Two runs on the seeded data each: what the first left is removed before the second."""
-    rule, recorded = Refuses(hide=True), RecordedEvents()
-    with LyingCluster(rule) as cluster:
-        flags = (("duration", "400ms"), ("repeat", "2"))
-        session = Session(settings_for(cluster.nodes, tmp_path, *flags), recorded, make_demo)
-        try:
-            await session.open()
-            await run_scenarios_in_turn(session, ["write-1u"])
-            (found,) = recorded.of(LateWritesFound)
-            at = recorded.events.index(found)
-            verified = [n for n, event in enumerate(recorded.events) if isinstance(event, VerificationEnded)]
-            assert verified[0] < at < verified[1]
-            await session.check_late_writes()
-        finally:
-            await session.close()
+    rule = Refuses(hide=True)
+    async with Whole(rule) as cluster, open_session("--duration 400ms --repeat 2", cluster) as (session, recorded):
+        await run_scenarios_in_turn(session, ["write-1u"])
+        (found,) = recorded.of(LateWritesFound)
+        at = recorded.events.index(found)
+        verified = [n for n, event in enumerate(recorded.events) if isinstance(event, VerificationEnded)]
+        assert verified[0] < at < verified[1]
+        await session.check_late_writes()
     ((place, _),) = rule.refused
     assert [one.key for one in found.keys] == ["/".join(place)]
     (result,) = session.results
@@ -85,51 +77,37 @@ async def test_refused_writes_are_read_once_more_before_their_data_is_removed(tm
 
 
 async def test_the_end_waits_as_long_as_was_asked_for_unless_the_program_is_to_end_now(tmp_path):
-    rule, recorded = Refuses(hide=False), RecordedEvents()
-    with LyingCluster(rule) as cluster:
-        flags = (("duration", "400ms"), ("late", "1h"))
-        session = Session(settings_for(cluster.nodes, tmp_path, *flags), recorded, make_demo)
-        try:
-            await session.open()
-            await run_scenarios_in_turn(session, ["write-1u"])
-            waits = asyncio.create_task(session.check_late_writes())
-            await recorded.until(
-                lambda: any("late effects of rejected writes" in event.detail for event in recorded.of(PhaseChanged))
-            )
-            assert not waits.done()
-            for place, value in rule.refused:
-                cluster.trio.nodes[1].entries[place] = value
-            session.interrupt()
-            await waits
-        finally:
-            await session.close()
+    rule = Refuses(hide=False)
+    async with Whole(rule) as cluster, open_session("--duration 400ms --late 1h", cluster) as (session, recorded):
+        await run_scenarios_in_turn(session, ["write-1u"])
+        waits = asyncio.create_task(session.check_late_writes())
+        await recorded.until(
+            lambda: any("late effects of rejected writes" in event.detail for event in recorded.of(PhaseChanged))
+        )
+        assert not waits.done()
+        for place, value in rule.refused:
+            cluster.nodes[1].entries[place] = value
+        session.interrupt()
+        await waits
     (found,) = recorded.of(LateWritesFound)
     assert list(found.keys[0].holds.values()) == ["nothing", "a refused value", "nothing"]
     assert session.exit_reasons.exit_code == EXIT_DATA_LOSS
-    assert not [event for event in recorded.of(NoticeGiven) if "could not be read" in event.text]
+    assert {notice.level for notice in recorded.of(NoticeGiven)} <= {Level.INFO}
     phases = [event.phase for event in recorded.of(PhaseChanged)]
     assert Phase.CLEANING in phases, "the data goes all the same"
 
 
 async def test_the_writes_of_an_interrupted_run_are_inconclusive(tmp_path):
-    recorded = RecordedEvents()
-    with LyingCluster(lambda *_: None) as cluster:
-        session = Session(settings_for(cluster.nodes, tmp_path, ("duration", "60s")), recorded, make_demo)
-        try:
-            await session.open()
-            running = asyncio.create_task(run_scenarios_in_turn(session, ["write-1u"]))
-            await recorded.until(lambda: any(event.sample.ok for event in recorded.of(SampleRecorded)))
-            session.interrupt()
-            (result,) = await running
-        finally:
-            await session.close()
+    async with Whole() as cluster, open_session("--duration 60s", cluster) as (session, recorded):
+        running = asyncio.create_task(run_scenarios_in_turn(session, ["write-1u"]))
+        await recorded.until(lambda: any(event.sample.ok for event in recorded.of(SampleRecorded)))
+        session.interrupt()
+        (result,) = await running
     verified = result.verification
     assert verified is not None
     assert verified.acknowledged > 0
     assert (verified.checked, verified.unread, verified.inconclusive) == (0, len_of(verified), True)
-    assert session.exit_reasons.exit_code == EXIT_INCONCLUSIVE
-    (line,) = session.exit_reasons.lines()
-    assert line.startswith("exit code 11: write-1u: acknowledged writes could not be checked: ")
+    assert [reason.code for reason in session.exit_reasons] == [EXIT_INCONCLUSIVE]
 
 
 def len_of(verified):

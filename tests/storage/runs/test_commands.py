@@ -202,6 +202,7 @@ def test_wrong_use(tmp_path, words, message):
     assert "\x1b" not in text
 
 
+@pytest.mark.heavy
 def test_on_a_terminal_it_asks(tmp_path):
     """Only y goes ahead."""
     folder = kept(tmp_path)

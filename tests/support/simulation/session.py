@@ -11,6 +11,7 @@ from confman_tui.session.session import Session
 from confman_tui.session.watch.watching import session_for
 from confman_tui.settings import resolve
 from confman_tui.settings.command_line import parse
+from confman_tui.settings.setting import BENCH
 from tests.support.session_events import RecordedEvents
 from tests.support.simulation.cluster import SimulatedCluster
 from tests.support.simulation.connection import SimulatedConnection
@@ -19,10 +20,12 @@ from tests.support.simulation.loop import simulated_now
 
 
 def settings_of(line, cluster):
-    """Return the settings of a command line. A `SimulatedCluster` is the demo cluster; any other is in ``--nodes``."""
+    """Return the settings of a headless command line. A `SimulatedCluster` is the demo cluster, and any other cluster
+    is in ``--nodes``."""
     where = ["--demo"] if isinstance(cluster, SimulatedCluster) else ["--nodes", ",".join(cluster.urls)]
     parsed = parse([*shlex.split(line), *where])
-    resolved = resolve(parsed.command, parsed.flags, {}, arguments=parsed.words)
+    flags = {**parsed.flags, "headless": True} if parsed.command == BENCH else parsed.flags
+    resolved = resolve(parsed.command, flags, {}, arguments=parsed.words)
     cli.check_settings(resolved)
     return resolved.settings
 
@@ -58,6 +61,12 @@ class EndedCommand:
     stderr: str
     session: Session
     recorded: RecordedEvents
+
+    @property
+    def result(self):
+        """The result of the only scenario."""
+        (result,) = self.session.results
+        return result
 
     @property
     def document(self):
