@@ -23,14 +23,13 @@ jobs:
     timeout-minutes: ${{ (github.event_name == 'push' || github.event_name == 'pull_request') && 45 || 300 }}
     steps:
       - uses: actions/checkout@v4
-      # .ci/run takes the last as python3, and the newest for the weekly run.
+      # .ci/run takes the last as python3, and the newest for the weekly run. There is no `cache: pip`, because
+      # root's pip does not use the runner's cache folder.
       - uses: actions/setup-python@v5
         with:
           python-version: |
             3.14
             3.11
-          cache: pip
-          cache-dependency-path: pyproject.toml
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none

@@ -40,6 +40,7 @@ def test_each_response_counts_for_the_member_that_gave_it(cluster, tmp_path, pro
 
 
 @pytest.mark.parametrize("scenario", ["mixed-10u", pytest.param("watch-10u", marks=pytest.mark.slow)])
+@pytest.mark.alone
 def test_a_benchmark_runs_through_it(cluster, tmp_path, scenario):
     with balancer(cluster.urls) as url:
         done = run(

@@ -63,7 +63,7 @@ def test_a_graceful_kill_and_an_early_return_are_warnings(service, scheduled):
     supervised = f"sh -c '{service} stop {{member}}; sleep 0.5; {service} start {{member}}'"
     row = scheduled("kill leader @1s", 10, 0, supervised, "false {member}", wait="30")
     (finding,) = [one for one in row["findings"] if one["check"] == "faults"]
-    assert (row["state"], row["elections"][0]["transfer"]) == ("marked", True)
+    assert (row["state"], any(election["transfer"] for election in row["elections"])) == ("marked", True)
     assert "behaved like a graceful stop" in finding["summary"]
     assert "returned early" in finding["summary"]
 

@@ -19,6 +19,7 @@ def test_the_manuals_file_starts_a_plugins_store_that_comes_back(tmp_path):
     check_manual_file_survives_a_kill(tmp_path, "store.toml", "etcd")
 
 
+@pytest.mark.alone
 def test_etcd_behind_the_relay_passes_isolations_and_a_power_cut(tmp_path):
     if shutil.which("etcd") is None:
         missing("no etcd on the PATH")

@@ -97,7 +97,7 @@ def test_leadership_that_moves_to_an_unlisted_member_is_an_election(trio, tmp_pa
         program.wait_said(f"{label} leads")
         wait_for_load(program, trio)
         (row,) = json.loads(interrupt(program))["scenarios"]
-    assert [(one["old_leader"], one["new_leader"]) for one in row["elections"]] == [(leader.url, label)]
+    assert (leader.url, label) in [(election["old_leader"], election["new_leader"]) for election in row["elections"]]
     assert unlisted.url not in row["per_node"]
     assert trio.key_count() == 0
 

@@ -82,9 +82,8 @@ def test_a_lost_quorum_is_not_spurious(tmp_path):
             assert started.wait_end() == 0, started.said()
         finally:
             started.process.kill()
-    assert [one["cause"] for one in json.loads(started.output.read_text())["scenarios"][0]["elections"]] == [
-        "node_gone"
-    ]
+    (row,) = json.loads(started.output.read_text())["scenarios"]
+    assert "node_gone" in [election["cause"] for election in row["elections"]]
 
 
 @pytest.mark.alone

@@ -115,6 +115,7 @@ def test_streams_pass_a_grpc_proxy(tmp_path, scenario):
     assert done.returncode == 0, done.stderr
 
 
+@pytest.mark.alone
 def test_a_change_of_roles_outdates_tokens_without_harm(tmp_path):
     (key := tmp_path / "jwt.key").write_text("a shared secret")
     with etcd({"auth-token": f"jwt,priv-key={key},sign-method=HS256", "bcrypt-cost": 4}) as cluster:

@@ -8,15 +8,14 @@ import pytest
 
 from tests.support.balancer import tunnels
 from tests.support.health import events_of
-from tests.support.lying_servers import LyingCluster, WritesOfTheRun
 from tests.support.plugins import MINIMAL, odd_store, plugin_flags
-from tests.support.program import StartedProgram, run
-from tests.support.troubled_confman import TroubledConfman
+from tests.support.program import StartedProgram
 from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.heavy
 
 
+@pytest.mark.alone
 def test_a_run_whose_tunnels_drop_has_downtime_but_no_loss_of_the_leader(tmp_path):
     with odd_store() as store, tunnels(store.urls) as (urls, dropped):
         store.urls[:] = urls  # where followers redirect to
@@ -55,31 +54,3 @@ def test_a_watch_that_was_suspended_is_no_plain_pass(tmp_path):
     (ended,) = events_of(watch, "ended")
     assert (ended["verdict"], ended["unobserved_s"] > 0) == ("marked", True)
     assert any("were not observed: this program was suspended" in reason for reason in ended["reasons"])
-
-
-class CutOffLeader(TroubledConfman):
-    """Once `leader` is another node, the first one still names itself, and redirects writes to itself."""
-
-    async def _answer(self, node, method, path, body):
-        is_cut = self.leader != 0 and node is self.nodes[0]
-        if is_cut and method == "PUT":
-            return 307, None, node.url + path
-        answer = await super()._answer(node, method, path, body)
-        if path.startswith("/health"):
-            answer[1]["cluster"] |= {"leader": node.url + "/"} if is_cut else {"term": 1 + self.leader}
-        return answer
-
-
-def test_a_cut_off_nodes_refusals_are_not_the_reason_for_slow_writes(tmp_path):
-    writes = WritesOfTheRun()
-
-    def cut_off(trio, number, namespace, key, value):
-        if writes.takes(namespace, key) and writes.count == 20:
-            trio.leader, trio.acknowledge_after_s = 1, 3.0
-
-    trio = CutOffLeader(cut_off)
-    with LyingCluster(trio.rule, trio) as cluster:
-        arguments = ["--headless", "--json", "--scenario", "write-10u", "--duration", "7", "--verify", "off"]
-        done = run([*arguments, "--no-cleanup", "--nodes", cluster.nodes], tmp_path)
-    outage = max(json.loads(done.stdout)["scenarios"][0]["outages"], key=lambda one: one["seconds"])
-    assert (outage["reason"]["kind"], outage["reason"]["timeout_s"]) == ("slow", 2.0)

@@ -7,17 +7,10 @@ import urllib.request
 import pytest
 
 from tests.support.program import run
-from tests.support.ready_cluster import ready_cluster
 
 pytestmark = pytest.mark.heavy
 
 PORTS = ("first", "leader", "last")
-
-
-@pytest.fixture(scope="module")
-def demo():
-    with ready_cluster(3, (400, 800)) as cluster:
-        yield cluster
 
 
 def leads(url):

@@ -85,34 +85,6 @@ def test_slow_writes_on_a_plugins_store_are_called_slow(tmp_path):
     assert "slower than the timeout of 0.5 s" in slow_writes_of(done)
 
 
-def test_a_read_only_run_lists_its_namespace_once_and_nothing_else(tmp_path):
-    trio = TroubledConfman()
-    for number in range(10):
-        trio.store("tiny", f"k{number}", "v")
-        trio.store("huge", f"k{number}", "v")
-    read = ["--headless", "--json", "--scenario", "read-1u", "--duration", "0.5s", "--read-only", "--namespace", "tiny"]
-    assert json.loads(run_on(trio, read, tmp_path).stdout)["scenarios"][0]["entries_before"] == 10
-    listings = [path for _, path in trio.requests if path.startswith("/api/") and "/config/" not in path]
-    assert listings == ["/api/v1/namespaces/tiny/config"]
-
-
-def test_a_read_only_run_repeats_a_listing_that_was_lost(tmp_path):
-    class LosesListings(TroubledConfman):
-        losses = 2
-
-        async def _answer(self, node, method, path, body):
-            if path.endswith("/tiny/config") and self.losses:
-                self.losses -= 1
-                return None
-            return await super()._answer(node, method, path, body)
-
-    trio = LosesListings()
-    trio.store("tiny", "k", "v")
-    read = ["--headless", "--scenario", "read-1u", "--duration", "0.5s", "--read-only", "--namespace", "tiny"]
-    done = run_on(trio, read, tmp_path)
-    assert (done.returncode, trio.losses) == (0, 0), done.stderr
-
-
 def test_disk_space_that_stays_is_announced_confirmed_and_reported(tmp_path):
     trio, large = TroubledConfman(), [*WRITE, "--payload", "100KB"]
     trio.store("huge", "k", "v")

@@ -94,6 +94,7 @@ SYSTEMS = [
 
 
 @pytest.mark.parametrize("open_store", SYSTEMS)
+@pytest.mark.alone
 def test_refusals_are_not_blamed_on_the_cluster(open_store, tmp_path):
     with open_store(tmp_path) as store, refusing_proxies(store.urls) as proxies:
         with started(store, proxies, tmp_path, "2s") as program:
@@ -122,6 +123,7 @@ def test_refusals_are_not_blamed_on_the_cluster(open_store, tmp_path):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("open_store", SYSTEMS)
+@pytest.mark.alone
 def test_a_whole_session_fits_under_25_requests_a_second(open_store, tmp_path):
     with open_store(tmp_path) as store, refusing_proxies(store.urls) as proxies:
         proxies.limit_per_s, proxies.retry_after = 25, "1"
@@ -132,6 +134,7 @@ def test_a_whole_session_fits_under_25_requests_a_second(open_store, tmp_path):
 
 @pytest.mark.etcd
 @pytest.mark.slow
+@pytest.mark.alone
 def test_a_rate_limit_does_not_hide_a_real_outage(tmp_path):
     with etcd_members() as cluster, refusing_proxies(cluster.urls) as proxies:
         leader = cluster.leader()

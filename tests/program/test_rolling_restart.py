@@ -5,7 +5,8 @@ import pytest
 from tests.support.fault_runs import ROLLING, assert_rolled, document_of
 
 
-@pytest.mark.heavy
+@pytest.mark.slow
+@pytest.mark.alone
 def test_every_member_is_restarted_and_only_the_leader_costs_an_election(tmp_path):
     document = document_of([*ROLLING, "--demo", "--demo-ports", "auto"], tmp_path)
     assert_rolled(document)

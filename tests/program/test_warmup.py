@@ -21,7 +21,8 @@ def measured(home, *flags):
     return results
 
 
-@pytest.mark.parametrize("workers", ["0", pytest.param("2", marks=pytest.mark.slow)])
+@pytest.mark.slow
+@pytest.mark.parametrize("workers", ["0", "2"])
 def test_the_warm_up_of_a_scenario_adds_one_key_for_each_user(tmp_path, workers):
     writes, reads = measured(tmp_path, "--scenario", "write-stress-10u", "--scenario", "read-1u", "--workers", workers)
     assert writes["entries_before"] == 110

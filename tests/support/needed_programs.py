@@ -21,7 +21,8 @@ def need(program):
 
 def skip_on_etcd_3_4(lacks):
     """Debian's and Ubuntu's etcd is 3.4, which the program supports too."""
+    __tracebackhide__ = True  # so that pytest's summary names the test
     need("etcd")
     version = subprocess.run(["etcd", "--version"], capture_output=True, text=True, check=True).stdout
     if re.search(r"etcd Version: 3\.4\.", version):
-        pytest.skip(f"etcd 3.4 {lacks}")
+        pytest.skip(f"needs etcd 3.5 or newer: 3.4 {lacks}")

@@ -41,6 +41,7 @@ def test_a_run_that_starts_under_a_quota_and_exceeds_it_loses_no_leader_and_leav
     assert row["failures_by_cause"]["throttled"] == row["failures"] > 0
 
 
+@pytest.mark.alone
 def test_the_end_of_a_token_is_warned_of_and_is_no_downtime(vault, tmp_path):
     token = vault.call(vault.leader(), "POST", "auth/token/create", {"policies": ["bench"], "ttl": "10m"})
     token = token["auth"]["client_token"]

@@ -2,6 +2,7 @@
 
 import csv
 import json
+import shlex
 import threading
 from dataclasses import replace
 from pathlib import Path
@@ -39,6 +40,7 @@ from tests.support.simulation.model import NODES
 from tests.support.simulation.session import open_session, run_command
 from tests.support.troubled_confman import TroubledConfman
 from tests.support.verdict_views import said_by_all
+from tests.support.workloads import workload_flags
 
 pytestmark = pytest.mark.usefixtures("simulation")
 
@@ -174,6 +176,33 @@ async def test_writes_that_are_applied_but_acknowledged_late_are_slow():
     assert "try --request-timeout 2.5s" in finding.summary
 
 
+class CutOffLeader(TroubledConfman):
+    """Once `leader` is another node, the first one still names itself, and redirects writes to itself."""
+
+    async def _answer(self, node, method, path, body):
+        is_cut = self.leader != 0 and node is self.nodes[0]
+        if is_cut and method == "PUT":
+            return 307, None, node.url + path
+        answer = await super()._answer(node, method, path, body)
+        if path.startswith("/health"):
+            answer[1]["cluster"] |= {"leader": node.url + "/"} if is_cut else {"term": 1 + self.leader}
+        return answer
+
+
+async def test_a_cut_off_nodes_refusals_are_not_the_reason_for_slow_writes():
+    writes = WritesOfTheRun()
+
+    def cut_off(servers, number, namespace, key, value):
+        if writes.takes(namespace, key) and writes.count == 20:
+            servers.leader = 1
+            servers.acknowledge_after_s = 3.0
+
+    async with CutOffLeader(cut_off) as cluster:
+        ended = await run_command(f"{WRITE} --duration 7 --verify off --no-cleanup", cluster)
+    outage = max(ended.result.outages, key=lambda outage: outage.seconds)
+    assert (outage.reason.kind, outage.reason.timeout_s) == ("slow", 2.0)
+
+
 async def test_a_member_that_crashes_under_load_is_a_warning():
     async with SimulatedCluster() as cluster:
         recorded = after_the_first_second(lambda: cluster.apply(FaultKind.KILL, NODES[2]))
@@ -221,6 +250,24 @@ async def test_a_stop_between_repeats_keeps_those_before():
         (result,) = await run_scenarios_in_turn(session, ["read-1u"])
     assert len(result.repeats) == 2
     assert session.results == (result,)
+
+
+async def test_an_operation_that_the_system_lacks_is_refused_before_any_write(tmp_path):
+    async with Whole() as cluster:
+        ended = await run_command(shlex.join(workload_flags(tmp_path, ["get", "cas"])), cluster)
+    assert (ended.exit_code, cluster.accepted) == (errors.EXIT_USAGE, 0)
+    assert "mix needs cas" in ended.stderr
+
+
+async def test_the_warm_up_of_a_scenario_adds_one_key_for_each_user():
+    async with Whole() as cluster:
+        ended = await run_command("--scenario write-10u --scenario read-1u --warmup 1 --duration 0.3", cluster)
+    writes, reads = ended.session.results
+    assert writes.entries_before == 110
+    assert writes.outcome.opening.ok > 100
+    # requests that were in flight when the warm-up ended are measured, and have added no key
+    assert 100 + writes.outcome.requests <= reads.entries_before <= 110 + writes.outcome.requests
+    assert [run.entries_before for run in RunStore(RESULTS).runs()] == [reads.entries_before, 110]
 
 
 async def test_the_warm_up_of_a_workload_deletes_nothing(tmp_path):

@@ -3,6 +3,7 @@
 import asyncio
 import csv
 import json
+import shlex
 from pathlib import Path
 
 import pytest
@@ -20,6 +21,7 @@ from tests.support.simulation.model import NODES
 from tests.support.simulation.session import run_command
 from tests.support.troubled_confman import BLOB_MISSING, TroubledConfman
 from tests.support.verdict_views import said_by_all
+from tests.support.workloads import workload_flags
 
 pytestmark = pytest.mark.usefixtures("simulation")
 
@@ -143,6 +145,52 @@ async def test_a_lost_blob_fails_the_run_and_a_later_check():
     store = RunStore(RESULTS)
     (findings,) = check_saved(store, store.find(LATEST)).values()
     assert {finding.check: finding.status for finding in findings}["durability"] is FindingStatus.FAILED
+
+
+async def lost_writes(rule, operation, folder):
+    """Run a workload of one operation, which must fail, and return how many writes it lost."""
+    flags = workload_flags(folder, [operation], users=2)
+    async with Whole(rule) as cluster:
+        ended = await run_command(shlex.join(flags), cluster)
+    assert ended.exit_code == errors.EXIT_DATA_LOSS
+    return ended.result.verification.lost
+
+
+async def test_a_key_that_keeps_an_earlier_overwrite_is_lost(tmp_path):
+    values = []
+
+    def keep_the_third(servers, number, namespace, key, value):
+        if key.startswith("item-") and key.endswith("000000"):
+            values.append(value)
+            for node in servers.nodes:
+                node.entries[namespace, key] = values[:3][-1]
+
+    assert await lost_writes(keep_the_third, "overwrite", tmp_path) == 1
+
+
+async def test_an_acknowledged_delete_that_is_not_applied_is_lost(tmp_path, monkeypatch):
+    delete = Whole.lose
+    monkeypatch.setattr(
+        Whole,
+        "lose",
+        lambda self, namespace, key, *nodes: key.startswith("item-") or delete(self, namespace, key, *nodes),
+    )
+    assert await lost_writes(None, "delete", tmp_path) == 6
+
+
+async def test_a_rollback_is_found_although_every_key_is_overwritten_afterwards(tmp_path):
+    overwrites, canaries = [], []
+
+    def roll_back(servers, number, namespace, key, value):
+        if key.startswith("item-"):
+            overwrites.append(key)
+        elif overwrites and key[4:10] == overwrites[0][5:11]:
+            canaries.append(key)
+            if len(canaries) == 2:
+                for node in servers.nodes:
+                    node.entries = {place: held for place, held in node.entries.items() if key[4:10] not in place[1]}
+
+    assert await lost_writes(roll_back, "overwrite", tmp_path) == 2
 
 
 async def test_writes_on_one_node_are_inconclusive_while_the_others_cannot_be_read():
