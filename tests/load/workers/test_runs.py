@@ -26,6 +26,8 @@ from tests.support.load_agreement import check_bookings, check_locust_files, che
 from tests.support.load_runs import API_KEY, KEYS, Book, plan, replace, run, wait_until
 from tests.support.waiting import DEADLINE_S
 
+pytestmark = pytest.mark.heavy
+
 TOKEN = "00112233445566778899aabbccddeeff"
 TWO_LOCAL = WorkerPlan(2, token=TOKEN)
 
@@ -164,7 +166,6 @@ def test_readers_of_all_workers_are_spread_over_the_nodes(engine, server):
         assert max(outcome.per_node.values()) < 1.5 * min(outcome.per_node.values())
 
 
-@pytest.mark.heavy
 @pytest.mark.parametrize(
     ("reads", "read", "written"), [(ReadRouting.ENTRY, {0}, {0}), (ReadRouting.FOLLOWERS, {0, 2}, {1})]
 )
@@ -279,7 +280,6 @@ def test_failures_are_reported_by_cause(engine, server):
     assert book.outcomes() == {WriteOutcome.REFUSED}
 
 
-@pytest.mark.heavy
 def test_a_defect_of_a_worker_ends_the_run(engine, server):
     engine.set_targets(server.url, (server.url,))
     broken = replace(plan(), namespaces=(), workers=2)
@@ -289,7 +289,6 @@ def test_a_defect_of_a_worker_ends_the_run(engine, server):
     assert run(engine, replace(plan(seconds=0.2), workers=2)).requests > 0
 
 
-@pytest.mark.heavy
 def test_a_worker_that_dies_is_reported_at_once_and_the_others_go_on(workers, server, monkeypatch):
     monkeypatch.setattr("confman_tui.load.workers.master_side.master.WORKER_LATE_AFTER_S", DEADLINE_S)
     workers.engine.set_targets(server.url, (server.url,))
@@ -384,7 +383,6 @@ def bare(state):
     assert engine.close(DEADLINE_S)
 
 
-@pytest.mark.heavy
 def test_logs_go_away_when_all_was_well(bare, server, state, monkeypatch):
     monkeypatch.setattr(launcher, "EXIT_TIMEOUT_S", DEADLINE_S / 2)  # on a busy machine a worker takes longer to exit
     bare.set_targets(server.url, (server.url,))
@@ -474,7 +472,6 @@ def test_logs_of_programs_that_are_gone_are_swept(state):
     lives.rmdir()
 
 
-@pytest.mark.heavy
 def test_a_worker_from_elsewhere_gives_its_times_on_the_masters_clock(bare, server, tmp_path):
     """Its own clock is an hour wrong."""
     wrong = tmp_path / "sitecustomize.py"
@@ -524,7 +521,6 @@ def test_requests_that_never_end_are_cut_off_and_counted(workers, server, tmp_pa
     assert outcome.invalid == ""
 
 
-@pytest.mark.heavy
 def test_workers_use_the_plans_request_timeout(engine, server):
     server.control(delays_s=[2.3])
     engine.set_targets(server.url, (server.url,))

@@ -78,6 +78,7 @@ def test_untrusted_nodes_are_named_and_unreachable_ones_are_not(tmp_path):
             asked([good], TlsOptions(str(tmp_path / "nowhere.pem")))
 
 
+@pytest.mark.heavy
 def test_a_worker_without_the_ca_takes_no_plan_and_both_sides_say_why(tmp_path):
     authority = Authority(tmp_path)
     engine = Engine()
