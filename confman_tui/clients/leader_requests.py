@@ -166,6 +166,8 @@ class LeaderRequests:
 async def unless_stopped(work: Awaitable[T], stop: asyncio.Event, grace_s: float = STOP_GRACE_S) -> T:
     """Await ``work``; if it still runs ``grace_s`` seconds after ``stop`` is set, cancel it and raise StoppedError."""
     task = asyncio.ensure_future(work)
+    # A cancelled `asyncio.gather` ends with an exception, which asyncio would print unless it is retrieved.
+    task.add_done_callback(lambda task: task.cancelled() or task.exception())
     stopped = asyncio.ensure_future(stop.wait())
     try:
         await asyncio.wait({task, stopped}, return_when=asyncio.FIRST_COMPLETED)
@@ -173,8 +175,6 @@ async def unless_stopped(work: Awaitable[T], stop: asyncio.Event, grace_s: float
             await asyncio.wait({task}, timeout=grace_s)
         if not task.done():
             task.cancel()
-            # A cancelled `asyncio.gather` ends with an exception, which asyncio would print unless it is retrieved.
-            task.add_done_callback(lambda task: task.cancelled() or task.exception())
             await asyncio.wait({task}, timeout=CANCEL_TIMEOUT_S)
             raise StoppedError
         return task.result()

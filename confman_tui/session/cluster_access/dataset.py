@@ -347,10 +347,8 @@ class Dataset:
                 self._client, self._leader, keys.namespaces, lambda done, total: None, self._stop
             )
         if workload.seeded_key_count:
-            sizes, progress = (
-                workload.size_weights(payload_bytes),
-                ProgressReporter(Phase.SEEDING, self._emit, self._clock),
-            )
+            sizes = workload.size_weights(payload_bytes)
+            progress = ProgressReporter(Phase.SEEDING, self._emit, self._clock)
             self.permanent_space.add_seeded(workload.seeded_key_count, sizes)
             await seeding.seed_key_space(self._client, self._leader, keys, sizes, progress, self._stop)
         return keys
