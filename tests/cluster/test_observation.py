@@ -4,7 +4,7 @@ from dataclasses import replace
 from functools import cache
 
 import pytest
-from hypothesis import Phase, given, settings
+from hypothesis import Phase, example, given, settings
 from hypothesis import strategies as st
 
 from confman_tui.cluster.observation import Observation
@@ -129,6 +129,12 @@ def test_intervals_are_cut_to_a_period_and_an_end_replaces_its_beginning():
     assert (time.observed_s(0, 10), time.observed_s(4, 10), time.between(6, 10)) == (7, 5, ())
 
 
+def said_not_ready(polls, name, at):
+    """Whether the latest response of that node by then was "not ready"."""
+    responses = [poll for poll in polls if poll.node.endswith(name) and poll.kind is PollKind.ANSWER]
+    return not max((poll for poll in responses if poll.answered <= at + 1e-6), key=lambda poll: poll.answered).ready
+
+
 @cache
 def recording(name):
     polls = steady() if name == "steady" else timeline(name, 0.05)
@@ -148,22 +154,28 @@ def test_a_leader_that_was_named_while_it_refused_its_polls_is_not_lost_for_bein
 
 
 @pytest.mark.heavy
-@settings(max_examples=60, deadline=None, phases=[Phase.generate])  # shrinking would take minutes
+@settings(max_examples=60, deadline=None, phases=[Phase.explicit, Phase.generate])  # shrinking would take minutes
 @given(
     st.sampled_from(("steady", *RECORDINGS)),
     st.sampled_from((asleep, cut_off, silent, refusing)),
     st.integers(0, 1000),
     st.integers(0, 1000),
 )
+@example("leader_pause_short", refusing, 110, 466)
 def test_removing_observations_makes_no_pass_and_no_incident(name, blind, one, other):
     polls, whole = recording(name)
     until = polls[-1].answered
     start, end = (0.5 + (until - 0.5) * share / 1000 for share in sorted((one, other)))
-    watch = watch_of(blind(polls, start, end), until)
+    remaining = blind(polls, start, end)
+    watch = watch_of(remaining, until)
     assert watch.verdict.state is not State.PASSED or whole.verdict.state is State.PASSED
     assert watch.verdict.exit_code in (0, whole.verdict.exit_code)
     assert len(losses(watch)) <= len(losses(whole))
     assert len(watch.elections) <= len(whole.elections)
     assert {one.cause for one in watch.elections} <= {"unknown", None, *(one.cause for one in whole.elections)}
     assert watch.leaderless_s <= whole.leaderless_s + 1.5
-    assert watch.findings <= {"unreachable", "not_observed", *whole.findings}
+    for seen in watch.summary.health.seen:
+        if seen.finding.kind not in {"unreachable", "not_observed", *whole.findings}:
+            # Until the leader's poll has timed out, a follower's own "no leader" is a finding about that follower.
+            assert seen.finding.kind == "member_not_ready"
+            assert said_not_ready(remaining, seen.finding.subject, seen.first_at - EPOCH)
