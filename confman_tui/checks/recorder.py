@@ -11,6 +11,7 @@ from threading import RLock
 from confman_tui.checks.stalled_writes import STALL_THRESHOLD_S, SlowWrite
 from confman_tui.cluster.downtime.causes import DowntimeExplainer
 from confman_tui.cluster.downtime.gaps import WriteActivity, WriteStream, take_all
+from confman_tui.cluster.downtime.write_record import IDLE_S
 from confman_tui.core.shared_times import SharedWriteTimes
 from confman_tui.history.log import OperationLog
 from confman_tui.history.operation import WRITES, Kind, Operation
@@ -75,12 +76,22 @@ class HistoryRecorder:
         with self._lock:
             self._unpacked.append(operation)
 
-    def drain(self, now: float) -> WriteActivity:
-        """Process the queued operations, and return the write activity since the last call."""
+    def set_request_timeout(self, timeout_s: float) -> None:
+        """Say how long the load's requests wait before they fail."""
+        self.downtime_explainer.request_timeout_s = timeout_s
+        self.stream.record.longest_write_s = max(IDLE_S, 2 * timeout_s)
+
+    def drain(self, now: float, *, everything: bool = False) -> WriteActivity:
+        """Process the queued operations, and return the write activity since the last call; see `WriteStream.drain`."""
         self.settle(wait=True)
-        drained, explain = self.stream.drain(now), self.downtime_explainer.explain
-        closed = tuple(explain(window, now) for window in drained.closed)
-        return replace(drained, closed=closed, open_window=drained.open_window and explain(drained.open_window, now))
+        drained = self.stream.drain(now, everything=everything)
+        explain = self.downtime_explainer.explain
+        return replace(
+            drained,
+            closed=tuple(explain(window, now) for window in drained.closed),
+            revised=tuple(explain(window, now) for window in drained.revised),
+            open_window=drained.open_window and explain(drained.open_window, now),
+        )
 
     def settle(self, *, wait: bool = False) -> None:
         """Move the queued operations to the log; without ``wait``, do nothing if another thread holds the lock. The
@@ -126,7 +137,7 @@ class HistoryRecorder:
             if one.outcome is WriteOutcome.NOT_SENT or one.rejected:
                 self.stream.withdraw_start(one.start)
             elif one.outcome not in _SERVED:
-                self.stream.evidence.record_failed_write(one.start, one.node)
+                self.stream.failed(one.end, one.start, one.node)
                 self.downtime_explainer.record_failed_write(one)
             if one.end - one.start > STALL_THRESHOLD_S and one.namespace != PROBE_NAMESPACE:
                 self.slow_writes.append((one.start, one.end, one.node))

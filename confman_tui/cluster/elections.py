@@ -118,6 +118,10 @@ class WriteWindow:
     """A lower bound on how long this program itself was suspended or starved of CPU in this period."""
     reason: DowntimeReason | None = None
     """None if it is not known."""
+    start_bounds: tuple[float, float] | None = None
+    end_bounds: tuple[float, float] | None = None
+    """The (earliest, latest) time at which writes became impossible, and possible again. Without an ``end``, the second
+    is when the attempts ceased, if they have. Early versions recorded neither."""
 
     @property
     def seconds(self) -> float | None:

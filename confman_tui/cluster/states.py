@@ -247,6 +247,13 @@ class ClusterView:
         return any(view.node == self.leader and view.state in FAILED_STATES for view in self.nodes)
 
     @property
+    def presumed_leader(self) -> str | None:
+        """The leader or, while only its own polls time out, the node that all others go on following."""
+        named = {view.names_leader for view in self.nodes if view.is_evidence}
+        late = (view.node for view in self.nodes if view.state is NodeState.SILENT and named == {view.node})
+        return self.leader or next(late, None)
+
+    @property
     def majority_refuses(self) -> bool:
         """Whether so many nodes refuse the polls that an election among them would go unseen."""
         return sum(view.state in REFUSAL_STATES for view in self.nodes) >= quorum_of(len(self.present))

@@ -63,7 +63,7 @@ class FaultLog:
         if request.kind in UNDONE_BY:
             node = request.node
             votes = bool(self.view.membership.votes([node])) or any(one.was_voter for one in self.unrecovered(node))
-            self.cycles.append(FaultCycle(request, self._limits, self.view.leader == node, votes))
+            self.cycles.append(FaultCycle(request, self._limits, self.view.presumed_leader == node, votes))
             self._tracked_cycles = [
                 *(one for one in self._tracked_cycles if one.open or one.node != node),
                 self.cycles[-1],

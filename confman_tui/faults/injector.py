@@ -9,6 +9,7 @@ from threading import RLock
 
 from confman_tui.clients.node_names import short_names
 from confman_tui.cluster.elections import BY_USER, Fault, FaultCommand, FaultKind
+from confman_tui.cluster.states import NodeState
 from confman_tui.core.clock import Clock, now
 from confman_tui.faults.control import DemoControl, FaultRefusedError, NodeControl
 from confman_tui.faults.fault_log import FaultLog
@@ -68,6 +69,11 @@ class FaultInjector:
     def _exited_nodes(self) -> Sequence[str]:
         """Return the local nodes whose process has exited; these may always be restarted."""
         return () if self.local is None else self.local.ended
+
+    def _own_silent_nodes(self) -> list[str]:
+        """Return the local nodes whose polls time out. A late poll does not make their process anyone else's."""
+        silent = [node.node for node in self.log.view.nodes if node.state is NodeState.SILENT]
+        return [] if self.local is None else [node for node in silent if node not in self.local.ended]
 
     def _control_for(self, kind: FaultKind) -> NodeControl:
         return self._control if self.local is None or kind in self.fault_methods.commands else self.local
@@ -297,7 +303,7 @@ class FaultInjector:
         away = {fault.node for fault in self.active_faults() if fault.kind.removes_node}
         if node in away:
             return ""
-        serving = set(self.log.view.responding) - away
+        serving = {*self.log.view.responding, *self._own_silent_nodes()} - away
         if node not in serving:
             return "does not answer like a node of the cluster, so the process there is left alone"
         if len(serving) == 1 and kind.removes_node and not may_take_last:

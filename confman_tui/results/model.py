@@ -232,10 +232,17 @@ class Outage:
     """Whether the outage was still in progress when the run ended."""
     reason: DowntimeReason | None = None
     """None if it is not known."""
+    start_uncertainty_s: float = 0.0
+    end_uncertainty_s: float = 0.0
+    """The error (±) of each edge, which add up to ``uncertainty_s``. Early versions saved neither."""
 
     @property
     def end(self) -> float:
         return self.start + self.seconds
+
+    @property
+    def latest_end(self) -> float:
+        return self.end + self.end_uncertainty_s
 
 
 def downtime_events(outages: Iterable[Outage]) -> list[list[Outage]]:

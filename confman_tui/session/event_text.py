@@ -70,6 +70,7 @@ from confman_tui.session.events import (
     TimeNotObserved,
     VerificationEnded,
     WindowClosed,
+    WindowRevised,
 )
 from confman_tui.settings.scenarios import DRILL_NAME
 
@@ -96,6 +97,8 @@ def _election_line(
     event: ElectionMeasured, node_name: NodeNamer, logged_election_starts: Collection[float], now: float
 ) -> EventLine | None:
     match event:
+        case ElectionMeasured(downtime_revised=True):
+            return None  # the downtime has a line of its own
         case ElectionMeasured(election, stall_ended=True):
             level = Level.WARNING if election.stalled_users else Level.INFO
             return EventLine(now, "…", str(worst_stall([election])), Topic.CLUSTER, level)
@@ -128,6 +131,8 @@ def log_line_of(
             return EventLine(fault.at, "⚑", fault_text(fault, node_name), Topic.FAULTS, Level.WARNING)
         case WindowClosed(window) if window.end is not None:
             return _downtime_line(window, window.end)
+        case WindowRevised():
+            return _revised_downtime_line(event, now)
         case TimeNotObserved(gap):
             return EventLine(gap.end or gap.start, "▲", unobserved_text(gap, node_name), Topic.CLUSTER, Level.WARNING)
         case ElectionMeasured():
@@ -227,6 +232,14 @@ def _downtime_line(window: WriteWindow, end: float) -> EventLine | None:
     text += f" ({window.intended:,} scheduled meanwhile)" if window.intended else ""
     text += f": {'; '.join(filter(None, (reason.text, reason.advice)))}" if reason is not None else ""
     return EventLine(end, "↻", text, Topic.CLUSTER, Level.WARNING)
+
+
+def _revised_downtime_line(event: WindowRevised, now: float) -> EventLine:
+    length = formatting.short_seconds(event.window.seconds or 0.0)
+    text = f"with all its writes reported, the downtime was {length}"
+    if not event.is_downtime:
+        text = f"the downtime of {length} was none: acknowledgements were reported late"
+    return EventLine(now, "↻", text, Topic.CLUSTER)
 
 
 def sweep_refusal_text(event: SweepRefused) -> str:

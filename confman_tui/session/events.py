@@ -29,6 +29,7 @@ from confman_tui.results.timeline.cluster_events import ReturnMeasured as Return
 from confman_tui.results.timeline.cluster_events import StreamsSampled as StreamsSampled
 from confman_tui.results.timeline.cluster_events import TimeNotObserved as TimeNotObserved
 from confman_tui.results.timeline.cluster_events import WindowClosed as WindowClosed
+from confman_tui.results.timeline.cluster_events import WindowRevised as WindowRevised
 from confman_tui.results.timeline.cluster_events import WritesAcknowledged as WritesAcknowledged
 from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.settings.options.run_parameters import NextRuns
@@ -385,6 +386,7 @@ Event = (
     | ScenarioEnded
     | FaultCaused
     | WindowClosed
+    | WindowRevised
     | TimeNotObserved
     | ElectionAdvanced
     | ElectionMeasured

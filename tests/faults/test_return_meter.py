@@ -215,8 +215,8 @@ def test_the_next_fault_ends_the_measurement_of_a_recoverys_impact():
     kill = Fault(FaultKind.KILL, B, AT + 0.6)
     story.meter.on_fault(kill)
     story.meter.on_election(lost(AT + 0.6, kill, None), finished=False)
-    story.writes.evidence.record_failed_write(AT + 0.3, B)
-    story.writes.evidence.record_failed_write(AT + 0.7, B)
+    story.writes.failed(AT + 0.3, AT + 0.3, B)
+    story.writes.failed(AT + 0.7, AT + 0.7, B)
     story.tick(AT + 0.8)
     cost = story.returned[-1]
     assert (cost.over, cost.writes_failed, cost.election_s) == (True, 1, None)

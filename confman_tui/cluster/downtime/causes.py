@@ -50,7 +50,7 @@ class DowntimeExplainer:
         self._unable_nodes: frozenset[str] = frozenset()
         """The nodes that neither lead nor follow the leader, and so can't serve however well the cluster works."""
         self._unable_at: dict[str, float] = {}
-        self._last_slow_end = -inf
+        self._slow_ends: deque[float] = deque(maxlen=_MAX_LEADER_CHANGES)
 
     def record_failed_write(self, write: Operation) -> None:
         (self._failures_on_unable_nodes if write.node in self._unable_nodes else self._failures).append(write)
@@ -71,9 +71,11 @@ class DowntimeExplainer:
         end = window.end or now
         reason = window.reason or self._reason(window.start, self._new_leader_seen_soon_after(end) or end)
         if reason is not None and reason.kind is DowntimeKind.SLOW:
-            continues = not reason.after_election and window.start - self._last_slow_end < end - window.start
+            previous_end = max((at for at in self._slow_ends if at < end), default=-inf)
+            continues = not reason.after_election and window.start - previous_end < end - window.start
             reason = replace(reason, continues=continues)
-            self._last_slow_end = window.end or self._last_slow_end
+            if window.end is not None:
+                self._slow_ends.append(window.end)
         return replace(window, reason=reason)
 
     def _new_leader_seen_soon_after(self, end: float) -> float | None:

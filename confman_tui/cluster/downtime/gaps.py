@@ -1,4 +1,4 @@
-"""Finds write downtime, with its uncertainty, in the stream of all writes. No I/O.
+"""Takes the reports of all writes into a `WriteRecord`, and tells what has changed about their downtime. No I/O.
 
 The engine's and the session's threads report writes, which only appends to a queue (atomic under the GIL). All
 computation happens in `WriteStream.drain`, on the session's thread.
@@ -6,37 +6,29 @@ computation happens in `WriteStream.drain`, on the session's thread.
 
 from __future__ import annotations
 
-from bisect import bisect_right
-from collections import deque
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, replace
-from itertools import pairwise
+from dataclasses import dataclass
 from math import inf
-from operator import itemgetter, sub
+from operator import itemgetter
 from typing import TypeVar
 
-from confman_tui.cluster.downtime.ack_history import AckHistory, Gap, count_by_bin
-from confman_tui.cluster.downtime.outage_bounds import DowntimeEstimate, OutageBounds
-from confman_tui.cluster.downtime.usual_gap import MIN_WINDOW_S, UsualGap
-from confman_tui.cluster.elections import DowntimeKind, DowntimeReason, WriteWindow
+from confman_tui.cluster.downtime.ack_history import AckHistory, count_by_bin
+from confman_tui.cluster.downtime.outages import Gap, find_gaps, longest_gap
+from confman_tui.cluster.downtime.slots import Ack
+from confman_tui.cluster.downtime.write_record import WriteRecord
+from confman_tui.cluster.elections import WriteWindow
 
 SLOTS_PER_SECOND = 20
-IDLE_S = 5.0
-"""A time this long without write attempts (or the downtime threshold, if longer) is idle, not downtime."""
 LATE_REPORT_WAIT_S = 0.15
-"""How long to wait for late reports before processing: other processes batch them for up to 50 ms."""
+"""How long to wait for late reports before a gap is announced: other processes batch them for up to 50 ms."""
 
-_MAX_RECENT_STARTS = 256
-_MIN_RECORDED_GAP_S = 0.02
-_MIN_ACKS_PER_BATCH = 16
 _START_CALLBACK_INTERVAL_S = 0.005
-_MAX_WINDOWS = 256
-_RARE_POLLS_S = 30.0
-"""How long polls may stay away after one was refused."""
+_MAX_WINDOWS = 5_000
+_EVIDENCE_REACH_S = 0.5
+"""A poll is evidence about the gaps that ended up to this long before it was sent."""
+_FORGET_EVERY_S = 1.0
 
 _T = TypeVar("_T")
-_Ack = tuple[float, float, float, str]
-"""An acknowledged write: (acknowledged at, sent at, scheduled for, node)."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -49,9 +41,13 @@ class WriteActivity:
     open_window: WriteWindow | None
     """The downtime in progress, if any."""
     closed: tuple[WriteWindow, ...]
-    """The periods of write downtime that have ended since the last drain."""
+    """The periods of write downtime that have ended, and that no earlier drain has returned."""
     retracted: bool = False
     """Whether any downtime that was in progress turned out to be none: its first write was refused in the end."""
+    revised: tuple[WriteWindow, ...] = ()
+    """Periods that an earlier drain has returned, with the same end but with better bounds."""
+    disproved: tuple[WriteWindow, ...] = ()
+    """Periods that an earlier drain has returned, and that later reports show to be no downtime."""
 
 
 def take_all(queue: list[_T]) -> list[_T]:
@@ -62,314 +58,173 @@ def take_all(queue: list[_T]) -> list[_T]:
 
 
 class WriteStream:
-    """Takes starts and acknowledgements of writes, and finds the windows of write downtime.
-
-    A gap between acknowledgements is a downtime window if it exceeds both 300 ms and 3 times the median gap
-    (`UsualGap`), and its lower bound (`outage_bounds`) is above zero or it holds an election that polls could not
-    follow. For the median, gaps of 20 ms or more are timed from their first write attempt: otherwise, with one probe a
-    second, an outage of two seconds would look normal.
-
-    Idle time is not downtime. A window normally begins at the last acknowledgement. It begins at the next attempt if
-    the load was idle (for longer than the threshold, or 5 s) or nothing was acknowledged yet, unless a write was in
-    flight throughout. If the leader was lost while idle, the window begins at the last poll that showed that leader.
-
-    Memory is bounded: 180 s of history in bins of 100 ms, 256 windows, and the reports since the last `drain`.
-    """
+    """Takes the starts and ends of writes from any thread, and follows their downtime as `outages` finds it. Nothing is
+    decided for good: each drain looks again at the gaps about which something was reported."""
 
     def __init__(self, on_start: Callable[[float], None] | None = None) -> None:
         """``on_start`` gets the start time of a write, on the thread that reports the write, at most every 5 ms."""
         self.last_started: float | None = None
-        self._start_callback = on_start
-        self._start_callback_due = 0.0
         self.last_ack: float | None = None
         """When the last write was acknowledged, as reported; may be later than `last_processed_ack`."""
+        self.last_processed_ack: float | None = None
+        """The last acknowledgement before which no other is expected to be reported."""
         self.latest_write_by_node: Mapping[str, tuple[float, float]] = {}
         """When each node's last write was sent and acknowledged, as of the last `drain`."""
         self.late_report_wait_s = LATE_REPORT_WAIT_S
         """How long to wait for late reports; longer if other processes report writes."""
-        self._bounds = OutageBounds()
-        self.evidence = self._bounds.evidence
+        self.record = WriteRecord()
+        self.evidence = self.record.evidence
         """The polls and failed writes that show when a node could not accept writes."""
-        self._start_queue: list[float] = []
-        self._withdrawn: list[float] = []
-        self._last_withdrawn_start = 0.0
-        self._ack_queue: list[_Ack] = []
-        self._report_start = self._start_queue.append
-        self._report_ack = self._ack_queue.append
-        self._pending_starts: list[float] = []
-        self._pending_acks: list[_Ack] = []
-        self._recent_starts: deque[float] = deque(maxlen=_MAX_RECENT_STARTS)
         self.history = AckHistory()
-        self.usual_gap = UsualGap()
-        self.last_processed_ack: float | None = None
-        self._gap_start: float | None = None
-        self._first_attempt_in_gap: float | None = None
-        self._first_attempt_since_ack: float | None = None
-        self._attempt_spacing_s = 0.0
-        self._starts_in_gap = 0
-        self._windows: deque[Gap] = deque(maxlen=_MAX_WINDOWS)
-        self._unproven_gaps: list[Gap] = []
-        """Recent long gaps with unanswered writes, of which the polls could prove nothing because they were refused."""
+        self._start_callback = on_start
+        self._start_callback_due = 0.0
+        self._start_queue: list[float] = []
+        self._report_start = self._start_queue.append
+        self._ack_queue: list[Ack] = []
+        self._failure_queue: list[tuple[float, float, str]] = []
+        self._withdrawn_queue: list[float] = []
+        self._last_withdrawn_start = 0.0
+        self._drained_at = -inf
+        self._forgot_at = -inf
+        self._downtimes: list[Gap] = []
+        self._announced: dict[float, WriteWindow] = {}
+        """What the drains have returned of each downtime, by its end."""
 
     def started(self, at: float) -> None:
-        """Report the start of a write, from any thread."""
+        """Report the start of a write."""
         if at >= self._start_callback_due and self._start_callback is not None:
             self._start_callback_due = at + _START_CALLBACK_INTERVAL_S
             self._start_callback(at)
         self.last_started = at
         self._report_start(at)
 
+    def acknowledged(self, at: float, started: float, intended: float | None = None, node: str = "") -> None:
+        """Report an acknowledged write. Downtime is measured from ``started``, the client's wait from ``intended``,
+        the write's scheduled time (earlier with an open loop's backlog). Without ``node``, all earlier attempts are
+        assumed to have gone to the acknowledging node."""
+        self.record_acknowledgements([(at, started, started if intended is None else intended, node)])
+
+    def record_acknowledgements(self, acks: Sequence[Ack]) -> None:
+        """Report several acknowledged writes at once, oldest first; see `acknowledged`."""
+        if acks:
+            self.last_ack = acks[-1][0]
+            self._ack_queue.extend(acks)
+
+    def failed(self, at: float, started: float, node: str) -> None:
+        """Report a write to ``node`` that has ended without an acknowledgement."""
+        self._failure_queue.append((started, at, node))
+
     def withdraw_start(self, started_at: float) -> None:
-        """Retract the start of a write that was not sent, or was invalid, throttled or denied, from any thread."""
-        self._withdrawn.append(started_at)
+        """Retract the start of a write that was not sent, or was invalid, throttled or denied."""
+        self._withdrawn_queue.append(started_at)
         self._last_withdrawn_start = started_at
+
+    # -- on the session's thread
+
+    def drain(self, now: float, *, everything: bool = False) -> WriteActivity:
+        """Record the reports, and return what is new. Call several times a second. With ``everything``, look at all
+        recorded gaps again, and wait for no further report."""
+        acks = sorted(take_all(self._ack_queue))
+        withdrawn = take_all(self._withdrawn_queue)
+        self._record_reports(acks, withdrawn, now)
+        was_open = self._open_window
+        settled_before = self._drained_at - self.late_report_wait_s
+        since = -inf if everything else min(self.record.take_changed_since() - _EVIDENCE_REACH_S, settled_before)
+        since = max(since, self.record.complete_since)
+        self._update_downtimes(now, since)
+        self._drained_at = now
+        settled = now if everything else now - self.late_report_wait_s
+        if (slot := next(self.record.acks.back_from(settled), None)) is not None:
+            self.last_processed_ack = slot.last_at
+        news = [*self._windows_to_announce(since, settled_before, settled, everything=everything)]
+        closed = tuple(window for window in news if window.end not in self._announced)
+        revised = tuple(window for window in news if window.end in self._announced)
+        slots = count_by_bin(map(itemgetter(0), acks), SLOTS_PER_SECOND)
+        return WriteActivity(
+            at=now,
+            counts=tuple((slot / SLOTS_PER_SECOND, count) for slot, count in slots.items()),
+            open_window=self._open_window,
+            closed=closed,
+            retracted=bool(withdrawn and was_open and not acks) and self._open_window is None,
+            revised=revised,
+            disproved=self._announce(news, since),
+        )
+
+    def _record_reports(self, acks: list[Ack], withdrawn: Sequence[float], now: float) -> None:
+        failures = take_all(self._failure_queue)
+        self.record.record_starts(take_all(self._start_queue))
+        self.record.record_acks(acks)
+        self.record.withdraw(withdrawn)
+        for failure in failures:
+            self.record.record_failure(*failure)
+        self.history.add(map(itemgetter(0), acks))
+        latest = dict(zip(map(itemgetter(3), acks), acks, strict=True))
+        self.latest_write_by_node = {node: (started, at) for at, started, _, node in latest.values()}
+        if now - self._forgot_at >= _FORGET_EVERY_S:
+            self.record.forget_old(min(now, self._drained_at + _FORGET_EVERY_S))
+            self.history.forget_old(now)
+            self._forgot_at = now
+
+    def _update_downtimes(self, now: float, since: float) -> None:
+        while self._downtimes and self._downtimes[-1].next_ack_at > since:
+            self._downtimes.pop()
+        self._downtimes += (gap for gap in find_gaps(self.record, now, since) if gap.is_downtime)
+        del self._downtimes[:-_MAX_WINDOWS]
+
+    def _windows_to_announce(
+        self, since: float, settled_before: float, settled: float, *, everything: bool
+    ) -> Iterator[WriteWindow]:
+        """Yield the ended downtimes that are new or have changed. Each is given when it has just ended, and again once
+        its writes have ended too, but not for each of them that fails."""
+        for window in self._windows_since(since):
+            if window.end is None or window.end > settled:
+                continue
+            known = self._announced.get(window.end)
+            if known is not None and (known.start_bounds, known.end_bounds) == (window.start_bounds, window.end_bounds):
+                continue
+            if everything or window.end > settled_before or not self._has_writes_in_flight(window):
+                yield window
+
+    def _announce(self, windows: Sequence[WriteWindow], since: float) -> tuple[WriteWindow, ...]:
+        """Note that these windows are announced, and return those announced earlier that are no downtime any more."""
+        self._announced = {end: known for end, known in self._announced.items() if end > self.record.complete_since}
+        self._announced |= {window.end: window for window in windows if window.end is not None}
+        current = {window.end for window in self._windows_since(since)}
+        return tuple(self._announced.pop(end) for end in tuple(self._announced) if end > since and end not in current)
+
+    def _windows_since(self, since: float) -> list[WriteWindow]:
+        return [gap.window for gap in self._downtimes if gap.next_ack_at > since]
+
+    def _has_writes_in_flight(self, window: WriteWindow) -> bool:
+        return window.end is not None and self.record.has_writes_in_flight(window.start, window.end)
+
+    @property
+    def _open_window(self) -> WriteWindow | None:
+        return next((gap.window for gap in self._downtimes[-1:] if gap.is_open), None)
+
+    @property
+    def windows(self) -> tuple[WriteWindow, ...]:
+        """The latest periods of write downtime, as of the last `drain`. One that lasts has no end, nor has one in
+        which the attempts ceased."""
+        return tuple(gap.window for gap in self._downtimes)
+
+    def has_undecided_gap(self, since: float) -> bool:
+        """Return whether a write that was sent in a long gap, which has ended since this time, is still in flight."""
+        return any(self._has_writes_in_flight(gap.window) for gap in find_gaps(self.record, self._drained_at, since))
+
+    def longest_gap(self, since: float, until: float) -> Gap | None:
+        """Return the longest ended gap (20 ms or more) that overlaps the period, whether or not it is downtime."""
+        return longest_gap(self.record, since, until, self._drained_at)
 
     def only_refused_since(self, since: float) -> bool:
         """Return whether writes were withdrawn since this time, and none was acknowledged or failed otherwise."""
         failed = self.evidence.failures_between(since, inf)
         return self._last_withdrawn_start > since > (self.last_ack or 0.0) and not failed
 
-    def acknowledged(self, at: float, started: float, intended: float | None = None, node: str = "") -> None:
-        """Report an acknowledged write, from any thread. Downtime is measured from ``started``, the client's wait from
-        ``intended``, the write's scheduled time (earlier with an open loop's backlog). Without ``node``, all earlier
-        attempts are assumed to have gone to the acknowledging node."""
-        self.last_ack = at
-        self._report_ack((at, started, started if intended is None else intended, node))
-
-    def record_acknowledgements(self, acks: Sequence[_Ack]) -> None:
-        """Report several acknowledged writes at once, oldest first; see `acknowledged`."""
-        if acks:
-            self.last_ack = acks[-1][0]
-            self._ack_queue.extend(acks)
-
-    def drain(self, now: float) -> WriteActivity:
-        """Process the reports older than `late_report_wait_s`. Call several times a second, from one thread only."""
-        acks = take_all(self._ack_queue)
-        latest = dict(zip(map(itemgetter(3), acks), acks, strict=True))
-        self.latest_write_by_node = {node: (started, at) for at, started, _, node in latest.values()}
-        slots = count_by_bin(map(itemgetter(0), acks), SLOTS_PER_SECOND)
-        self._pending_acks += acks
-        self._pending_starts += take_all(self._start_queue)
-        retracted = False
-        if self._withdrawn:
-            never = set(take_all(self._withdrawn))
-            self._pending_starts = [start for start in self._pending_starts if start not in never]
-            retracted = self._first_attempt_in_gap in never
-            self._forget_processed_starts(never)
-        self._pending_acks.sort()
-        self._pending_starts.sort()
-        self.evidence.process_reports()
-        closed = [gap.to_write_window() for gap in self._process_until(now - self.late_report_wait_s)]
-        if self._unproven_gaps:
-            closed += self._windows_of_unseen_elections(now)
-        self.history.forget_old(now)
-        return WriteActivity(
-            at=now,
-            counts=tuple((slot / SLOTS_PER_SECOND, count) for slot, count in slots.items()),
-            open_window=self._window_in_progress(now),
-            closed=tuple(closed),
-            retracted=retracted,
-        )
-
-    def _forget_processed_starts(self, withdrawn: set[float]) -> None:
-        """Undo the starts of writes that were withdrawn late, so that the current gap does not begin with them."""
-        recent, first = self._recent_starts, self._first_attempt_in_gap
-        if first is None or withdrawn.isdisjoint(recent):
-            return
-        if first not in recent:  # the gap has more attempts than are remembered
-            return
-        attempts = [recent.pop() for _ in range(len(recent) - recent.index(first))]
-        self._gap_start, self._first_attempt_in_gap, self._starts_in_gap = self.last_processed_ack, None, 0
-        if self._first_attempt_since_ack == first:
-            self._first_attempt_since_ack = None
-        for start in reversed(attempts):
-            if start not in withdrawn:
-                self._on_start(start)
-
-    @property
-    def windows(self) -> tuple[WriteWindow, ...]:
-        """The last 256 periods of write downtime. A period has no end if attempts stopped before writes resumed."""
-        return tuple(gap.to_write_window() for gap in self._windows)
-
     def last_ack_before(self, at: float) -> float | None:
-        """Return the time (±20 ms) of the last acknowledgement up to the recent time ``at``, even if unprocessed."""
-        if self.last_processed_ack is not None and self.last_processed_ack > at:
-            gap = self.history.longest_gap(at, at)
-            return at if gap is None else gap[0].start
-        reported = (ack[0] for ack in (*self._pending_acks, *self._ack_queue.copy()))
-        return max((acked for acked in reported if acked <= at), default=self.last_processed_ack)
-
-    def _process_until(self, horizon: float) -> Iterator[Gap]:
-        starts = self._pending_starts[: bisect_right(self._pending_starts, horizon)]
-        acks = self._pending_acks[: bisect_right(self._pending_acks, (horizon, inf))]
-        del self._pending_starts[: len(starts)], self._pending_acks[: len(acks)]
-        times, position = [*map(itemgetter(0), acks)], 0
-        after_gaps = [
-            index for index, gap_s in enumerate(map(sub, times[1:], times), 1) if gap_s >= _MIN_RECORDED_GAP_S
-        ]
-        for first, end in pairwise((0, *after_gaps, len(acks))):
-            for index in range(first, end):
-                while position < len(starts) and starts[position] <= times[index]:
-                    self._on_start(starts[position])
-                    position += 1
-                if (gap := self._on_ack(*acks[index])) is not None:
-                    yield gap
-                if index == first and self._can_batch(rest := acks[first + 1 : end]):
-                    since, position = position, bisect_right(starts, times[end - 1])
-                    self._process_batch(rest, times[first + 1 : end], starts[since:position])
-                    break
-        for start in starts[position:]:
-            self._on_start(start)
-
-    def _can_batch(self, acks: list[_Ack]) -> bool:
-        """Return whether these sorted acknowledgements, which have no gaps, affect no downtime window and so can be
-        batched. Processing thousands a second one by one would take several per cent of the load's CPU time."""
-        before = self.last_processed_ack
-        if before is None or len(acks) < _MIN_ACKS_PER_BATCH or not 0 < acks[0][0] - before < _MIN_RECORDED_GAP_S:
-            return False
-        ended = next((gap.end for gap in reversed(self._windows) if gap.end is not None), None)
-        return ended is None or min(map(itemgetter(2), acks)) >= ended
-
-    def _process_batch(self, acks: list[_Ack], times: list[float], starts: list[float]) -> None:
-        """Process a batch, with the same result as `_on_start` and `_on_ack` for each event."""
-        before = self.last_processed_ack
-        assert before is not None
-        last = acks[-1][0]
-        self.history.add(times)
-        # a start is processed only after a later one
-        newest = self._recent_starts[-1] if self._recent_starts else -inf
-        self._recent_starts.extend(sorted({start for start in starts[-_MAX_RECENT_STARTS:] if start > newest}))
-        self._bounds.usual_latency.add(acks)
-        self.usual_gap.add_between([before, *dict.fromkeys(times)])
-        self.last_processed_ack = last
-        self._begin_gap(last)
-
-    def _begin_gap(self, acked_at: float) -> None:
-        self._gap_start = acked_at
-        self._first_attempt_in_gap = self._first_attempt_since_ack = None
-        self._attempt_spacing_s = 0.0
-        self._starts_in_gap = 0
-
-    def _on_start(self, at: float) -> None:
-        before = self._recent_starts[-1] if self._recent_starts else None
-        if before is not None and at < before:
-            self._starts_in_gap += 1
-            return
-        if self._first_attempt_since_ack is None:
-            self._first_attempt_since_ack = at
-        if self._first_attempt_in_gap is None:
-            self._first_attempt_in_gap = at
-            self._attempt_spacing_s = at - before if before is not None else 0.0
-            if self.last_processed_ack is None or self.usual_gap.exceeds_threshold(at - self.last_processed_ack):
-                self._gap_start = at
-        elif before is not None and at - before > IDLE_S and self.usual_gap.exceeds_threshold(at - before):
-            self._record_unfinished_window(before)
-            self._first_attempt_in_gap = self._gap_start = at
-            self._attempt_spacing_s = at - before
-            self._starts_in_gap = 0
-        self._starts_in_gap += 1
-        if before is None or at > before:
-            self._recent_starts.append(at)
-
-    def _record_unfinished_window(self, last_attempt_at: float) -> None:
-        """Record an outage whose end is unknown, because the load ended first."""
-        if self._gap_start is not None and self.usual_gap.exceeds_threshold(last_attempt_at - self._gap_start):
-            self._windows.append(
-                Gap(
-                    self._gap_start,
-                    None,
-                    DowntimeEstimate(0.0, self._attempt_spacing_s),
-                    self._starts_in_gap,
-                    is_downtime=True,
-                )
-            )
-
-    def _on_ack(self, acked_at: float, sent_at: float, scheduled_at: float, node: str) -> Gap | None:
-        self.history.add((acked_at,))
-        before = self.last_processed_ack
-        if before is not None and acked_at <= before:
-            self._bounds.usual_latency.add([(acked_at, sent_at, scheduled_at, node)])
-            self._update_longest_waits(acked_at, scheduled_at)
-            return None
-        self.last_processed_ack = acked_at
-        worth = before is None or acked_at - before >= _MIN_RECORDED_GAP_S
-        closed = self._record_ended_gap(acked_at, sent_at, before, node) if worth else None
-        if before is not None:
-            tried = (
-                self._first_attempt_since_ack
-                if worth and self._first_attempt_since_ack is not None and sent_at > before
-                else before
-            )
-            self.usual_gap.add(acked_at, acked_at - tried)
-        self._bounds.usual_latency.add([(acked_at, sent_at, scheduled_at, node)])
-        self._update_longest_waits(acked_at, scheduled_at)
-        self._begin_gap(acked_at)
-        return closed
-
-    def _record_ended_gap(self, acked_at: float, sent_at: float, previous_ack: float | None, node: str) -> Gap | None:
-        beginning = self._bounds.find_gap_start(
-            self._gap_start, sent_at, previous_ack, self._first_attempt_in_gap, self._attempt_spacing_s
-        )
-        begin = beginning.start
-        if acked_at - begin < _MIN_RECORDED_GAP_S:
-            return None
-        earlier = next((start for start in reversed(self._recent_starts) if start < sent_at), None)
-        bounds = self._bounds.bounds(beginning, acked_at, sent_at, node, earlier)
-        counts = bounds.proven and self.usual_gap.exceeds_threshold(acked_at - begin)
-        if (
-            not counts
-            and acked_at - begin > MIN_WINDOW_S
-            and (lost := self.evidence.leader_lost_at(begin, acked_at)) is not None
-        ):
-            # However slow the cluster usually is, it accepts no write without a leader.
-            bounds = self._bounds.bounds(
-                replace(beginning, latest=max(begin, lost), cold=False), acked_at, sent_at, node, earlier
-            )
-            counts = bounds.proven
-        gap = Gap(begin, acked_at, bounds, self._starts_in_gap, counts)
-        self.history.add_gap(gap)
-        if not counts:
-            waited_s = acked_at - (self._first_attempt_in_gap or acked_at)
-            if self.usual_gap.exceeds_threshold(waited_s) and self.evidence.poll_refused_at > begin - _RARE_POLLS_S:
-                self._unproven_gaps.append(gap)
-            return None
-        if self._windows and self._windows[-1].end is None and self._windows[-1].start >= begin:
-            self._windows.pop()  # abandoned too early: a write was in flight all the time
-        self._windows.append(gap)
-        return gap
-
-    def _windows_of_unseen_elections(self, now: float) -> list[WriteWindow]:
-        """Count the unproven gaps in which the leader turns out to have changed. Their lower bound stays at zero, but
-        to report no downtime would hide the election's effect only because polls were refused."""
-        gaps = [gap for gap in self._unproven_gaps if now - gap.start - gap.duration_s < _RARE_POLLS_S]
-        found = [gap for gap in gaps if self.evidence.leader_changed_during(gap.start, gap.start + gap.duration_s)]
-        self._unproven_gaps = [gap for gap in gaps if gap not in found]
-        for gap in found:
-            gap.is_downtime = True
-        self._windows = deque(sorted((*self._windows, *found), key=lambda gap: gap.start), maxlen=_MAX_WINDOWS)
-        return [replace(gap.to_write_window(), reason=DowntimeReason(DowntimeKind.NO_LEADER)) for gap in found]
-
-    def _update_longest_waits(self, at: float, scheduled_at: float) -> None:
-        """Raise ``longest_wait`` to this write's latency in each downtime window that ended after ``scheduled_at``."""
-        for gap in reversed(self._windows):
-            if gap.end is None:
-                continue
-            if scheduled_at >= gap.end:
-                return
-            gap.longest_wait = max(gap.longest_wait, at - scheduled_at)
-
-    def _window_in_progress(self, now: float) -> WriteWindow | None:
-        if self._gap_start is None or self._first_attempt_in_gap is None:
-            return None
-        quiet = now - self._recent_starts[-1]
-        if (
-            not self.usual_gap.exceeds_threshold(now - self._gap_start)
-            or (quiet > IDLE_S and self.usual_gap.exceeds_threshold(quiet))
-            or self._pending_acks
-            or not (
-                self._bounds.is_overdue(now - self._first_attempt_in_gap)
-                or self.evidence.trouble_since(self._gap_start)
-            )
-        ):
-            return None
-        return WriteWindow(self._gap_start, None, self._attempt_spacing_s, self._starts_in_gap)
+        """Return the time (±20 ms) of the last acknowledgement up to the recent time ``at``, even if not drained."""
+        reported = [ack[0] for ack in self._ack_queue.copy() if ack[0] <= at]
+        reported += [slot.first_at for slot in self.record.acks.between(at, at)]
+        if (earlier := next(self.record.acks.back_from(at), None)) is not None:
+            reported.append(earlier.last_at)
+        return max(reported, default=None)

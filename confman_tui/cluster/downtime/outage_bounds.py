@@ -1,11 +1,11 @@
-"""Computes bounds on how long writes were impossible within a period without acknowledgements. No I/O.
+"""Computes bounds on when writes were impossible within a period without acknowledgements. No I/O.
 
 Writes became impossible between the last acknowledgement before the period (A) and the first attempt after A, plus the
 longest usual wait for an acknowledgement. They became possible again before the first acknowledgement after
 the period (B), and after the last moment at which B's node is known to have accepted no write. Such a moment is the
-start of a failed write to that node, or a poll that showed that it does not lead; or, if B's write itself waited for
-more than 100 ms and twice the usual waits, the start of that wait. Attempts at other nodes prove nothing about this
-one, since users keep trying a dead leader.
+start of a failed write to that node, or a poll that showed that it does not lead; or, if B's write or one acknowledged
+with it was held up, 100 ms or twice the usual wait before B. Failures at other nodes prove nothing about this one,
+since users keep trying a dead leader.
 
 The lower bound runs from the outage's latest possible start to its earliest possible end. The upper bound is A to B
 plus 10 ms at each edge, which is the most that another client would see if it writes every 10 ms.
@@ -13,13 +13,13 @@ plus 10 ms at each edge, which is the most that another client would see if it w
 
 from __future__ import annotations
 
-from bisect import bisect_left
-from collections import deque
 from collections.abc import Sequence
 from dataclasses import dataclass
-from statistics import median
 
 from confman_tui.cluster.downtime.service_evidence import ServiceEvidence
+from confman_tui.cluster.downtime.slots import Ack, AttemptSummary
+from confman_tui.cluster.downtime.usual_gap import UsualLatency
+from confman_tui.cluster.downtime.write_record import WriteRecord
 
 EDGE_MARGIN_S = 0.01
 """Added to the upper bound at each end of an outage: another client may see it begin earlier and end later."""
@@ -29,24 +29,6 @@ SLOW_WRITE_S = 0.1
 """A faster write never counts as delayed: even the first write to a new leader may take 50 ms."""
 SLOW_FIRST_WRITE_S = 1.0
 """Replaces `SLOW_WRITE_S` while the cluster's usual latency is not known yet."""
-
-_MAX_RECENT_LATENCIES, _MAX_MEDIAN_SAMPLES = 32, 15
-_SAMPLE_EVERY_S = 0.1
-_MIN_SAMPLES = 4
-_OUTLIER_S, _OUTLIER_MEDIAN_FACTOR = 0.5, 4.0
-"""A latency is ignored as an outlier if it exceeds both this many seconds and this multiple of the median."""
-
-
-@dataclass(frozen=True, slots=True)
-class DowntimeEstimate:
-    """The duration of a write outage in seconds: best estimate ± uncertainty."""
-
-    likely_s: float
-    uncertainty_s: float
-    from_poll: bool = False
-    """Whether the downtime counts from a poll, because there was no earlier write attempt."""
-    proven: bool = True
-    """Whether the lower bound is above zero. Otherwise the cluster may only have been slow or idle."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -61,102 +43,76 @@ class GapStart:
     """Whether the gap begins with the first attempt after an idle time, which may have had to connect first."""
     from_poll: bool = False
 
+    @property
+    def earliest(self) -> float:
+        return self.leader_last_seen or self.start
 
-class UsualLatency:
-    """Estimates the cluster's normal write latency from the last acknowledged writes."""
 
-    def __init__(self) -> None:
-        self._waits: deque[float] = deque(maxlen=_MAX_RECENT_LATENCIES)
-        self._samples: deque[float] = deque(maxlen=_MAX_MEDIAN_SAMPLES)
-        """One latency per 100 ms, so that a burst of delayed writes counts only once."""
-        self._sampled_at = 0.0
+@dataclass(frozen=True, slots=True)
+class DowntimeEstimate:
+    """The (earliest, latest) time at which a write outage may have begun, and at which it may have ended."""
 
-    def add(self, acks: Sequence[tuple[float, float, float, str]]) -> None:
-        """Add acknowledged writes, which begin with the times of their acknowledgement and start, in order."""
-        self._waits.extend([ack[0] - ack[1] for ack in acks[-_MAX_RECENT_LATENCIES:]])
-        while (index := bisect_left(acks, (self._sampled_at + _SAMPLE_EVERY_S,))) < len(acks):
-            self._sampled_at, sent_at, _, _ = acks[index]
-            self._samples.append(self._sampled_at - sent_at)
+    start: tuple[float, float]
+    end: tuple[float, float]
+    proven: bool
+    """Whether the lower bound is above zero. Otherwise the cluster may only have been slow or idle."""
 
     @property
-    def has_enough_samples(self) -> bool:
-        return len(self._samples) >= _MIN_SAMPLES
+    def likely_s(self) -> float:
+        return (self.end[0] - self.start[0] + self.end[1] - self.start[1]) / 2
 
     @property
-    def longest_s(self) -> float:
-        """The longest recent latency, without outliers."""
-        typical = median(self._samples) if self._samples else 0.0
-        limit = max(_OUTLIER_S, _OUTLIER_MEDIAN_FACTOR * typical)
-        return max([typical, *(wait for wait in self._waits if wait <= limit)])
+    def uncertainty_s(self) -> float:
+        return (self.start[1] - self.start[0] + self.end[1] - self.end[0]) / 2
 
 
-class OutageBounds:
-    """Computes the bounds of write downtime from recent write latencies, polls and failed writes."""
+def is_overdue(waited_s: float, usual: UsualLatency) -> bool:
+    """Return whether a write that has waited this long proves an outage by itself."""
+    slow_s = SLOW_WRITE_S if usual.has_enough_samples else SLOW_FIRST_WRITE_S
+    return waited_s > usual.longest_s + max(slow_s, SLOW_WRITE_FACTOR * usual.longest_s)
 
-    def __init__(self) -> None:
-        self.evidence = ServiceEvidence()
-        """The polls and failed writes that show when a node could not accept writes."""
-        self.usual_latency = UsualLatency()
 
-    def is_overdue(self, waited_s: float) -> bool:
-        """Return whether a write that has waited this long proves an outage by itself."""
-        usual_s = self.usual_latency.longest_s
-        return waited_s > usual_s + max(
-            SLOW_WRITE_S if self.usual_latency.has_enough_samples else SLOW_FIRST_WRITE_S, SLOW_WRITE_FACTOR * usual_s
-        )
+def start_under_load(
+    evidence: ServiceEvidence, previous_ack: float, first_attempt: float, usual: UsualLatency
+) -> GapStart:
+    """Return the start of a gap in which a write was attempted soon after the previous acknowledgement."""
+    leader_last_seen = evidence.lost_leader_last_seen_at(previous_ack, first_attempt)
+    return GapStart(previous_ack, first_attempt + usual.longest_s, leader_last_seen)
 
-    def find_gap_start(
-        self,
-        assumed_start: float | None,
-        last_write_sent: float,
-        previous_ack: float | None,
-        first_attempt: float | None,
-        attempt_spacing_s: float,
-    ) -> GapStart:
-        """Find the beginning of a gap that has just ended.
 
-        ``assumed_start`` is a first guess: the previous acknowledgement, or the first attempt after an idle time, or
-        None without attempts. ``last_write_sent`` is when the write that ended the gap was sent.
-        ``attempt_spacing_s`` is the time between ``first_attempt`` and the attempt before it.
-        """
-        if assumed_start is None:
-            assumed_start = previous_ack if previous_ack is not None else last_write_sent
-        if last_write_sent < assumed_start:
-            # it was in flight all the time, so this counts as an attempt even if no other write was started
-            assumed_start = max(last_write_sent, previous_ack) if previous_ack is not None else last_write_sent
-            return GapStart(assumed_start, assumed_start + self.usual_latency.longest_s)
-        if previous_ack is None:
-            return GapStart(assumed_start, assumed_start)
-        if assumed_start == previous_ack:
-            latest = assumed_start if first_attempt is None else first_attempt
-            seen = self.evidence.lost_leader_last_seen_at(previous_ack, latest)
-            return GapStart(assumed_start, latest + self.usual_latency.longest_s, leader_last_seen=seen)
-        # there was no attempt for long: use the polls of the leader instead
-        seen = self.evidence.lost_leader_last_seen_at(
-            max(previous_ack, assumed_start - attempt_spacing_s), assumed_start
-        )
-        if seen is not None:
-            return GapStart(seen, assumed_start + self.usual_latency.longest_s, from_poll=True)
-        return GapStart(assumed_start, assumed_start, cold=True)
+def start_after_idle_time(
+    evidence: ServiceEvidence, idle_since: float, first_attempt: float, usual: UsualLatency
+) -> GapStart:
+    """Return the start of a gap that follows a time without attempts: the lost leader's last poll, if there is one."""
+    leader_last_seen = evidence.lost_leader_last_seen_at(idle_since, first_attempt)
+    if leader_last_seen is not None:
+        return GapStart(leader_last_seen, first_attempt + usual.longest_s, from_poll=True)
+    return GapStart(first_attempt, first_attempt, cold=True)
 
-    def bounds(
-        self, beginning: GapStart, at: float, last_write_sent: float, node: str, attempt_before: float | None
-    ) -> DowntimeEstimate:
-        """Return the bounds of the gap that ``node`` ended by an acknowledgement at ``at``. The acknowledged write was
-        sent at ``last_write_sent``, and the previous write at ``attempt_before``. If ``node`` is unknown (empty), the
-        previous write is assumed to have failed on the same node."""
-        latest = min(beginning.latest, at)
-        denied = self.evidence.last_unwritable_at(node, latest, at) if node else attempt_before
-        slow = max(SLOW_WRITE_S, SLOW_WRITE_FACTOR * self.usual_latency.longest_s)
-        possible = max(latest, denied or latest, at - slow if at - last_write_sent > slow else latest)
-        longest, shortest = at - (beginning.leader_last_seen or beginning.start) + 2 * EDGE_MARGIN_S, possible - latest
-        uncertainty = (longest - shortest) / 2
-        # The very first write has nothing to be compared with.
-        overdue = (
-            not self.usual_latency.has_enough_samples
-            and self.usual_latency.longest_s > 0
-            and self.is_overdue(at - last_write_sent)
-        )
-        comparable = self.usual_latency.has_enough_samples and not (beginning.cold and longest < SLOW_FIRST_WRITE_S)
-        proven = shortest > EDGE_MARGIN_S and (comparable or denied is not None or overdue)
-        return DowntimeEstimate((longest + shortest) / 2, uncertainty, beginning.from_poll, proven)
+
+def estimate_downtime(
+    record: WriteRecord, beginning: GapStart, ack: Ack, attempts: Sequence[AttemptSummary], usual: UsualLatency
+) -> DowntimeEstimate:
+    """Return the bounds of the gap that ``ack`` ended. If its node is unknown (empty), the gap's earlier ``attempts``
+    are assumed to have failed on the same node."""
+    acked_at, sent_at, _, node = ack
+    latest_start = min(beginning.latest, acked_at)
+    if node:
+        unwritable_at = record.evidence.last_unwritable_at(node, latest_start, acked_at)
+    else:
+        unwritable_at = max((attempt.last_at for attempt in attempts if attempt.last_at < sent_at), default=None)
+    earliest_end = max(latest_start, unwritable_at or latest_start)
+    slow_s = max(SLOW_WRITE_S, SLOW_WRITE_FACTOR * usual.longest_s)
+    released = record.acks.between(acked_at, acked_at + SLOW_WRITE_S)
+    waited_s = max(slot.longest_latency_s - (slot.last_at - acked_at) for slot in released)
+    if max(waited_s, acked_at - sent_at) > slow_s:
+        earliest_end = max(earliest_end, acked_at - slow_s)
+    if usual.has_enough_samples:
+        is_unusual = not beginning.cold or acked_at - beginning.earliest + 2 * EDGE_MARGIN_S >= SLOW_FIRST_WRITE_S
+    else:  # the very first write has nothing to be compared with
+        is_unusual = usual.longest_s > 0 and is_overdue(acked_at - sent_at, usual)
+    return DowntimeEstimate(
+        (beginning.earliest - EDGE_MARGIN_S, latest_start),
+        (earliest_end, acked_at + EDGE_MARGIN_S),
+        proven=earliest_end - latest_start > EDGE_MARGIN_S and (is_unusual or unwritable_at is not None),
+    )

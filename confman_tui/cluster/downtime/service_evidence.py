@@ -5,96 +5,138 @@ The node of a failed write matters: users that keep trying a dead leader prove n
 
 from __future__ import annotations
 
-from collections import deque
-from itertools import pairwise
+from bisect import bisect_left, bisect_right, insort
+from collections import defaultdict
+from collections.abc import Iterator
+from itertools import groupby, pairwise
+from math import inf
+from operator import itemgetter
+from typing import TypeVar
 
-_MAX_EVENTS_PER_NODE = 512
-_MIN_FAILURE_SPACING_S = 0.002
-"""Failed writes closer together than this are stored once, so that the buffer covers at least a second."""
+from confman_tui.cluster.downtime.slots import AttemptSummary, Slots
+
 _MAX_RESPONSE_S = 0.1
 """A slower poll response is no evidence of leadership at its send time: a paused node responds on resuming."""
 _MAX_POLL_INTERVAL_S = 0.5
 """The longest assumed time between two polls of a node; queries widen their period by this margin."""
-_MAX_FAILURES = 50_000
+_Result = TypeVar("_Result")
+_Poll = tuple[float, bool]
+"""(sent at, whether the node led)."""
 
 
 class ServiceEvidence:
-    """Records polls and failed writes from any thread, and is queried on one thread."""
+    """Polls and failed writes, which may be recorded in any order. Used on one thread."""
 
     def __init__(self) -> None:
-        self._report_queue: deque[tuple[float, str, bool, bool]] = deque()
-        self._report = self._report_queue.append
-        self._failed_writes_by_node: dict[str, deque[float]] = {}
-        self._polls_by_node: dict[str, deque[tuple[float, bool]]] = {}
-        self._failed_write_times: deque[float] = deque(maxlen=_MAX_FAILURES)
-        self.poll_refused_at = float("-inf")
-        """When a poll was last throttled or denied. Polls are then too rare to show when a node began to lead."""
+        self._failed_writes: defaultdict[str, Slots[AttemptSummary]] = defaultdict(Slots)
+        self._polls: defaultdict[str, list[_Poll]] = defaultdict(list)
+        self._leaders: list[tuple[float, str]] = []
+        """(sent at, node) of each poll to which the node responded as the leader, however late."""
+        self._changed_since = inf
 
-    def record_failed_write(self, started: float, node: str) -> None:
+    def record_failed_write(self, started: float, node: str, ended: float | None = None) -> None:
         """Record that a write sent to ``node`` at time ``started`` was not acknowledged."""
-        self._report((started, node, False, False))
+        self._failed_writes[node].add(AttemptSummary.of_write(started, ended or started))
+        self._changed_since = min(self._changed_since, started)
 
     def record_poll(self, sent: float, received: float, node: str, leads: bool) -> None:
         """Record a poll's result; ``leads`` is false if there was no response."""
         if not leads or received - sent <= _MAX_RESPONSE_S:
-            self._report((sent, node, True, leads))
+            insort(self._polls[node], (sent, leads))
+        self._changed_since = min(self._changed_since, sent)
+        if leads:
+            position = bisect_left(self._leaders, (sent, node))
+            self._leaders.insert(position, (sent, node))
+            # a change of leader may have happened at any time since the previous leader's last poll
+            self._changed_since = min(self._changed_since, self._leaders[max(position - 1, 0)][0])
 
-    def process_reports(self) -> None:
-        """Sort the queued reports by node. Call before any query."""
-        take = self._report_queue.popleft
-        for _ in range(len(self._report_queue)):
-            at, node, poll, leads = take()
-            if poll:
-                self._polls_by_node.setdefault(node, deque(maxlen=_MAX_EVENTS_PER_NODE)).append((at, leads))
-            else:
-                self._failed_write_times.append(at)
-                starts = self._failed_writes_by_node.setdefault(node, deque(maxlen=_MAX_EVENTS_PER_NODE))
-                if not starts or abs(at - starts[-1]) >= _MIN_FAILURE_SPACING_S:
-                    starts.append(at)
+    def take_changed_since(self) -> float:
+        """Return the earliest time about which something was recorded since the last call; infinite if nothing was."""
+        since = self._changed_since
+        self._changed_since = inf
+        return since
+
+    def forget_before(self, at: float) -> None:
+        for failures in self._failed_writes.values():
+            failures.forget_before(at)
+        for polls in self._polls.values():
+            del polls[: bisect_left(polls, (at,))]
+        del self._leaders[: max(bisect_left(self._leaders, (at,)) - 1, 0)]
+
+    def thin_out_between(self, since: float, until: float) -> None:
+        """Free memory in the middle of a long outage: keep only when each node's behaviour changed."""
+        for failures in self._failed_writes.values():
+            failures.join_between(since, until, inf)
+        for polls in self._polls.values():
+            _keep_only_changes(polls, since, until)
+        _keep_only_changes(self._leaders, since, until)
 
     def failures_between(self, since: float, until: float) -> int:
-        return sum(since <= at < until for at in self._failed_write_times)
+        """Count the failed writes that were sent in this period, to within a slot."""
+        return sum(slot.writes for failures in self._failed_writes.values() for slot in failures.between(since, until))
 
     def last_unwritable_at(self, node: str, since: float, until: float) -> float | None:
         """Return the last time in [since, until] at which the node is known to have accepted no writes."""
-        found = [at for at in self._failed_writes_by_node.get(node, ()) if since <= at <= until]
+        sent = (at for slot in self._failed_writes[node].between(since, until) for at in (slot.first_at, slot.last_at))
+        found = [at for at in sent if since <= at <= until]
         # Followers of etcd and Consul forward writes, so not leading means nothing while another node leads.
         if not self._had_stable_leader(since - _MAX_POLL_INTERVAL_S, until + _MAX_POLL_INTERVAL_S):
-            found += [at for at, leads in self._polls_by_node.get(node, ()) if not leads and since <= at <= until]
+            found += [at for at, leads in _polls_between(self._polls[node], since, until) if not leads]
         return max(found, default=None)
+
+    def longest_failure_s(self, node: str, since: float, until: float) -> float:
+        """Return how long a write that was sent to the node in this period waited at most before it failed."""
+        return max(
+            (slot.ended_at - slot.last_at for slot in self._failed_writes[node].between(since, until)), default=0
+        )
 
     def leader_lost_at(self, since: float, until: float) -> float | None:
         """Return when polls first showed a leader loss that lasted to ``until``. A single late poll is no loss."""
         found = []
-        for polls in self._polls_by_node.values():
-            led = max((at for at, leads in polls if leads and at <= until), default=until)
-            after = [at for at, _ in polls if led < at <= until]
-            if len(after) > 1 and after[0] >= since - _MAX_POLL_INTERVAL_S and until - after[0] > _MAX_RESPONSE_S:
+        for polls in self._polls.values():
+            around = _polls_between(polls, since - _MAX_POLL_INTERVAL_S, until, before=1)
+            led = max((at for at, leads in around if leads), default=until)
+            after = [at for at, _ in around if at > led]
+            if len(after) > 1 and until - after[0] > _MAX_RESPONSE_S:
                 found.append(after[0])
         return min(found, default=None)
 
     def leader_changed_during(self, since: float, until: float) -> bool:
         """Return whether this period overlaps the time between one leader's last poll and the next leader's first."""
-        leaders = sorted((at, node) for node, polls in self._polls_by_node.items() for at, leads in polls if leads)
-        return any(old != new and last <= until and since <= first for (last, old), (first, new) in pairwise(leaders))
+        first = max(bisect_left(self._leaders, (since,)) - 1, 0)
+        end = bisect_right(self._leaders, until, key=itemgetter(0)) + 1
+        return len({node for _, node in self._leaders[first:end]}) > 1
 
-    def trouble_since(self, since: float) -> bool:
-        """Return whether a write has failed or a leader was lost since about the time ``since``."""
-        failed = any(starts[-1] >= since for starts in self._failed_writes_by_node.values())
-        return failed or self.lost_leader_last_seen_at(since - _MAX_POLL_INTERVAL_S, float("inf")) is not None
+    def has_trouble(self, since: float, until: float) -> bool:
+        """Return whether a write has failed or a leader was lost in about this period."""
+        is_leader_lost = self.lost_leader_last_seen_at(since - _MAX_POLL_INTERVAL_S, until) is not None
+        return is_leader_lost or self.failures_between(since, until) > 0
 
     def _had_stable_leader(self, since: float, until: float) -> bool:
         """Return whether one node led at each of its polls in this period, and no other node at any."""
-        roles = [{leads for at, leads in polls if since <= at <= until} for polls in self._polls_by_node.values()]
+        roles = [{leads for _, leads in _polls_between(polls, since, until)} for polls in self._polls.values()]
         return [role for role in roles if True in role] == [{True}]
 
     def lost_leader_last_seen_at(self, since: float, until: float) -> float | None:
         """Return the last poll time in [since, until] of a leader that no longer led at its next poll. A node that
         still claims to lead is ignored: it may have been cut off from the others."""
-        found = [
-            at
-            for polls in self._polls_by_node.values()
-            for (at, leads), (_, still) in pairwise(polls)
-            if leads and not still and since <= at <= until
-        ]
-        return max(found, default=None)
+        return max(self._last_polls_of_lost_leaders(since, until), default=None)
+
+    def _last_polls_of_lost_leaders(self, since: float, until: float) -> Iterator[float]:
+        for polls in self._polls.values():
+            for (at, leads), (_, still_leads) in pairwise(_polls_between(polls, since, until, after=1)):
+                if leads and not still_leads:
+                    yield at
+
+
+def _keep_only_changes(polls: list[tuple[float, _Result]], since: float, until: float) -> None:
+    """Keep only the first and the last of the polls in this period that follow each other with the same result."""
+    inside = slice(bisect_left(polls, (since,)), bisect_left(polls, (until,)))
+    alike = [list(run) for _, run in groupby(polls[inside], key=itemgetter(1))]
+    polls[inside] = [poll for run in alike for poll in dict.fromkeys((run[0], run[-1]))]
+
+
+def _polls_between(polls: list[_Poll], since: float, until: float, *, before: int = 0, after: int = 0) -> list[_Poll]:
+    """Return the polls that were sent in the period, with this many ``before`` and ``after`` it."""
+    first = max(bisect_left(polls, (since,)) - before, 0)
+    return polls[first : bisect_right(polls, (until, True)) + after]

@@ -6,6 +6,7 @@ from collections.abc import Collection, Iterable
 from dataclasses import dataclass, replace
 
 from confman_tui.cluster.downtime.gaps import WriteStream
+from confman_tui.cluster.downtime.outages import Gap
 from confman_tui.cluster.election_analysis.cause import (
     GONE_AFTER_SILENCE_S,
     ElectionEvidence,
@@ -113,13 +114,8 @@ class OpenElection:
             # A poll sent just before the fault can be the first to be affected.
             return None if step is None else max(0.0, step.at - self.origin)
 
-        gap = writes.history.longest_gap(self.origin, serving.at) if serving is not None else None
-        window, counts = gap if gap is not None and self.has_write_since_serving(writes) else (None, False)
-        first = None if window is None or window.end is None else max(0.0, window.end - self.origin)
         rounds = self._terms_passed
-        until = self.origin + first if first is not None else serving.at if serving is not None else self.lost.at
-        reads_ok, reads_failed = _reads_between(reads, self.origin, until)
-        return Election(
+        election = Election(
             origin=self.origin,
             fault=self.fault,
             old_leader=self.old_leader,
@@ -132,17 +128,19 @@ class OpenElection:
             claim_s=since(self.claim),
             serving_s=since(serving),
             agree_s=since(self.agree),
-            first_write_s=first,
-            without_writes_s=window.seconds if window is not None and counts else None,
+            first_write_s=None,
+            without_writes_s=None,
             uncertainty_s=max(step.uncertainty for step in steps if step is not None),
-            write_uncertainty_s=window.uncertainty_s if window is not None else 0.0,
+            write_uncertainty_s=0.0,
             detected_s=max(0.0, self.lost_seen_at - self.origin),
-            writes_from_poll=window is not None and window.from_poll,
-            intended_writes=window.intended if window is not None and counts else 0,
-            longest_wait_s=window.longest_wait_s if window is not None and counts else 0.0,
-            reads_ok=reads_ok,
-            reads_failed=reads_failed,
         )
+        until = (serving or self.lost).at
+        if self.has_write_since_serving(writes):
+            election = with_write_gap(election, writes.longest_gap(self.origin, until))
+        if election.first_write_s is not None:
+            until = self.origin + election.first_write_s
+        reads_ok, reads_failed = _reads_between(reads, self.origin, until)
+        return replace(election, reads_ok=reads_ok, reads_failed=reads_failed)
 
     def with_cause(
         self, election: Election, voters: Collection[str], log: ResponseLog, suspected_action: str, *, transfers: bool
@@ -184,6 +182,30 @@ class OpenElection:
             self.old_leader_left,
             self.may_have_resigned,
         )
+
+
+def with_write_gap(election: Election, gap: Gap | None) -> Election:
+    """Return the election with the first write and the downtime that follow from its longest gap, if it has one."""
+    if gap is None:
+        return election
+    window = gap.window
+    return replace(
+        election,
+        first_write_s=max(0.0, gap.next_ack_at - election.origin),
+        without_writes_s=window.seconds if gap.is_downtime else None,
+        write_uncertainty_s=window.uncertainty_s,
+        writes_from_poll=window.from_poll,
+        intended_writes=window.intended if gap.is_downtime else 0,
+        longest_wait_s=window.longest_wait_s,
+    )
+
+
+def with_current_downtime(election: Election, writes: WriteStream) -> Election:
+    """Return an election that is over with its write downtime as the record has it now."""
+    if election.first_write_s is None:
+        return election
+    until = election.origin + max(election.first_write_s, election.serving_s or 0.0)
+    return with_write_gap(election, writes.longest_gap(election.origin, until))
 
 
 def _reads_between(intervals: Iterable[tuple[float, float, int, int]], since: float, until: float) -> tuple[int, int]:

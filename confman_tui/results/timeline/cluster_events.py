@@ -57,6 +57,8 @@ class WritesAcknowledged:
     """The write downtime that is in progress, if any."""
     retracted: bool = False
     """Whether the downtime that was in progress before was none, because its write was throttled or denied."""
+    nodes: tuple[str, ...] = ()
+    """The nodes that acknowledged these writes."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -64,6 +66,15 @@ class WindowClosed:
     """A period of write downtime has ended."""
 
     window: WriteWindow
+
+
+@dataclass(frozen=True, slots=True)
+class WindowRevised:
+    """More is known about a period of write downtime. It replaces the one with the same end."""
+
+    window: WriteWindow
+    is_downtime: bool = True
+    """False if reports that came late show that it was none."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -91,6 +102,8 @@ class ElectionMeasured:
     """Whether this is an update that only adds `Election.stuck_writes`, the count of stalled writes."""
     stall_ended: bool = False
     """Whether this is an update that only adds how long users went without a successful request."""
+    downtime_revised: bool = False
+    """Whether this is an update that only corrects the write downtime."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -130,6 +143,7 @@ ClusterEvent = (
     | FactObserved
     | WritesAcknowledged
     | WindowClosed
+    | WindowRevised
     | TimeNotObserved
     | FaultCaused
     | ElectionMeasured

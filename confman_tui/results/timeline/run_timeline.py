@@ -4,12 +4,13 @@ from __future__ import annotations
 
 from bisect import bisect_left
 from collections import deque
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from copy import copy
 from dataclasses import dataclass, replace
 from enum import StrEnum
 from itertools import takewhile
 
+from confman_tui.cluster.downtime.write_record import IDLE_S
 from confman_tui.cluster.elections import Election, ElectionCause, Fault, WriteWindow
 from confman_tui.cluster.states import Fact
 from confman_tui.cluster.unobserved import Unobserved
@@ -33,6 +34,7 @@ from confman_tui.results.timeline.cluster_events import (
     StreamsSampled,
     TimeNotObserved,
     WindowClosed,
+    WindowRevised,
     WritesAcknowledged,
 )
 from confman_tui.results.timeline.roles import MAX_RECORDS, Roles
@@ -88,12 +90,11 @@ class RunTimeline:
                 others = [one for one in self.recoveries if (one.node, one.at) != (back.node, back.at)]
                 self.recoveries = sorted([*others, back], key=lambda one: one.at)[-MAX_RECORDS:]
             case WindowClosed(window):
-                self.windows.append(window)
-                self._downtime_awaiting_close = None
-                if self._ongoing_downtime is not None and self._ongoing_downtime.start <= window.start:
-                    self._abandoned.append(replace(self._ongoing_downtime, end=window.start))
-                    self._ongoing_downtime = None
-                self._drop_cut_off_downtimes(window)
+                self._add_ended_downtime(window)
+            case WindowRevised(window, is_downtime):
+                self.windows = deque((known for known in self.windows if known.end != window.end), MAX_RECORDS)
+                if is_downtime:
+                    self.windows.append(window)
             case WritesAcknowledged():
                 self._add_acknowledgements(event)
             case HealthChanged(health):
@@ -120,6 +121,14 @@ class RunTimeline:
     def node_names(self) -> NodeNames:
         health = self.watched.health.latest
         return NodeNames(display_names(self.roles.nodes, health) if health is not None else {})
+
+    def _add_ended_downtime(self, window: WriteWindow) -> None:
+        self.windows.append(window)
+        self._downtime_awaiting_close = None
+        if self._ongoing_downtime is not None and self._ongoing_downtime.start <= window.start:
+            self._abandoned.append(replace(self._ongoing_downtime, end=window.start))
+            self._ongoing_downtime = None
+        self._drop_cut_off_downtimes(window)
 
     def _add_acknowledgements(self, event: WritesAcknowledged) -> None:
         before, self._ongoing_downtime = self._ongoing_downtime, event.open_window
@@ -150,32 +159,54 @@ class RunTimeline:
         return tuple(fault for fault in self.faults if start <= fault.at < end)
 
     def outages(self, start: float, end: float, now: float | None = None) -> tuple[Outage, ...]:
-        """Return the write downtimes that overlap the interval, unclipped; ongoing ones end at ``now`` or ``end``."""
+        """Return the write downtimes that the events so far show in the interval; see `outages_of`."""
         now = end if now is None else now
         unsettled = filter(None, (*self._abandoned, self._downtime_awaiting_close, self._ongoing_downtime))
         windows = (*self.windows, *(replace(one, end=None) if (one.end or now) > now else one for one in unsettled))
-        found = (self._outage_from_window(one, now) for one in windows if (one.end or now) > start and one.start < end)
-        return tuple(sorted(found, key=lambda one: one.start))
+        return self.outages_of(windows, start, end, now)
 
-    def _outage_from_window(self, window: WriteWindow, now: float) -> Outage:
-        end = window.end or max(now, window.start)
-        start = window.start if window.seconds is None else end - window.seconds
-        before = self.elections[: bisect_left(self.elections, end, key=lambda one: one.origin)]
-        inside = [*takewhile(lambda one: elected_at(one) > window.start, reversed(before))][::-1]
-        fault, cause = None, ""
+    def outages_of(self, windows: Iterable[WriteWindow], start: float, end: float, now: float) -> tuple[Outage, ...]:
+        """Return those ``windows`` that overlap the interval, unclipped and with their causes. One that lasts ends
+        ``now``."""
+        found = (
+            self._with_cause(_outage_of(window, now), window)
+            for window in windows
+            if (window.end or now) > start and window.start < end
+        )
+        return tuple(sorted(found, key=lambda outage: outage.start))
+
+    def _with_cause(self, outage: Outage, window: WriteWindow) -> Outage:
+        before = self.elections[: bisect_left(self.elections, outage.latest_end, key=lambda election: election.origin)]
+        inside = [*takewhile(lambda election: elected_at(election) > window.start, reversed(before))][::-1]
         if inside:
-            fault = next((one.fault for one in inside if one.fault is not None), None)
+            fault = next((election.fault for election in inside if election.fault is not None), None)
             cause = next(filter(None, map(election_cause_text, inside)), "") if fault is None else ""
-        else:
-            near = [
-                one
-                for one in self.faults_between(start - _FAULT_TOLERANCE_S, start + _FAULT_TOLERANCE_S)
-                if one.kind in ALL_FAULTS
-            ]
-            fault = near[-1] if near else None
-            if window.stood_still_s > (end - start) / 2:
-                cause = "not caused by the cluster: this program was stalled"
-        return Outage(start, end - start, window.uncertainty_s, fault, cause, window.end is None, window.reason)
+            return replace(outage, fault=fault, cause=cause)
+        reach_s = outage.start_uncertainty_s + _FAULT_TOLERANCE_S
+        near = self.faults_between(outage.start - reach_s, outage.start + reach_s)
+        fault = next((fault for fault in reversed(near) if fault.kind in ALL_FAULTS), None)
+        was_stalled = window.stood_still_s > outage.seconds / 2
+        cause = "not caused by the cluster: this program was stalled" if was_stalled else ""
+        return replace(outage, fault=fault, cause=cause)
+
+
+def _outage_of(window: WriteWindow, now: float) -> Outage:
+    """Return the downtime with each edge in the middle of its bounds."""
+    outage = Outage(window.start, 0.0, window.uncertainty_s, reason=window.reason)
+    if window.end is None or window.seconds is None:
+        ceased_at = window.end_bounds[1] if window.end_bounds is not None else now
+        return replace(outage, seconds=max(0.0, min(ceased_at, now) - window.start), lasting=now - ceased_at < IDLE_S)
+    if window.start_bounds is None:
+        return replace(outage, start=window.end - window.seconds, seconds=window.seconds)
+    earliest, latest = window.start_bounds
+    start_uncertainty_s = (latest - earliest) / 2
+    return replace(
+        outage,
+        start=earliest + start_uncertainty_s,
+        seconds=window.seconds,
+        start_uncertainty_s=start_uncertainty_s,
+        end_uncertainty_s=max(0.0, window.uncertainty_s - start_uncertainty_s),
+    )
 
 
 def elected_at(election: Election) -> float:

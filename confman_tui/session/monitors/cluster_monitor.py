@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable
-from dataclasses import replace
 from typing import Protocol
 
 from confman_tui.checks.recorder import HistoryRecorder
@@ -40,9 +39,8 @@ from confman_tui.session.events import (
     Sink,
     TimeNotObserved,
     WatchModeChanged,
-    WindowClosed,
-    WritesAcknowledged,
 )
+from confman_tui.session.monitors.downtime_reporter import DowntimeReporter
 from confman_tui.session.monitors.health_monitor import HealthMonitor
 from confman_tui.systems import SYSTEMS
 from confman_tui.systems.signs import signs_of
@@ -83,15 +81,10 @@ class Monitor:
     """Receives the observations; must be set before `start`."""
     recording_writes = False
     """Whether each probe write (a small write that detects downtime) gets a unique key and is recorded."""
-    ongoing_downtime: WriteWindow | None = None
     loop_lag_s = 0.0
-    ended_downtimes: list[WriteWindow]
-    """Periods of write downtime that ended since the last run began."""
     register_listeners: list[Callable[[Operation], None]]
     """Callbacks for each finished read or write of a register (a key that tests for stale reads); must not block."""
     _max_loop_lag_s = 0.0
-    _last_freeze = (0.0, 0.0)
-    """(start, end) of the last time that this process's event loop was noticeably blocked."""
     _view_emitted_at = 0.0
     _why_polls_not_sent = ""
     _refused_at = 0.0
@@ -110,7 +103,6 @@ class Monitor:
         system = SYSTEMS[options.access.system]
         self.facts = system.facts
         """The fixed properties of the system under test, such as its title and election timeout."""
-        self.ended_downtimes = []
         self._emit, self._on_view = emit, on_view
         self._clock = clock
         self.view_machine = ViewMachine(options.membership or options.nodes)
@@ -120,6 +112,7 @@ class Monitor:
         write_times = SharedWriteTimes()
         self.recorder = HistoryRecorder(write_times, threadsafe(self._poll_faster))
         self.recorder.downtime_explainer.probe_timeout_s = options.probe_timeout_s
+        self.downtime = DowntimeReporter(self.recorder, emit, clock)
         self.polling_intervals = options.pace
         self.metrics = MetricsHistory()
         links = options.metrics and bool(system.metrics.health.peers)
@@ -289,7 +282,6 @@ class Monitor:
 
     def start_recording(self) -> None:
         """Start recording writes, including the probe's, for a run that will be verified."""
-        self.ended_downtimes = []
         self._set_recording(True)
         self.observer.scrape_all()
 
@@ -329,7 +321,7 @@ class Monitor:
             self._certificate_errors_by_node.pop(poll.node, None)
         facts = list(self.view_machine.apply(poll))
         if poll.kind.is_refusal:
-            self._refused_at = self.recorder.stream.evidence.poll_refused_at = poll.answered
+            self._refused_at = poll.answered
         else:
             self.recorder.stream.evidence.record_poll(poll.sent, poll.answered, poll.node, poll.role == "leader")
         view = self.view
@@ -361,22 +353,28 @@ class Monitor:
             self._emit(TimeNotObserved(interval))
             self.listener.on_unobserved(interval)
 
-    def drain_writes(self) -> None:
-        """Collect the writes that finished since the last call, and emit their counts and any write downtime."""
-        drained = self.recorder.drain(self._clock())
-        self.health.tracker.record_acknowledged_writes(
-            {node: sent for node, (sent, _) in self.recorder.stream.latest_write_by_node.items()}
-        )
-        was_open = self.ongoing_downtime
-        self.ongoing_downtime = drained.open_window
-        if drained.counts or drained.open_window is not None or was_open is not None:
-            self._emit(WritesAcknowledged(drained.counts, drained.at, drained.open_window, drained.retracted))
-        for window in drained.closed:
-            self.ended_downtimes.append(window)
-            still_s = min(self._last_freeze[1], window.end or drained.at) - max(self._last_freeze[0], window.start)
-            reason = window.reason if still_s <= (window.seconds or 0.0) / 2 else None
-            self._emit(WindowClosed(replace(window, stood_still_s=max(still_s, 0.0), reason=reason)))
+    def drain_writes(self, *, everything: bool = False) -> None:
+        """Collect the writes that finished since the last call, and emit their counts and any write downtime. With
+        ``everything``, all downtime is computed again from the record."""
+        drained = self.recorder.drain(self._clock(), everything=everything)
+        sent_by_node = {node: sent for node, (sent, _) in self.recorder.stream.latest_write_by_node.items()}
+        self.health.tracker.record_acknowledged_writes(sent_by_node)
+        self.downtime.report(drained, tuple(sent_by_node))
         self.listener.on_writes(drained)
+
+    async def final_downtime(self, since: float, stop: asyncio.Event) -> tuple[WriteWindow, ...]:
+        """Wait until the writes have ended that hang in a gap since this time, and return all write downtime since."""
+        stream = self.recorder.stream
+        deadline = self._clock() + stream.record.longest_write_s
+        self.drain_writes()
+        while stream.has_undecided_gap(since) and not stop.is_set() and self._clock() < deadline:
+            await sleep_or_until_set(DRAIN_INTERVAL_S, stop)
+        self.drain_writes(everything=True)
+        return self.downtime.since(since)
+
+    @property
+    def ongoing_downtime(self) -> WriteWindow | None:
+        return self.downtime.ongoing
 
     def _is_undisturbed_run(self) -> bool:
         return self.recording_writes and not self.observer.polling_fast and self.ongoing_downtime is None
@@ -397,7 +395,7 @@ class Monitor:
             self.loop_lag_s = max(0.0, loop.time() - due)
             self._max_loop_lag_s = max(self._max_loop_lag_s, self.loop_lag_s)
             if self.loop_lag_s > LOOP_LAG_CHECK_INTERVAL_S:
-                self._last_freeze = (self._clock() - self.loop_lag_s, self._clock())
+                self.downtime.record_freeze(self._clock() - self.loop_lag_s, self._clock())
 
     def pop_max_loop_lag_s(self) -> float:
         worst, self._max_loop_lag_s = self._max_loop_lag_s, 0.0

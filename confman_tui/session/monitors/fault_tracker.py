@@ -27,6 +27,8 @@ MAX_LEADERLESS_ELECTION_TIMEOUTS = 5
 """Faults are undone after this many of the cluster's longest election timeouts without a leader or a write."""
 _RENEW_FAST_POLLING_EVERY_S = 1.0
 """How often fast polling is renewed; it would end while a slow fault command has no visible effect yet."""
+_RECENT_WRITE_S = 0.3
+"""A write that was acknowledged within this time shows that the cluster works, whatever the polls say."""
 
 
 class FaultTracker:
@@ -99,7 +101,8 @@ class FaultTracker:
     def _undo_if_leaderless(self, view: ClusterView) -> None:
         """Undo the active faults if they unintentionally leave no leader, or a leader that completes no writes."""
         active = [cycle for cycle in self.log.awaiting_undo() if cycle.ended_at is None]
-        working = view.leader is not None and self._monitor.ongoing_downtime is None
+        was_acknowledged = view.at - (self._monitor.recorder.stream.last_ack or 0.0) < _RECENT_WRITE_S
+        working = was_acknowledged or (view.leader is not None and self._monitor.ongoing_downtime is None)
         if working or not active or any(cycle.may_lose_quorum for cycle in active):
             self._leaderless_since = None
             return

@@ -8,7 +8,8 @@ from confman_tui.checks.reads.availability import ReadAvailability
 from confman_tui.checks.stalled_writes import StalledWriteCounter
 from confman_tui.cluster.downtime.gaps import WriteActivity
 from confman_tui.cluster.election_analysis.meter import ElectionMeter
-from confman_tui.cluster.elections import Election, Fault
+from confman_tui.cluster.election_analysis.open_election import with_current_downtime
+from confman_tui.cluster.elections import Election, Fault, WriteWindow
 from confman_tui.cluster.observation import without_unobserved_steps
 from confman_tui.cluster.states import ClusterView, Fact, Poll
 from confman_tui.cluster.unobserved import Blindness, Unobserved
@@ -19,6 +20,7 @@ from confman_tui.faults.recovery_timer import RecoveryTimer
 from confman_tui.faults.report import graceful_kill_text
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.load.run_model import SecondSample
+from confman_tui.results.timeline.run_timeline import elected_at
 from confman_tui.session.events import ElectionAdvanced, ElectionMeasured, Level, NoticeGiven, ReturnMeasured, Sink
 from confman_tui.session.monitors.cluster_monitor import Monitor
 from confman_tui.session.monitors.election_strain import ElectionOverloadExplainer
@@ -99,12 +101,25 @@ class IncidentTracker:
     def on_writes(self, drained: WriteActivity) -> None:
         """Advance the election and recovery measurements to the time of ``drained``, the latest batch of writes."""
         self._report_elections(self._election_meter.tick(drained.at))
+        self._revise_elections((*drained.closed, *drained.revised, *drained.disproved))
         if self.stalls.idle and not self._monitor.recording_writes:
             self._report_elections_with_client_stalls(final=True)
         self._report_elections(self._overload_explainer.pop_newly_explained(drained.at), overload_added=True)
         self._report_elections(self._stalled_write_counter.updated_elections(drained.at), stalled_writes_added=True)
         for recovery in self._recovery_timer.tick(drained.at):
             self._report_recovery(recovery)
+
+    def _revise_elections(self, windows: Sequence[WriteWindow]) -> None:
+        """Report the elections again whose write downtime has changed with one of these periods."""
+        for position, known in enumerate(self.elections if windows else ()):
+            if not any(known.origin < (window.end or 0.0) and window.start <= elected_at(known) for window in windows):
+                continue
+            election = with_current_downtime(known, self._monitor.recorder.stream)
+            if election.without_writes_s != known.without_writes_s:
+                self.elections[position] = election
+                if known.origin in self._elections_awaiting_stall:
+                    self._elections_awaiting_stall[known.origin] = election
+                self._emit(ElectionMeasured(election, downtime_revised=True))
 
     def on_sample(self, sample: SecondSample) -> None:
         for start, end, ok, failed in sample.reads_within:
@@ -138,9 +153,11 @@ class IncidentTracker:
     ) -> None:
         for measured in (without_unobserved_steps(one, self._monitor.observation.unobserved) for one in elections):
             known = overload_added or stalled_writes_added
-            election = self._stalled_write_counter.with_stalled_writes(
-                measured if known else self._overload_explainer.with_overload_evidence(measured)
-            )
+            if known:
+                measured = with_current_downtime(measured, self._monitor.recorder.stream)
+            else:
+                measured = self._overload_explainer.with_overload_evidence(measured)
+            election = self._stalled_write_counter.with_stalled_writes(measured)
             if (text := graceful_kill_text(election)) and all(one.origin != election.origin for one in self.elections):
                 self._emit(NoticeGiven(Level.WARNING, text, self._clock()))
             known_stall = any(one.origin == election.origin and one.client_stall_s for one in self.elections)

@@ -44,9 +44,9 @@ class ThresholdMonitor:
             return
         if self._warmup_ended_at is None:
             self._warmup_ended_at = sample.start
-        downtimes_s = downtime_durations(
-            self._monitor.ended_downtimes, self._monitor.ongoing_downtime, self._warmup_ended_at, sample.end, sample.end
-        )
+        downtime = self._monitor.downtime
+        ended = downtime.ended_since(self._warmup_ended_at)
+        downtimes_s = downtime_durations(ended, downtime.ongoing, self._warmup_ended_at, sample.end, sample.end)
         broken = live.add_sample(sample, downtimes_s, elections)
         if broken or live.current_results != self._last_reported_results:
             self._emit_state(live, broken)

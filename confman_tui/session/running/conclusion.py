@@ -74,6 +74,7 @@ async def verify_and_build_result(session: Session, run: ScenarioRun, *, open_en
     if not (run.faults.cycles or cluster.incidents.fault_tracker.log.unrecovered()):
         members += gray_failures(run.timeline.watched.health)
     cluster.monitor.conclude_observation()
+    await run.record_downtime(session.stop_verifying)
     findings += filter(None, _cluster_findings(run, started, outcome.ended, members))
     findings += filter(None, [failed_requests_finding(run.unexplained_failures(), outcome.requests)])
     findings += [finding_on_locustfile(run, outcome)] if run.plan.workload.locustfile else []
@@ -148,16 +149,14 @@ def _cluster_findings(
     return [
         run.faults.finding(run.timeline.elections),
         alarms_finding(run.timeline.watched.health),
-        _end_state_finding(run, started, ended, member_problem_texts),
+        _end_state_finding(run, ended, member_problem_texts),
         unobserved_finding(gaps, ended - started),
     ]
 
 
-def _end_state_finding(
-    run: ScenarioRun, started: float, ended: float, members: list[tuple[str, str]]
-) -> Finding | None:
-    down, outages = run.faults.unexplained_down_nodes(), run.timeline.outages(started, ended)
-    last = next((one for one in outages if one.lasting or one.end > ended + _LATE_ACK_S), None)
+def _end_state_finding(run: ScenarioRun, ended: float, members: list[tuple[str, str]]) -> Finding | None:
+    down = run.faults.unexplained_down_nodes()
+    last = next((outage for outage in run.outages if outage.lasting or outage.latest_end > ended + _LATE_ACK_S), None)
     if last is None:
         return end_state_finding(down, 0.0, members)
     unpolled = [one for one in run.timeline.unobserved(last.start, ended) if one.cause is Blindness.NOT_POLLED]

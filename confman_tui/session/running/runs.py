@@ -319,7 +319,7 @@ def as_current_run(session: Session, run: ScenarioRun) -> Iterator[None]:
     """Within this context, incidents of the cluster are assigned to this run, and its writes are recorded."""
     cluster = session.cluster
     cluster.monitor.observer.run_probe_s = probe_interval_s(run.plan)
-    cluster.monitor.recorder.downtime_explainer.request_timeout_s = run.plan.request_timeout_s
+    cluster.monitor.recorder.set_request_timeout(run.plan.request_timeout_s)
     cluster.monitor.start_recording()
     session.set_run(run)
     cluster.incidents.load_changed()

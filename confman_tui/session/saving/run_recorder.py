@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
@@ -24,7 +25,7 @@ from confman_tui.load.metrics.failure_rows import texts_of_cause
 from confman_tui.load.metrics.generator_use import GeneratorUseTotals
 from confman_tui.load.metrics.saturation import GeneratorBoundDetector, GeneratorSample
 from confman_tui.load.run_model import NOT_THE_CLUSTERS_CAUSES, Cause, RunOutcome, RunPlan, SecondSample
-from confman_tui.results.model import NodeMetrics, RateChange, ScenarioResult
+from confman_tui.results.model import NodeMetrics, Outage, RateChange, ScenarioResult
 from confman_tui.results.shown_names import display_names
 from confman_tui.results.statistics.trend import TrendDetector
 from confman_tui.results.thresholds.grammar import Threshold
@@ -73,6 +74,8 @@ class ScenarioRun:
     """Set by the caller within `recording` when the engine's run has ended."""
     unmerged_result: ScenarioResult | None = None
     """The saved result of this run alone, not merged with earlier repeats; None until it is saved."""
+    outages: tuple[Outage, ...] = ()
+    """The write downtime, set by `record_downtime` when every write has ended."""
     name: str
     """The scenario's name, with its number of users."""
     stem: str
@@ -168,6 +171,13 @@ class ScenarioRun:
         """Store the time at which the first users started, once the engine knows it."""
         if self.faults.began is None:
             self.faults.began = self._engine.run_began
+
+    async def record_downtime(self, stop: asyncio.Event) -> None:
+        """Compute `outages` after the load, once the writes that hang in them have ended or ``stop`` is set."""
+        assert self.outcome is not None
+        began = self.outcome.started - self.plan.warmup_s
+        windows = await self._monitor.final_downtime(began, stop)
+        self.outages = self.timeline.outages_of(windows, began, self.outcome.ended, self.outcome.ended)
 
     def _read_availability_by_node(self, outcome: RunOutcome, *, from_read_check: bool) -> tuple[NodeAvailability, ...]:
         failed = {held.node: held.reads_failed for held in outcome.by_node}
@@ -360,7 +370,7 @@ class ScenarioRun:
             elections=tuple(self.timeline.elections),
             membership_changes=self.timeline.watched.member_changes,
             returns=tuple(self.timeline.recoveries),
-            outages=self.timeline.outages(began, outcome.ended),
+            outages=self.outages,
             unobserved=self.timeline.unobserved(began, outcome.ended),
             availability=self._read_availability_by_node(outcome, from_read_check=reads_verdict is not None),
             verification=verification,

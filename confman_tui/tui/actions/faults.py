@@ -89,8 +89,8 @@ class FaultActions(BaseApp):
 
     def _inject_on_leader(self, kind: FaultKind) -> None:
         assert self.state.view is not None
-        assert self.state.view.leader is not None
-        self._inject_fault(kind, self.state.view.leader)
+        assert self.state.view.presumed_leader is not None
+        self._inject_fault(kind, self.state.view.presumed_leader)
 
     def _inject_fault(self, kind: FaultKind, *nodes: str) -> None:
         what = f"{kind.value} {' from '.join(name_of(node, self.state.names) for node in nodes)}"

@@ -26,12 +26,14 @@ MAX_SAMPLE_DELAY_S, MAX_READING_DELAY_S = 3.0, 11.0
 
 
 def downtimes(grid: Grid, history: History, now: float) -> Iterator[Period]:
-    """Yield each write downtime, and each observed period without a leader in which none was measured."""
+    """Yield each write downtime, and each observed period without a leader about which the writes say nothing."""
     outages = history.timeline.outages(grid.start, grid.end, now)
     yield from ((outage.start, outage.end) for outage in outages)
     roles = history.timeline.roles
     for start, end, leader in roles.leader.between(grid.start, min(grid.end, roles.known_until or grid.start)):
         if leader is not None or any(outage.start < end and start < outage.end for outage in outages):
+            continue
+        if history.has_acknowledged_writes(start, end):
             continue
         # before the first leader, there was no service to interrupt
         if any(earlier for _, _, earlier in roles.leader.between(0.0, start)):

@@ -213,12 +213,12 @@ def _why_no_target(action: str, state: UiState, view: ClusterView) -> str | None
         return None if followers(state) else "There is no follower."
     if view.leader_has_no_endpoint:
         return "The leader has no endpoint here: add it to --nodes, or use --discover."
-    return None if view.leader is not None else "There is no leader."
+    return None if view.presumed_leader is not None else "There is no leader."
 
 
 def followers(state: UiState) -> tuple[str, ...]:
     view = state.view
-    return tuple(node.node for node in view.present if node.node != view.leader) if view else ()
+    return tuple(node.node for node in view.present if node.node != view.presumed_leader) if view else ()
 
 
 def applicable_faults(state: UiState, node: str) -> tuple[FaultKind, ...]:

@@ -188,6 +188,9 @@ class History:
         """Return the acknowledged writes in each of ``cells`` intervals of ``width`` seconds from ``start``."""
         return self._acks.per_cell(start, width, cells)
 
+    def has_acknowledged_writes(self, start: float, end: float) -> bool:
+        return end > start and self._acks.per_cell(start, end - start, 1)[0] > 0
+
     def scenarios(self, start: float, end: float) -> tuple[ScenarioSpan, ...]:
         return tuple(span for span in self._scenarios if span.start < end and (span.end is None or span.end > start))
 

@@ -1,4 +1,4 @@
-"""WriteStream against a computation that has all stamps at once and no bounds."""
+"""Write downtime in chosen situations. Generated ones are in test_outages.py."""
 
 from __future__ import annotations
 
@@ -6,13 +6,12 @@ import threading
 from dataclasses import dataclass
 from itertools import pairwise
 from random import Random
-from statistics import median
 
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from confman_tui.cluster.downtime.gaps import IDLE_S, WriteStream
+from confman_tui.cluster.downtime.gaps import WriteStream
 from confman_tui.cluster.elections import WriteWindow
 
 EPOCH = 1_700_000_000.0
@@ -23,85 +22,6 @@ class Write:
     start: float
     ack: float | None
     node: str = ""
-
-
-def usual_gap(acks, starts):
-    """The median of the gaps that ended within 10 s before the last of these acknowledgements (each with the start of
-    its write), at least 9, at most 255; of one of 20 ms or more the part before the first attempt is left out, unless
-    its write was in flight all the while."""
-    first = dict(reversed(acks))
-    gaps = []
-    for earlier, later in pairwise(sorted(first)):
-        tries = [start for start in starts if earlier < start <= later]
-        tried = tries and later - earlier >= 0.02 and first[later] > earlier
-        gaps.append((later, later - (tries[0] if tried else earlier)))
-    if not gaps:
-        return 0.0
-    young = [gap for gap in gaps if gap[0] >= gaps[-1][0] - 10.0]
-    kept = young if len(young) >= 9 else gaps[-9:]
-    return median(gap for _, gap in kept[-255:])
-
-
-def brute_force(writes):
-    """All windows, from the definition in WriteStream's docstring."""
-    starts = sorted({write.start for write in writes})
-    every_start = sorted(write.start for write in writes)
-    done = sorted((write.ack, write.start, write.node) for write in writes if write.ack is not None)
-    acks = [ack for ack, _, _ in done]
-    windows = []
-    for position, (end, begun, node) in enumerate(done):
-        before = acks[position - 1] if position else None
-        if before == end:
-            continue
-        limit = max(0.3, 3 * usual_gap([(ack, start) for ack, start, _ in done[:position]], starts))
-        tries = [start for start in starts if (before is None or start > before) and start <= end]
-        begin = before if before is not None else tries[0] if tries else begun
-        if tries:
-            if before is not None and tries[0] - before > limit:
-                begin = tries[0]
-            for early, late in pairwise(tries):
-                if late - early > max(IDLE_S, limit):
-                    begin = late
-        counted_from = begin
-        waits = [ack - start for ack, start, _ in done[:position]][-32:]
-        samples = []
-        for ack, start, _ in done[:position]:
-            if not samples or ack >= samples[-1][0] + 0.1:
-                samples.append((ack, ack - start))
-        typical = median([wait for _, wait in samples[-15:]] or [0.0])
-        wait = max([typical, *(one for one in waits if one <= max(0.5, 4 * typical))])
-        cold = False
-        if begun < begin:
-            begin = max(begun, before) if before is not None else begun
-            latest = begin + wait
-        elif before is None:
-            latest = begin
-        elif begin == before:
-            latest = (tries[0] if tries else begin) + wait
-        else:
-            latest, cold = begin, True
-        if end - begin <= limit:
-            continue
-        latest = min(latest, end)
-        if node:
-            denied = [w.start for w in writes if w.ack is None and w.node == node and latest <= w.start <= end]
-        else:
-            denied = [start for start in starts if start < begun]
-        slow = max(0.1, 2 * wait)
-        possible = max([latest, *denied, *([end - slow] if end - begun > slow else [])])
-        longest, shortest = end - begin + 0.02, possible - latest
-        overdue = wait and end - begun > wait + max(1.0, 2 * wait)
-        unusual = not (cold and longest < 1.0) if len(samples) >= 4 else overdue
-        if shortest <= 0.01 or not (unusual or denied):
-            continue
-        first_counted = tries[0] if tries and counted_from == before else counted_from
-        intended = sum(
-            1 for start in every_start if first_counted <= start <= end and (before is None or start > before)
-        )
-        longest_wait = max((w.ack - w.start for w in writes if w.ack is not None and w.start < end <= w.ack), default=0)
-        uncertainty, likely = (longest - shortest) / 2, (longest + shortest) / 2
-        windows.append(WriteWindow(begin, end, uncertainty, intended, longest_wait, likely))
-    return windows
 
 
 def replay(writes, step=0.2):
@@ -126,82 +46,13 @@ def replay(writes, step=0.2):
             drain()
         if kind == 0:
             stream.started(at)
-            if write.ack is None and write.node:
-                stream.evidence.record_failed_write(at, write.node)
+            if write.ack is None:
+                stream.failed(at, at, write.node or "elsewhere")
         else:
             stream.acknowledged(at, write.start, None, write.node)
     clock = (events[-1][0] if events else EPOCH) + 1.0
     drain()
     return stream, closed, slots
-
-
-nodes = st.sampled_from(["", "a", "b"])
-"""Where a write went; empty: not known."""
-
-
-@st.composite
-def histories(draw):
-    """Stretches of load, outage and quiet, with stamps on a grid of 10 ms (so that ties happen)."""
-    now, writes = 0, []
-    for _ in range(draw(st.integers(1, 5))):
-        mood = draw(st.sampled_from(["load", "outage", "quiet", "slow", "busy"]))
-        if mood == "busy":
-            for step, wait in draw(st.lists(st.tuples(st.integers(0, 1), st.integers(0, 3)), max_size=120)):
-                now += step
-                writes.append(Write(EPOCH + now / 100, EPOCH + (now + wait) / 100, draw(nodes)))
-            continue
-        if mood == "quiet":
-            now += draw(st.sampled_from([40, 400, 700, 3000]))
-            continue
-        for _ in range(draw(st.integers(1, 14))):
-            now += draw(st.integers(0, 60 if mood != "slow" else 150))
-            wait = draw(st.integers(0, 400 if mood == "slow" else 4))
-            lives = mood != "outage" or draw(st.integers(0, 9)) == 0
-            writes.append(Write(EPOCH + now / 100, EPOCH + (now + wait) / 100 if lives else None, draw(nodes)))
-    return writes
-
-
-@pytest.mark.heavy
-@settings(max_examples=200, deadline=None)
-@given(histories())
-def test_windows_are_those_of_the_definition(writes):
-    if not writes:
-        return
-    stream, closed, slots = replay(writes)
-    expected = brute_force(writes)
-    found = [window for window in stream.windows if window.end is not None]
-    assert [(w.start, w.end) for w in closed] == [(w.start, w.end) for w in expected]
-    assert len(found) == len(expected)
-    for ours, theirs in zip(found, expected, strict=True):
-        assert (ours.start, ours.end) == (theirs.start, theirs.end)
-        assert ours.uncertainty_s == pytest.approx(theirs.uncertainty_s, abs=1e-6)
-        assert ours.seconds == pytest.approx(theirs.seconds, abs=1e-6)
-        assert ours.intended == theirs.intended
-        assert ours.longest_wait_s == pytest.approx(theirs.longest_wait_s, abs=1e-6)
-    assert sum(slots.values()) == sum(write.ack is not None for write in writes)
-
-
-@pytest.mark.heavy
-@settings(max_examples=60, deadline=None)
-@given(histories(), st.randoms())
-def test_the_order_of_reports_within_the_settling_time_does_not_matter(writes, random):
-    if not writes:
-        return
-    straight = replay([Write(write.start, write.ack) for write in writes])[0].windows
-    shuffled = WriteStream()
-    events = [(write.start, write, 0) for write in writes]
-    events += [(write.ack, write, 1) for write in writes if write.ack is not None]
-    events.sort(key=lambda entry: entry[0] + random.uniform(0, 0.04))  # type: ignore[attr-defined]
-    for at, write, kind in events:
-        if kind == 0:
-            shuffled.started(at)
-        else:
-            shuffled.acknowledged(at, write.start)
-        shuffled.drain(at)
-    shuffled.drain(events[-1][0] + 1.0)
-    assert [(w.start, w.end, w.intended) for w in shuffled.windows if w.end] == [
-        (w.start, w.end, w.intended) for w in straight if w.end
-    ]
 
 
 @pytest.mark.parametrize(("waits_s", "outages"), [(0.6, 0), (3.0, 1)])
@@ -210,59 +61,6 @@ def test_the_idle_time_before_a_run_is_neither_downtime_nor_uncertainty(waits_s,
     windows = replay([*earlier, Write(EPOCH + 60, EPOCH + 60 + waits_s, "a")])[1]
     assert len(windows) == outages
     assert all(one.seconds - one.uncertainty_s > waits_s - 0.2 for one in windows)
-
-
-def seen_by(writes):
-    stream, closed, slots = replay(writes)
-    end = max(write.ack or write.start for write in writes)
-    return (
-        closed,
-        slots,
-        stream.windows,
-        stream.usual_gap.downtime_threshold_s,
-        stream.history.counts_per_bin(EPOCH, end + 1),
-        stream.history.longest_gap(EPOCH, end),
-        stream.last_processed_ack,
-    )
-
-
-@pytest.mark.heavy
-@settings(max_examples=60, deadline=None)
-@given(histories(), histories())
-def test_batched_acks_give_the_same_result_as_single_acks(first, second):
-    dense = [Write(EPOCH + 100 + n * 0.0021, EPOCH + 100 + n * 0.0021 + n % 7 * 0.001) for n in range(400)]
-    writes = [*first, *dense, *(Write(w.start + 101, w.ack + 101 if w.ack else None, w.node) for w in second)]
-    looked: list[int] = []
-    take = WriteStream._process_batch
-
-    def counted(self, acks, *others):
-        looked.append(len(acks))
-        take(self, acks, *others)
-
-    with pytest.MonkeyPatch.context() as patched:
-        patched.setattr(WriteStream, "_process_batch", counted)
-        at_once = seen_by(writes)
-        assert sum(looked) > 200
-        patched.setattr("confman_tui.cluster.downtime.gaps._MIN_ACKS_PER_BATCH", 10**9)
-        assert seen_by(writes) == at_once
-
-
-def test_a_pause_among_many_acks_is_found_while_those_around_it_are_batched(monkeypatch):
-    def longest_gap():
-        stream = WriteStream()
-        for write in [*steady(EPOCH, EPOCH + 0.2, 0.001), *steady(EPOCH + 0.25, EPOCH + 0.45, 0.001)]:
-            stream.started(write.start)
-            stream.acknowledged(write.ack, write.start)
-        stream.drain(EPOCH + 1)
-        return stream.history.longest_gap(EPOCH, EPOCH + 1)[0], stream.history.count_between(EPOCH, EPOCH + 1)
-
-    single, on_ack = [], WriteStream._on_ack
-    monkeypatch.setattr(WriteStream, "_on_ack", lambda self, *ack: single.append(ack) or on_ack(self, *ack))
-    gap, count = longest_gap()
-    assert (len(single), count) == (2, 400)
-    assert gap.end - gap.start == pytest.approx(0.051, abs=1e-4)
-    monkeypatch.setattr("confman_tui.cluster.downtime.gaps._MIN_ACKS_PER_BATCH", 10**9)
-    assert longest_gap() == (gap, count)
 
 
 def steady(start, end, every, wait=0.005):
@@ -293,6 +91,7 @@ def test_a_write_that_succeeds_long_after_the_window_counts_as_its_longest_wait(
     writes += steady(EPOCH + 4, EPOCH + 6, 0.05)
     stream, closed, _ = replay(writes)
     assert closed[0].longest_wait_s < 0.1
+    stream.drain(EPOCH + 8, everything=True)
     assert stream.windows[0].longest_wait_s == pytest.approx(3.2)
 
 
@@ -380,7 +179,7 @@ def test_another_clients_measurement_lies_within_the_interval(seed):
     for started, ack, node in outage.writes:
         stream.started(started)
         if ack is None:
-            stream.evidence.record_failed_write(started, node)
+            stream.failed(started, started, node)
         else:
             stream.acknowledged(ack, started, None, node)
     for at, node, leads in outage.polls:
@@ -400,7 +199,7 @@ def test_attempts_at_a_dead_node_prove_nothing_about_the_next_leader():
         for write in [*steady(EPOCH, EPOCH + 10, 0.02), *failing(EPOCH + 10, EPOCH + 12, 0.02)]:
             stream.started(write.start)
             if write.ack is None:
-                stream.evidence.record_failed_write(write.start, "a")
+                stream.failed(write.start, write.start, "a")
             else:
                 stream.acknowledged(write.ack, write.start, None, "a")
         if denied is not None:
@@ -441,7 +240,7 @@ def test_without_earlier_writes_it_starts_at_the_last_poll_of_a_healthy_leader()
             stream.evidence.record_poll(at, at + 0.002, "a", leads=at < EPOCH + 20.1 or goes_on)
         for write in failing(EPOCH + 20.3, EPOCH + 21, 0.05):
             stream.started(write.start)
-            stream.evidence.record_failed_write(write.start, "b")
+            stream.failed(write.start, write.start, "b")
         stream.started(EPOCH + 21)
         stream.acknowledged(EPOCH + 21.005, EPOCH + 21, None, "b")
         [found] = stream.drain(EPOCH + 22).closed
@@ -463,7 +262,7 @@ def test_nothing_acknowledged_yet_is_an_open_window_from_the_first_attempt():
     for n in range(10):
         stream.started(EPOCH + n * 0.1)
     assert stream.drain(EPOCH + 0.95).open_window is None, "the cluster may only be slow"
-    stream.evidence.record_failed_write(EPOCH, "a")
+    stream.failed(EPOCH, EPOCH, "a")
     drained = stream.drain(EPOCH + 1.0)
     assert drained.open_window is not None
     assert drained.open_window.start == EPOCH
@@ -529,15 +328,14 @@ def test_longest_gap_and_throughput_are_kept_for_the_meter():
     ]
     stream, closed, _ = replay(writes)
     assert closed == []
-    found = stream.history.longest_gap(EPOCH + 10, EPOCH + 10.3)
-    assert found is not None
-    gap, counts = found
-    assert not counts
+    found = stream.longest_gap(EPOCH + 10, EPOCH + 10.3)
+    assert not found.is_downtime
+    gap = found.window
     assert gap.end is not None
     assert gap.end - gap.start == pytest.approx(0.22)
     assert gap.seconds == pytest.approx((0.24 + 0.175) / 2, abs=1e-6)
-    small = stream.history.longest_gap(EPOCH + 11, EPOCH + 12)
-    assert small is None or (small[0].seconds or 0) < 0.03
+    small = stream.longest_gap(EPOCH + 11, EPOCH + 12)
+    assert small is None or (small.window.seconds or 0) < 0.03
     assert stream.history.count_between(EPOCH + 5, EPOCH + 7) == 100
 
 
@@ -560,20 +358,6 @@ def test_two_threads_lose_nothing():
     for thread in threads:
         thread.join()
     assert counted == 2 * each
-
-
-@pytest.mark.heavy
-def test_memory_is_bounded():
-    stream = WriteStream()
-    for n in range(100_000):
-        at = EPOCH + n * 0.05
-        stream.started(at)
-        stream.acknowledged(at + 0.01, at)
-        if n % 10 == 0:
-            stream.drain(at)
-    held = {**stream.__dict__, **stream.history.__dict__, **stream.usual_gap.__dict__}
-    sizes = {name: len(value) for name, value in held.items() if hasattr(value, "__len__")}
-    assert max(sizes.values()) < 2_000, sizes
 
 
 def test_writes_that_never_left_this_machine_are_no_time_without_writes():
@@ -628,10 +412,8 @@ def test_a_follower_that_forwards_writes_is_no_evidence_of_downtime():
     for tenth in range(20):
         for node in "ab":
             evidence.record_poll(tenth / 10, tenth / 10, node, leads=node == "a")
-    evidence.process_reports()
     assert evidence.last_unwritable_at("b", 1.0, 2.0) is None
     evidence.record_poll(2.0, 2.0, "a", leads=False)
-    evidence.process_reports()
     assert evidence.last_unwritable_at("b", 1.0, 2.0) == 1.9
 
 
@@ -652,7 +434,7 @@ def test_a_lost_leader_is_downtime_even_if_writes_usually_take_as_long(failed_po
     ("next_leader", "writes_throttled", "found"), [("b", False, 1), ("a", False, 0), ("b", True, 0)]
 )
 def test_an_election_is_downtime_even_if_its_polls_are_refused(next_leader, writes_throttled, found):
-    """The writes to the survivors hang, so none fails in time to show that those accepted nothing."""
+    """Only writes to the old leader fail, so nothing shows when the next one began to serve."""
     stream = WriteStream()
     for write in steady(EPOCH, EPOCH + 10, 0.02):
         stream.started(write.start)
@@ -661,13 +443,14 @@ def test_an_election_is_downtime_even_if_its_polls_are_refused(next_leader, writ
         stream.started(write.start)
         if writes_throttled:
             stream.withdraw_start(write.start)
+        else:
+            stream.failed(write.start, write.start, "a")
     stream.evidence.record_poll(EPOCH + 8, EPOCH + 8, "a", leads=True)
-    stream.evidence.poll_refused_at = EPOCH + 9
     stream.started(EPOCH + 12)
     stream.acknowledged(EPOCH + 12.005, EPOCH + 12, None, "b")
     assert stream.drain(EPOCH + 13).closed == ()
     stream.evidence.record_poll(EPOCH + 14, EPOCH + 14, next_leader, leads=True)
     windows = stream.drain(EPOCH + 15).closed
-    assert [one.reason.kind for one in windows] == ["no_leader"] * found
+    assert len(windows) == found
     assert (len(stream.windows), stream.drain(EPOCH + 16).closed) == (found, ())
     assert all(one.seconds - one.uncertainty_s <= 0.01 < 2 < one.seconds + one.uncertainty_s for one in windows)

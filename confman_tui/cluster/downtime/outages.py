@@ -1,0 +1,202 @@
+"""Finds write downtime in a `WriteRecord`. These functions depend on nothing else, so the live view and the result
+differ only in how much was recorded when they were called.
+
+A gap between acknowledgements is downtime if it exceeds both 300 ms and 3 times the usual gap, and
+
+- its lower bound (`outage_bounds`) is above zero, or
+- a write waited that long in it, and the leader changed, or the write timed out on the node that acknowledged the next
+  one. The lower bound may then be zero, but to report no downtime would hide that no write was served.
+
+Without a leader, 300 ms are enough however slow the cluster usually is. Idle time is not downtime: a gap then begins at
+the next attempt or, if the leader was lost meanwhile, at the last poll that showed that leader.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
+from itertools import pairwise
+from math import inf
+
+from confman_tui.cluster.downtime.outage_bounds import (
+    DowntimeEstimate,
+    GapStart,
+    estimate_downtime,
+    is_overdue,
+    start_after_idle_time,
+    start_under_load,
+)
+from confman_tui.cluster.downtime.slots import SLOT_S, Ack, AttemptSummary
+from confman_tui.cluster.downtime.usual_gap import MIN_WINDOW_S, downtime_threshold_s, usual_latency
+from confman_tui.cluster.downtime.write_record import IDLE_S, WriteRecord
+from confman_tui.cluster.elections import WriteWindow
+
+
+@dataclass(frozen=True, slots=True)
+class Gap:
+    """A period in which writes were attempted, and none was acknowledged."""
+
+    window: WriteWindow
+    is_downtime: bool
+    next_ack_at: float
+    """When the next write was acknowledged, even after an idle time; infinite if none was yet."""
+    is_open: bool = False
+    """Whether it still lasts. A gap without an end is otherwise one in which the attempts ceased."""
+
+
+def find_gaps(record: WriteRecord, now: float, since: float = -inf) -> list[Gap]:
+    """Return the gaps that are long enough to be downtime, in order, except those that ended by ``since``."""
+    return [
+        gap
+        for previous_ack, ack in _neighbouring_acks(record, since, inf)
+        if (now if ack is None else ack[0]) - previous_ack > MIN_WINDOW_S
+        for gap in _GapAnalysis(record, previous_ack, ack, now).gaps()
+    ]
+
+
+def longest_gap(record: WriteRecord, since: float, until: float, now: float) -> Gap | None:
+    """Return the longest gap of 20 ms or more that overlaps the period and has ended, whether or not it is downtime."""
+    pairs = [(previous_ack, ack) for previous_ack, ack in _neighbouring_acks(record, since, until) if ack is not None]
+    longest = None
+    longest_s = SLOT_S
+    for previous_ack, ack in sorted(pairs, key=lambda pair: pair[0] - pair[1][0]):
+        if ack[0] - previous_ack < longest_s:
+            break
+        *_, gap = _GapAnalysis(record, previous_ack, ack, now).gaps()
+        if gap.window.start < until and ack[0] - gap.window.start >= longest_s:
+            longest = gap
+            longest_s = ack[0] - gap.window.start
+    return longest
+
+
+def _neighbouring_acks(record: WriteRecord, since: float, until: float) -> Iterator[tuple[float, Ack | None]]:
+    """Yield (time of an acknowledgement, the next one) for each gap between slots that overlaps the period. The time
+    is minus infinity before the first write, and the next one is None after the last."""
+    since = max(since, record.complete_since)
+    before = next(record.acks.back_from(since), None)
+    slots = [slot for slot in record.acks.between(since, inf) if slot.last_at > since]
+    for earlier, later in pairwise([before, *slots, None]):
+        previous_ack = -inf if earlier is None else earlier.last_at
+        if previous_ack >= until:
+            return
+        if later is None or later.first_at > since:
+            yield previous_ack, None if later is None else later.first
+
+
+class _GapAnalysis:
+    """Looks at the time between two acknowledgements. Idle times within it divide it into several gaps."""
+
+    def __init__(self, record: WriteRecord, previous_ack: float, ack: Ack | None, now: float) -> None:
+        self._record = record
+        self._evidence = record.evidence
+        self._previous_ack = previous_ack
+        self._ack = ack
+        self._now = now
+        self._threshold_s = downtime_threshold_s(record, previous_ack)
+        self._usual = usual_latency(record, previous_ack)
+
+    def gaps(self) -> Iterator[Gap]:
+        idle_since = self._previous_ack
+        stretches = self._busy_stretches()
+        for attempts in stretches:
+            beginning = self._beginning(idle_since, attempts[0].first_at)
+            if self._ack is not None and attempts is stretches[-1]:
+                yield self._ended_gap(beginning, attempts, self._ack)
+            else:
+                yield self._unfinished_gap(beginning, attempts)
+            idle_since = max(attempt.ended_at for attempt in attempts)
+
+    def _attempts(self) -> list[AttemptSummary]:
+        if self._ack is None:
+            return self._record.attempts_between(self._previous_ack, inf, self._now)
+        acked_at, sent_at, _, _ = self._ack
+        attempts = self._record.attempts_between(self._previous_ack, acked_at, self._now)
+        if sent_at <= self._previous_ack:  # it was in flight all the time
+            attempts.append(AttemptSummary(self._previous_ack, self._previous_ack, 0, acked_at))
+        elif acked_at - sent_at < SLOT_S:  # the record has only the slower ones
+            attempts.append(AttemptSummary.of_write(sent_at, acked_at))
+        return sorted(attempts) or [AttemptSummary.of_write(sent_at, acked_at)]
+
+    def _busy_stretches(self) -> list[list[AttemptSummary]]:
+        """Return the attempts in groups that idle times separate."""
+        stretches: list[list[AttemptSummary]] = []
+        busy_until = -inf
+        for attempt in self._attempts():
+            if self._is_idle_time(attempt.first_at - busy_until):
+                stretches.append([])
+            stretches[-1].append(attempt)
+            busy_until = max(busy_until, attempt.ended_at)
+        return stretches
+
+    def _is_idle_time(self, seconds: float) -> bool:
+        return seconds > max(IDLE_S, self._threshold_s)
+
+    def _beginning(self, idle_since: float, first_attempt: float) -> GapStart:
+        if idle_since == -inf:
+            return GapStart(first_attempt, first_attempt)
+        if first_attempt - self._previous_ack <= self._threshold_s:
+            return start_under_load(self._evidence, self._previous_ack, first_attempt, self._usual)
+        return start_after_idle_time(self._evidence, idle_since, first_attempt, self._usual)
+
+    def _ended_gap(self, beginning: GapStart, attempts: Sequence[AttemptSummary], ack: Ack) -> Gap:
+        acked_at = ack[0]
+        estimate = estimate_downtime(self._record, beginning, ack, attempts, self._usual)
+        is_downtime = estimate.proven and acked_at - beginning.start > self._threshold_s
+        if not is_downtime and (leaderless := self._estimate_without_leader(beginning, attempts, ack)) is not None:
+            estimate = leaderless
+            is_downtime = True
+        is_downtime = is_downtime or self._left_writes_unanswered(attempts, ack)
+        window = WriteWindow(
+            beginning.start,
+            acked_at,
+            estimate.uncertainty_s,
+            sum(attempt.writes for attempt in attempts),
+            self._longest_wait_s(acked_at) if is_downtime else 0.0,
+            estimate.likely_s,
+            beginning.from_poll,
+            start_bounds=estimate.start,
+            end_bounds=estimate.end,
+        )
+        return Gap(window, is_downtime, acked_at)
+
+    def _estimate_without_leader(
+        self, beginning: GapStart, attempts: Sequence[AttemptSummary], ack: Ack
+    ) -> DowntimeEstimate | None:
+        """Return the bounds that follow from a lost leader alone; None if they prove no downtime."""
+        acked_at = ack[0]
+        lost_at = self._evidence.leader_lost_at(beginning.start, acked_at)
+        if lost_at is None or acked_at - beginning.start <= MIN_WINDOW_S:
+            return None
+        leaderless = replace(beginning, latest=max(beginning.start, lost_at), cold=False)
+        estimate = estimate_downtime(self._record, leaderless, ack, attempts, self._usual)
+        return estimate if estimate.proven else None
+
+    def _left_writes_unanswered(self, attempts: Sequence[AttemptSummary], ack: Ack) -> bool:
+        acked_at, _, _, node = ack
+        first_attempt = attempts[0].first_at
+        if acked_at - first_attempt <= self._threshold_s or not is_overdue(acked_at - first_attempt, self._usual):
+            return False
+        has_timed_out = self._evidence.longest_failure_s(node, first_attempt, acked_at) > self._threshold_s
+        return has_timed_out or self._evidence.leader_changed_during(first_attempt, acked_at)
+
+    def _longest_wait_s(self, ended_at: float) -> float:
+        """Return the longest wait of a write that was scheduled before the gap's end, and succeeded after it."""
+        later = self._record.acks.between(ended_at, inf)
+        return max((slot.longest_wait_s for slot in later if slot.first_at - slot.longest_wait_s < ended_at), default=0)
+
+    def _unfinished_gap(self, beginning: GapStart, attempts: Sequence[AttemptSummary]) -> Gap:
+        first_attempt = attempts[0].first_at
+        busy_until = max(attempt.ended_at for attempt in attempts)
+        is_open = self._ack is None and not self._is_idle_time(self._now - busy_until)
+        until = self._now if is_open else busy_until
+        start = first_attempt if beginning.from_poll else beginning.start
+        has_evidence = is_overdue(until - first_attempt, self._usual) or self._evidence.has_trouble(start, until)
+        window = WriteWindow(
+            start,
+            None,
+            beginning.latest - start,
+            sum(attempt.writes for attempt in attempts),
+            end_bounds=None if is_open else (busy_until, busy_until),
+        )
+        next_ack_at = inf if self._ack is None else self._ack[0]
+        return Gap(window, until - start > self._threshold_s and has_evidence, next_ack_at, is_open)

@@ -1,0 +1,68 @@
+"""Emits what is known of write downtime as events, and keeps each period as it was last reported."""
+
+from __future__ import annotations
+
+from collections import deque
+from dataclasses import replace
+
+from confman_tui.checks.recorder import HistoryRecorder
+from confman_tui.cluster.downtime.gaps import WriteActivity
+from confman_tui.cluster.elections import WriteWindow
+from confman_tui.core.clock import Clock
+from confman_tui.results.timeline.roles import MAX_RECORDS
+from confman_tui.session.events import Sink, WindowClosed, WindowRevised, WritesAcknowledged
+
+
+class DowntimeReporter:
+    """Turns each drain of the writes into events. Used on the session's loop."""
+
+    def __init__(self, recorder: HistoryRecorder, emit: Sink, clock: Clock) -> None:
+        self.ongoing: WriteWindow | None = None
+        self._recorder = recorder
+        self._emit = emit
+        self._clock = clock
+        self._ended: dict[float | None, WriteWindow] = {}
+        """The latest periods that have ended, with their reasons, by their end."""
+        self._freezes: deque[tuple[float, float]] = deque(maxlen=64)
+
+    def record_freeze(self, start: float, end: float) -> None:
+        """Record that this process's event loop was noticeably blocked in this period."""
+        self._freezes.append((start, end))
+
+    def report(self, drained: WriteActivity, acknowledging_nodes: tuple[str, ...]) -> None:
+        was_open = self.ongoing is not None
+        self.ongoing = drained.open_window
+        if drained.counts or was_open or self.ongoing is not None:
+            self._emit(
+                WritesAcknowledged(drained.counts, drained.at, self.ongoing, drained.retracted, acknowledging_nodes)
+            )
+        for window in drained.disproved:
+            self._emit(WindowRevised(self._ended.pop(window.end, window), is_downtime=False))
+        for window in drained.revised:
+            self._emit(WindowRevised(self._keep(window)))
+        for window in drained.closed:
+            self._emit(WindowClosed(self._keep(window)))
+
+    def _keep(self, window: WriteWindow) -> WriteWindow:
+        """Store the period, with the time for which this program stood still in it, and return it."""
+        ended_at = window.end or window.start
+        still_s = max((min(end, ended_at) - max(start, window.start) for start, end in self._freezes), default=0.0)
+        reason = window.reason if still_s <= (window.seconds or 0.0) / 2 else None
+        window = self._ended[window.end] = replace(window, stood_still_s=max(still_s, 0.0), reason=reason)
+        if len(self._ended) > MAX_RECORDS:
+            del self._ended[next(iter(self._ended))]
+        return window
+
+    def ended_since(self, at: float) -> list[WriteWindow]:
+        return [window for end, window in self._ended.items() if end is not None and end > at]
+
+    def since(self, at: float) -> tuple[WriteWindow, ...]:
+        """Return all write downtime that reaches past this time, in order, with the periods that have no end."""
+        unfinished = [
+            self._recorder.downtime_explainer.explain(
+                window, window.end_bounds[1] if window.end_bounds else self._clock()
+            )
+            for window in self._recorder.stream.windows
+            if window.end is None and (window.end_bounds is None or window.end_bounds[1] > at)
+        ]
+        return tuple(sorted((*self.ended_since(at), *unfinished), key=lambda window: window.start))
